@@ -7,8 +7,8 @@
 mod workload;
 
 use criterion::{BatchSize, BenchmarkId, Criterion, SamplingMode, Throughput};
-use rustchat::raft::{Committed, Machine as _};
-use rustchat::server::{Hub, Replica};
+use rustchat_raft::{Committed, Machine as _};
+use rustchat_server::{Hub, Replica};
 use std::hint::black_box;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -25,7 +25,7 @@ fn chat(criterion: &mut Criterion) {
         let (mut workload, _) = Workload::founded(senders);
         let mut state = workload.state().clone();
         let mut next = || {
-            let step = workload.talk();
+            let step = workload.next_step();
             (step.at_ms, step.commands)
         };
         group.bench_function(BenchmarkId::from_parameter(senders), |bencher| {
@@ -64,7 +64,7 @@ fn replica(criterion: &mut Criterion) {
         });
         group.bench_function(BenchmarkId::from_parameter(senders), |bencher| {
             bencher.iter_custom(|times| {
-                let steps: Vec<_> = (0..times).map(|_| workload.talk()).collect();
+                let steps: Vec<_> = (0..times).map(|_| workload.next_step()).collect();
                 runtime.block_on(async {
                     append(store.as_ref(), steps.iter().map(Step::entry).collect()).await;
                     let mut took = Duration::ZERO;

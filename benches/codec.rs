@@ -15,14 +15,15 @@ mod workload;
 use bytes::{Bytes, BytesMut};
 use criterion::measurement::WallTime;
 use criterion::{BenchmarkGroup, Criterion, Throughput};
-use rustchat::chat::command::Command;
-use rustchat::limits;
-use rustchat::wire::framing::{Decoder, put_frame};
-use rustchat::wire::message::{ClientMsg, SendRun, ServerMsg};
-use rustchat::wire::peer::{Lane, MessageKind, PeerFrame};
-use rustchat::wire::raft::{Append, Batch, Entry, Payload};
-use rustchat::wire::record::{LogId, Vote};
-use rustchat::wire::{client, stored};
+use rustchat_chat::command::Command;
+use rustchat_chat::ids::LogIndex;
+use rustchat_chat::limits;
+use rustchat_wire::framing::{Decoder, put_frame};
+use rustchat_wire::message::{ClientMsg, SendRun, ServerMsg};
+use rustchat_wire::peer::{Lane, MessageKind, PeerFrame};
+use rustchat_wire::raft::{Append, Batch, Entry, Payload};
+use rustchat_wire::record::{LogId, Vote};
+use rustchat_wire::{client, stored};
 use std::hint::black_box;
 use workload::{MESSAGES, Workload};
 
@@ -84,12 +85,12 @@ fn client_batch(criterion: &mut Criterion) {
 /// every receiver.
 fn push(criterion: &mut Criterion) {
     let (mut workload, _) = Workload::founded(1);
-    let step = workload.talk();
+    let step = workload.next_step();
     let (runs, index) = stored::decode_runs(step.history().next().unwrap().clone()).unwrap();
     let encode = || framed(&client::encode_push(&stored::encode_runs(black_box(&runs), index)));
     let frame = encode();
     let mut decoder = Decoder::new(limits::FRAME_SERVER);
-    let message = ServerMsg::Push { runs: runs.clone(), index };
+    let message = ServerMsg::Push { runs: runs.clone(), index: index.0 };
     assert_eq!(client::decode_server(payload(&mut decoder, &frame)), Ok(message));
     let mut group = group(criterion, "push", MESSAGES, &frame);
     group.bench_function("encode", |bencher| bencher.iter(encode));
@@ -102,16 +103,16 @@ fn push(criterion: &mut Criterion) {
 /// An append of `ENTRIES` entries, as it is passed to the mesh.
 fn append() -> Append {
     let (mut workload, _) = Workload::founded(MESSAGES);
-    let items = workload.talk().items;
+    let items = workload.next_step().items;
     let entry = |(index, item): (u64, Bytes)| Entry {
-        id: LogId { term: 1, index },
+        id: LogId { term: 1, index: LogIndex(index) },
         payload: Payload::Batch(Batch { at_ms: index, items: vec![item] }.encode()),
     };
     Append {
         vote: Vote { term: 1, node: 1001, committed: true },
-        prev: Some(LogId { term: 1, index: 1 }),
+        prev: Some(LogId { term: 1, index: LogIndex(1) }),
         entries: (2..).zip(items).take(ENTRIES).map(entry).collect(),
-        commit: Some(LogId { term: 1, index: 1 }),
+        commit: Some(LogId { term: 1, index: LogIndex(1) }),
     }
 }
 
@@ -129,7 +130,7 @@ fn fragments(append: &Append) -> BytesMut {
             answer: false,
             more: end < message.len(),
             credit: None,
-            said: None,
+            report: None,
             payload: message.slice(begin..end),
         };
         put_frame(&mut out, &frame.encode());

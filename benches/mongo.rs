@@ -19,7 +19,7 @@ use futures::future::{try_join, try_join_all};
 use mongo_documents::{Documents, int};
 use mongodb::bson::{Document, doc};
 use mongodb::{Client, Database};
-use rustchat::limits;
+use rustchat_chat::limits;
 use std::process::ExitCode;
 use std::time::Instant;
 use tokio::sync::mpsc;
@@ -146,20 +146,20 @@ impl ServerDatabase {
     /// Writes all entries: the log in one task, and the state in another one, up to the end of the
     /// log. Returns when the log was complete, in seconds since `begin`.
     async fn stream(&self, all: &[Documents], begin: Instant) -> Result<f64> {
-        let (tell, mut told) = mpsc::channel(all.len().max(1));
+        let (sender, mut receiver) = mpsc::channel(all.len().max(1));
         let log = async move {
             let mut durable = 0;
             for group in all.chunks(limits::ENTRIES_IN_FLIGHT) {
                 self.append(group).await?;
                 durable += group.len();
-                tell.send(durable).await.unwrap();
+                sender.send(durable).await.unwrap();
             }
             Ok(begin.elapsed().as_secs_f64())
         };
         let state = async {
             let mut done = 0;
-            while let Some(mut durable) = told.recv().await {
-                while let Ok(more) = told.try_recv() {
+            while let Some(mut durable) = receiver.recv().await {
+                while let Ok(more) = receiver.try_recv() {
                     durable = more;
                 }
                 while done < durable {
@@ -199,30 +199,31 @@ async fn measure(uri: &str, args: &Args) -> Result<serde_json::Value> {
     let client = Client::with_uri_str(uri).await?;
     let (mut workload, _) = Workload::founded(SENDERS);
     let entries: Vec<_> = (0..args.messages.div_ceil(MESSAGES))
-        .map(|_| mongo_documents::of(&workload.talk()))
+        .map(|_| mongo_documents::of(&workload.next_step()))
         .collect();
     let run = std::process::id();
     let durable = durable(&client).await?;
-    let place = |number| ServerDatabase {
+    let database_of = |number| ServerDatabase {
         database: client.database(&format!("driver_{run}_{number}")),
         durable: durable.clone(),
     };
-    let places: Vec<_> = (1..=args.servers).map(place).collect();
-    try_join_all(places.iter().map(ServerDatabase::prepare)).await?;
+    let databases: Vec<_> = (1..=args.servers).map(database_of).collect();
+    try_join_all(databases.iter().map(ServerDatabase::prepare)).await?;
     let begin = Instant::now();
     let logged_s = if args.only_messages {
-        try_join_all(places.iter().map(|place| place.messages(&entries))).await?;
+        try_join_all(databases.iter().map(|server| server.messages(&entries))).await?;
         None
     } else {
-        let logged = try_join_all(places.iter().map(|place| place.stream(&entries, begin))).await?;
+        let logged =
+            try_join_all(databases.iter().map(|server| server.stream(&entries, begin))).await?;
         logged.into_iter().reduce(f64::max)
     };
     let took_s = begin.elapsed().as_secs_f64();
-    for place in &places {
-        let stored = place.database.collection::<Document>("messages");
+    for server in &databases {
+        let stored = server.database.collection::<Document>("messages");
         let count = stored.count_documents(doc! {}).await?;
         assert_eq!(count, (entries.len() * MESSAGES) as u64, "all of them are there");
-        place.database.drop().await?;
+        server.database.drop().await?;
     }
     let messages = u32::try_from(entries.len() * MESSAGES).unwrap();
     Ok(serde_json::json!({

@@ -12,12 +12,12 @@ mod workload;
 
 use bytes::Bytes;
 use criterion::{Bencher, Criterion, SamplingMode, Throughput};
-use rustchat::chat::ids::ConversationId;
-use rustchat::limits;
-use rustchat::store::Store;
-use rustchat::store::record::LogEntry;
-use rustchat::wire::client::{self, Page};
-use rustchat::wire::stored;
+use rustchat_chat::ids::{ConversationId, Seq, SeqRange};
+use rustchat_chat::limits;
+use rustchat_store::Store;
+use rustchat_store::record::LogEntry;
+use rustchat_wire::client::{self, Page};
+use rustchat_wire::stored;
 use std::hint::black_box;
 use std::time::{Duration, Instant};
 use workload::{MESSAGES, SIZE, Step, Workload, append, opened, runtime};
@@ -43,7 +43,7 @@ fn appends(criterion: &mut Criterion) {
         let (mut workload, founding) = Workload::founded(SENDERS);
         runtime.block_on(append(store.as_ref(), vec![founding.entry()]));
         let mut appended = |times: u64| {
-            let entries: Vec<_> = (0..times).map(|_| workload.talk().entry()).collect();
+            let entries: Vec<_> = (0..times).map(|_| workload.next_step().entry()).collect();
             let last = entries.last().map(|entry| entry.id);
             let begin = Instant::now();
             runtime.block_on(write(store.as_ref(), entries, each));
@@ -83,7 +83,7 @@ fn commits(criterion: &mut Criterion) {
     group.measurement_time(Duration::from_secs(3));
     group.bench_function(format!("rows_of_{MESSAGES}"), |bencher| {
         bencher.iter_custom(|times| {
-            let steps = (0..times).map(|_| workload.talk()).collect();
+            let steps = (0..times).map(|_| workload.next_step()).collect();
             runtime.block_on(commit(store.as_ref(), steps))
         });
     });
@@ -108,7 +108,7 @@ fn pages(criterion: &mut Criterion) {
     let (_dir, store) = opened();
     let (mut workload, founding) = Workload::founded(SENDERS);
     let steps: Vec<_> = std::iter::once(founding)
-        .chain(std::iter::repeat_with(|| workload.talk()).take(HISTORY))
+        .chain(std::iter::repeat_with(|| workload.next_step()).take(HISTORY))
         .collect();
     let value = steps.last().and_then(|step| step.history().next()).unwrap().clone();
     let newest = newest(value);
@@ -123,9 +123,10 @@ fn pages(criterion: &mut Criterion) {
     group.bench_function(format!("page_of_{PAGE}"), |bencher| {
         bencher.iter(|| {
             // Pages that are far apart, over the whole history.
-            from = (from + 7919) % (last - PAGE) + 1;
-            let page = Page { request: 1, conversation, from, to: from + PAGE - 1 };
-            let read = store.history(conversation, page.from, page.to, limits::PAGE_BYTES);
+            from = (from + 7919) % (last.0 - PAGE) + 1;
+            let page = Page { request: 1, conversation, from: Seq(from), to: Seq(from + PAGE - 1) };
+            let read =
+                store.history(conversation, SeqRange::new(page.from, page.to), limits::PAGE_BYTES);
             let values = runtime.block_on(read).unwrap();
             black_box(client::encode_history(page, &values).unwrap())
         });
@@ -135,10 +136,10 @@ fn pages(criterion: &mut Criterion) {
 }
 
 /// The conversation of a value of history, and the seq of its last message.
-fn newest(value: Bytes) -> (ConversationId, u64) {
+fn newest(value: Bytes) -> (ConversationId, Seq) {
     let (runs, _) = stored::decode_runs(value).unwrap();
     let run = runs.last().expect("a value has messages");
-    (run.conversation, run.last_seq())
+    (run.conversation, run.last())
 }
 
 fn main() {

@@ -5,7 +5,7 @@ use bytes::Bytes;
 use rand::Rng;
 use rand::rngs::StdRng;
 use rustchat_chat::command::Target;
-use rustchat_chat::ids::{ClusterId, ConversationId};
+use rustchat_chat::ids::{ClusterId, ConversationId, NodeId};
 use rustchat_chat::message::Body;
 use rustchat_client::device::Device;
 use rustchat_report::NodeReport;
@@ -23,28 +23,28 @@ const CONF: &str = include_str!("../nodes.conf");
 fn nodes_conf() {
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("nodes.conf");
-    fuzz("fuzz::files::nodes_conf", |rng| {
+    fuzz("fuzz::nodes_conf", |rng| {
         let bytes = bytes(rng, |_| CONF.into());
         fs::write(&file, &bytes).unwrap();
         match config::read_with_all_errors(&file) {
             Ok(nodes) => assert!((1..=rustchat_chat::limits::NODES).contains(&nodes.nodes.len())),
-            Err(wrong) => assert!(!wrong.is_empty(), "refused without a reason"),
+            Err(errors) => assert!(!errors.is_empty(), "refused without a reason"),
         }
         let lines = bytes.iter().filter(|byte| **byte == b'\n').count() + 1;
-        let line = config::nodes_line(&file, Some(rng.random_range(0..5)), "host");
+        let line = config::nodes_line(&file, Some(NodeId(rng.random_range(0..5))), "host");
         assert!(line.is_none_or(|line| (1..=lines).contains(&line)), "no such line: {line:?}");
     });
 }
 
 fn round(rng: &mut StdRng) -> Round {
-    let statement = loop {
+    let status = loop {
         if let ServerMsg::Status(status) = random::server_msg(rng) {
             break status;
         }
     };
     let row = NodeReport {
         addr: "127.0.0.1:7101".to_owned(),
-        status: Some(statement),
+        status: Some(status),
         ..NodeReport::default()
     };
     Round { at_ms: rng.random(), rows: vec![row] }
@@ -52,7 +52,7 @@ fn round(rng: &mut StdRng) -> Round {
 
 #[test]
 fn recordings() {
-    fuzz("fuzz::files::recordings", |rng| {
+    fuzz("fuzz::recordings", |rng| {
         let valid = |rng: &mut StdRng| Bytes::from(record::write(&round(rng), Verdict::Healthy));
         let bytes = bytes(rng, valid);
         let text = String::from_utf8_lossy(&bytes);
@@ -89,7 +89,7 @@ fn a_devices_files() {
         .map(|path| (path.clone(), Bytes::from(fs::read(&path).unwrap())))
         .collect();
     assert!(names.len() >= 4, "{names:?}");
-    fuzz("fuzz::files::a_devices_files", |rng| {
+    fuzz("fuzz::a_devices_files", |rng| {
         for (path, whole) in &names {
             let damaged = rng.random_bool(0.5);
             let bytes = if damaged { bytes(rng, |_| whole.clone()) } else { whole.clone() };

@@ -1,15 +1,15 @@
 //! The documents that the MongoDB store writes for an entry, rebuilt with the same collections,
-//! fields, types and sizes, so that the driver alone can write them. docs/mongodb.md describes
-//! them.
+//! fields, types and sizes, so that the driver alone can write them. docs/mongodb-format.md
+//! describes them.
 
 use super::workload::Step;
 use mongodb::bson::spec::BinarySubtype;
 use mongodb::bson::{Binary, Bson, DateTime, Document, doc};
-use rustchat::chat::ids::UserId;
-use rustchat::chat::message::Run;
-use rustchat::chat::write::{Conversation, Meta, Sent, Write};
-use rustchat::store::record::{LogId, Row, Table};
-use rustchat::wire::stored;
+use rustchat_chat::ids::{LogIndex, Seq, UserId};
+use rustchat_chat::message::Run;
+use rustchat_chat::write::{Conversation, Meta, Sent, Write};
+use rustchat_store::record::{LogId, Row, Table};
+use rustchat_wire::stored;
 
 /// The documents of an entry.
 pub(crate) struct Documents {
@@ -33,20 +33,20 @@ pub(crate) fn of(step: &Step) -> Documents {
     let index = step.id.index;
     let history = step.history().flat_map(|value| {
         let (runs, _) = stored::decode_runs(value.clone()).unwrap();
-        let first = runs.first().map_or(0, |run| run.first_seq);
+        let first = runs.first().map_or(Seq::ZERO, Run::first);
         runs.into_iter().flat_map(move |run| messages(&run, index, first))
     });
-    let hash = hex(&step.checkpoint.hash);
+    let hash = hex::encode(step.checkpoint.hash);
     let small = step.applied.writes.iter().filter_map(|write| small(write, index));
     let pending = step.rows.iter().filter(|row| of_small_state(row)).map(row);
     Documents {
         log: doc! {
-            "_id": int(index), "term": int(step.id.term), "epoch": int(1),
+            "_id": int(index.0), "term": int(step.id.term), "epoch": int(1),
             "payload": binary(&step.entry().payload),
         },
         last: log_id(step.id),
         messages: history.collect(),
-        hash: doc! { "_id": int(index), "term": int(step.id.term), "hash": &hash },
+        hash: doc! { "_id": int(index.0), "term": int(step.id.term), "hash": &hash },
         applied: doc! {
             "applied": log_id(step.id), "hash": hash, "membership": binary(&step.checkpoint.membership),
             "membership_at": Bson::Null, "pending": pending.collect::<Vec<Document>>(),
@@ -66,23 +66,23 @@ fn row(row: &Row) -> Document {
     doc! { "table": table, "key": binary(&row.key), "value": binary(&row.value) }
 }
 
-fn messages(run: &Run, entry: u64, first: u64) -> Vec<Document> {
+fn messages(run: &Run, entry: LogIndex, first: Seq) -> Vec<Document> {
     let last_number = run.first_number + run.count() - 1;
-    let message = |(body, offset): (&rustchat::chat::message::Body, u64)| {
-        let seq = run.first_seq + offset;
+    let message = |(body, offset): (&rustchat_chat::message::Body, u64)| {
+        let seq = run.first() + offset;
         doc! {
             "_id": format!("{:016x}:{seq:020}", run.conversation.0),
             "id": run.id(offset).to_string(),
             "conversation": run.conversation.to_string(),
-            "seq": int(seq),
+            "seq": int(seq.0),
             "at": date(run.at_ms),
             "from_id": run.sender.to_string(),
             "text": std::str::from_utf8(&body.data).unwrap(),
             "device": run.device.to_string(),
             "group": int(run.group.into()),
             "number": int(run.first_number + offset),
-            "entry": int(entry),
-            "first": int(first),
+            "entry": int(entry.0),
+            "first": int(first.0),
             "run_first": int(run.first_number),
             "run_last": int(last_number),
             "written": int(1 << 40),
@@ -94,14 +94,14 @@ fn messages(run: &Run, entry: u64, first: u64) -> Vec<Document> {
     run.bodies.iter().zip(0..).map(message).collect()
 }
 
-fn small(write: &Write, entry: u64) -> Option<(&'static str, Document)> {
+fn small(write: &Write, entry: LogIndex) -> Option<(&'static str, Document)> {
     let (collection, mut document) = match write {
         Write::Meta(meta) => ("cluster", cluster(meta)),
-        Write::Conversation(room) => ("conversations", conversation(room)),
+        Write::Conversation(direct) => ("conversations", conversation(direct)),
         Write::Sent(sent) => ("sends", sends(sent)),
         _ => return None,
     };
-    document.insert("entry", int(entry));
+    document.insert("entry", int(entry.0));
     Some((collection, document))
 }
 
@@ -117,12 +117,12 @@ fn cluster(meta: &Meta) -> Document {
     }
 }
 
-fn conversation(room: &Conversation) -> Document {
+fn conversation(direct: &Conversation) -> Document {
     doc! {
-        "_id": room.id.to_string(), "kind": "direct",
-        "members": room.members.iter().map(ToString::to_string).collect::<Vec<_>>(),
-        "member_names": room.members.iter().map(|id| name(*id)).collect::<Vec<_>>(),
-        "last_seq": int(room.last_seq), "title": "", "trail": Vec::<Document>::new(),
+        "_id": direct.id.to_string(), "kind": "direct",
+        "members": direct.members.iter().map(ToString::to_string).collect::<Vec<_>>(),
+        "member_names": direct.members.iter().map(|id| name(*id)).collect::<Vec<_>>(),
+        "last_seq": int(direct.last_seq.0), "title": "", "trail": Vec::<Document>::new(),
     }
 }
 
@@ -152,10 +152,6 @@ fn binary(bytes: &[u8]) -> Bson {
     Bson::Binary(Binary { subtype: BinarySubtype::Generic, bytes: bytes.to_vec() })
 }
 
-fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
-}
-
 fn log_id(id: LogId) -> Document {
-    doc! { "term": int(id.term), "index": int(id.index) }
+    doc! { "term": int(id.term), "index": int(id.index.0) }
 }

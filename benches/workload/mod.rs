@@ -3,16 +3,16 @@
 //! real apply. It is the same in every run.
 
 use bytes::Bytes;
-use rustchat::chat::changes::Applied;
-use rustchat::chat::command::{Command, Register, Send, Target};
-use rustchat::chat::ids::{ClusterId, DeviceId, LoginId, UserId};
-use rustchat::chat::message::Body;
-use rustchat::chat::state::State;
-use rustchat::limits;
-use rustchat::store::record::{Checkpoint, LogEntry, LogId, Row, Table};
-use rustchat::store::{Store, embedded};
-use rustchat::wire::raft::{Batch, Payload};
-use rustchat::wire::{log, stored};
+use rustchat_chat::changes::Applied;
+use rustchat_chat::command::{Command, Register, Send, Target};
+use rustchat_chat::ids::{ClusterId, DeviceId, LogIndex, LoginId, NodeId, UserId};
+use rustchat_chat::limits;
+use rustchat_chat::message::Body;
+use rustchat_chat::state::State;
+use rustchat_store::record::{Checkpoint, LogEntry, LogId, Row, Table};
+use rustchat_store::{Store, embedded};
+use rustchat_wire::raft::{Batch, Payload};
+use rustchat_wire::{log, stored};
 use std::sync::Arc;
 use tempfile::TempDir;
 
@@ -63,7 +63,7 @@ impl Workload {
 
     /// The next entry: `MESSAGES` messages, divided among the senders, each of whom has one
     /// receiver.
-    pub(crate) fn talk(&mut self) -> Step {
+    pub(crate) fn next_step(&mut self) -> Step {
         let commands = self.sends();
         self.step(commands)
     }
@@ -90,9 +90,9 @@ impl Workload {
 
     /// Applies an entry with these commands.
     fn step(&mut self, commands: Vec<Command>) -> Step {
-        let index = self.checkpoint.applied.map_or(1, |id| id.index + 1);
+        let index = self.checkpoint.applied.map_or(LogIndex(1), |id| id.index + 1);
         let id = LogId { term: 1, index };
-        let at_ms = BEGIN_MS + index;
+        let at_ms = BEGIN_MS + index.0;
         let applied = self.state.apply(at_ms, &commands);
         let rows: Vec<Row> = applied.writes.iter().flat_map(|w| stored::rows(index, w)).collect();
         self.checkpoint.hash = stored::next_hash(&self.checkpoint.hash, &rows);
@@ -119,7 +119,7 @@ impl Step {
 /// Opens an embedded store in a new directory, which is deleted with the returned guard.
 pub(crate) fn opened() -> (TempDir, Arc<dyn Store>) {
     let dir = TempDir::with_prefix("rustchat-bench-").unwrap();
-    let store = embedded::open(&dir.path().join("data"), 1, None).unwrap();
+    let store = embedded::open(&dir.path().join("data"), NodeId(1), None).unwrap();
     (dir, Arc::new(store))
 }
 

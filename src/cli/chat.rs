@@ -1,18 +1,18 @@
 //! `rustchat chat` with its terminal interface: log file, first login, and what is printed after
 //! the interface closes.
 
-use super::args::{ChatArgs, ConnectArgs};
+use super::chat_args::ChatArgs;
 use super::chat_options::chat_options;
 use super::connect::{ask_about, ask_which, client_config, own_settings, state_dir, user_name};
-use super::first_login;
+use super::connect_args::ConnectArgs;
+use super::first_login::{self, why_a_password};
 use super::outcome::{End, Failure, Kind, Outcome};
+use super::output::warn;
 use crate::telemetry;
 use rustchat_chat::refusal::Refusal;
-use rustchat_chat::text::printable;
-use rustchat_client::device::Device;
 use rustchat_client::{ClientConfig, ClientError};
 use rustchat_tui::chat::{self, ChatOptions, Ended};
-use std::io::{self, IsTerminal, Write};
+use std::io::{self, IsTerminal};
 
 /// Runs the chat until the user quits.
 pub(super) async fn run(args: &ChatArgs) -> Outcome {
@@ -52,7 +52,7 @@ async fn show(args: &ConnectArgs, mut config: ClientConfig, options: ChatOptions
                 return Ok(End::Done);
             }
             Ended::Failed(ClientError::PasswordNeeded) if config.account.password.is_none() => {
-                print_line(&why_a_password(&config));
+                warn(&why_a_password(&config));
                 Box::pin(first_login::log_in(args, &mut config)).await?;
             }
             Ended::Failed(ClientError::NewCluster { server, key }) => {
@@ -69,20 +69,6 @@ async fn show(args: &ConnectArgs, mut config: ClientConfig, options: ChatOptions
     }
 }
 
-/// Explains the password prompt: the user may have logged in on this machine before.
-pub(super) fn why_a_password(config: &ClientConfig) -> String {
-    let name = &config.account.name;
-    let devices = config.state_dir.as_ref().map(|state| Device::look(state, name));
-    let held = devices.and_then(Result::ok).is_some_and(|all| all.iter().any(|d| d.held));
-    match (held, config.account.register) {
-        (true, _) => format!(
-            "{name} is chatting in other windows on this machine. One more needs the password once"
-        ),
-        (false, true) => format!("choose a password for {name}"),
-        (false, false) => format!("{name} is not logged in on this machine yet"),
-    }
-}
-
 /// Lists the messages that are still unsent and stay on this machine.
 fn print_unsent(unsent: &[(u64, String)], name: &str) {
     let count: u64 = unsent.iter().map(|(count, _)| count).sum();
@@ -92,11 +78,5 @@ fn print_unsent(unsent: &[(u64, String)], name: &str) {
     let each: Vec<_> = unsent.iter().map(|(count, to)| format!("{count} for {to}")).collect();
     let (messages, are) = if count == 1 { ("message", "is") } else { ("messages", "are") };
     let text = format!("{count} {messages} not sent yet ({})", each.join(", "));
-    print_line(&format!("{text}; saved here, and {are} sent when {name} starts the chat again"));
-}
-
-/// Prints a message on standard error.
-pub(super) fn print_line(text: &str) {
-    // Ignored: if standard error is closed, there is nowhere left to report to.
-    drop(writeln!(io::stderr().lock(), "rustchat: {}", printable(text)));
+    warn(&format!("{text}; saved here, and {are} sent when {name} starts the chat again"));
 }

@@ -1,15 +1,14 @@
 //! Turns the user's settings into those of the chat screen. Flags override them.
 
-use super::args::ChatArgs;
+use super::chat_args::ChatArgs;
 use super::connect::own_settings;
 use super::outcome::Failure;
 use crate::config::ConfigError;
 use crate::config::chat_settings::ChatSettings;
 use rustchat_tui::chat::ChatOptions;
-use rustchat_tui::chat::layout::Panes;
-use rustchat_tui::chat::lines::Reading;
-use rustchat_tui::chat::notify::{Notifications, NotifyMethod, When};
-use rustchat_tui::chat::settings::{Clock, PresenceChoice, Settings};
+use rustchat_tui::chat::settings::{
+    Clock, Notifications, NotifyMethod, Panes, PresenceChoice, Reading, Settings, When,
+};
 use rustchat_tui::keymap::Keymap;
 use rustchat_tui::theme::Theme;
 use std::path::Path;
@@ -24,21 +23,21 @@ pub(super) fn chat_options(args: &ChatArgs) -> Result<ChatOptions, Failure> {
     let args = args.clone();
     let again = move || {
         let settings = own_settings(&args.connect).and_then(|own| read(&args, &own));
-        settings.map_err(|wrong| wrong.iter().map(short).collect::<Vec<_>>().join("; "))
+        settings.map_err(|errors| errors.iter().map(short).collect::<Vec<_>>().join("; "))
     };
     Ok(ChatOptions { settings, reload: Some(Arc::new(again)), plain })
 }
 
 fn read(args: &ChatArgs, own: &ChatSettings) -> Result<Settings, Vec<ConfigError>> {
-    let mut wrong = Vec::new();
+    let mut errors = Vec::new();
     let usual = Notifications::default();
-    let theme = note(&mut wrong, own.get("theme", theme));
+    let theme = or_record(&mut errors, own.get("theme", theme));
     let notifications = Notifications {
-        via: note(&mut wrong, own.get("notify.via", NotifyMethod::list)).unwrap_or(usual.via),
-        when: note(&mut wrong, own.get("notify.when", When::parse)).unwrap_or(usual.when),
-        preview: note(&mut wrong, own.switch("notify.preview")).unwrap_or(usual.preview),
+        via: or_record(&mut errors, own.get("notify.via", NotifyMethod::list)).unwrap_or(usual.via),
+        when: or_record(&mut errors, own.get("notify.when", When::parse)).unwrap_or(usual.when),
+        preview: or_record(&mut errors, own.switch("notify.preview")).unwrap_or(usual.preview),
     };
-    let mut is_on = |key, usual: bool| note(&mut wrong, own.switch(key)).unwrap_or(usual);
+    let mut is_on = |key, usual: bool| or_record(&mut errors, own.switch(key)).unwrap_or(usual);
     let panes = Panes { bare: is_on("bare", false), no_list: !is_on("sidebar", true) };
     let reading = Reading {
         markdown: is_on("markdown", true),
@@ -47,17 +46,17 @@ fn read(args: &ChatArgs, own: &ChatSettings) -> Result<Settings, Vec<ConfigError
     };
     let mouse = is_on("mouse", false);
     let presence = PresenceChoice {
-        me: note(&mut wrong, own.switch("presence.me")),
-        others: note(&mut wrong, own.switch("presence.others")),
+        me: or_record(&mut errors, own.switch("presence.me")),
+        others: or_record(&mut errors, own.switch("presence.others")),
     };
     let mut keymap = Keymap::default();
     for line in &own.keys {
         let (key, action) = &line.value;
-        wrong.extend(keymap.set(key, action).err().map(|why| line.origin.wrong(why)));
+        errors.extend(keymap.set(key, action).err().map(|why| line.origin.error(why)));
     }
     let settings = Settings {
         theme: args.theme.clone().or(theme),
-        clock: note(&mut wrong, own.get("time", Clock::new)).unwrap_or_default(),
+        clock: or_record(&mut errors, own.get("time", Clock::new)).unwrap_or_default(),
         mouse,
         panes,
         reading,
@@ -66,13 +65,13 @@ fn read(args: &ChatArgs, own: &ChatSettings) -> Result<Settings, Vec<ConfigError
         keymap,
         warnings: own.warnings.iter().map(short).collect(),
     };
-    if wrong.is_empty() { Ok(settings) } else { Err(wrong) }
+    if errors.is_empty() { Ok(settings) } else { Err(errors) }
 }
 
 /// Returns the value, or records the error.
-fn note<T>(wrong: &mut Vec<ConfigError>, value: Result<Option<T>, ConfigError>) -> Option<T> {
+fn or_record<T>(errors: &mut Vec<ConfigError>, value: Result<Option<T>, ConfigError>) -> Option<T> {
     value.unwrap_or_else(|why| {
-        wrong.push(why);
+        errors.push(why);
         None
     })
 }

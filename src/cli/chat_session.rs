@@ -1,16 +1,16 @@
 //! Shared by the commands for chat users: logging in, receiving events and printing messages.
 
-use super::args::{ChatArgs, ConnectArgs};
-use super::chat;
+use super::chat_args::ChatArgs;
 use super::connect::{ask_password, ask_which, client_config};
+use super::connect_args::ConnectArgs;
+use super::first_login;
 use super::outcome::{Failure, Kind};
-use super::output::file;
+use super::output::{file, warn};
 use rustchat_chat::ids::{ConversationId, UserId};
 use rustchat_chat::message::Run;
 use rustchat_chat::name::{FullName, RoomName};
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::text::{printable, printable_json};
-pub(super) use rustchat_chat::time::rfc3339;
 use rustchat_chat::write::Kind as ConversationKind;
 use rustchat_client::{
     Client, ClientConfig, ClientError, ClientEvent, Connection, ConversationInfo, StartOptions,
@@ -78,12 +78,12 @@ impl ScriptClient {
         loop {
             match Self::log_in(config.clone(), options, started).await {
                 Err(ClientError::PasswordNeeded) if config.account.password.is_none() => {
-                    chat::print_line(&chat::why_a_password(&config));
+                    warn(&first_login::why_a_password(&config));
                     ask_password(connect, &mut config.account).await?;
                 }
                 Err(ClientError::Refused(Refusal::NameTaken)) => {
                     let name = &config.account.name;
-                    super::first_login::check_reserved(name)?;
+                    first_login::check_reserved(name)?;
                     let text = format!(
                         "the name {name} is taken: it is registered already, with another password"
                     );
@@ -153,7 +153,7 @@ impl ScriptClient {
                 self.events.recv().await.ok_or(ClientError::Closed)?
             }
         };
-        self.note(&event)?;
+        self.on_event(&event)?;
         Ok(event)
     }
 
@@ -163,12 +163,12 @@ impl ScriptClient {
         self.live |= event.is_none();
         let event = event.or_else(|| self.events.try_recv().ok());
         if let Some(event) = &event {
-            self.note(event)?;
+            self.on_event(event)?;
         }
         Ok(event)
     }
 
-    fn note(&mut self, event: &ClientEvent) -> Result<(), Failure> {
+    fn on_event(&mut self, event: &ClientEvent) -> Result<(), Failure> {
         match event {
             ClientEvent::Conversation(info) => {
                 self.conversations.insert(info.id, info.clone());
@@ -187,7 +187,7 @@ impl ScriptClient {
     fn print_warnings(&mut self) {
         for text in self.client.take_warnings() {
             if self.warned.insert(text.clone()) {
-                chat::print_line(&format!("warning: {text}"));
+                warn(&format!("warning: {text}"));
             }
         }
     }
@@ -243,7 +243,7 @@ pub(super) async fn join(client: &Client, room: &str) -> Result<ConversationId, 
             Err(ClientError::Timeout) => {}
             Err(ClientError::Refused(why @ Refusal::NotUpgraded)) => {
                 if !std::mem::replace(&mut warned, true) {
-                    chat::print_line(&format!("{room}: {why}; trying again"));
+                    warn(&format!("{room}: {why}; trying again"));
                 }
                 tokio::time::sleep(RETRY_DELAY).await;
             }
@@ -275,7 +275,7 @@ fn warn_connection(connection: &Connection, last_warning: &mut Option<String>) {
             if let Some(via) = via {
                 let home = printable(cluster);
                 let by = printable(&via.cluster);
-                let node_id = via.seat;
+                let node_id = via.node_id();
                 // Ignored: if standard error is closed, there is nowhere left to report to.
                 drop(writeln!(io::stderr().lock(), "rustchat: {home} via {by} n{node_id}"));
             }
@@ -357,7 +357,9 @@ pub(super) fn print_line(
 #[cfg(test)]
 mod tests {
     use super::*;
+    use rustchat_chat::ids::Seq;
     use rustchat_chat::note::Note;
+    use rustchat_chat::time::rfc3339;
     use rustchat_report::message_object::note_of;
 
     fn message(text: Option<&str>) -> MessageObject<'_> {
@@ -366,7 +368,7 @@ mod tests {
         let at = rfc3339(1_700_000_000_123);
         let from = "alice";
         let to = "bob";
-        let seq = 4;
+        let seq = Seq(4);
         MessageObject { at, conversation, from, id, seq, text, to, ..MessageObject::default() }
     }
 

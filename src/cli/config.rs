@@ -1,6 +1,6 @@
 //! `rustchat config`: checks a server's configuration, or shows the effective settings.
 
-use super::effective::{Effective, Row};
+use super::effective_config::{Effective, Row};
 use super::outcome::{End, Failure, Outcome};
 use super::output::output;
 use super::setting_args::{AFTER_HELP, SettingArgs};

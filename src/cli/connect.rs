@@ -1,10 +1,10 @@
 //! Turns command line options into what the client library needs: names, addresses, passwords and
 //! cluster keys.
 
-use super::args::{ConnectArgs, SeekArgs, TargetArgs, TrustArgs};
+use super::connect_args::{ConnectArgs, SeekArgs, TargetArgs, TrustArgs};
 use super::installed::{Machine, named_file};
 use super::outcome::{Failure, Kind};
-use super::{chat, first_login};
+use super::output::warn;
 use crate::config::chat_settings::ChatSettings;
 use crate::config::{self, ConfigError};
 use rustchat_chat::ids::ClusterId;
@@ -13,10 +13,11 @@ use rustchat_chat::text::printable;
 use rustchat_client::device::Device;
 use rustchat_client::security::Pins;
 use rustchat_client::{Account, ClientConfig, ClientError, Finding, stand_in, status};
-use rustchat_net::dns::{self as names, NoAddress};
+use rustchat_net::dns as names;
+use rustchat_net::dns::NoAddress;
 use rustchat_net::security::Security;
 use rustchat_net::tls::{self, Fingerprint, KeysError};
-use rustchat_wire::message::place;
+use rustchat_wire::message::host_port;
 use std::io::{self, BufRead, IsTerminal, Write};
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
@@ -25,18 +26,20 @@ use tokio::process::Command;
 
 /// How long to check whether a server's name exists before the command starts.
 const DNS_TIMEOUT: Duration = Duration::from_secs(1);
+/// The file with the name of the last user. No user's directory can have this name.
+pub(super) const LAST_USER: &str = ".user";
 
 /// Builds the client's configuration, with a password only if a file provides one. A device with a
 /// token needs none, so [`ask_password`] asks for it later, when the client returns
 /// [`rustchat_client::ClientError::PasswordNeeded`].
 pub(super) fn client_config(args: &ConnectArgs) -> Result<ClientConfig, Failure> {
     let settings = own_settings(args)?;
-    settings.warnings.iter().for_each(|warning| chat::print_line(&warning.to_string()));
+    settings.warnings.iter().for_each(|warning| warn(&warning.to_string()));
     let Some(named) = user_name(args, &settings)? else {
         return Err(Failure::usage("no user name: give one with --user NAME"));
     };
     let (name, home) = user(&named)?;
-    let own = settings.path("password_file").filter(|_| is_own(args, &settings));
+    let own = if is_own(args, &settings) { settings.path("password_file") } else { None };
     let file = args.password_file.clone().or(own);
     let password = file.as_deref().map(password_from).transpose()?;
     let invite = args.invite.clone();
@@ -64,7 +67,7 @@ pub(super) fn user_name(
 ) -> Result<Option<String>, Failure> {
     let state = state_dir(args)?;
     let named = args.user.clone().or_else(|| settings.text("user"));
-    if let Some(name) = named.or_else(|| first_login::last_user(&state)) {
+    if let Some(name) = named.or_else(|| last_user(&state)) {
         return Ok(Some(name));
     }
     let users = Device::users(&state)?;
@@ -157,9 +160,10 @@ impl TrustArgs {
         let machine = Machine::find(nodes)?;
         let plain = self.insecure_plain || (machine.is_plain() && self.fingerprint.is_none());
         let given = Security { plain, ..self.security() };
-        let Some(keys) = machine.keys().filter(|_| !given.plain && given.expected.is_none()) else {
+        if given.plain || given.expected.is_some() {
             return Ok(given);
-        };
+        }
+        let Some(keys) = machine.keys() else { return Ok(given) };
         match tls::authority_of(&keys) {
             Ok(key) => Ok(given.expecting(Some(key))),
             Err(KeysError::Missing(_)) => Ok(given),
@@ -221,7 +225,9 @@ pub(super) async fn ask_which(config: &mut ClientConfig) -> Result<(), Failure> 
     if !confirm(question).await? {
         return Ok(());
     }
-    if let Some(state) = config.state_dir.as_ref().filter(|_| !other.copy) {
+    if !other.copy
+        && let Some(state) = &config.state_dir
+    {
         Device::leave(state, &config.account.name, other.known_id)?;
     }
     config.finding.cluster = Some(other.cluster.to_string());
@@ -281,7 +287,7 @@ pub(super) async fn ask_password(args: &ConnectArgs, account: &mut Account) -> R
 /// The `password_command` of the user's settings.
 pub(super) fn password_command(args: &ConnectArgs) -> Result<Option<String>, Failure> {
     let settings = own_settings(args)?;
-    Ok(settings.text("password_command").filter(|_| is_own(args, &settings)))
+    Ok(if is_own(args, &settings) { settings.text("password_command") } else { None })
 }
 
 /// Runs a command that prints the password in its first line.
@@ -341,7 +347,7 @@ pub(super) fn targets(args: &TargetArgs) -> Result<Vec<String>, Failure> {
         return Ok(args.node.clone());
     }
     let nodes = Machine::find(args.nodes.as_deref())?.nodes()?;
-    Ok(nodes.nodes.iter().map(|n| place(&n.host, n.client)).collect())
+    Ok(nodes.nodes.iter().map(|n| host_port(&n.host, n.client)).collect())
 }
 
 /// Like [`targets`]. If neither an option nor a file names a server, finds a cluster on the
@@ -386,4 +392,10 @@ fn known_key(cluster: Option<&str>) -> Option<Fingerprint> {
     let state = state.or_else(|| config::dirs::state().ok())?;
     let pins = Pins::load(Some(&state)).ok()?;
     pins.named(cluster?).next()
+}
+
+/// The user who chatted last on this machine.
+pub(super) fn last_user(state: &Path) -> Option<String> {
+    let text = std::fs::read_to_string(state.join(LAST_USER)).ok()?;
+    Some(text.trim().to_owned()).filter(|name| !name.is_empty())
 }

@@ -1,22 +1,22 @@
 //! `rustchat dash`: the administrator's dashboard, or one plain frame of it if there is no
 //! terminal.
 
-use super::args::DashArgs;
 use super::connect::find_targets;
-use super::operate::args::AdminArgs;
-use super::operate::{AdminReply, log_in, send_order};
+use super::connect_args::{SeekArgs, TargetArgs};
+use super::operate::api::{AdminReply, log_in, send_order};
+use super::operate::args::{AdminArgs, OperatorArgs};
 use super::outcome::{End, Failure, Kind, Outcome};
 use super::output::output;
 use super::status::end;
 use crate::{config, telemetry};
+use clap::Args;
 use rustchat_tui::dash::admin::{Action, ActionRunner};
 use rustchat_tui::dash::record::{Round, read_all};
-use rustchat_tui::dash::update::Model;
-use rustchat_tui::dash::{self, Setup, view};
+use rustchat_tui::dash::{self, Model, Setup, view};
 use serde_json::{Value, json};
 use std::fs::File;
 use std::io::{self, IsTerminal, Write};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -25,11 +25,37 @@ const ANSWER_TIMEOUT: Duration = Duration::from_secs(2);
 /// Width of a single frame if `COLUMNS` is not set.
 const COLUMNS: usize = 120;
 
+#[derive(Clone, Debug, Args)]
+pub struct DashArgs {
+    #[command(flatten)]
+    pub target: TargetArgs,
+    #[command(flatten)]
+    pub seek: SeekArgs,
+    /// Print one plain frame and exit with the same codes as `status`
+    #[arg(long)]
+    pub once: bool,
+    /// Allow changes: T transfer, D drain, M promote, X remove; each asks for confirmation. Changes
+    /// go to this admin address of a server on this machine [default: from nodes.conf]
+    #[arg(long, value_name = "HOST:PORT", num_args = 0..=1, conflicts_with_all = ["once", "replay"])]
+    pub admin: Option<Option<String>>,
+    /// Record all answers in this new file, one JSON object per line
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["once", "replay"])]
+    pub record: Option<PathBuf>,
+    /// Replay a recorded file instead of asking servers; with --once, print its last frame
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["node", "nodes"])]
+    pub replay: Option<PathBuf>,
+    /// Colour theme: auto, dark, light, mono or plain [default: what suits the terminal]
+    #[arg(long, value_name = "THEME", env = "RUSTCHAT_THEME")]
+    pub theme: Option<String>,
+    #[command(flatten)]
+    pub operator: OperatorArgs,
+}
+
 /// Shows the dashboard until the user quits, or prints it once.
 pub(super) async fn run(args: &DashArgs) -> Outcome {
     let replay = args.replay.as_deref().map(recorded).transpose()?;
     let once = args.once || !(io::stdin().is_terminal() && io::stdout().is_terminal());
-    if let (true, Some(rounds)) = (once, replay.clone()) {
+    if once && let Some(rounds) = replay {
         return print(&dash::replayed(rounds));
     }
     let (addresses, security) = match replay {
@@ -105,6 +131,6 @@ fn recorded(file: &Path) -> Result<Vec<Round>, Failure> {
 
 /// Creates the file for a recording. Fails if it exists.
 fn recording(file: &Path) -> Result<File, Failure> {
-    let made = File::options().write(true).create_new(true).open(file);
-    made.map_err(|why| Failure::text(Kind::Io, format!("{}: {why}", file.display())))
+    let created = File::options().write(true).create_new(true).open(file);
+    created.map_err(|why| Failure::text(Kind::Io, format!("{}: {why}", file.display())))
 }

@@ -1,17 +1,20 @@
 //! `rustchat events`: merges the events of all servers into one history. Administrators also get
 //! the audit trail. Works without a leader.
 
-use super::args::{EventsArgs, KindName};
 use super::connect::find_targets;
+use super::connect_args::{SeekArgs, TargetArgs};
 use super::installed::Machine;
-use super::operate::args::AdminArgs;
+use super::operate::args::{AdminArgs, OperatorArgs};
 use super::operate::audit::AuditReader;
 use super::outcome::{End, Failure, Kind, Outcome};
-use super::output::reader_left;
+use super::output::reader_closed;
 use super::signals::Signals;
 use crate::config::SINGLE_CLIENT_PORT;
+use clap::Args;
 use futures::future::join_all;
+use rustchat_chat::ids::NodeId;
 use rustchat_chat::text::{printable, printable_json};
+use rustchat_chat::units::duration;
 use rustchat_net::security::Security;
 use rustchat_net::survey::{ask, ask_all, read_back};
 use rustchat_os::clock::now_ms;
@@ -34,6 +37,54 @@ const AUDIT_SINCE: Duration = Duration::from_secs(86_400);
 /// Time limit for a page of the audit trail that was asked for.
 const AUDIT_TIMEOUT: Duration = Duration::from_secs(20);
 
+#[derive(Clone, Debug, Args)]
+pub struct EventsArgs {
+    #[command(flatten)]
+    pub target: TargetArgs,
+    #[command(flatten)]
+    pub seek: SeekArgs,
+    /// Print one JSON object per line
+    #[arg(long)]
+    pub json: bool,
+    /// Keep printing new events until interrupted
+    #[arg(long)]
+    pub follow: bool,
+    /// Only events of this last period: 1h, 15m, 90s
+    #[arg(long, value_name = "TIME", value_parser = duration)]
+    pub since: Option<Duration>,
+    /// Only events of these kinds [default: all]
+    #[arg(long, value_name = "KIND", value_enum, value_delimiter = ',')]
+    pub kind: Vec<KindName>,
+    /// Admin address of a server on this machine, for the audit trail [default: from nodes.conf]
+    #[arg(long, value_name = "HOST:PORT")]
+    pub admin: Vec<String>,
+    #[command(flatten)]
+    pub operator: OperatorArgs,
+    /// How long to wait for the answer of a server
+    #[arg(long, value_name = "TIME", default_value = "2s", value_parser = duration)]
+    pub timeout: Duration,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
+pub enum KindName {
+    /// Elections, leaders, and why leadership changed
+    Election,
+    /// Members added or removed, servers started, stopped or drained
+    Member,
+    /// Disks and databases
+    Disk,
+    /// Links to other clusters
+    Link,
+    /// The audit trail, for administrators: admin, login and refused; without --since, of one day
+    Audit,
+    /// Admin commands
+    Admin,
+    /// Logins and registrations
+    Login,
+    /// Logins and admin commands that were not allowed
+    Refused,
+}
+
 /// Prints the events of all servers. Names servers that do not answer on standard error, since
 /// events that only they know are missing.
 pub(super) async fn run(args: &EventsArgs) -> Outcome {
@@ -45,11 +96,11 @@ pub(super) async fn run(args: &EventsArgs) -> Outcome {
     };
     let mut timeline = Timeline::of_whole_past();
     for row in &rows {
-        timeline.take(row);
+        timeline.add_events(row);
     }
     if let Some(since) = args.since {
         tokio::select! {
-            () = read_back(&rows, &mut timeline, ago(since), (args.timeout, security)) => {}
+            () = read_back(&rows, &mut timeline, ago(since), args.timeout, security) => {}
             () = signals.next() => return Ok(End::Done),
         }
     }
@@ -63,7 +114,7 @@ pub(super) async fn run(args: &EventsArgs) -> Outcome {
         return Ok(End::Done);
     }
     if args.follow {
-        return follow((args, security), rows, (timeline, trail), printer, signals).await;
+        return follow(args, security, rows, timeline, trail, printer, signals).await;
     }
     let silent: Vec<_> = rows.iter().filter(|row| row.fresh().is_none()).collect();
     for row in &silent {
@@ -81,20 +132,22 @@ pub(super) async fn run(args: &EventsArgs) -> Outcome {
 
 /// Polls for new events until a signal arrives or the reader of standard output has closed it.
 async fn follow(
-    (args, security): (&EventsArgs, Security),
+    args: &EventsArgs,
+    security: Security,
     rows: Vec<NodeReport>,
-    (mut timeline, mut trail): (Timeline, AuditTrail),
+    mut timeline: Timeline,
+    mut trail: AuditTrail,
     printer: Printer,
     mut signals: Signals,
 ) -> Outcome {
-    let mut node_ids: BTreeMap<String, Option<u32>> =
-        rows.into_iter().map(|row| (row.addr, row.seat)).collect();
-    let mut left = pin!(reader_left());
+    let mut node_ids: BTreeMap<String, Option<NodeId>> =
+        rows.into_iter().map(|row| (row.addr, row.node_id)).collect();
+    let mut output_closed = pin!(reader_closed());
     loop {
         tokio::select! {
             () = tokio::time::sleep(POLL_INTERVAL) => {}
             () = signals.next() => return Ok(End::Done),
-            () = &mut left => return Ok(End::Done),
+            () = &mut output_closed => return Ok(End::Done),
         }
         let questions = node_ids.iter().map(|(addr, node_id)| {
             let after = node_id.and_then(|node_id| timeline.last_id(node_id)).unwrap_or(0);
@@ -108,13 +161,13 @@ async fn follow(
             records = trail.read(&rows, &printer) => records?,
             () = signals.next() => return Ok(End::Done),
         };
-        let mut new: BTreeSet<(u32, u64)> = BTreeSet::new();
+        let mut new: BTreeSet<(NodeId, u64)> = BTreeSet::new();
         for row in rows {
-            new.extend(timeline.take(&row).iter().map(|event| (event.seat, event.id)));
+            new.extend(timeline.add_events(&row).iter().map(|event| (event.node_id(), event.id)));
             learn(&mut node_ids, &row);
         }
         let mut entries = timeline.entries();
-        entries.retain(|entry| new.contains(&(entry.event.seat, entry.event.id)));
+        entries.retain(|entry| new.contains(&(entry.event.node_id(), entry.event.id)));
         if !printer.print(entries, &records, &timeline)? {
             return Ok(End::Done);
         }
@@ -122,12 +175,12 @@ async fn follow(
 }
 
 /// Adds new members to the servers that are polled.
-fn learn(node_ids: &mut BTreeMap<String, Option<u32>>, row: &NodeReport) {
+fn learn(node_ids: &mut BTreeMap<String, Option<NodeId>>, row: &NodeReport) {
     let Some(status) = row.fresh() else { return };
-    node_ids.insert(row.addr.clone(), Some(status.seat));
+    node_ids.insert(row.addr.clone(), Some(status.node_id()));
     for server in &status.servers {
-        if !node_ids.values().any(|node_id| *node_id == Some(server.seat)) {
-            node_ids.insert(server.for_clients(), Some(server.seat));
+        if !node_ids.values().any(|node_id| *node_id == Some(server.node_id())) {
+            node_ids.insert(server.for_clients(), Some(server.node_id()));
         }
     }
 }
@@ -139,17 +192,17 @@ struct AuditTrail {
     /// be read.
     is_required: bool,
     /// Node IDs of the servers whose trail was reported as missing.
-    missing: BTreeSet<u32>,
+    missing: BTreeSet<NodeId>,
 }
 
 impl AuditTrail {
     async fn open(args: &EventsArgs, rows: &[NodeReport]) -> Result<Self, Failure> {
         let kinds = [EventKind::Admin, EventKind::Login, EventKind::Refused];
-        let is_wanted = kinds.into_iter().any(|kind| selects(&args.kind, Some(kind)));
+        let is_selected = kinds.into_iter().any(|kind| selects(&args.kind, Some(kind)));
         let is_named = args.operator.operator.is_some() || !args.admin.is_empty();
-        let is_required = is_wanted && (is_named || !args.kind.is_empty());
+        let is_required = is_selected && (is_named || !args.kind.is_empty());
         let mut trail = Self { reader: None, is_required, missing: BTreeSet::new() };
-        if is_required || (is_wanted && may_run_here(args, rows)) {
+        if is_required || (is_selected && may_run_here(args, rows)) {
             let mut operator = args.operator.clone();
             if operator.server.is_empty() {
                 let up = rows.iter().filter(|row| row.fresh().is_some());
@@ -177,16 +230,16 @@ impl AuditTrail {
             let Some(reader) = &mut self.reader else { break };
             let take = |record: Record| {
                 if selects(&printer.kinds, Some(record.kind.event())) {
-                    all.push((record.event(server.seat), record));
+                    all.push((record.event(server.node_id()), record));
                 }
             };
             let Err(why) = reader.read(server, take).await else { continue };
             match (why.kind, self.is_required) {
                 (Kind::Auth, true) => return Err(why),
                 (Kind::Auth, false) => self.reader = None,
-                (_, true) if self.missing.insert(server.seat) => {
+                (_, true) if self.missing.insert(server.node_id()) => {
                     let text =
-                        format!("the audit trail of server {} is missing: {why}", server.seat);
+                        format!("the audit trail of server {} is missing: {why}", server.node_id());
                     drop(writeln!(io::stderr().lock(), "rustchat: {}", printable(&text)));
                 }
                 _ => {}
@@ -236,7 +289,7 @@ impl Printer {
         Self { json: args.json, from_ms: args.since.map_or(0, ago), kinds: args.kind.clone() }
     }
 
-    fn wants(&self, entry: &TimelineEntry<'_>) -> bool {
+    fn is_printed(&self, entry: &TimelineEntry<'_>) -> bool {
         selects(&self.kinds, entry.event.kind.known()) && entry.at_ms >= self.from_ms
     }
 
@@ -253,7 +306,7 @@ impl Printer {
         }
         all.sort_by_key(|(entry, _)| entry.at_ms);
         let mut out = io::stdout().lock();
-        for (entry, record) in all.iter().filter(|(entry, _)| self.wants(entry)) {
+        for (entry, record) in all.iter().filter(|(entry, _)| self.is_printed(entry)) {
             let text = if self.json { json(entry, *record) } else { line(entry) };
             match writeln!(out, "{text}") {
                 Err(why) if why.kind() == io::ErrorKind::BrokenPipe => return Ok(false),

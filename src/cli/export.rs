@@ -1,7 +1,7 @@
 //! `rustchat export CONVERSATION`: writes a conversation as a timeline for a post-mortem.
 
-use super::args::ConnectArgs;
 use super::chat_session::{self, ScriptClient};
+use super::connect_args::ConnectArgs;
 use super::outcome::{End, Failure, Kind, Outcome};
 use super::output::output;
 use super::signals::Signals;
@@ -52,7 +52,7 @@ pub enum FormatName {
 
 /// Exits with 1 if events may be missing, because a server does not answer.
 pub(super) async fn run(args: &ExportArgs) -> Outcome {
-    let place = chat_session::full_name("the conversation", &args.conversation)?;
+    let conversation = chat_session::full_name("the conversation", &args.conversation)?;
     let from_ms = time("--since", args.since.as_deref())?.unwrap_or(0);
     let to_ms = time("--until", args.until.as_deref())?.unwrap_or(u64::MAX);
     if from_ms >= to_ms {
@@ -63,11 +63,11 @@ pub(super) async fn run(args: &ExportArgs) -> Outcome {
         FormatName::Json => Format::Json,
         FormatName::Text => Format::Text,
     };
-    let order = ExportRequest { place, own_name: String::new(), from_ms, to_ms, format };
+    let request = ExportRequest { conversation, own_name: String::new(), from_ms, to_ms, format };
     let mut signals = Signals::new()?;
     let mut started = None;
     let result = tokio::select! {
-        result = write(args, order, &mut started) => result,
+        result = write(args, request, &mut started) => result,
         () = signals.next() => Err(Failure::text(Kind::Again, "stopped by a signal")),
     };
     if let Some(client) = started {
@@ -87,14 +87,14 @@ fn time(option: &str, text: Option<&str>) -> Result<Option<u64>, Failure> {
 }
 
 /// Stores the client in `started`, so that the caller can close it.
-async fn write(args: &ExportArgs, order: ExportRequest, started: &mut Option<Client>) -> Outcome {
-    let mut talk = ScriptClient::start_as(&args.connect, &StartOptions::new(), started).await?;
-    let order = ExportRequest { own_name: talk.name.clone(), ..order };
-    let client = talk.client.clone();
+async fn write(args: &ExportArgs, request: ExportRequest, started: &mut Option<Client>) -> Outcome {
+    let mut session = ScriptClient::start_as(&args.connect, &StartOptions::new(), started).await?;
+    let request = ExportRequest { own_name: session.name.clone(), ..request };
+    let client = session.client.clone();
     let writing = async {
         match &args.output {
-            Some(file) => export_to(&client, &order, file).await,
-            None => export(&client, &order, &mut output()).await,
+            Some(file) => export_to(&client, &request, file).await,
+            None => export(&client, &request, &mut output()).await,
         }
     };
     let mut writing = pin!(writing);
@@ -102,7 +102,7 @@ async fn write(args: &ExportArgs, order: ExportRequest, started: &mut Option<Cli
         tokio::select! {
             exported = &mut writing => break exported.map_err(|why| failure(args, why))?,
             // The client stops reading unless its events are drained.
-            event = talk.next() => drop(event?),
+            event = session.next() => drop(event?),
         }
     };
     for server in &exported.silent {

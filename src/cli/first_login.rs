@@ -2,10 +2,12 @@
 //! register a new name, and remembers the user.
 
 use super::account::try_log_in;
-use super::args::ConnectArgs;
-use super::chat::print_line;
-use super::connect::{ask, ask_line, ask_password, confirm, password_command};
+use super::connect::{
+    LAST_USER, ask, ask_line, ask_password, confirm, last_user, password_command,
+};
+use super::connect_args::ConnectArgs;
 use super::outcome::{Failure, Kind};
+use super::output::warn;
 use rustchat_chat::name::{FullName, UserName};
 use rustchat_chat::refusal::Refusal;
 use rustchat_client::device::Device;
@@ -15,20 +17,12 @@ use std::path::Path;
 use std::time::Duration;
 use tokio::time::timeout;
 
-/// The file with the name of the last user. No user's directory can have this name.
-const LAST_USER: &str = ".user";
 /// How often a name or a password may be typed.
 const ATTEMPTS: usize = 5;
 /// Time limit for the logins. After it, the chat opens and keeps retrying.
 const LOGIN_TIMEOUT: Duration = Duration::from_secs(15);
 /// Time limit for the login of a second device.
 const SECOND_LOGIN_TIMEOUT: Duration = Duration::from_secs(5);
-
-/// The user who chatted last on this machine.
-pub(super) fn last_user(state: &Path) -> Option<String> {
-    let text = std::fs::read_to_string(state.join(LAST_USER)).ok()?;
-    Some(text.trim().to_owned()).filter(|name| !name.is_empty())
-}
 
 /// Remembers a user who is logged in on this machine. Errors are only logged: the next chat asks
 /// for the name.
@@ -53,7 +47,7 @@ pub(super) async fn ask_name() -> Result<String, Failure> {
         let name = if typed.is_empty() { account.clone().unwrap_or_default() } else { typed };
         match FullName::fold(&name) {
             Ok(_) => return Ok(name),
-            Err(why) => print_line(&why.to_string()),
+            Err(why) => warn(&why.to_string()),
         }
     }
     Err(Failure::usage("no user name: give one with --user NAME"))
@@ -82,7 +76,7 @@ pub(super) async fn log_in(args: &ConnectArgs, config: &mut ClientConfig) -> Res
             }
             Refusal::NameTaken => {
                 check_reserved(&name)?;
-                print_line(&format!("{name} is registered already, with another password"));
+                warn(&format!("{name} is registered already, with another password"));
                 config.account.register = false;
             }
             Refusal::InvitationNeeded if config.account.invite.is_none() => {
@@ -121,7 +115,7 @@ async fn offer_registration(config: &mut ClientConfig) -> Result<bool, Failure> 
     }
     let again = ask("Repeat the password: ".to_owned(), None).await?;
     if config.account.password.as_ref() != Some(&again) {
-        print_line("the two passwords differ");
+        warn("the two passwords differ");
         return Ok(false);
     }
     config.account.register = true;
@@ -146,4 +140,18 @@ async fn enroll(config: &ClientConfig) -> Result<(), ClientError> {
     }
     client.close().await;
     Ok(())
+}
+
+/// Explains the password prompt: the user may have logged in on this machine before.
+pub(super) fn why_a_password(config: &ClientConfig) -> String {
+    let name = &config.account.name;
+    let devices = config.state_dir.as_ref().map(|state| Device::look(state, name));
+    let is_in_use = devices.and_then(Result::ok).is_some_and(|all| all.iter().any(|d| d.held));
+    match (is_in_use, config.account.register) {
+        (true, _) => format!(
+            "{name} is chatting in other windows on this machine. One more needs the password once"
+        ),
+        (false, true) => format!("choose a password for {name}"),
+        (false, false) => format!("{name} is not logged in on this machine yet"),
+    }
 }

@@ -1,17 +1,21 @@
 //! Finds the cluster and the server that a command is about: by `--nodes`, else `RUSTCHAT_NODES`,
 //! else `./nodes.conf`, else the configuration file of the server that is installed here.
 
-use super::effective::keys_beside;
 use super::outcome::Failure;
-use super::service;
 use super::setting_args::SettingArgs;
+use crate::config::dirs::keys_beside;
 use crate::config::founded::{self, Founded, absolute};
 use crate::config::settings::{DEFAULT_FILE, Given, Settings, Sources};
 use crate::config::{self, ConfigError, Node, Nodes, StoreUrl, own_node};
-use rustchat_wire::message::place;
+use rustchat_chat::ids::NodeId;
+use rustchat_wire::message::host_port;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 
+/// Configuration directory of an installed server.
+pub(super) const CONFIG_DIR: &str = "/etc/rustchat";
+/// The systemd unit's directory for data.
+pub(super) const STATE_DIR: &str = "/var/lib/rustchat";
 const NODES_VARIABLE: &str = "RUSTCHAT_NODES";
 
 /// What this machine knows about a cluster and its own server.
@@ -59,7 +63,7 @@ impl Machine {
     pub(super) fn own<'n>(
         &self,
         nodes: &'n Nodes,
-        given: Option<u32>,
+        given: Option<NodeId>,
     ) -> Result<&'n Node, Failure> {
         Ok(own_node::find(nodes, given.or(self.setting(|s| &s.node)), &own_node::System)?)
     }
@@ -71,10 +75,10 @@ impl Machine {
             // `host` may be the address of a router, which does not forward from the inside.
             Ok(own) => Ok(match own.listen.parse() {
                 Ok(ip) => SocketAddr::new(reachable(ip), own.client).to_string(),
-                Err(_) => place(&own.listen, own.client),
+                Err(_) => host_port(&own.listen, own.client),
             }),
             Err(why) => {
-                nodes.nodes.first().map(|first| place(&first.host, first.client)).ok_or(why)
+                nodes.nodes.first().map(|first| host_port(&first.host, first.client)).ok_or(why)
             }
         }
     }
@@ -98,7 +102,7 @@ impl Machine {
     }
 
     /// Fails if the data directory in the settings belongs to a server other than `node_id`.
-    pub(super) fn check_is_of(&self, node_id: u32) -> Result<(), Failure> {
+    pub(super) fn check_is_of(&self, node_id: NodeId) -> Result<(), Failure> {
         match self.setting(|s| &s.node) {
             Some(own) if own != node_id && self.setting(|s| &s.data).is_some() => {
                 let text = format!("the settings are those of server {own}");
@@ -109,20 +113,19 @@ impl Machine {
     }
 
     /// The data directory of a server on this machine.
-    pub(super) fn data(&self, nodes: &Nodes, node_id: u32) -> Result<PathBuf, Failure> {
+    pub(super) fn data(&self, nodes: &Nodes, node_id: NodeId) -> Result<PathBuf, Failure> {
         if let Some(dir) = self.setting(|s| &s.data) {
             return Ok(dir);
         }
         // A unit may name the directory by a flag or a variable, which no other process sees.
-        let keys = self.keys().filter(|_| self.settings.is_some());
-        let noted = keys.and_then(|keys| Founded::read(&founded::beside_keys(&keys, node_id)));
-        if let Some(noted) = noted.filter(|n| n.cluster == nodes.cluster && n.data.is_absolute()) {
-            return Ok(noted.data);
+        let keys = if self.settings.is_some() { self.keys() } else { None };
+        let record = keys.and_then(|keys| Founded::read(&founded::beside_keys(&keys, node_id)));
+        if let Some(record) = record.filter(|n| n.cluster == nodes.cluster && n.data.is_absolute())
+        {
+            return Ok(record.data);
         }
         if self.is_service() {
-            return Ok(Path::new(service::STATE_DIR)
-                .join(&nodes.cluster)
-                .join(node_id.to_string()));
+            return Ok(Path::new(STATE_DIR).join(&nodes.cluster).join(node_id.to_string()));
         }
         Ok(config::dirs::data(&nodes.cluster, node_id)?)
     }
@@ -130,7 +133,7 @@ impl Machine {
     /// Whether the server is the one that the systemd unit starts.
     pub(super) fn is_service(&self) -> bool {
         let file = self.settings.as_ref().and_then(|settings| settings.file.as_deref());
-        file == Some(Path::new(DEFAULT_FILE)) && Path::new(service::STATE_DIR).is_dir()
+        file == Some(Path::new(DEFAULT_FILE)) && Path::new(STATE_DIR).is_dir()
     }
 
     /// Admin addresses of the servers that may run on this machine.
@@ -170,7 +173,7 @@ pub(super) fn sources() -> Sources {
 /// The `nodes.conf` that was given, else that of the environment, else the one in the current
 /// directory.
 pub(super) fn named_file(given: Option<&Path>) -> Option<PathBuf> {
-    // Not read by clap, for which a variable conflicts with arguments, and an empty one is wrong.
+    // Read by hand: clap would report a conflict with the arguments, and reject an empty value.
     let variable = std::env::var_os(NODES_VARIABLE).filter(|file| !file.is_empty());
     given_or_here(given.map(Path::to_path_buf).or_else(|| variable.map(PathBuf::from)))
 }
@@ -218,7 +221,7 @@ mod tests {
             assert_eq!(own.own_address().unwrap(), "127.0.0.1:7103");
             assert_eq!(own.admin_addresses().unwrap(), ["127.0.0.1:9"]);
             assert_eq!(own.keys(), Some("/k".into()));
-            assert_eq!(own.data(&own.nodes().unwrap(), 3).unwrap(), Path::new("/srv/3"));
+            assert_eq!(own.data(&own.nodes().unwrap(), NodeId(3)).unwrap(), Path::new("/srv/3"));
         }
         let other = machine(dir.path(), settings, Some("other.conf")).unwrap();
         assert_eq!(other.own_address().unwrap(), "127.0.0.1:7101");

@@ -1,13 +1,14 @@
 //! `rustchat keys`: creates the keys of a cluster and its servers, and manages the clusters that
 //! clients on this machine trust.
 
-use super::effective::keys_of_data;
+use super::connect_args::node_id_parser;
 use super::installed::{Machine, named_file};
 use super::outcome::{End, Failure, Kind, Outcome};
 use super::output::output;
 use crate::config;
+use crate::config::dirs::keys_of_data;
 use clap::{Args, Subcommand};
-use rustchat_chat::ids::ClusterId;
+use rustchat_chat::ids::{ClusterId, NodeId};
 use rustchat_chat::text::printable;
 use rustchat_client::security::Pins;
 use rustchat_net::tls::{self, Identity, KeysError, NodeKeys, Validity};
@@ -38,7 +39,7 @@ pub enum KeysCommand {
     /// Create the cluster's certificate authority, once, and a key for every server in nodes.conf
     Init {
         #[command(flatten)]
-        place: KeyDirArgs,
+        key_dir: KeyDirArgs,
         /// Name of the cluster [default: from nodes.conf]
         #[arg(long, value_name = "NAME")]
         cluster: Option<String>,
@@ -46,19 +47,19 @@ pub enum KeysCommand {
     /// Create the key of one more server
     Node {
         /// Node ID of the server
-        #[arg(value_name = "ID")]
-        node_id: u32,
+        #[arg(value_name = "ID", value_parser = node_id_parser())]
+        node_id: NodeId,
         /// Replace its current key; a running server loads the new one by itself
         #[arg(long)]
         renew: bool,
         #[command(flatten)]
-        place: KeyDirArgs,
+        key_dir: KeyDirArgs,
     },
     /// Print the cluster's fingerprint, when its servers' keys expire, and the clusters that
     /// clients on this machine trust
     Show {
         #[command(flatten)]
-        place: KeyDirArgs,
+        key_dir: KeyDirArgs,
         /// Directory with the clients' data [default: the user's state directory]
         #[arg(long, value_name = "DIR", env = "RUSTCHAT_STATE")]
         state: Option<PathBuf>,
@@ -75,9 +76,9 @@ pub enum KeysCommand {
 
 pub(super) fn run(command: &KeysCommand) -> Outcome {
     match command {
-        KeysCommand::Init { place, cluster } => init(place, cluster.as_deref()),
-        KeysCommand::Node { node_id, renew, place } => node(*node_id, *renew, place),
-        KeysCommand::Show { place, state } => show(place, state.as_deref()),
+        KeysCommand::Init { key_dir, cluster } => init(key_dir, cluster.as_deref()),
+        KeysCommand::Node { node_id, renew, key_dir } => node(*node_id, *renew, key_dir),
+        KeysCommand::Show { key_dir, state } => show(key_dir, state.as_deref()),
         KeysCommand::Forget { which, state } => forget(which, state.as_deref()),
     }
 }
@@ -99,19 +100,23 @@ fn of_one(machine: &Machine) -> Option<PathBuf> {
     Some(keys_of_data(&data)).filter(|dir| dir.is_dir())
 }
 
-fn init(place: &KeyDirArgs, cluster: Option<&str>) -> Outcome {
-    let machine = Machine::find(place.nodes.as_deref())?;
+fn init(key_dir: &KeyDirArgs, cluster: Option<&str>) -> Outcome {
+    let machine = Machine::find(key_dir.nodes.as_deref())?;
     // A name alone means a new cluster, not the installed one.
-    let is_new = cluster.is_some() && machine.file != named_file(place.nodes.as_deref());
-    let nodes = machine.file.filter(|_| !is_new).map(|file| config::read(&file)).transpose()?;
+    let is_new = cluster.is_some() && machine.file != named_file(key_dir.nodes.as_deref());
+    let nodes = match &machine.file {
+        Some(file) if !is_new => Some(config::read(file)?),
+        _ => None,
+    };
     let named = cluster.map(str::to_owned).or(nodes.as_ref().map(|nodes| nodes.cluster.clone()));
     let Some(cluster) = named else {
         return Err(Failure::usage("no nodes.conf here: name it with --nodes, or give --cluster"));
     };
-    let dir = if is_new && place.keys.is_none() { PathBuf::from("keys") } else { place.dir()? };
+    let dir =
+        if is_new && key_dir.keys.is_none() { PathBuf::from("keys") } else { key_dir.dir()? };
     let now = SystemTime::now();
     let new = authority(&dir, &cluster, now)?;
-    let mut made = 0;
+    let mut created = 0;
     let mut lines = Vec::new();
     for node in nodes.iter().flat_map(|nodes| &nodes.nodes) {
         let (file, is_new) = match tls::make_node(&dir, node.node_id, false, now) {
@@ -119,13 +124,13 @@ fn init(place: &KeyDirArgs, cluster: Option<&str>) -> Outcome {
             Err(KeysError::Exists(file)) => (file, false),
             Err(why) => return Err(why.into()),
         };
-        made += usize::from(is_new);
+        created += usize::from(is_new);
         let state = if is_new { "" } else { ", was there already" };
         let file = file.display();
         let node_id = node.node_id;
         lines.push(format!("{file}: for server {node_id} ({}){state}", node.host));
     }
-    if !new && made == 0 {
+    if !new && created == 0 {
         return Err(Failure::usage(format!(
             "{} exists already, and no key is missing. `rustchat keys node ID` makes the key of \
              one more server",
@@ -180,15 +185,15 @@ fn print(lines: &[String]) -> Outcome {
     Ok(End::Done)
 }
 
-fn node(node_id: u32, renew: bool, place: &KeyDirArgs) -> Outcome {
-    if !(1..=rustchat_chat::limits::MAX_NODE_ID).contains(&node_id) {
+fn node(node_id: NodeId, renew: bool, key_dir: &KeyDirArgs) -> Outcome {
+    if !(1..=rustchat_chat::limits::MAX_NODE_ID).contains(&node_id.0) {
         let text =
             format!("a node ID is a number from 1 to {}", rustchat_chat::limits::MAX_NODE_ID);
         return Err(Failure::usage(text));
     }
-    let dir = place.dir()?;
+    let dir = key_dir.dir()?;
     let owner = std::fs::metadata(tls::node_file(&dir, node_id)).map(|old| (old.uid(), old.gid()));
-    let made =
+    let created =
         tls::make_node(&dir, node_id, renew, SystemTime::now()).map_err(|why| match why {
             KeysError::Exists(file) => {
                 Failure::usage(format!("{} exists already: --renew replaces it", file.display()))
@@ -204,20 +209,20 @@ fn node(node_id: u32, renew: bool, place: &KeyDirArgs) -> Outcome {
     if let Ok((uid, gid)) = owner
         && rustix::process::geteuid().is_root()
     {
-        lchown(&made, Some(uid), Some(gid))?;
+        lchown(&created, Some(uid), Some(gid))?;
     }
-    print(&[format!("{}: for server {node_id}", made.display())])
+    print(&[format!("{}: for server {node_id}", created.display())])
 }
 
-fn show(place: &KeyDirArgs, state: Option<&Path>) -> Outcome {
-    let dir = place.dir()?;
+fn show(key_dir: &KeyDirArgs, state: Option<&Path>) -> Outcome {
+    let dir = key_dir.dir()?;
     let mut out = output();
     let mut found = false;
     match tls::authority_of(&dir) {
         Ok(key) => {
             found = true;
             writeln!(out, "{}: key {key}", dir.display())?;
-            for node_id in 1..=rustchat_chat::limits::MAX_NODE_ID {
+            for node_id in (1..=rustchat_chat::limits::MAX_NODE_ID).map(NodeId) {
                 let file = tls::node_file(&dir, node_id);
                 if file.is_file() {
                     let state = match Identity::load(&file, node_id) {
@@ -269,8 +274,9 @@ fn pins(state: Option<&Path>) -> Result<Pins, Failure> {
 }
 
 /// The validity period of a certificate, and how to renew an expired one.
-fn validity(keys: &NodeKeys, node_id: u32) -> String {
-    let (from, until) = keys.dates();
+fn validity(keys: &NodeKeys, node_id: NodeId) -> String {
+    let from = keys.first_valid_day();
+    let until = keys.last_valid_day();
     match keys.validity(SystemTime::now()) {
         Validity::Valid => format!("valid until {until}"),
         Validity::NotYet => format!("NOT VALID YET: valid from {from}, until {until}"),

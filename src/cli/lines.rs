@@ -136,7 +136,7 @@ impl<R: AsyncRead + Unpin> Lines<R> {
             let text = if self.whole { text.replace("\r\n", "\n") } else { text.to_owned() };
             at += length + end;
             let mut invalid = false;
-            while self.invalid.front().is_some_and(|place| *place < at) {
+            while self.invalid.front().is_some_and(|offset| *offset < at) {
                 invalid = self.invalid.pop_front().is_some();
             }
             if !text.trim_matches(|c: char| c.is_whitespace() || c == '\0').is_empty() {
@@ -146,14 +146,14 @@ impl<R: AsyncRead + Unpin> Lines<R> {
             self.lines += u64::from(!continues);
         }
         self.text.drain(..at);
-        self.invalid.iter_mut().for_each(|place| *place -= at);
+        self.invalid.iter_mut().for_each(|offset| *offset -= at);
         pieces
     }
 
     /// Finds the end of the next piece; `None` if more input is needed.
     fn cut(&self, rest: &str) -> Option<Cut> {
         let window = rest.as_bytes().get(..WINDOW).unwrap_or(rest.as_bytes());
-        let end = window.iter().position(|byte| *byte == b'\n').filter(|_| !self.whole);
+        let end = if self.whole { None } else { window.iter().position(|byte| *byte == b'\n') };
         let over = self.ended && rest.len() == window.len();
         let line = match end {
             Some(end) => window.get(..end).unwrap_or_default(),

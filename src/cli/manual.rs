@@ -1,29 +1,14 @@
 //! `rustchat completions` and `rustchat man`, generated from the clap definitions of the command
 //! line, so that they are never out of date.
 
-use super::args::Cli;
+use super::args::{Cli, CompletionsArgs, ManArgs};
 use super::outcome::{End, Failure, Kind, Outcome};
 use super::output::output;
-use clap::{Args, Command, CommandFactory};
-use clap_complete::Shell;
+use clap::{Command, CommandFactory};
 use std::io::{self, Write};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 const NAME: &str = "rustchat";
-
-#[derive(Clone, Debug, Args)]
-pub struct CompletionsArgs {
-    /// Shell to print the script for
-    #[arg(value_enum)]
-    pub shell: Shell,
-}
-
-#[derive(Clone, Debug, Args)]
-pub struct ManArgs {
-    /// Directory for the pages, one per command; without it, the main page is printed
-    #[arg(value_name = "DIR")]
-    pub dir: Option<PathBuf>,
-}
 
 pub(super) fn completions(args: &CompletionsArgs) -> Outcome {
     let mut script = Vec::new();
@@ -67,6 +52,7 @@ fn write_pages(command: &Command, name: &str, dir: &Path) -> io::Result<()> {
 mod tests {
     use super::*;
     use clap::ValueEnum;
+    use clap_complete::Shell;
 
     /// All commands and subcommands, such as `store-check`.
     fn commands(command: &Command, above: &str) -> Vec<String> {

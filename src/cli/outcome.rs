@@ -65,14 +65,14 @@ impl Failure {
 
 impl fmt::Display for Failure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let mut said = String::new();
+        let mut text = String::new();
         for cause in self.error.chain().map(ToString::to_string) {
             // Many errors include the text of their cause.
-            if !said.contains(&cause) {
-                said = if said.is_empty() { cause } else { format!("{said}: {cause}") };
+            if !text.contains(&cause) {
+                text = if text.is_empty() { cause } else { format!("{text}: {cause}") };
             }
         }
-        f.write_str(&said)
+        f.write_str(&text)
     }
 }
 

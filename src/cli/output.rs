@@ -1,6 +1,7 @@
 //! Standard output of the commands. A closed reader, such as `head`, is not an error. Other errors
 //! name the file that could not be written.
 
+use rustchat_chat::text::printable;
 use rustix::event::{PollFd, PollFlags, poll};
 use rustix::io::Errno;
 use std::io::{self, StdoutLock, Write};
@@ -32,7 +33,7 @@ impl Output {
                 Ok(dropped)
             }
             Err(why) if why.kind() != io::ErrorKind::Interrupted => {
-                let text = format!("cannot write to {}: {why}", place());
+                let text = format!("cannot write to {}: {why}", destination());
                 Err(io::Error::new(why.kind(), text))
             }
             other => other,
@@ -59,25 +60,37 @@ pub(super) fn file() -> Option<PathBuf> {
     std::fs::read_link("/proc/self/fd/1").ok().filter(|path| path.is_absolute())
 }
 
-fn place() -> String {
+fn destination() -> String {
     file().map_or("standard output".to_owned(), |file| file.display().to_string())
 }
 
 /// Resolves when the reader of standard output has closed it; never if it is a file. Each call
 /// occupies a thread until the process ends.
-pub(super) async fn reader_left() {
-    let (tell, told) = oneshot::channel();
+pub(super) async fn reader_closed() {
+    let (sender, receiver) = oneshot::channel();
     let watch = move || {
         let out = io::stdout();
         let mut watched = [PollFd::new(&out, PollFlags::empty())];
         // Errors and hang-ups are always reported, without being requested.
         while poll(&mut watched, None) == Err(Errno::INTR) {}
-        if tell.send(()).is_err() {
+        if sender.send(()).is_err() {
             tracing::debug!("the command ended before its output was closed");
         }
     };
     let watching = std::thread::Builder::new().name("reader".to_owned()).spawn(watch);
-    if watching.is_err() || told.await.is_err() {
+    if watching.is_err() || receiver.await.is_err() {
         std::future::pending().await
     }
+}
+
+/// Prints text line by line, without control characters: parts of it come from servers.
+pub(super) fn print_lines(text: &str) -> io::Result<()> {
+    let mut out = output();
+    text.lines().try_for_each(|line| writeln!(out, "{}", printable(line)))
+}
+
+/// Prints a message on standard error.
+pub(super) fn warn(text: &str) {
+    // Ignored: if standard error is closed, there is nowhere left to report to.
+    drop(writeln!(io::stderr().lock(), "rustchat: {}", printable(text)));
 }

@@ -1,9 +1,9 @@
 //! The input of `rustchat chat --tail --pipe`: sends each line while messages are printed. A line
 //! that cannot be sent is reported and skipped, so that one mistake does not end a bot.
 
-use super::chat::print_line as warn;
 use super::lines::{Lines, Piece};
 use super::outcome::{End, Failure, Kind, Outcome};
+use super::output::warn;
 use super::{chat_session, send};
 use rustchat_chat::command::Target;
 use rustchat_chat::ids::MessageId;
@@ -15,7 +15,7 @@ use rustchat_tui::chat::emoji;
 use serde::Deserialize;
 use std::collections::BTreeMap;
 
-/// Longest JSON object, which is held until its line ends.
+/// Longest JSON object, which is buffered until its line ends.
 const OBJECT_BYTES: usize = 1024 * 1024;
 /// The input pauses while this many messages have no outcome, because every change scans all of
 /// them.
@@ -123,7 +123,7 @@ impl Input {
         }
         for RecipientBatch { to, bodies } in groups {
             let (lines, bodies): (Vec<_>, Vec<_>) = bodies.into_iter().unzip();
-            self.client.room().await;
+            self.client.wait_for_capacity().await;
             let ids = self.client.write_many(to, bodies).await?;
             self.in_flight.extend(ids.into_iter().zip(lines));
         }

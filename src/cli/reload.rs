@@ -1,7 +1,7 @@
 //! Handles SIGHUP: compares the new configuration with the one in use, applies what can be applied,
 //! and logs what needs a restart.
 
-use super::effective::{Effective, Row};
+use super::effective_config::{Effective, Row};
 use crate::config::ConfigError;
 use crate::telemetry::Log;
 use std::collections::BTreeMap;
@@ -24,8 +24,8 @@ pub(super) fn apply(running: &mut Effective, read: Result<Effective, Vec<ConfigE
     log.reopen();
     let new = match read {
         Ok(new) => new,
-        Err(wrong) => {
-            for why in wrong {
+        Err(errors) => {
+            for why in errors {
                 tracing::error!(%why, "invalid configuration, the old one stays in force");
             }
             return;

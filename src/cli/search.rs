@@ -1,8 +1,8 @@
 //! `rustchat search WORDS`: prints the messages that match, the newest first, as the server finds
 //! them.
 
-use super::args::ConnectArgs;
 use super::chat_session::ScriptClient;
+use super::connect_args::ConnectArgs;
 use super::outcome::{End, Failure, Kind, Outcome};
 use super::output::output;
 use super::signals::Signals;
@@ -59,15 +59,15 @@ async fn search(
     json: bool,
     started: &mut Option<Client>,
 ) -> Outcome {
-    let mut talk = ScriptClient::start_as(connect, &StartOptions::new(), started).await?;
+    let mut session = ScriptClient::start_as(connect, &StartOptions::new(), started).await?;
     // The names of users and rooms have arrived with the login.
-    while talk.try_next()?.is_some() {}
-    let mut search = talk.client.search(query).await?;
+    while session.try_next()?.is_some() {}
+    let mut search = session.client.search(query).await?;
     let mut found = false;
     loop {
         let part = tokio::select! {
             part = search.next() => part,
-            event = talk.next() => {
+            event = session.next() => {
                 event?;
                 continue;
             }
@@ -75,7 +75,7 @@ async fn search(
         match part.unwrap_or(Err(ClientError::Closed.into()))? {
             SearchPart::Found { runs, .. } => {
                 let mut out = output();
-                runs.iter().try_for_each(|run| tail::print(&mut out, &talk, run, json))?;
+                runs.iter().try_for_each(|run| tail::print(&mut out, &session, run, json))?;
                 out.flush()?;
                 if out.is_unread() {
                     return Ok(End::Done);

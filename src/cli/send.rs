@@ -1,16 +1,18 @@
 //! `rustchat chat --send TO`: sends each line of standard input as a message to a user or room.
 //! Succeeds only once all of them are committed.
 
-use super::args::ChatArgs;
+use super::chat_args::ChatArgs;
 use super::chat_session::{self, ScriptClient};
 use super::lines::{Batch, Lines, Piece};
 use super::outcome::{End, Failure, Kind, Outcome};
 use super::output::output;
-use super::progress::Progress;
+use super::send_progress::Progress;
 use super::signals::Signals;
 use rustchat_chat::command::Target;
+use rustchat_chat::ids::Seq;
 use rustchat_chat::message::Body;
 use rustchat_chat::refusal::Refusal;
+use rustchat_chat::time::rfc3339;
 use rustchat_client::{
     Client, ClientError, ClientEvent, FoundUser, Outgoing, Recipient, WaitingMessage, WaitingState,
 };
@@ -50,12 +52,15 @@ pub(super) async fn run(args: &ChatArgs) -> Outcome {
     };
     let result = match stopped {
         Err(result) => result,
-        Ok((in_time, why)) => {
+        Ok((timed_out, why)) => {
             let reading = sending.as_ref().filter(|sending| sending.reading);
             let known = reading.map(|sending| sending.progress.clone());
             let mut progress = known.unwrap_or_else(|| Progress::new(args.whole));
-            if let (true, None, Some(client)) = (in_time, reading, &started) {
-                keep(client, &to, args, &mut progress).await;
+            if timed_out
+                && reading.is_none()
+                && let Some(client) = &started
+            {
+                save_input(client, &to, args, &mut progress).await;
             }
             if args.json && args.within.is_some() {
                 writeln!(output(), "{}", progress.json())?;
@@ -78,13 +83,13 @@ async fn send(
     started: &mut Option<Client>,
     sending: &mut Option<Sending>,
 ) -> Outcome {
-    let talk = ScriptClient::start_client(args, started).await?;
-    let waiting = talk.client.unfinished();
+    let session = ScriptClient::start_client(args, started).await?;
+    let waiting = session.client.unfinished();
     if waiting > 0 {
         let text = "messages of an earlier run are still in the outbox and are sent first";
         warn(&format!("{waiting} {text}"));
     }
-    sending.insert(Sending::new(talk, args, to)).run(input(args)).await
+    sending.insert(Sending::new(session, args, to)).run(input(args)).await
 }
 
 /// Whether the command edits, deletes or reacts to a message instead of sending new ones.
@@ -99,19 +104,19 @@ fn input(args: &ChatArgs) -> Box<dyn AsyncRead + Send + Unpin> {
 
 /// Puts the lines that have arrived into the outbox. Needs no server, and no earlier look-up of the
 /// recipient.
-async fn keep(client: &Client, to: &str, args: &ChatArgs, progress: &mut Progress) {
+async fn save_input(client: &Client, to: &str, args: &ChatArgs, progress: &mut Progress) {
     let mut lines = Lines::new(input(args), args.whole);
     while let Ok(Ok(batch)) = timeout(DRAIN_TIMEOUT, lines.next()).await {
-        let kept = match bodies(args, &batch.pieces) {
+        let saved = match bodies(args, &batch.pieces) {
             Ok(bodies) if !bodies.is_empty() => {
                 client.write_many(to, bodies).await.map(drop).map_err(Failure::from)
             }
             nothing => nothing.map(drop),
         };
-        if let Err(why) = kept {
+        if let Err(why) = saved {
             return warn(&why.to_string());
         }
-        progress.kept(&batch);
+        progress.record_unnumbered(&batch);
         if batch.last {
             return;
         }
@@ -120,7 +125,7 @@ async fn keep(client: &Client, to: &str, args: &ChatArgs, progress: &mut Progres
 
 /// Waits until earlier messages to the same recipient are on their way, so that they go first.
 async fn earlier_first(client: &Client, to: &str, target: Target) {
-    let held = |message: &WaitingMessage| {
+    let is_earlier = |message: &WaitingMessage| {
         let same = match &message.to {
             Recipient::Known(known) => *known == target,
             Recipient::Named(name) => name == to,
@@ -129,7 +134,7 @@ async fn earlier_first(client: &Client, to: &str, target: Target) {
     };
     let mut changes = client.changes();
     let sent = async {
-        while client.waiting().iter().any(held) {
+        while client.waiting().iter().any(is_earlier) {
             if changes.changed().await.is_err() {
                 return;
             }
@@ -166,7 +171,7 @@ fn warn(text: &str) {
 }
 
 struct Sending {
-    talk: ScriptClient,
+    session: ScriptClient,
     args: ChatArgs,
     to: String,
     /// Messages of this device without an outcome, by number.
@@ -176,6 +181,7 @@ struct Sending {
     last: u64,
     /// All messages up to this number have an outcome.
     settled: u64,
+    /// The first line that was refused.
     refused: Option<(u64, Refusal)>,
     changed: AlteredLines,
     /// Whether standard input is being read.
@@ -185,36 +191,41 @@ struct Sending {
 /// Lines that were not sent as they were written.
 #[derive(Debug, Default)]
 struct AlteredLines {
-    /// Lines with replaced bytes: how many, and the first one.
-    invalid: (u64, u64),
-    /// Lines that were split: how many, and the first one.
-    long: (u64, u64),
+    /// The first line with replaced bytes.
+    first_invalid: Option<u64>,
+    /// The first line that was split.
+    first_split: Option<u64>,
 }
 
 impl AlteredLines {
-    /// Counts changes, and warns about the first of each kind.
-    fn note(&mut self, piece: &Piece) {
-        let count = |(count, first): &mut (u64, u64), what: &str| {
-            if *count == 0 {
-                *first = piece.line;
+    /// Records the first change of each kind, and warns about it.
+    fn record(&mut self, piece: &Piece) {
+        let record_first = |first: &mut Option<u64>, what: &str| {
+            if first.is_none() {
+                *first = Some(piece.line);
                 warn(&format!("line {} {what}", piece.line));
             }
-            *count += 1;
         };
         if piece.invalid {
-            count(&mut self.invalid, "is not UTF-8: invalid bytes are sent as \u{fffd}");
+            record_first(
+                &mut self.first_invalid,
+                "is not UTF-8: invalid bytes are sent as \u{fffd}",
+            );
         }
         if piece.continues {
-            count(&mut self.long, "is too long for one message (16 KiB): it is sent in parts");
+            record_first(
+                &mut self.first_split,
+                "is too long for one message (16 KiB): it is sent in parts",
+            );
         }
     }
 
     fn failure(&self) -> Option<Failure> {
-        let invalid = self.invalid;
-        let long = self.long;
-        let invalid = (invalid.0 > 0)
-            .then(|| format!("invalid bytes were replaced (first in line {})", invalid.1));
-        let long = (long.0 > 0).then(|| format!("long lines were split (first: line {})", long.1));
+        let invalid = self
+            .first_invalid
+            .map(|line| format!("invalid bytes were replaced (first in line {line})"));
+        let long =
+            self.first_split.map(|line| format!("long lines were split (first: line {line})"));
         let what: Vec<_> = invalid.into_iter().chain(long).collect();
         let text = format!("everything is committed, but {}", what.join(" and "));
         (!what.is_empty()).then(|| Failure::text(Kind::Data, text))
@@ -222,23 +233,23 @@ impl AlteredLines {
 }
 
 impl Sending {
-    fn new(talk: ScriptClient, args: &ChatArgs, to: &str) -> Self {
+    fn new(session: ScriptClient, args: &ChatArgs, to: &str) -> Self {
         Self {
             args: args.clone(),
             to: to.to_owned(),
             waiting: BTreeMap::new(),
             progress: Progress::new(args.whole),
-            last: talk.earlier,
-            settled: talk.earlier,
+            last: session.earlier,
+            settled: session.earlier,
             refused: None,
             changed: AlteredLines::default(),
             reading: false,
-            talk,
+            session,
         }
     }
 
     async fn run(&mut self, input: impl AsyncRead + Unpin) -> Outcome {
-        let client = self.talk.client.clone();
+        let client = self.session.client.clone();
         let to = self.to.clone();
         let mut target = self.while_listening(recipient(&client, &to)).await??;
         let mut looked_up = Instant::now();
@@ -250,9 +261,14 @@ impl Sending {
             let Batch { pieces, lines, last } = self.while_listening(lines.next()).await??;
             let bodies = bodies(&self.args, &pieces)?;
             is_blank &= bodies.is_empty();
-            if let Some(piece) = pieces.first().filter(|_| looked_up.elapsed() >= LOOKUP_INTERVAL) {
+            if let Some(piece) = pieces.first()
+                && looked_up.elapsed() >= LOOKUP_INTERVAL
+            {
                 match self.while_listening(client.present_owner(&to, target)).await? {
-                    Ok(owner) => (target, looked_up) = (owner, Instant::now()),
+                    Ok(owner) => {
+                        target = owner;
+                        looked_up = Instant::now();
+                    }
                     Err(refusal) => {
                         self.refused = self.refused.or(Some((piece.line, refusal)));
                         break;
@@ -265,8 +281,8 @@ impl Sending {
                 first = self.while_listening(client.send_many(target, bodies)).await??;
                 self.last = first + count - 1;
             }
-            self.progress.took(first, &pieces, lines);
-            pieces.iter().for_each(|piece| self.changed.note(piece));
+            self.progress.record_queued(first, &pieces, lines);
+            pieces.iter().for_each(|piece| self.changed.record(piece));
             if last {
                 break;
             }
@@ -277,7 +293,7 @@ impl Sending {
             return Err(Failure::usage(text));
         }
         while self.settled < self.last {
-            let event = self.talk.next().await?;
+            let event = self.session.next().await?;
             self.on_event(event)?;
         }
         if let Some((line, refusal)) = self.refused {
@@ -293,14 +309,14 @@ impl Sending {
         loop {
             tokio::select! {
                 done = &mut work => return Ok(done),
-                event = self.talk.next() => self.on_event(event?)?,
+                event = self.session.next() => self.on_event(event?)?,
             }
         }
     }
 
     fn on_event(&mut self, event: ClientEvent) -> Result<(), Failure> {
         match event {
-            ClientEvent::Queued(message) if message.number > self.talk.earlier => {
+            ClientEvent::Queued(message) if message.number > self.session.earlier => {
                 self.waiting.insert(message.number, message);
             }
             ClientEvent::Refused { number, refusal } => {
@@ -325,19 +341,21 @@ impl Sending {
                     // interface.
                     let own = self.progress.line_of(number).is_some();
                     self.settle(number);
-                    let message = self.waiting.remove(&number).filter(|_| own && self.args.json);
-                    let Some(message) = message else { continue };
+                    let Some(message) = self.waiting.remove(&number) else { continue };
+                    if !own || !self.args.json {
+                        continue;
+                    }
                     let mut id = id;
                     id.number += offset;
                     let printed = MessageObject {
-                        at: chat_session::rfc3339(at_ms),
+                        at: rfc3339(at_ms),
                         conversation: conversation.to_string(),
-                        from: &self.talk.name,
+                        from: &self.session.name,
                         id: id.to_string(),
                         note: None,
                         room: self.to.starts_with('#').then_some(&*self.to),
                         // In a room of another cluster, seqs are assigned later.
-                        seq: if first_seq == 0 { 0 } else { first_seq + offset },
+                        seq: if first_seq == 0 { Seq::ZERO } else { Seq(first_seq) + offset },
                         text: text_of(&message.body),
                         to: &self.to,
                         ..MessageObject::default()

@@ -1,9 +1,9 @@
 //! `rustchat serve`: loads the configuration, starts the server, and handles signals while it runs.
 
-use super::args::ServeArgs;
-use super::effective::Effective;
+use super::effective_config::Effective;
 use super::outcome::{End, Failure, Kind, Outcome};
 use super::reload;
+use super::setting_args::SettingArgs;
 use super::signals::{Hangups, Signals};
 use super::start::data::{self, Data};
 use super::start::{Start, Unready, keys};
@@ -11,15 +11,15 @@ use super::systemd::Manager;
 use crate::config::settings::LogFormat;
 use crate::config::{ConfigError, Node, StoreUrl};
 use crate::telemetry::{self, Log};
+use clap::Args;
 use rustchat_chat::ids::ClusterId;
 use rustchat_chat::limits;
 use rustchat_net::security::Security;
 use rustchat_net::status::status;
 use rustchat_net::tls::Identity;
 use rustchat_raft as raft;
-use rustchat_server::{
-    self as server, Liveness, ServeError, ServerConfig, ShardSettings, StoreSpec,
-};
+use rustchat_server as server;
+use rustchat_server::{Liveness, ServeError, ServerConfig, ShardSettings, StoreSpec};
 use std::io::{Read, Write};
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -32,9 +32,31 @@ use tokio_util::sync::CancellationToken;
 /// How often to check for a leader until there is one.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
+#[derive(Clone, Debug, Args)]
+pub struct ServeArgs {
+    /// Move this server's data aside, once, and join again as a new member: for data that is
+    /// damaged or that the other servers refuse
+    #[arg(long)]
+    pub rejoin: bool,
+    /// Start a new, empty cluster although this server already belongs to one; use it on all
+    /// servers
+    #[arg(long, conflicts_with = "rejoin")]
+    pub new: bool,
+    /// Stop when standard input closes, so that the server does not outlive its parent process
+    #[arg(long, hide = true)]
+    pub until_stdin_closes: bool,
+    /// Size of one log file in bytes, for tests
+    #[arg(long, hide = true, value_name = "BYTES")]
+    pub log_file_bytes: Option<usize>,
+    #[command(flatten)]
+    pub settings: SettingArgs,
+}
+
 /// Runs one server until a signal stops it.
 pub(super) async fn run(args: &ServeArgs) -> Outcome {
-    super::service::rejoin_as_service(args)?;
+    if args.rejoin {
+        super::service::rejoin_as_service(&args.settings)?;
+    }
     // Before anything else, so that SIGHUP does not kill the process from here on.
     let mut signals = Signals::for_a_server()?;
     let hangups = Hangups::new()?;
@@ -115,12 +137,12 @@ async fn prepare(
 }
 
 /// Classifies configuration errors: only unresolved host names are worth a retry.
-fn unready(wrong: Vec<ConfigError>) -> Unready {
-    let mut lines: Vec<_> = wrong.iter().map(ToString::to_string).collect();
+fn unready(errors: Vec<ConfigError>) -> Unready {
+    let mut lines: Vec<_> = errors.iter().map(ToString::to_string).collect();
     lines.dedup();
-    match wrong.iter().all(ConfigError::is_temporary) {
+    match errors.iter().all(ConfigError::is_temporary) {
         true => Unready::Late(lines.join("; ")),
-        false => Unready::Wrong(wrong.into()),
+        false => Unready::Wrong(errors.into()),
     }
 }
 
@@ -227,9 +249,9 @@ fn start_log(running: &Effective) -> Result<Log, Failure> {
         keep: log.keep.value,
         quiet: raft::LOG_FILTER,
         cluster: running.nodes.cluster.clone(),
-        node: running.own.node_id,
+        node: running.own.node_id.0,
     };
-    let dir = log.dir.as_ref().map(|dir| dir.origin.wrong(dir.value.display().to_string()));
+    let dir = log.dir.as_ref().map(|dir| dir.origin.error(dir.value.display().to_string()));
     telemetry::server(setup).map_err(|why| match dir {
         Some(dir) => Failure::config(format!("{dir}: cannot write log files: {why}")),
         None => Failure::new(Kind::Io, why),
@@ -330,7 +352,7 @@ async fn print_start(
             );
         }
         // Ignored: at worst, the cluster is not recorded.
-        drop(tokio::task::spawn_blocking(move || data::note(&running, now.cluster)).await);
+        drop(tokio::task::spawn_blocking(move || data::write_record(&running, now.cluster)).await);
         return;
     }
 }

@@ -1,9 +1,9 @@
 //! The systemd service's user and directories, and commands that root repeats as that user.
 
-use super::args::ServeArgs;
-use super::effective::Effective;
-use super::installed::Machine;
+use super::effective_config::Effective;
+use super::installed::{CONFIG_DIR, Machine, STATE_DIR};
 use super::outcome::{Failure, Kind};
+use super::setting_args::SettingArgs;
 use std::os::unix::process::CommandExt;
 use std::path::Path;
 use std::process::{Command, Stdio};
@@ -16,10 +16,7 @@ const UNITS: [&str; 3] = [
     "/usr/lib/systemd/system/rustchat.service",
     "/lib/systemd/system/rustchat.service",
 ];
-/// Configuration directory of an installed server.
-pub(super) const CONFIG_DIR: &str = "/etc/rustchat";
-/// The unit's directory for data, and the variable in which systemd names it.
-pub(super) const STATE_DIR: &str = "/var/lib/rustchat";
+/// The variable in which systemd names [`STATE_DIR`].
 const STATE_VARIABLE: &str = "STATE_DIRECTORY";
 
 pub(super) struct User {
@@ -52,16 +49,19 @@ fn again_as(user: &User) -> std::io::Result<Command> {
 
 /// Replaces root's plain `serve --rejoin` on an installed server by the same command of the
 /// service's user. It would otherwise fill a directory that the service cannot use.
-pub(super) fn rejoin_as_service(args: &ServeArgs) -> Result<(), Failure> {
-    let sources = args.settings.sources();
+pub(super) fn rejoin_as_service(settings: &SettingArgs) -> Result<(), Failure> {
+    let sources = settings.sources();
     let by_hand = rustix::process::getuid().is_root() && std::env::var_os(STATE_VARIABLE).is_none();
-    if !args.rejoin || !by_hand || args.settings.data.is_some() {
+    if !by_hand || settings.data.is_some() {
         return Ok(());
     }
     let nodes = sources.nodes().map(|given| given.value);
     let is_service = sources.file().is_some_and(|file| file.starts_with(CONFIG_DIR))
         && Machine::find(nodes.as_deref()).is_ok_and(|machine| machine.is_service());
-    let Some(user) = user().filter(|_| is_service) else { return Ok(()) };
+    if !is_service {
+        return Ok(());
+    }
+    let Some(user) = user() else { return Ok(()) };
     let why = again_as(&user)?.exec();
     Err(Failure::config(format!("cannot run this as the service's user {}: {why}", user.name)))
 }
@@ -70,8 +70,10 @@ pub(super) fn rejoin_as_service(args: &ServeArgs) -> Result<(), Failure> {
 /// user's errors. Root can read every file, so it would miss wrong permissions.
 pub(super) fn check(effective: &Effective) -> Result<(), Failure> {
     let installed = effective.keys.value.starts_with(CONFIG_DIR) || unit().is_some();
-    let applies = installed && rustix::process::getuid().is_root();
-    let Some(user) = user().filter(|_| applies) else { return Ok(()) };
+    if !installed || !rustix::process::getuid().is_root() {
+        return Ok(());
+    }
+    let Some(user) = user() else { return Ok(()) };
     let mut command = again_as(&user)?;
     let name = &user.name;
     command.stdin(Stdio::null());
@@ -86,9 +88,9 @@ pub(super) fn check(effective: &Effective) -> Result<(), Failure> {
     if output.status.success() {
         return Ok(());
     }
-    let said = String::from_utf8_lossy(&output.stderr);
-    let said = said.trim().trim_start_matches("rustchat: ");
-    Err(Failure::config(format!("the service runs as user {name}, and for that user: {said}")))
+    let errors = String::from_utf8_lossy(&output.stderr);
+    let errors = errors.trim().trim_start_matches("rustchat: ");
+    Err(Failure::config(format!("the service runs as user {name}, and for that user: {errors}")))
 }
 
 /// User and group ID of a name in `/etc/passwd`.

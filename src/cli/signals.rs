@@ -4,14 +4,14 @@ use std::io;
 
 /// The signals that ask the program to stop: the first for an orderly shutdown, the second for an
 /// immediate one.
-pub(crate) struct Signals {
+pub(super) struct Signals {
     #[cfg(unix)]
     signals: Vec<tokio::signal::unix::Signal>,
 }
 
 impl Signals {
     /// From now on SIGINT, SIGTERM and SIGHUP (from a closed terminal) no longer kill the process.
-    pub(crate) fn new() -> io::Result<Self> {
+    pub(super) fn new() -> io::Result<Self> {
         #[cfg(unix)]
         {
             use tokio::signal::unix::{SignalKind, signal};
@@ -24,7 +24,7 @@ impl Signals {
     }
 
     /// Like [`Self::new`], but without SIGHUP, which makes a server reload its configuration.
-    pub(crate) fn for_a_server() -> io::Result<Self> {
+    pub(super) fn for_a_server() -> io::Result<Self> {
         #[cfg(unix)]
         {
             use tokio::signal::unix::{SignalKind, signal};
@@ -36,7 +36,7 @@ impl Signals {
     }
 
     /// Waits for the next signal.
-    pub(crate) async fn next(&mut self) {
+    pub(super) async fn next(&mut self) {
         #[cfg(unix)]
         {
             let each = self.signals.iter_mut().map(|signal| Box::pin(signal.recv()));
@@ -50,14 +50,14 @@ impl Signals {
 }
 
 /// SIGHUP, the request to reload the configuration.
-pub(crate) struct Hangups {
+pub(super) struct Hangups {
     #[cfg(unix)]
     signal: tokio::signal::unix::Signal,
 }
 
 impl Hangups {
     /// From now on SIGHUP no longer kills the process.
-    pub(crate) fn new() -> io::Result<Self> {
+    pub(super) fn new() -> io::Result<Self> {
         #[cfg(unix)]
         {
             use tokio::signal::unix::{SignalKind, signal};
@@ -68,7 +68,7 @@ impl Hangups {
     }
 
     /// Waits for the next SIGHUP. Signals that arrived since the last call count as one.
-    pub(crate) async fn next(&mut self) {
+    pub(super) async fn next(&mut self) {
         #[cfg(unix)]
         self.signal.recv().await;
         #[cfg(not(unix))]

@@ -1,13 +1,15 @@
 //! `rustchat status`: asks every server and prints the state of the cluster: once, repeatedly, or
 //! when a condition is met. Works without a leader.
 
-use super::args::{Goal, StatusArgs};
 use super::connect::find_targets;
+use super::connect_args::{SeekArgs, TargetArgs};
 use super::outcome::{End, Failure, Kind, Outcome};
-use super::output::reader_left;
+use super::output::reader_closed;
 use super::signals::Signals;
+use clap::Args;
+use rustchat_chat::ids::LogIndex;
 use rustchat_chat::text::printable_json;
-use rustchat_chat::units::show_duration;
+use rustchat_chat::units::{duration, show_duration};
 use rustchat_net::security::Security;
 use rustchat_net::survey::ask_all;
 use rustchat_os::clock::now_ms;
@@ -28,6 +30,55 @@ const WATCH_INTERVAL: Duration = Duration::from_secs(1);
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 /// Clears the terminal and moves the cursor to its top left corner.
 const CLEAR: &str = "\u{1b}[H\u{1b}[2J";
+
+#[derive(Clone, Debug, Args)]
+pub struct StatusArgs {
+    #[command(flatten)]
+    pub target: TargetArgs,
+    #[command(flatten)]
+    pub seek: SeekArgs,
+    /// Print one JSON document
+    #[arg(long)]
+    pub json: bool,
+    /// How long to wait for the answer of a server
+    #[arg(long, value_name = "TIME", default_value = "2s", value_parser = duration)]
+    pub timeout: Duration,
+    /// Print again every second until interrupted; with --json, one document per line
+    #[arg(long, conflicts_with = "wait")]
+    pub watch: bool,
+    /// Wait for this condition, then print once: healthy, leader, settled (the history has all its
+    /// copies and does not move), or applied=N (by every voter)
+    #[arg(long, value_name = "WHAT", value_parser = goal)]
+    pub wait: Option<Goal>,
+    /// Time limit for --wait; when it is over, the exit code is 75
+    #[arg(long, value_name = "TIME", default_value = "1m", value_parser = duration, requires = "wait")]
+    pub within: Duration,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Goal {
+    Healthy,
+    /// There is a leader with a majority.
+    Leader,
+    /// The history has all its copies, on the servers that are planned to hold them.
+    Settled,
+    /// Every voter has applied the log up to this index.
+    Applied(LogIndex),
+}
+
+/// Parses `healthy`, `leader`, `settled` or `applied=N`.
+fn goal(text: &str) -> Result<Goal, String> {
+    let index = text.strip_prefix("applied=").and_then(|index| index.parse().ok());
+    match (text, index) {
+        ("healthy", _) => Ok(Goal::Healthy),
+        ("leader", _) => Ok(Goal::Leader),
+        ("settled", _) => Ok(Goal::Settled),
+        (_, Some(index)) => Ok(Goal::Applied(index)),
+        _ => {
+            Err(format!("unknown condition {text:?}; write healthy, leader, settled or applied=N"))
+        }
+    }
+}
 
 pub(super) async fn run(args: &StatusArgs) -> Outcome {
     let (targets, security) = find_targets(&args.target, &args.seek).await?;
@@ -50,7 +101,7 @@ async fn watch(args: &StatusArgs, targets: Vec<String>, security: Security) -> O
     let clear = !args.json && io::stdout().is_terminal();
     let mut last = End::Done;
     let mut every = tokio::time::interval(WATCH_INTERVAL);
-    let mut left = pin!(reader_left());
+    let mut output_closed = pin!(reader_closed());
     loop {
         let look = async {
             every.tick().await;
@@ -59,7 +110,7 @@ async fn watch(args: &StatusArgs, targets: Vec<String>, security: Security) -> O
         let rows = tokio::select! {
             rows = look => rows,
             () = signals.next() => return Ok(last),
-            () = &mut left => return Ok(last),
+            () = &mut output_closed => return Ok(last),
         };
         let judgement = judge(&rows);
         last = end(judgement.verdict);
@@ -76,8 +127,8 @@ async fn watch(args: &StatusArgs, targets: Vec<String>, security: Security) -> O
 async fn wait(args: &StatusArgs, targets: Vec<String>, security: Security, goal: Goal) -> Outcome {
     let until = Instant::now() + args.within;
     loop {
-        let left = until.saturating_duration_since(Instant::now());
-        let time_limit = args.timeout.min(left.max(POLL_INTERVAL));
+        let remaining = until.saturating_duration_since(Instant::now());
+        let time_limit = args.timeout.min(remaining.max(POLL_INTERVAL));
         let rows = ask_all(targets.clone(), time_limit, None, security).await;
         let judgement = judge(&rows);
         if is_reached(goal, &rows, &judgement) {
@@ -129,7 +180,8 @@ fn is_reached(goal: Goal, rows: &[NodeReport], judgement: &Judgement) -> bool {
                 .iter()
                 .filter(|row| row.fresh().is_none_or(|status| status.role != Role::Learner));
             judgement.voters.is_some_and(|voters| judgement.live == voters)
-                && voters.all(|row| row.fresh().is_some_and(|status| status.applied >= index))
+                && voters
+                    .all(|row| row.fresh().is_some_and(|status| status.applied_index() >= index))
         }
     }
 }
@@ -161,5 +213,20 @@ pub(super) const fn end(verdict: Verdict) -> End {
             End::NotServing
         }
         Verdict::Unreachable => End::NoAnswer,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn goals_are_read() {
+        assert_eq!(goal("healthy"), Ok(Goal::Healthy));
+        assert_eq!(goal("leader"), Ok(Goal::Leader));
+        assert_eq!(goal("applied=42"), Ok(Goal::Applied(LogIndex(42))));
+        for bad in ["", "applied", "applied=", "applied=-1", "Leader"] {
+            assert!(goal(bad).is_err(), "{bad}");
+        }
     }
 }

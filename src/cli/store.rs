@@ -1,29 +1,61 @@
 //! `rustchat store check`: inspects the data directory or database of a stopped server. Decodes the
 //! log entries here, since the store does not know their format.
 
-use super::args::StoreCommand;
+use super::connect_args::node_id_parser;
+use super::data_location;
+use super::data_owner::KeepOwner;
 use super::outcome::{End, Failure, Kind, Outcome};
 use super::output::output;
-use super::owner::KeepOwner;
-use super::place;
+use clap::{Args, Subcommand};
 use rustchat_chat::command::Command;
+use rustchat_chat::ids::{LogIndex, NodeId};
 use rustchat_store::check::{self, Replay, Report};
 use rustchat_store::record::LogEntry;
 use rustchat_store::{StoreError, format};
 use rustchat_wire::raft::{Batch, Payload};
 use std::io::{self, BufWriter, Write};
+use std::path::PathBuf;
+
+#[derive(Clone, Debug, Args)]
+pub struct StoreArgs {
+    #[command(subcommand)]
+    pub command: StoreCommand,
+}
+
+#[derive(Clone, Debug, Subcommand)]
+pub enum StoreCommand {
+    /// Check the data for damage; changes nothing
+    Check {
+        /// Also print the contents, one line per user, conversation and message
+        #[arg(long)]
+        dump: bool,
+        /// Data directory of a stopped server [default: where `serve` keeps it]
+        #[arg(conflicts_with_all = ["store", "node", "nodes"])]
+        dir: Option<PathBuf>,
+        /// `embedded`, or the URL of a database, as given to `serve` [default: from nodes.conf]
+        #[arg(long, value_name = "STORE")]
+        store: Option<String>,
+        /// Node ID of the server in nodes.conf [default: found by this machine's addresses]
+        #[arg(long, value_name = "ID", value_parser = node_id_parser())]
+        node: Option<NodeId>,
+        /// File that lists the servers of the cluster [env: RUSTCHAT_NODES] [default: ./nodes.conf,
+        /// else that of the installed server]
+        #[arg(long, value_name = "FILE")]
+        nodes: Option<PathBuf>,
+    },
+}
 
 /// Checks the data, and prints it with `--dump`.
 pub(super) fn run(command: &StoreCommand) -> Outcome {
     let StoreCommand::Check { dump, dir, store, node, nodes } = command;
-    let place = place::find(dir.as_deref(), store.as_deref(), *node, nodes.as_deref())?;
-    let _owner = KeepOwner::of_data(&place);
+    let location = data_location::find(dir.as_deref(), store.as_deref(), *node, nodes.as_deref())?;
+    let _owner = KeepOwner::of_data(&location);
     let mut out = BufWriter::new(output());
     let report = if *dump {
-        check::check(&*rustchat_server::stopped_store::open(&place)?, &mut out, &commands, true)?
+        check::check(&*rustchat_server::stopped_store::open(&location)?, &mut out, &commands, true)?
     } else {
         let report = check::check(
-            &*rustchat_server::stopped_store::open(&place)?,
+            &*rustchat_server::stopped_store::open(&location)?,
             &mut io::sink(),
             &commands,
             true,
@@ -59,10 +91,10 @@ fn summary(out: &mut impl Write, report: &Report) -> io::Result<()> {
         None => writeln!(out, "cluster        none yet")?,
     }
     writeln!(out, "server         {}", identity.node_id)?;
-    let first = bounds.purged.map_or(1, |id| id.index + 1);
-    let last = bounds.last.map_or(0, |id| id.index);
+    let first = bounds.purged.map_or(LogIndex(1), |id| id.index + 1);
+    let last = bounds.last.map_or(LogIndex::ZERO, |id| id.index);
     writeln!(out, "log            entries {first} to {last}")?;
-    writeln!(out, "applied        {}", checkpoint.applied.map_or(0, |id| id.index))?;
+    writeln!(out, "applied        {}", checkpoint.applied.map_or(LogIndex::ZERO, |id| id.index))?;
     writeln!(out, "pending        {}", report.pending)?;
     writeln!(out, "users          {}", report.users)?;
     writeln!(out, "conversations  {}", report.conversations)?;

@@ -34,15 +34,15 @@ impl Manager {
         let for_us =
             variable("WATCHDOG_PID").is_none_or(|pid| pid == std::process::id().to_string());
         let watchdog = variable("WATCHDOG_USEC").and_then(|text| text.parse().ok());
-        let watchdog = watchdog.filter(|_| for_us).map(Duration::from_micros);
+        let watchdog = if for_us { watchdog.map(Duration::from_micros) } else { None };
         Self { socket: variable("NOTIFY_SOCKET"), core: Notifier::new(watchdog) }
     }
 
     /// Reports the server's current state.
     pub(super) fn on_liveness(&mut self, liveness: &Liveness) {
         let now = Instant::now();
-        let words = self.core.on_liveness(liveness, now);
-        if self.notify(&words) {
+        let notifications = self.core.on_liveness(liveness, now);
+        if self.notify(&notifications) {
             self.core.notified(now);
         }
     }
@@ -50,8 +50,8 @@ impl Manager {
     /// Reports that the server cannot start yet, and why.
     pub(super) fn waiting(&mut self, why: &str) {
         let now = Instant::now();
-        let words = self.core.waits(why, now);
-        self.notify(&words);
+        let notifications = self.core.waits(why, now);
+        self.notify(&notifications);
     }
 
     /// Reports that the configuration is being reloaded.
@@ -74,12 +74,12 @@ impl Manager {
     }
 
     /// Returns whether the message was sent, or there is no service manager.
-    fn notify(&self, words: &[String]) -> bool {
+    fn notify(&self, notifications: &[String]) -> bool {
         let Some(socket) = &self.socket else { return true };
-        if words.is_empty() {
+        if notifications.is_empty() {
             return true;
         }
-        let sent = send(socket, words.join("\n").as_bytes());
+        let sent = send(socket, notifications.join("\n").as_bytes());
         if let Err(error) = &sent {
             tracing::warn!(%error, "cannot notify the service manager");
         }
@@ -88,20 +88,20 @@ impl Manager {
 }
 
 /// Never blocks: a service manager that does not read must not stop the server.
-fn send(address: &str, words: &[u8]) -> io::Result<()> {
+fn send(address: &str, notifications: &[u8]) -> io::Result<()> {
     let socket = UnixDatagram::unbound()?;
     socket.set_nonblocking(true)?;
     match address.strip_prefix('@') {
-        None => socket.send_to(words, address).map(drop),
-        Some(name) => send_to_abstract(&socket, name, words),
+        None => socket.send_to(notifications, address).map(drop),
+        Some(name) => send_to_abstract(&socket, name, notifications),
     }
 }
 
 #[cfg(target_os = "linux")]
-fn send_to_abstract(socket: &UnixDatagram, name: &str, words: &[u8]) -> io::Result<()> {
+fn send_to_abstract(socket: &UnixDatagram, name: &str, notifications: &[u8]) -> io::Result<()> {
     use std::os::linux::net::SocketAddrExt;
     let address = std::os::unix::net::SocketAddr::from_abstract_name(name)?;
-    socket.send_to_addr(words, &address).map(drop)
+    socket.send_to_addr(notifications, &address).map(drop)
 }
 
 #[cfg(not(target_os = "linux"))]
@@ -156,12 +156,12 @@ impl Notifier {
             return Vec::new();
         }
         self.extended = Some((why.to_owned(), now));
-        let mut words = vec![format!("EXTEND_TIMEOUT_USEC={}", EXTENSION.as_micros())];
+        let mut notifications = vec![format!("EXTEND_TIMEOUT_USEC={}", EXTENSION.as_micros())];
         if self.watchdog.is_some() {
-            words.push("WATCHDOG=1".to_owned());
+            notifications.push("WATCHDOG=1".to_owned());
         }
-        words.push(format!("STATUS=waiting: {}", why.replace('\n', " ")));
-        words
+        notifications.push(format!("STATUS=waiting: {}", why.replace('\n', " ")));
+        notifications
     }
 
     /// Notifications that are due for this state of the server.
@@ -173,16 +173,16 @@ impl Notifier {
         let lives = liveness.beats > self.beats;
         self.beats = liveness.beats;
         self.pending = PendingChanges::default();
-        let mut words = Vec::new();
+        let mut notifications = Vec::new();
         if !self.ready && liveness.node.is_some() {
             self.pending.ready = true;
-            words.push("READY=1".to_owned());
+            notifications.push("READY=1".to_owned());
         }
         // Notify four times per interval, so that a few lost notifications do no harm.
         let due = |every: Duration| self.fed.is_none_or(|fed| now - fed >= every / 4);
         if lives && self.watchdog.is_some_and(due) {
             self.pending.fed = true;
-            words.push("WATCHDOG=1".to_owned());
+            notifications.push("WATCHDOG=1".to_owned());
         }
         let status = describe(liveness.node.as_ref());
         let new = self
@@ -190,10 +190,10 @@ impl Notifier {
             .as_ref()
             .is_none_or(|(old, at)| *old != status && now - *at >= STATUS_INTERVAL);
         if new && !self.stopping && (self.ready || self.pending.ready) {
-            words.push(format!("STATUS={status}"));
+            notifications.push(format!("STATUS={status}"));
             self.pending.status = Some(status);
         }
-        words
+        notifications
     }
 
     /// Records that the last notifications were sent.
@@ -217,21 +217,22 @@ fn describe(node: Option<&NodeStatus>) -> String {
         Some(node_id) => format!("leader n{node_id}"),
         None => format!("no leader, {} of {} up", node.live, node.voters),
     };
-    let lag = node.commit.saturating_sub(node.applied);
+    let lag = node.commit.since(node.applied);
     format!("{role} t{} {leader} lag {lag}", node.term)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use rustchat_chat::ids::{LogIndex, NodeId};
 
     fn pulse(beats: u64, leader: Option<u32>) -> Liveness {
         let node = NodeStatus {
             role: rustchat_raft::Role::Follower,
             term: 42,
-            leader,
-            commit: 9,
-            applied: 7,
+            leader: leader.map(NodeId),
+            commit: LogIndex(9),
+            applied: LogIndex(7),
             live: 1,
             voters: 3,
             ..NodeStatus::default()
@@ -239,20 +240,22 @@ mod tests {
         Liveness { beats, node: Some(node), ..Liveness::default() }
     }
 
-    fn say(core: &mut Notifier, liveness: &Liveness, now: Instant) -> Vec<String> {
-        let words = core.on_liveness(liveness, now);
+    fn notify_all(core: &mut Notifier, liveness: &Liveness, now: Instant) -> Vec<String> {
+        let notifications = core.on_liveness(liveness, now);
         core.notified(now);
-        words
+        notifications
     }
 
     #[test]
-    fn ready_is_said_once_and_without_a_leader() {
+    fn ready_is_reported_once_and_without_a_leader() {
         let mut core = Notifier::new(None);
         let now = Instant::now();
-        assert!(say(&mut core, &Liveness { beats: 1, ..Liveness::default() }, now).is_empty());
-        let words = say(&mut core, &pulse(2, None), now);
-        assert_eq!(words, ["READY=1", "STATUS=follower t42 no leader, 1 of 3 up lag 2"]);
-        assert!(say(&mut core, &pulse(3, None), now + STATUS_INTERVAL).is_empty());
+        assert!(
+            notify_all(&mut core, &Liveness { beats: 1, ..Liveness::default() }, now).is_empty()
+        );
+        let notifications = notify_all(&mut core, &pulse(2, None), now);
+        assert_eq!(notifications, ["READY=1", "STATUS=follower t42 no leader, 1 of 3 up lag 2"]);
+        assert!(notify_all(&mut core, &pulse(3, None), now + STATUS_INTERVAL).is_empty());
     }
 
     #[test]
@@ -261,13 +264,14 @@ mod tests {
         let now = Instant::now();
         let waits =
             Liveness { beats: 1, unavailable: Some("no network".into()), ..Liveness::default() };
-        let words = say(&mut core, &waits, now);
+        let notifications = notify_all(&mut core, &waits, now);
         let expected = ["EXTEND_TIMEOUT_USEC=60000000", "WATCHDOG=1", "STATUS=waiting: no network"];
-        assert_eq!(words, expected);
-        assert!(say(&mut core, &waits, now + EXTEND_INTERVAL / 2).is_empty());
-        assert_eq!(say(&mut core, &waits, now + EXTEND_INTERVAL), expected);
+        assert_eq!(notifications, expected);
+        assert!(notify_all(&mut core, &waits, now + EXTEND_INTERVAL / 2).is_empty());
+        assert_eq!(notify_all(&mut core, &waits, now + EXTEND_INTERVAL), expected);
         assert!(
-            say(&mut core, &pulse(2, None), now + EXTEND_INTERVAL).contains(&"READY=1".to_owned())
+            notify_all(&mut core, &pulse(2, None), now + EXTEND_INTERVAL)
+                .contains(&"READY=1".to_owned())
         );
     }
 
@@ -275,9 +279,9 @@ mod tests {
     fn a_failed_notification_is_sent_again() {
         let mut core = Notifier::new(Some(Duration::from_secs(4)));
         let now = Instant::now();
-        let words = core.on_liveness(&pulse(1, None), now);
-        assert_eq!(words.len(), 3, "{words:?}");
-        assert_eq!(core.on_liveness(&pulse(2, None), now), words);
+        let notifications = core.on_liveness(&pulse(1, None), now);
+        assert_eq!(notifications.len(), 3, "{notifications:?}");
+        assert_eq!(core.on_liveness(&pulse(2, None), now), notifications);
     }
 
     #[test]
@@ -287,7 +291,7 @@ mod tests {
         let mut now = Instant::now();
         let mut fed = |beats, leader, after| {
             now += after;
-            say(&mut core, &pulse(beats, leader), now).contains(&"WATCHDOG=1".to_owned())
+            notify_all(&mut core, &pulse(beats, leader), now).contains(&"WATCHDOG=1".to_owned())
         };
         assert!(fed(1, None, Duration::ZERO));
         assert!(!fed(2, None, every / 8), "often enough");
@@ -300,12 +304,12 @@ mod tests {
     fn the_status_follows_but_not_at_every_change() {
         let mut core = Notifier::new(None);
         let now = Instant::now();
-        say(&mut core, &pulse(1, None), now);
+        notify_all(&mut core, &pulse(1, None), now);
         let next = pulse(2, Some(2));
-        assert!(say(&mut core, &next, now + STATUS_INTERVAL / 2).is_empty());
-        let words = say(&mut core, &next, now + STATUS_INTERVAL);
-        assert_eq!(words, ["STATUS=follower t42 leader n2 lag 2"]);
+        assert!(notify_all(&mut core, &next, now + STATUS_INTERVAL / 2).is_empty());
+        let notifications = notify_all(&mut core, &next, now + STATUS_INTERVAL);
+        assert_eq!(notifications, ["STATUS=follower t42 leader n2 lag 2"]);
         core.stopping = true;
-        assert!(say(&mut core, &pulse(3, Some(1)), now + STATUS_INTERVAL * 3).is_empty());
+        assert!(notify_all(&mut core, &pulse(3, Some(1)), now + STATUS_INTERVAL * 3).is_empty());
     }
 }

@@ -1,15 +1,16 @@
 //! `rustchat chat --tail [CONVERSATION]`: prints unread messages, then new ones as they arrive,
 //! until stopped. Printed messages are marked as read, so they are not printed again.
 
-use super::args::ChatArgs;
+use super::chat_args::ChatArgs;
 use super::chat_session::{self, ScriptClient};
 use super::outcome::{End, Failure, Kind, Outcome};
-use super::output::{output, reader_left};
+use super::output::{output, reader_closed};
 use super::pipe;
 use super::signals::Signals;
-use rustchat_chat::ids::ConversationId;
+use rustchat_chat::ids::{ConversationId, Seq};
 use rustchat_chat::message::{KIND_NOTE, Run};
 use rustchat_chat::refusal::Refusal;
+use rustchat_chat::time::rfc3339;
 use rustchat_chat::write::RoomRole;
 use rustchat_client::{Client, ClientError, ClientEvent, ConversationInfo};
 use rustchat_report::message_object::{MessageObject, note_of, text_of};
@@ -41,26 +42,26 @@ pub(super) async fn run(args: &ChatArgs) -> Outcome {
         ));
     }
     let mut signals = Signals::new()?;
-    let mut talk = tokio::select! {
-        talk = ScriptClient::start(args) => talk?,
+    let mut session = tokio::select! {
+        session = ScriptClient::start(args) => session?,
         () = signals.next() => return Ok(End::Done),
-        () = reader_left(), if !args.pipe => return Ok(End::Done),
+        () = reader_closed(), if !args.pipe => return Ok(End::Done),
         time = chat_session::time_is_up(args.within) => {
             let text = format!("not logged in within {time:?}; try again later");
             return Err(Failure::text(Kind::Again, text));
         }
     };
-    let client = talk.client.clone();
+    let client = session.client.clone();
     let mut printing = PendingOutput::default();
     let work = async {
         if args.pipe {
-            return Box::pin(print_and_send(&mut talk, with, args, &mut printing)).await;
+            return Box::pin(print_and_send(&mut session, with, args, &mut printing)).await;
         }
         tokio::select! {
             failure = enter(client.clone(), with.clone()) => Err(failure),
-            result = print_all(&mut talk, with, args, &mut printing) => result,
+            result = print_all(&mut session, with, args, &mut printing) => result,
             // Stop at once when the reader is gone, not only at the next message.
-            () = reader_left() => Ok(End::Done),
+            () = reader_closed() => Ok(End::Done),
         }
     };
     let result = tokio::select! {
@@ -68,10 +69,10 @@ pub(super) async fn run(args: &ChatArgs) -> Outcome {
         () = signals.next() => Ok(End::Done),
     };
     // Mark the last printed messages as read, too.
-    let noted = timeout(FLUSH_TIMEOUT, printing.end(&client)).await;
-    drop(talk);
+    let marked = timeout(FLUSH_TIMEOUT, printing.end(&client)).await;
+    drop(session);
     client.close().await;
-    match noted {
+    match marked {
         Ok(Err(failure)) => result.and(Err(failure)),
         _ => result,
     }
@@ -79,14 +80,14 @@ pub(super) async fn run(args: &ChatArgs) -> Outcome {
 
 /// `--pipe`: ends once all input is sent and, with `--count`, that many messages are printed.
 async fn print_and_send(
-    talk: &mut ScriptClient,
+    session: &mut ScriptClient,
     with: Option<String>,
     args: &ChatArgs,
     printing: &mut PendingOutput,
 ) -> Outcome {
-    let mut sending = pin!(pipe::send_input(talk.client.clone(), with.clone(), args.json));
+    let mut sending = pin!(pipe::send_input(session.client.clone(), with.clone(), args.json));
     {
-        let mut printed = pin!(print_all(talk, with, args, printing));
+        let mut printed = pin!(print_all(session, with, args, printing));
         tokio::select! {
             result = &mut printed => result?,
             sent = &mut sending => {
@@ -96,18 +97,18 @@ async fn print_and_send(
                 return tokio::select! {
                     result = printed => result,
                     // Watch the reader only from here on: watching keeps the output open.
-                    () = reader_left() => sent,
+                    () = reader_closed() => sent,
                 };
             }
         };
     }
     // Closes the output, since a script may keep running until its own input ends.
-    printing.end(&talk.client).await?;
+    printing.end(&session.client).await?;
     rustix::stdio::dup2_stdout(std::fs::File::create("/dev/null")?).map_err(io::Error::from)?;
     loop {
         tokio::select! {
             sent = &mut sending => return sent,
-            event = talk.next() => event?,
+            event = session.next() => event?,
         };
     }
 }
@@ -147,65 +148,72 @@ impl Selection {
     }
 
     /// Updates the selection from a conversation that the server reports.
-    fn learn(&mut self, talk: &ScriptClient, info: &ConversationInfo) {
+    fn learn(&mut self, session: &ScriptClient, info: &ConversationInfo) {
         let Some(name) = &self.name else { return };
         let is_gone = info.room.as_ref().is_some_and(|room| room.role < RoomRole::Invited);
-        if talk.is_named(info, name) && (self.id.is_none() || !is_gone) {
+        if session.is_named(info, name) && (self.id.is_none() || !is_gone) {
             self.id = Some(info.id);
         }
         if self.id == Some(info.id) && is_gone {
-            self.left = talk.room(info.id);
+            self.left = session.room(info.id);
         }
     }
 }
 
 async fn print_all(
-    talk: &mut ScriptClient,
+    session: &mut ScriptClient,
     name: Option<String>,
     args: &ChatArgs,
     printing: &mut PendingOutput,
 ) -> Outcome {
-    let mut choice = Selection { name, ..Selection::default() };
+    let mut selection = Selection { name, ..Selection::default() };
     let mut before = PrintedBeforeRestore::default();
-    let mut wanted = args.count.unwrap_or(u64::MAX);
-    while wanted > 0 {
-        let mut event = Some(talk.next().await?);
+    let mut remaining = args.count.unwrap_or(u64::MAX);
+    while remaining > 0 {
+        let mut event = Some(session.next().await?);
         let mut printed = BTreeMap::new();
         let mut text = Vec::new();
-        let mut left = BATCH_EVENTS;
+        let mut events_left = BATCH_EVENTS;
         while let Some(next) = event.take() {
             match next {
-                ClientEvent::Restored { began_ms, had, .. } => {
-                    before =
-                        PrintedBeforeRestore::new(began_ms, &had, &std::mem::take(&mut printed));
-                    choice.id = None;
-                    talk.client.forget_have()?;
+                ClientEvent::Restored { began_ms, had: positions, .. } => {
+                    before = PrintedBeforeRestore::new(
+                        began_ms,
+                        &positions,
+                        &std::mem::take(&mut printed),
+                    );
+                    selection.id = None;
+                    session.client.reset_positions()?;
                 }
-                ClientEvent::Conversation(info) => choice.learn(talk, &info),
-                ClientEvent::Messages(run) if choice.takes(run.conversation) => {
+                ClientEvent::Conversation(info) => selection.learn(session, &info),
+                ClientEvent::Messages(run) if selection.takes(run.conversation) => {
                     let conversation = run.conversation;
-                    let mut last = run.last_seq();
+                    let mut last = run.last();
                     // A bot that read its own messages could answer them forever.
-                    let is_hidden = args.pipe && run.sender == talk.me;
-                    if let Some(mut run) = before.new_in(run).filter(|_| !is_hidden) {
-                        wanted -= limit(&mut run, wanted);
-                        last = run.last_seq();
-                        print(&mut text, talk, &run, args.json)?;
+                    let is_hidden = args.pipe && run.sender == session.me;
+                    if !is_hidden && let Some(mut run) = before.new_in(run) {
+                        remaining -= limit(&mut run, remaining);
+                        last = run.last();
+                        print(&mut text, session, &run, args.json)?;
                     }
                     printed.insert(conversation, last);
                 }
                 _ => {}
             }
-            left -= 1;
-            if left > 0 && wanted > 0 && text.len() < BATCH_BYTES && choice.left.is_none() {
-                event = talk.try_next()?;
+            events_left -= 1;
+            if events_left > 0
+                && remaining > 0
+                && text.len() < BATCH_BYTES
+                && selection.left.is_none()
+            {
+                event = session.try_next()?;
             }
         }
         printing.begin(text, printed);
-        if !printing.end(&talk.client).await? {
+        if !printing.end(&session.client).await? {
             return Ok(End::Done);
         }
-        if let Some(room) = &choice.left {
+        if let Some(room) = &selection.left {
             return Err(Failure::text(Kind::Refused, format!("you are no longer in {room}")));
         }
     }
@@ -228,13 +236,13 @@ fn limit(run: &mut Run, most: u64) -> u64 {
 #[derive(Default)]
 struct PendingOutput {
     writes: Option<JoinHandle<io::Result<bool>>>,
-    seqs: BTreeMap<ConversationId, u64>,
+    seqs: BTreeMap<ConversationId, Seq>,
 }
 
 impl PendingOutput {
     /// Starts writing in the background, so that a slow reader does not delay anything else, such
     /// as signals.
-    fn begin(&mut self, text: Vec<u8>, seqs: BTreeMap<ConversationId, u64>) {
+    fn begin(&mut self, text: Vec<u8>, seqs: BTreeMap<ConversationId, Seq>) {
         self.seqs = seqs;
         self.writes = (!text.is_empty()).then(|| {
             tokio::task::spawn_blocking(move || {
@@ -257,7 +265,7 @@ impl PendingOutput {
                 return Ok(false);
             }
         }
-        note(client, &std::mem::take(&mut self.seqs))?;
+        mark_read(client, &std::mem::take(&mut self.seqs))?;
         Ok(true)
     }
 }
@@ -267,30 +275,31 @@ impl PendingOutput {
 #[derive(Default)]
 struct PrintedBeforeRestore {
     began_ms: u64,
-    had: BTreeMap<ConversationId, u64>,
+    positions: BTreeMap<ConversationId, Seq>,
 }
 
 impl PrintedBeforeRestore {
     fn new(
         began_ms: u64,
-        had: &BTreeMap<ConversationId, u64>,
-        printed: &BTreeMap<ConversationId, u64>,
+        positions: &BTreeMap<ConversationId, u64>,
+        printed: &BTreeMap<ConversationId, Seq>,
     ) -> Self {
-        let mut had = had.clone();
+        let mut positions: BTreeMap<_, _> =
+            positions.iter().map(|(id, seq)| (*id, Seq(*seq))).collect();
         for (id, seq) in printed {
-            let known = had.entry(*id).or_default();
+            let known = positions.entry(*id).or_default();
             *known = (*known).max(*seq);
         }
-        Self { began_ms, had }
+        Self { began_ms, positions }
     }
 
     /// The part of a run that was not printed yet, if any.
     fn new_in(&self, mut run: Run) -> Option<Run> {
-        let had = self.had.get(&run.conversation).copied().unwrap_or_default();
-        if run.at_ms >= self.began_ms || had < run.first_seq {
+        let printed_upto = self.positions.get(&run.conversation).copied().unwrap_or_default();
+        if run.at_ms >= self.began_ms || printed_upto < run.first() {
             return Some(run);
         }
-        let known = (had + 1 - run.first_seq).min(run.count());
+        let known = printed_upto.next().since(run.first()).min(run.count());
         run.bodies.drain(..usize::try_from(known).unwrap_or(usize::MAX));
         run.first_seq += known;
         run.first_number += known;
@@ -299,35 +308,35 @@ impl PrintedBeforeRestore {
 }
 
 /// Marks the printed messages as read, so that they are not printed again.
-fn note(client: &Client, printed: &BTreeMap<ConversationId, u64>) -> Result<(), Failure> {
+fn mark_read(client: &Client, printed: &BTreeMap<ConversationId, Seq>) -> Result<(), Failure> {
     if printed.is_empty() {
         return Ok(());
     }
-    client.keep_have(printed)?;
-    printed.iter().for_each(|(id, seq)| client.mark(*id, *seq, *seq));
+    client.save_positions(&printed.iter().map(|(id, seq)| (*id, seq.0)).collect())?;
+    printed.iter().for_each(|(id, seq)| client.mark(*id, seq.0, seq.0));
     Ok(())
 }
 
 /// Prints the messages of a run, and with `json` also changes of the room.
 pub(super) fn print(
     out: &mut impl Write,
-    talk: &ScriptClient,
+    session: &ScriptClient,
     run: &Run,
     json: bool,
 ) -> io::Result<()> {
-    let from = talk.sender(run);
-    let room = talk.room(run.conversation);
-    let to = talk.addressee(run.conversation, run.sender);
-    let at = chat_session::rfc3339(run.at_ms);
+    let from = session.sender(run);
+    let room = session.room(run.conversation);
+    let to = session.addressee(run.conversation, run.sender);
+    let at = rfc3339(run.at_ms);
     let conversation = run.conversation.to_string();
     for (offset, body) in (0..).zip(&run.bodies) {
         let note = note_of(body);
-        // An edit or a reaction that was undone, or that the user may not see, is no news.
+        // An edit or a reaction that was undone, or that the user may not see, is left out.
         let is_void = body.is_deleted() && body.is_change();
         if (note.is_some() || is_void) && !json {
             continue;
         }
-        let words = body.in_words().filter(|_| !json);
+        let words = if json { None } else { body.in_words() };
         let message = MessageObject {
             at: at.clone(),
             conversation: conversation.clone(),
@@ -335,7 +344,7 @@ pub(super) fn print(
             id: run.id(offset).to_string(),
             note,
             room: room.as_deref(),
-            seq: run.first_seq + offset,
+            seq: run.first() + offset,
             text: words.as_deref().or(text_of(body)),
             to: &to,
             ..MessageObject::default()

@@ -65,8 +65,8 @@ fn masked_url(url: &str, is_cut_off: bool) -> String {
         (false, true) => 3,
         (false, false) => return shown,
     };
-    let kept = shown.split('/').take(parts).collect::<Vec<_>>().join("/");
-    if kept == shown { kept } else { format!("{kept}/{HIDDEN}") }
+    let visible = shown.split('/').take(parts).collect::<Vec<_>>().join("/");
+    if visible == shown { visible } else { format!("{visible}/{HIDDEN}") }
 }
 
 #[cfg(test)]
@@ -87,9 +87,9 @@ mod tests {
             ("rustchat user show bob carol", "'carol'"),
         ] {
             let words: Vec<OsString> = line.split(' ').map(OsString::from).collect();
-            let said = parse(&words).map(drop).unwrap_err().to_string();
-            let is_revealed = said.contains("Xq") || said.contains("4711");
-            assert!(said.contains(named) && !is_revealed, "{line}: {said}");
+            let message = parse(&words).map(drop).unwrap_err().to_string();
+            let is_revealed = message.contains("Xq") || message.contains("4711");
+            assert!(message.contains(named) && !is_revealed, "{line}: {message}");
         }
     }
 }

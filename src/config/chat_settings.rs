@@ -1,9 +1,10 @@
 //! The user's own settings for `rustchat chat`: `chat.toml`, and the environment, which overrides
 //! it. Unknown keys are only warnings, because one file may serve several versions.
 
-use super::settings::{Given, Kind, Origin, names, switch, values, variable};
+use super::error::{ConfigError, Given, Origin};
 use super::toml_table::{Source, Table};
-use super::{ConfigError, dirs, nodes};
+use super::values::{Kind, names, switch, values, variable};
+use super::{dirs, nodes};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use toml::de::DeValue;
@@ -55,9 +56,9 @@ impl ChatSettings {
         let usual = || dirs::chat_file().ok().filter(|file| file.is_file());
         let file = file.map(Path::to_path_buf).or_else(usual);
         let mut settings = Self { file: file.clone(), ..Self::default() };
-        let mut wrong = Vec::new();
+        let mut errors = Vec::new();
         if let Some(file) = &file {
-            settings.read(file, &mut wrong);
+            settings.read(file, &mut errors);
         }
         for (key, _) in KEYS {
             let name = variable(key);
@@ -67,52 +68,52 @@ impl ChatSettings {
                 settings.values.insert(key, given);
             }
         }
-        if wrong.is_empty() { Ok(settings) } else { Err(wrong) }
+        if errors.is_empty() { Ok(settings) } else { Err(errors) }
     }
 
-    fn read(&mut self, file: &Path, wrong: &mut Vec<ConfigError>) {
+    fn read(&mut self, file: &Path, errors: &mut Vec<ConfigError>) {
         let name = file.display().to_string();
         let bytes = std::fs::read(file)
             .map_err(|why| ConfigError::File { file: name.clone(), text: why.to_string() });
         match bytes.and_then(|bytes| nodes::decode(&name, &bytes)) {
-            Ok(text) => self.parse(&name, &text, wrong),
-            Err(why) => wrong.push(why),
+            Ok(text) => self.parse(&name, &text, errors),
+            Err(why) => errors.push(why),
         }
     }
 
-    fn parse(&mut self, file: &str, text: &str, wrong: &mut Vec<ConfigError>) {
+    fn parse(&mut self, file: &str, text: &str, errors: &mut Vec<ConfigError>) {
         let source = Source { file, text };
         let root = match source.parse() {
             Ok(root) => root,
-            Err(why) => return wrong.push(why),
+            Err(why) => return errors.push(why),
         };
         let title = "the settings of the chat";
         let root = Table { source, title, entries: root.get_ref(), at: 0 };
         let mut known = names(&KEYS, "");
         known.extend(["notify", "presence", "keys"]);
         self.warnings.extend(root.unknown(&known));
-        self.values.extend(values(&root, "", &KEYS, wrong));
-        if let Some(notify) = below(&root, "notify", "[notify]", wrong) {
+        self.values.extend(values(&root, "", &KEYS, errors));
+        if let Some(notify) = below(&root, "notify", "[notify]", errors) {
             self.warnings.extend(notify.unknown(&names(&KEYS, "notify.")));
-            self.values.extend(values(&notify, "notify.", &KEYS, wrong));
+            self.values.extend(values(&notify, "notify.", &KEYS, errors));
         }
-        if let Some(presence) = below(&root, "presence", "[presence]", wrong) {
+        if let Some(presence) = below(&root, "presence", "[presence]", errors) {
             self.warnings.extend(presence.unknown(&names(&KEYS, "presence.")));
-            self.values.extend(values(&presence, "presence.", &KEYS, wrong));
+            self.values.extend(values(&presence, "presence.", &KEYS, errors));
         }
-        if let Some(keys) = below(&root, "keys", "[keys]", wrong) {
-            self.read_keys(&keys, wrong);
+        if let Some(keys) = below(&root, "keys", "[keys]", errors) {
+            self.read_keys(&keys, errors);
         }
     }
 
-    fn read_keys(&mut self, table: &Table<'_>, wrong: &mut Vec<ConfigError>) {
+    fn read_keys(&mut self, table: &Table<'_>, errors: &mut Vec<ConfigError>) {
         let mut lines: Vec<_> = table.entries.iter().collect();
         lines.sort_by_key(|(key, _)| key.span().start);
         for (key, action) in lines {
             let at = key.span().start;
             let Some(action) = action.get_ref().as_str() else {
                 let text = "an action must be a string in quotes, such as \"switcher\"";
-                wrong.push(table.source.wrong(at, text));
+                errors.push(table.source.error(at, text));
                 continue;
             };
             let file = table.source.file.to_owned();
@@ -132,7 +133,7 @@ impl ChatSettings {
         parse: impl FnOnce(&str) -> Result<T, String>,
     ) -> Result<Option<T>, ConfigError> {
         let Some(given) = self.values.get(key) else { return Ok(None) };
-        parse(&given.value).map(Some).map_err(|why| given.origin.wrong(format!("{key}: {why}")))
+        parse(&given.value).map(Some).map_err(|why| given.origin.error(format!("{key}: {why}")))
     }
 
     /// The value of a string key.
@@ -171,7 +172,7 @@ fn below<'a>(
     root: &Table<'a>,
     name: &str,
     title: &'static str,
-    wrong: &mut Vec<ConfigError>,
+    errors: &mut Vec<ConfigError>,
 ) -> Option<Table<'a>> {
     match root.get(name)? {
         (DeValue::Table(entries), span) => {
@@ -179,7 +180,7 @@ fn below<'a>(
         }
         (_, span) => {
             let text = format!("{name:?} is a table; write {title}, with its keys in lines below");
-            wrong.push(root.source.wrong(span.start, text));
+            errors.push(root.source.error(span.start, text));
             None
         }
     }
@@ -198,10 +199,10 @@ mod tests {
         std::fs::write(&file, bytes).unwrap();
         let environment: Vec<_> =
             environment.iter().map(|(n, v)| ((*n).to_owned(), (*v).to_owned())).collect();
-        let place = format!("{}:", file.display());
-        let told = |why: &ConfigError| why.to_string().replace(&place, "");
+        let prefix = format!("{}:", file.display());
+        let describe = |why: &ConfigError| why.to_string().replace(&prefix, "");
         ChatSettings::load(Some(&file), &environment)
-            .map_err(|wrong| wrong.iter().map(told).collect())
+            .map_err(|errors| errors.iter().map(describe).collect())
     }
 
     fn all(settings: &ChatSettings) -> Vec<(&str, &str)> {
@@ -239,15 +240,15 @@ mod tests {
         let text =
             "thme = \"dark\"\r\n[notify]\r\n\twhn = \"never\"\r\n[sounds]\r\nloud = true\r\n";
         let settings = load(text.as_bytes(), &[]).unwrap();
-        let told: Vec<_> = settings.warnings.iter().map(ToString::to_string).collect();
-        assert_eq!(told.len(), 3, "{told:#?}");
+        let messages: Vec<_> = settings.warnings.iter().map(ToString::to_string).collect();
+        assert_eq!(messages.len(), 3, "{messages:#?}");
         for (line, words) in [
             (":1: ", "unknown key \"thme\" in the settings of the chat; did you mean \"theme\"?"),
             (":3: ", "did you mean \"when\"?"),
             (":4: ", "unknown key \"sounds\""),
         ] {
-            let found = told.iter().any(|text| text.contains(line) && text.contains(words));
-            assert!(found, "{line}{words}: {told:#?}");
+            let found = messages.iter().any(|text| text.contains(line) && text.contains(words));
+            assert!(found, "{line}{words}: {messages:#?}");
         }
         let why = load(b"mouse = \"yes\"\nnotify = 1\n[keys]\nf2 = 2\n", &[]).unwrap_err();
         assert_eq!(why.len(), 3, "{why:#?}");

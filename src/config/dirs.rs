@@ -1,8 +1,9 @@
 //! Directories for this user's files, by the conventions of the system (XDG on Linux).
 
-use super::ConfigError;
+use super::error::ConfigError;
 use directories::ProjectDirs;
-use std::path::PathBuf;
+use rustchat_chat::ids::NodeId;
+use std::path::{Path, PathBuf};
 
 fn project(option: &'static str) -> Result<ProjectDirs, ConfigError> {
     ProjectDirs::from("", "", "rustchat").ok_or(ConfigError::NoHome(option))
@@ -28,7 +29,7 @@ pub(crate) fn chat_file() -> Result<PathBuf, ConfigError> {
 /// The default data directory of a server: `$XDG_DATA_HOME/rustchat/CLUSTER/ID` on Linux, and
 /// `$STATE_DIRECTORY/CLUSTER/ID` in a systemd service. It is a subdirectory of the one that systemd
 /// creates, so that it can be moved aside.
-pub(crate) fn data(cluster: &str, node_id: u32) -> Result<PathBuf, ConfigError> {
+pub(crate) fn data(cluster: &str, node_id: NodeId) -> Result<PathBuf, ConfigError> {
     // systemd separates several directories with colons. Use the first one.
     let service = std::env::var("STATE_DIRECTORY").unwrap_or_default();
     let base = match service.split(':').next().unwrap_or("") {
@@ -36,4 +37,18 @@ pub(crate) fn data(cluster: &str, node_id: u32) -> Result<PathBuf, ConfigError> 
         dir => PathBuf::from(dir),
     };
     Ok(base.join(cluster).join(node_id.to_string()))
+}
+
+/// The key directory of a cluster without `nodes.conf`: beside the data directory.
+#[must_use]
+pub(crate) fn keys_of_data(data: &Path) -> PathBuf {
+    let mut name = data.file_name().unwrap_or_default().to_owned();
+    name.push(".keys");
+    data.with_file_name(name)
+}
+
+/// The key directory of a cluster with `nodes.conf`: beside that file.
+#[must_use]
+pub(crate) fn keys_beside(nodes: &Path) -> PathBuf {
+    nodes.parent().unwrap_or(Path::new("")).join("keys")
 }

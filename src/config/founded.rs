@@ -3,9 +3,10 @@
 //! cluster without `nodes.conf`, among the user's files.
 
 use super::dirs;
-use std::fs;
-use std::io;
+use rustchat_chat::ids::NodeId;
+use rustchat_os::files;
 use std::path::{Component, Path, PathBuf};
+use std::{fs, io};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Founded {
@@ -21,7 +22,7 @@ pub(crate) struct Founded {
 
 /// The path of the record beside the keys in `dir`.
 #[must_use]
-pub(crate) fn beside_keys(dir: &Path, node_id: u32) -> PathBuf {
+pub(crate) fn beside_keys(dir: &Path, node_id: NodeId) -> PathBuf {
     dir.join(format!("node-{node_id}.founded"))
 }
 
@@ -73,9 +74,7 @@ impl Founded {
         if let Some(dir) = file.parent() {
             fs::create_dir_all(dir)?;
         }
-        let next = file.with_extension("next");
-        fs::write(&next, text)?;
-        fs::rename(next, file)
+        files::replace(file, text.as_bytes(), files::SHARED)
     }
 }
 
@@ -97,14 +96,17 @@ pub(crate) fn mount_of(path: &Path) -> Option<PathBuf> {
 /// The fifth field of a line in mountinfo is the mount point, with special characters in octal,
 /// such as `\040` for a space.
 fn mount_among(mounts: &str, path: &Path) -> Option<PathBuf> {
-    let places = mounts.lines().filter_map(|line| line.split(' ').nth(4));
-    let places = places.map(|place| {
+    let mount_points = mounts.lines().filter_map(|line| line.split(' ').nth(4));
+    let mount_points = mount_points.map(|mount_point| {
         let codes = [("\\040", " "), ("\\011", "\t"), ("\\012", "\n"), ("\\134", "\\")];
-        PathBuf::from(codes.iter().fold(place.to_owned(), |text, (code, c)| text.replace(code, c)))
+        PathBuf::from(
+            codes.iter().fold(mount_point.to_owned(), |text, (code, c)| text.replace(code, c)),
+        )
     });
-    let depth =
-        |place: &PathBuf| place.components().filter(|part| *part != Component::CurDir).count();
-    places.filter(|place| path.starts_with(place)).max_by_key(depth)
+    let depth = |mount_point: &PathBuf| {
+        mount_point.components().filter(|part| *part != Component::CurDir).count()
+    };
+    mount_points.filter(|mount_point| path.starts_with(mount_point)).max_by_key(depth)
 }
 
 #[cfg(test)]
@@ -114,18 +116,18 @@ mod tests {
     #[test]
     fn the_file_round_trips() {
         let dir = tempfile::tempdir().unwrap();
-        let file = beside_keys(&dir.path().join("keys"), 3);
+        let file = beside_keys(&dir.path().join("keys"), NodeId(3));
         assert_eq!(Founded::read(&file), None);
         for mount in [None, Some(PathBuf::from("/srv/a \"disk\""))] {
-            let noted = Founded {
+            let record = Founded {
                 cluster: "west".into(),
                 cluster_id: "7".repeat(32),
                 key: "SHA256:x".into(),
                 data: "/srv/a \"disk\"/3".into(),
                 mount,
             };
-            noted.write(&file).unwrap();
-            assert_eq!(Founded::read(&file), Some(noted));
+            record.write(&file).unwrap();
+            assert_eq!(Founded::read(&file), Some(record));
         }
         fs::write(&file, "half of a").unwrap();
         assert_eq!(Founded::read(&file), None);

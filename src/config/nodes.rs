@@ -1,33 +1,122 @@
 //! Parses and checks `nodes.conf`.
 
+use super::error::ConfigError;
+use super::store_url::StoreUrl;
 use super::toml_table::{At, Source, Table};
-use super::{ConfigError, DISCOVERY_PORT, Node, Nodes, StoreUrl};
+use rustchat_chat::ids::NodeId;
 use rustchat_chat::limits;
 use std::collections::BTreeMap;
 use std::net::IpAddr;
+use std::path::Path;
 use toml::de::DeValue;
+
+/// Default TCP port for clients.
+pub(crate) const SINGLE_CLIENT_PORT: u16 = 7101;
+/// Default TCP port for the other servers.
+pub(crate) const SINGLE_PEER_PORT: u16 = 7201;
+/// Default HTTP port for probes and metrics.
+pub(crate) const SINGLE_ADMIN_PORT: u16 = 7301;
+/// Default UDP port for discovery.
+pub(crate) const DISCOVERY_PORT: u16 = 7100;
+/// Name of a single-server cluster that was started without `nodes.conf`.
+const SINGLE_NAME: &str = "single";
 
 const KEYS: [&str; 5] = ["cluster", "cluster_id", "discovery", "store", "node"];
 const NODE_KEYS: [&str; 7] = ["id", "host", "listen", "public", "client", "peer", "admin"];
 const MAX_NAME: usize = 32;
+
+/// The contents of `nodes.conf`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Nodes {
+    /// The cluster's name, shown to users and used in `bob@name`.
+    pub cluster: String,
+    /// Cluster ID, if known. It keeps the servers from initializing a second cluster.
+    pub cluster_id: Option<[u8; 16]>,
+    /// UDP port on which clients ask for the leader.
+    pub discovery: u16,
+    /// Where the servers keep their data, unless their own settings say otherwise.
+    pub store: StoreUrl,
+    /// From 1 to 9 servers, in the order of the file.
+    pub nodes: Vec<Node>,
+}
+
+/// One server in `nodes.conf`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Node {
+    /// Node ID, 1 to 999.
+    pub node_id: NodeId,
+    /// Address for clients and the other servers: `public`, else `host`.
+    pub host: String,
+    /// Address to listen on: `listen`, else `host`.
+    pub listen: String,
+    /// TCP port for clients.
+    pub client: u16,
+    /// TCP port for the other servers.
+    pub peer: u16,
+    /// HTTP port for probes and metrics.
+    pub admin: Option<u16>,
+}
+
+/// Reads and checks a `nodes.conf`. Returns only the first error.
+pub fn read(file: &Path) -> Result<Nodes, ConfigError> {
+    let empty = || ConfigError::File { file: file.display().to_string(), text: "no reason".into() };
+    read_with_all_errors(file).map_err(|all| all.into_iter().next().unwrap_or_else(empty))
+}
+
+/// Reads and checks a `nodes.conf`. Returns all errors.
+pub(crate) fn read_with_all_errors(file: &Path) -> Result<Nodes, Vec<ConfigError>> {
+    let name = file.display().to_string();
+    let bytes = std::fs::read(file)
+        .map_err(|why| vec![ConfigError::File { file: name.clone(), text: why.to_string() }])?;
+    let text = decode(&name, &bytes).map_err(|why| vec![why])?;
+    parse(&name, &text)
+}
+
+/// The line of a `nodes.conf` with `key` of the server with node ID `node_id`, or of the whole
+/// cluster; `None` if there is no such line or the file cannot be read.
+#[must_use]
+pub(crate) fn nodes_line(file: &Path, node_id: Option<NodeId>, key: &str) -> Option<usize> {
+    line(&decode("", &std::fs::read(file).ok()?).ok()?, node_id, key)
+}
+
+/// The configuration of `serve` without `nodes.conf`: a single-server cluster on this machine.
+#[must_use]
+pub fn single() -> Nodes {
+    let host = IpAddr::from([127, 0, 0, 1]).to_string();
+    let node = Node {
+        node_id: NodeId(1),
+        listen: host.clone(),
+        host,
+        client: SINGLE_CLIENT_PORT,
+        peer: SINGLE_PEER_PORT,
+        admin: Some(SINGLE_ADMIN_PORT),
+    };
+    Nodes {
+        cluster: SINGLE_NAME.into(),
+        cluster_id: None,
+        discovery: DISCOVERY_PORT,
+        store: StoreUrl::Embedded,
+        nodes: vec![node],
+    }
+}
 
 /// Parses the text of a `nodes.conf`. Errors name the file as `file`, and all of them are returned.
 pub(crate) fn parse(file: &str, text: &str) -> Result<Nodes, Vec<ConfigError>> {
     let source = Source { file, text };
     let root = source.parse().map_err(|why| vec![why])?;
     let root = Table { source, title: "nodes.conf", entries: root.get_ref(), at: 0 };
-    let mut wrong = root.unknown(&KEYS);
-    let cluster = note(&mut wrong, cluster_name(&root));
-    let cluster_id = note(&mut wrong, cluster_id(&root));
-    let discovery = note(&mut wrong, discovery(&root));
-    let store = note(&mut wrong, store(&root));
-    let nodes = nodes(&root, &mut wrong);
+    let mut errors = root.unknown(&KEYS);
+    let cluster = or_record(&mut errors, cluster_name(&root));
+    let cluster_id = or_record(&mut errors, cluster_id(&root));
+    let discovery = or_record(&mut errors, discovery(&root));
+    let store = or_record(&mut errors, store(&root));
+    let nodes = nodes(&root, &mut errors);
     match (cluster, cluster_id, discovery, store) {
-        (Some(cluster), Some(cluster_id), Some(discovery), Some(store)) if wrong.is_empty() => {
+        (Some(cluster), Some(cluster_id), Some(discovery), Some(store)) if errors.is_empty() => {
             let discovery = discovery.map_or(DISCOVERY_PORT, |port| port.value);
             Ok(Nodes { cluster, cluster_id, discovery, store, nodes })
         }
-        _ => Err(wrong),
+        _ => Err(errors),
     }
 }
 
@@ -36,7 +125,7 @@ pub(super) fn decode(file: &str, bytes: &[u8]) -> Result<String, ConfigError> {
     let source = Source { file, text: "" };
     let marked = [[0xff, 0xfe], [0xfe, 0xff]].iter().any(|mark| bytes.starts_with(mark));
     if marked || bytes.contains(&0) {
-        return Err(source.wrong(0, "the file is in UTF-16; save it as UTF-8".to_owned()));
+        return Err(source.error(0, "the file is in UTF-16; save it as UTF-8".to_owned()));
     }
     match std::str::from_utf8(bytes) {
         Ok(text) => Ok(text.strip_prefix('\u{feff}').unwrap_or(text).to_owned()),
@@ -48,13 +137,13 @@ pub(super) fn decode(file: &str, bytes: &[u8]) -> Result<String, ConfigError> {
                 "the byte {byte:#04x} is not UTF-8; save the file as UTF-8, or write that letter \
                  without accents"
             );
-            Err(Source { file, text: &text }.wrong(text.len(), why))
+            Err(Source { file, text: &text }.error(text.len(), why))
         }
     }
 }
 
 /// The line with `key` of the server with node ID `node_id`, or of the whole cluster.
-pub(super) fn line(text: &str, node_id: Option<u32>, key: &str) -> Option<usize> {
+fn line(text: &str, node_id: Option<NodeId>, key: &str) -> Option<usize> {
     let source = Source { file: "", text };
     let root = source.parse().ok()?;
     let entries = root.get_ref();
@@ -66,7 +155,7 @@ pub(super) fn line(text: &str, node_id: Option<u32>, key: &str) -> Option<usize>
     let mut found = list.iter().filter_map(|item| {
         let DeValue::Table(entries) = item.get_ref() else { return None };
         let table = Table { source, title: "", entries, at: 0 };
-        let own = table.number("id", 1..=limits::MAX_NODE_ID).ok()??.value == node_id;
+        let own = table.number("id", 1..=limits::MAX_NODE_ID).ok()??.value == node_id.0;
         let (_, span) = own.then(|| table.get(key)).flatten()?;
         Some(source.line(span.start))
     });
@@ -74,8 +163,8 @@ pub(super) fn line(text: &str, node_id: Option<u32>, key: &str) -> Option<usize>
 }
 
 /// Returns the value, or records the error.
-fn note<T>(wrong: &mut Vec<ConfigError>, read: Result<T, ConfigError>) -> Option<T> {
-    read.map_err(|why| wrong.push(why)).ok()
+fn or_record<T>(errors: &mut Vec<ConfigError>, read: Result<T, ConfigError>) -> Option<T> {
+    read.map_err(|why| errors.push(why)).ok()
 }
 
 fn cluster_name(root: &Table<'_>) -> Result<String, ConfigError> {
@@ -97,7 +186,7 @@ fn check_cluster_name(source: &Source<'_>, name: &At<String>) -> Result<(), Conf
         "{text:?} is not a cluster name; write a letter a–z, then at most 31 of a–z, 0–9, '.', \
          '_', '-'"
     );
-    Err(source.wrong(name.at, why))
+    Err(source.error(name.at, why))
 }
 
 fn cluster_id(root: &Table<'_>) -> Result<Option<[u8; 16]>, ConfigError> {
@@ -113,7 +202,7 @@ fn cluster_id(root: &Table<'_>) -> Result<Option<[u8; 16]>, ConfigError> {
                 "{digits:?} is not a cluster ID; write the 32 hexadecimal digits that `rustchat keys \
                  init` printed, or leave the line out"
             );
-            Err(root.source.wrong(text.at, why))
+            Err(root.source.error(text.at, why))
         }
     }
 }
@@ -127,12 +216,12 @@ fn discovery(root: &Table<'_>) -> Result<Option<At<u16>>, ConfigError> {
 fn store(root: &Table<'_>) -> Result<StoreUrl, ConfigError> {
     match root.text("store", "\"embedded\"")? {
         None => Ok(StoreUrl::Embedded),
-        Some(url) => StoreUrl::parse(&url.value).map_err(|why| root.source.wrong(url.at, why)),
+        Some(url) => StoreUrl::parse(&url.value).map_err(|why| root.source.error(url.at, why)),
     }
 }
 
-fn nodes(root: &Table<'_>, complaints: &mut Vec<ConfigError>) -> Vec<Node> {
-    let mut complain = |at: usize, text: &str| complaints.push(root.source.wrong(at, text));
+fn nodes(root: &Table<'_>, errors: &mut Vec<ConfigError>) -> Vec<Node> {
+    let mut complain = |at: usize, text: &str| errors.push(root.source.error(at, text));
     let mut nodes = Vec::new();
     let Some((value, span)) = root.get("node") else {
         complain(root.source.text.len(), "no [[node]]; write one for each server");
@@ -150,23 +239,23 @@ fn nodes(root: &Table<'_>, complaints: &mut Vec<ConfigError>) -> Vec<Node> {
         let at = item.span().start;
         let DeValue::Table(entries) = item.get_ref() else {
             let text = "a server is written [[node]], with its keys in lines below";
-            complaints.push(root.source.wrong(at, text));
+            errors.push(root.source.error(at, text));
             continue;
         };
         if number == limits::NODES {
             let text = "a cluster has at most 9 servers; leave this [[node]] out";
-            complaints.push(root.source.wrong(at, text));
+            errors.push(root.source.error(at, text));
             break;
         }
         let table = Table { source: root.source, title: "[[node]]", entries, at };
         let unknown = table.unknown(&NODE_KEYS);
         let known = unknown.is_empty();
-        complaints.extend(unknown);
+        errors.extend(unknown);
         match node(&table, &mut seen) {
             Ok(node) => nodes.push(node),
             // The missing key is probably the one with the misspelt name.
             Err(_) if !known => {}
-            Err(why) => complaints.push(why),
+            Err(why) => errors.push(why),
         }
     }
     nodes
@@ -176,15 +265,15 @@ fn nodes(root: &Table<'_>, complaints: &mut Vec<ConfigError>) -> Vec<Node> {
 /// used for.
 #[derive(Default)]
 struct SeenValues {
-    node_ids: BTreeMap<u32, usize>,
+    node_ids: BTreeMap<NodeId, usize>,
     ports: BTreeMap<(String, u16), &'static str>,
 }
 
 fn node(table: &Table<'_>, seen: &mut SeenValues) -> Result<Node, ConfigError> {
     let node_id = table.need("id", table.number("id", 1..=limits::MAX_NODE_ID)?, "1")?;
-    if seen.node_ids.insert(node_id.value, node_id.at).is_some() {
+    if seen.node_ids.insert(NodeId(node_id.value), node_id.at).is_some() {
         let text = format!("id {} is used twice; give every server its own", node_id.value);
-        return Err(table.source.wrong(node_id.at, text));
+        return Err(table.source.error(node_id.at, text));
     }
     let host = table.need("host", host(table, "host")?, "\"10.0.0.1\"")?;
     let client = table.need("client", table.port("client")?, "7101")?;
@@ -194,17 +283,17 @@ fn node(table: &Table<'_>, seen: &mut SeenValues) -> Result<Node, ConfigError> {
     let named = [("client", Some(&client)), ("peer", Some(&peer)), ("admin", admin.as_ref())];
     for (key, port) in named {
         let Some(port) = port else { continue };
-        let place = (public.to_ascii_lowercase(), port.value);
-        if let Some(other) = seen.ports.insert(place, key) {
+        let host_port = (public.to_ascii_lowercase(), port.value);
+        if let Some(other) = seen.ports.insert(host_port, key) {
             let text = format!(
                 "{public} port {} is used already, as {other:?}; choose a free one for {key:?}",
                 port.value
             );
-            return Err(table.source.wrong(port.at, text));
+            return Err(table.source.error(port.at, text));
         }
     }
     Ok(Node {
-        node_id: node_id.value,
+        node_id: NodeId(node_id.value),
         listen: listen(table)?.unwrap_or(host.value),
         host: public,
         client: client.value,
@@ -236,7 +325,7 @@ fn host(table: &Table<'_>, key: &str) -> Result<Option<At<String>>, ConfigError>
             "{key} = {text:?} is neither an address nor a name; write \"10.0.0.1\" or \"chat1\""
         )
     };
-    Err(table.source.wrong(host.at, why))
+    Err(table.source.error(host.at, why))
 }
 
 /// The address in brackets, as in `[fd00::1]`.
@@ -267,7 +356,7 @@ fn listen(table: &Table<'_>) -> Result<Option<String>, ConfigError> {
     };
     if let Some(bare) = without_brackets(&listen.value) {
         let text = format!("write the address without brackets, listen = \"{bare}\"");
-        return Err(table.source.wrong(listen.at, text));
+        return Err(table.source.error(listen.at, text));
     }
     match listen.value.parse::<IpAddr>() {
         Ok(_) => Ok(Some(listen.value)),
@@ -276,7 +365,7 @@ fn listen(table: &Table<'_>) -> Result<Option<String>, ConfigError> {
                 "listen = {:?} is not an address; write one of this server's, or \"0.0.0.0\" for all",
                 listen.value
             );
-            Err(table.source.wrong(listen.at, text))
+            Err(table.source.error(listen.at, text))
         }
     }
 }
@@ -334,8 +423,8 @@ mod tests {
         let lines: Vec<_> = all.iter().map(|why| why.to_string()).collect();
         let begin = |n: usize| format!("f:{n}: ");
         for line in [1, 2, 3, 5, 8] {
-            let told = lines.iter().filter(|text| text.starts_with(&begin(line))).count();
-            assert_eq!(told, 1, "line {line}: {lines:#?}");
+            let reported = lines.iter().filter(|text| text.starts_with(&begin(line))).count();
+            assert_eq!(reported, 1, "line {line}: {lines:#?}");
         }
         assert_eq!(lines.len(), 5, "{lines:#?}");
     }
@@ -346,11 +435,11 @@ mod tests {
         let marked = [b"\xef\xbb\xbf", text.as_bytes()].concat();
         assert_eq!(decode("f", &marked).unwrap(), text);
         let latin: Vec<u8> = text.chars().map(|c| u8::try_from(u32::from(c)).unwrap()).collect();
-        let told = decode("f", &latin).unwrap_err().to_string();
-        assert!(told.starts_with("f:2: ") && told.contains("0xe9"), "{told}");
+        let reported = decode("f", &latin).unwrap_err().to_string();
+        assert!(reported.starts_with("f:2: ") && reported.contains("0xe9"), "{reported}");
         let wide: Vec<u8> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
-        let told = decode("f", &[b"\xff\xfe", &wide[..]].concat()).unwrap_err().to_string();
-        assert!(told.starts_with("f:1: ") && told.contains("UTF-16"), "{told}");
+        let reported = decode("f", &[b"\xff\xfe", &wide[..]].concat()).unwrap_err().to_string();
+        assert!(reported.starts_with("f:1: ") && reported.contains("UTF-16"), "{reported}");
     }
 
     #[test]
@@ -358,15 +447,15 @@ mod tests {
         let text = include_str!("../../nodes.conf");
         let found = |node_id, key| text.lines().nth(line(text, node_id, key).unwrap() - 1).unwrap();
         assert!(found(None, "cluster").contains("\"west\""));
-        assert!(found(Some(2), "admin").contains("7302"));
+        assert!(found(Some(NodeId(2)), "admin").contains("7302"));
         assert_eq!(line(text, None, "store"), None);
-        assert_eq!(line(text, Some(4), "admin"), None);
+        assert_eq!(line(text, Some(NodeId(4)), "admin"), None);
     }
 
     #[test]
     fn the_example_is_valid() {
         let nodes = parse("nodes.conf", include_str!("../../nodes.conf")).unwrap();
-        assert_eq!(nodes.nodes.iter().map(|node| node.node_id).collect::<Vec<_>>(), [1, 2, 3]);
+        assert_eq!(nodes.nodes.iter().map(|node| node.node_id.0).collect::<Vec<_>>(), [1, 2, 3]);
     }
 
     #[test]
@@ -380,7 +469,7 @@ mod tests {
         let first = nodes.nodes.first().unwrap();
         assert_eq!(
             (first.node_id, first.client, first.peer, first.admin),
-            (7, 7101, 7201, Some(7301))
+            (NodeId(7), 7101, 7201, Some(7301))
         );
         assert_eq!((first.host.as_str(), first.listen.as_str()), ("chat.example", "0.0.0.0"));
     }

@@ -1,6 +1,8 @@
 //! Finds out which server in `nodes.conf` this machine is, by its addresses.
 
-use super::{ConfigError, Node, Nodes};
+use super::error::ConfigError;
+use super::nodes::{Node, Nodes};
+use rustchat_chat::ids::NodeId;
 use std::net::{IpAddr, ToSocketAddrs};
 
 /// Looks up addresses. Tests replace it.
@@ -30,7 +32,7 @@ impl Addresses for System {
 /// No server matches, or several do. The message recommends `--node`.
 pub(crate) fn find<'n>(
     nodes: &'n Nodes,
-    given: Option<u32>,
+    given: Option<NodeId>,
     addresses: &dyn Addresses,
 ) -> Result<&'n Node, ConfigError> {
     if let Some(node_id) = given {
@@ -55,7 +57,7 @@ pub(crate) fn find<'n>(
     let mut unresolved = Vec::new();
     for node in &nodes.nodes {
         match addresses.resolve(local_address(node)) {
-            Ok(found) if found.iter().any(|ip| own.contains(ip) || ip.is_loopback()) => {
+            Ok(resolved) if resolved.iter().any(|ip| own.contains(ip) || ip.is_loopback()) => {
                 mine.push(node);
             }
             Ok(_) => {}
@@ -125,6 +127,7 @@ mod tests {
         let mut nodes = single();
         let first = nodes.nodes.pop().unwrap();
         nodes.nodes = (1..)
+            .map(NodeId)
             .zip(hosts)
             .map(|(node_id, host)| Node {
                 node_id,
@@ -142,7 +145,7 @@ mod tests {
         own: &'static [&'static str],
     ) -> Result<u32, String> {
         let nodes = nodes(hosts);
-        find(&nodes, given, &Fixed(own)).map(|n| n.node_id).map_err(|e| e.to_string())
+        find(&nodes, given.map(NodeId), &Fixed(own)).map(|n| n.node_id.0).map_err(|e| e.to_string())
     }
 
     #[test]

@@ -139,12 +139,12 @@ mod tests {
                     format!("mongo://chat:{password}@db"),
                     format!("chat:{password}@db"),
                 ] {
-                    let mut said = StoreUrl::parse(&url)
+                    let mut output = StoreUrl::parse(&url)
                         .map_or_else(|why| why, |store| format!("{store} {store:?}"));
                     if url.starts_with("mongodb") {
-                        said += &hidden_in(&format!("cannot read {url:?}: no such file"));
+                        output += &hidden_in(&format!("cannot read {url:?}: no such file"));
                     }
-                    assert!(!said.contains("Xq") && !said.contains("4711"), "{url}: {said}");
+                    assert!(!output.contains("Xq") && !output.contains("4711"), "{url}: {output}");
                 }
             }
         }

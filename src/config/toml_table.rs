@@ -1,7 +1,8 @@
 //! A TOML table that knows the line of every value, so that errors can name it.
 
-use super::ConfigError;
+use super::error::ConfigError;
 use std::ops::Range;
+use strsim::levenshtein;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
@@ -18,7 +19,7 @@ impl Source<'_> {
     }
 
     /// An error about the text at the byte offset `at`.
-    pub(super) fn wrong(&self, at: usize, text: impl Into<String>) -> ConfigError {
+    pub(super) fn error(&self, at: usize, text: impl Into<String>) -> ConfigError {
         ConfigError::Line { file: self.file.into(), line: self.line(at), text: text.into() }
     }
 
@@ -26,7 +27,7 @@ impl Source<'_> {
     pub(super) fn parse(&self) -> Result<Spanned<DeTable<'_>>, ConfigError> {
         DeTable::parse(self.text).map_err(|why| {
             let at = why.span().map_or(0, |span| span.start);
-            self.wrong(at, format!("this is not valid TOML: {}", why.message().replace('\n', ", ")))
+            self.error(at, format!("this is not valid TOML: {}", why.message().replace('\n', ", ")))
         })
     }
 }
@@ -52,12 +53,12 @@ impl<'a> Table<'a> {
         let unknown = |key: &str| !keys.contains(&key);
         let mut found: Vec<_> = self.entries.keys().filter(|key| unknown(key.get_ref())).collect();
         found.sort_by_key(|key| key.span().start);
-        let complaints = found.into_iter().map(|key| {
+        let errors = found.into_iter().map(|key| {
             let name = key.get_ref();
             let text = format!("unknown key {name:?} in {}; {}", self.title, advice(name, keys));
-            self.source.wrong(key.span().start, text)
+            self.source.error(key.span().start, text)
         });
-        complaints.collect()
+        errors.collect()
     }
 
     pub(super) fn get(&self, key: &str) -> Option<(&'a DeValue<'a>, Range<usize>)> {
@@ -74,7 +75,7 @@ impl<'a> Table<'a> {
     ) -> Result<T, ConfigError> {
         value.ok_or_else(|| {
             let text = format!("{key:?} is missing in {}; write {key} = {example}", self.title);
-            self.source.wrong(self.at, text)
+            self.source.error(self.at, text)
         })
     }
 
@@ -87,7 +88,7 @@ impl<'a> Table<'a> {
             }
             Some((_, span)) => {
                 let text = format!("{key:?} must be a text in quotes; write {key} = {example}");
-                Err(self.source.wrong(span.start, text))
+                Err(self.source.error(span.start, text))
             }
         }
     }
@@ -111,7 +112,7 @@ impl<'a> Table<'a> {
                 let low = range.start();
                 let high = range.end();
                 let text = format!("{key:?} must be a whole number from {low} to {high}");
-                Err(self.source.wrong(span.start, text))
+                Err(self.source.error(span.start, text))
             }
         }
     }
@@ -134,29 +135,8 @@ pub(super) fn advice(name: &str, known: &[&str]) -> String {
 /// The key that was probably meant: the nearest one within two edits.
 pub(super) fn nearest<'k>(name: &str, keys: &[&'k str]) -> Option<&'k str> {
     let name = name.to_ascii_lowercase().replace('-', "_");
-    let near = keys.iter().map(|key| (edits(&name, key), *key));
+    let near = keys.iter().map(|key| (levenshtein(&name, key), *key));
     near.filter(|(edits, key)| *edits <= 2 && *edits < key.len()).min().map(|(_, key)| key)
-}
-
-/// Levenshtein distance.
-fn edits(a: &str, b: &str) -> usize {
-    let b: Vec<char> = b.chars().collect();
-    let mut row: Vec<usize> = (0..=b.len()).collect();
-    for (i, ca) in a.chars().enumerate() {
-        let mut diagonal = row.first().copied().unwrap_or(0);
-        let mut left = i + 1;
-        for (cell, cb) in row.iter_mut().skip(1).zip(&b) {
-            let up = *cell;
-            let here = (diagonal + usize::from(ca != *cb)).min(up + 1).min(left + 1);
-            diagonal = up;
-            left = here;
-            *cell = here;
-        }
-        if let Some(first) = row.first_mut() {
-            *first = i + 1;
-        }
-    }
-    row.last().copied().unwrap_or(0)
 }
 
 #[cfg(test)]
@@ -166,9 +146,9 @@ mod tests {
     #[test]
     fn edits_are_counted() {
         for (a, b, n) in [("", "", 0), ("peer", "peer", 0), ("pere", "peer", 2), ("", "abc", 3)] {
-            assert_eq!(edits(a, b), n, "{a} {b}");
+            assert_eq!(levenshtein(a, b), n, "{a} {b}");
         }
-        assert_eq!(edits("kitten", "sitting"), 3);
+        assert_eq!(levenshtein("kitten", "sitting"), 3);
     }
 
     #[test]

@@ -1,15 +1,12 @@
-//! `rustchat demo`: three servers on this machine and a chat to try. Everything is stopped and
+//! The demo: three servers on this machine and a chat to try. Everything is stopped and
 //! removed at the end, unless the data is to be kept.
 
 mod guide;
 pub(crate) mod servers;
 
-use crate::cli::args::DemoArgs;
-use crate::cli::outcome::{End, Failure, Kind, Outcome};
-use crate::cli::signals::Signals;
 use anyhow::{Context, bail};
 use guide::Welcome;
-use rustchat_chat::name::UserName;
+use rustchat_chat::ids::NodeId;
 use rustchat_chat::text::printable;
 use rustchat_client::{Account, ClientConfig, Finding};
 use rustchat_net::security::Security;
@@ -23,7 +20,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 /// With three servers, the cluster survives the loss of one.
-const SERVERS: u32 = 3;
+pub(crate) const SERVERS: u32 = 3;
 /// The welcome message, with placeholders for names and commands.
 const WELCOME: &str = include_str!("../../assets/demo.txt");
 /// What the guide writes in the room, with a placeholder for the user's name.
@@ -34,28 +31,8 @@ const LEADER_TIMEOUT: Duration = Duration::from_secs(30);
 /// Poll interval while waiting for a leader.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
-/// Runs the demo until the user quits or a signal arrives.
-pub(crate) async fn run(args: &DemoArgs) -> Outcome {
-    let user = UserName::fold(&args.user)
-        .map_err(|why| Failure::usage(format!("--user {:?}: {why}", args.user)))?;
-    let mut signals = Signals::new()?;
-    let mut servers =
-        Servers::start(SERVERS, args.keep).map_err(|why| Failure::new(Kind::Io, why))?;
-    let ended = tokio::select! {
-        ended = Box::pin(show(&mut servers, user.as_str())) => ended,
-        () = signals.next() => Ok(()),
-    };
-    if args.keep {
-        let again = keep(&servers, user.as_str()).map_err(|why| Failure::new(Kind::Io, why))?;
-        print_line(&format!(
-            "the demo's data is in {}; to start it again: {again}",
-            servers.dir().display()
-        ));
-    }
-    ended.map(|()| End::Done).map_err(|why| Failure::new(Kind::Unavailable, why))
-}
-
-async fn show(servers: &mut Servers, user: &str) -> anyhow::Result<()> {
+/// Opens the chat of `user` once the servers have a leader. Without a terminal, prints how to join.
+pub(crate) async fn show(servers: &mut Servers, user: &str) -> anyhow::Result<()> {
     print_line(&format!("starting {} servers in {}", SERVERS, servers.dir().display()));
     let leader = wait_for_leader(servers).await?;
     let guest = if user == "bob" { "carol" } else { "bob" };
@@ -86,7 +63,7 @@ async fn show(servers: &mut Servers, user: &str) -> anyhow::Result<()> {
 }
 
 /// Waits for a leader, and reports progress on standard error. Returns the leader's node ID.
-async fn wait_for_leader(servers: &mut Servers) -> anyhow::Result<u32> {
+async fn wait_for_leader(servers: &mut Servers) -> anyhow::Result<NodeId> {
     let start = Instant::now();
     let mut up = BTreeSet::new();
     let mut ask = tokio::time::interval(POLL_INTERVAL);
@@ -98,10 +75,12 @@ async fn wait_for_leader(servers: &mut Servers) -> anyhow::Result<u32> {
             else {
                 continue;
             };
-            if up.insert(now.seat) {
-                print_line(&format!("server {} is up", now.seat));
+            if up.insert(now.node_id()) {
+                print_line(&format!("server {} is up", now.node_id()));
             }
-            if let (Some(leader), true) = (now.leader, now.cluster_name == servers::CLUSTER) {
+            if let Some(leader) = now.leader_id()
+                && now.cluster_name == servers::CLUSTER
+            {
                 let after = start.elapsed().as_secs_f64();
                 print_line(&format!(
                     "server {leader} leads in term {}, after {after:.1} s",
@@ -173,13 +152,13 @@ fn script(servers: &Servers, name: &str, command: &str) -> anyhow::Result<String
     Ok(format!("sh {}", quoted(&file)))
 }
 
-/// Writes a script that starts the servers and the chat of `user` again. The servers stop when the
-/// chat ends.
-fn keep(servers: &Servers, user: &str) -> anyhow::Result<String> {
+/// Writes a script that starts the servers and the chat of `user` again, and says how to run it.
+/// The servers stop when the chat ends.
+pub(crate) fn keep(servers: &Servers, user: &str) -> anyhow::Result<()> {
     let mut text = String::from("trap 'kill $servers' EXIT\nservers=\n");
     let program = quoted(&program()?);
     let conf = quoted(&servers.conf());
-    for node_id in (1..).take(servers.addresses.len()) {
+    for node_id in (1..).map(NodeId).take(servers.addresses.len()) {
         let data = quoted(&servers.data(node_id));
         let log = quoted(&servers.log(node_id));
         text.push_str(&format!(
@@ -191,7 +170,9 @@ fn keep(servers: &Servers, user: &str) -> anyhow::Result<String> {
     text.push('\n');
     let file = servers.dir().join("again");
     write_private(&file, &text)?;
-    Ok(format!("sh {}", quoted(&file)))
+    let dir = servers.dir().display();
+    print_line(&format!("the demo's data is in {dir}; to start it again: sh {}", quoted(&file)));
+    Ok(())
 }
 
 /// Quotes a path for the shell.

@@ -4,6 +4,7 @@
 
 use crate::config::StoreUrl;
 use anyhow::{Context, bail};
+use rustchat_chat::ids::NodeId;
 use rustchat_net::tls::{self, Fingerprint};
 use rustchat_wire::message::ServerAddress;
 use std::collections::BTreeMap;
@@ -23,7 +24,7 @@ const STOP_POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Running servers and their directory. Dropping this stops the servers and removes the directory.
 pub(crate) struct Servers {
-    children: Vec<(u32, Child)>,
+    children: Vec<(NodeId, Child)>,
     /// The store of each server, in the order of node IDs.
     stores: Vec<StoreUrl>,
     dir: PathBuf,
@@ -55,7 +56,7 @@ pub(crate) struct Layout {
     /// Give each server a port for IRC clients, with its own certificate unless `plain` is set.
     pub irc: bool,
     /// The capacity of each server, by node ID. Other servers have the default.
-    pub capacities: BTreeMap<u32, u32>,
+    pub capacities: BTreeMap<NodeId, u32>,
     /// Copies of the history; `None` for the default.
     pub copies: Option<u32>,
 }
@@ -92,7 +93,7 @@ impl Servers {
         if !layout.plain {
             servers.key = Some(servers.make_keys(count).context("making keys")?);
         }
-        for (node_id, store) in (1..=count).zip(stores) {
+        for (node_id, store) in (1..=count).map(NodeId).zip(stores) {
             let child = servers.spawn(node_id, store, &[])?;
             servers.children.push((node_id, child));
         }
@@ -100,7 +101,7 @@ impl Servers {
     }
 
     /// Kills a server as `kill -9` does, and waits until its process is gone.
-    pub(crate) fn kill(&mut self, node_id: u32) -> anyhow::Result<()> {
+    pub(crate) fn kill(&mut self, node_id: NodeId) -> anyhow::Result<()> {
         let child = self.child(node_id)?;
         child.kill().with_context(|| format!("killing server {node_id}"))?;
         child.wait().with_context(|| format!("waiting for server {node_id}"))?;
@@ -108,12 +109,12 @@ impl Servers {
     }
 
     /// Restarts a server that has stopped, with the same data and ports.
-    pub(crate) fn restart(&mut self, node_id: u32) -> anyhow::Result<()> {
+    pub(crate) fn restart(&mut self, node_id: NodeId) -> anyhow::Result<()> {
         if self.child(node_id)?.try_wait()?.is_none() {
             bail!("server {node_id} is still running");
         }
-        let place = usize::try_from(node_id)?.checked_sub(1);
-        let store = place.and_then(|place| self.stores.get(place)).cloned();
+        let position = usize::try_from(node_id.0)?.checked_sub(1);
+        let store = position.and_then(|position| self.stores.get(position)).cloned();
         let child = self.spawn(node_id, &store.unwrap_or_default(), &[])?;
         *self.child(node_id)? = child;
         Ok(())
@@ -122,7 +123,7 @@ impl Servers {
     /// Gives another server ports and a key. Once it is a member, [`Self::join`] starts it.
     pub(crate) fn prepare(&mut self, capacity: u32) -> anyhow::Result<ServerAddress> {
         self.stores.push(StoreUrl::Embedded);
-        let node_id = u32::try_from(self.stores.len())?;
+        let node_id = NodeId(u32::try_from(self.stores.len())?);
         self.layout.capacities.insert(node_id, capacity);
         if self.key.is_some() {
             tls::make_node(&self.dir.join("keys"), node_id, false, SystemTime::now())?;
@@ -134,13 +135,13 @@ impl Servers {
     }
 
     /// Starts a prepared server.
-    pub(crate) fn join(&mut self, node_id: u32) -> anyhow::Result<()> {
+    pub(crate) fn join(&mut self, node_id: NodeId) -> anyhow::Result<()> {
         let child = self.spawn(node_id, &StoreUrl::Embedded, &["--rejoin"])?;
         self.children.push((node_id, child));
         Ok(())
     }
 
-    fn child(&mut self, node_id: u32) -> anyhow::Result<&mut Child> {
+    fn child(&mut self, node_id: NodeId) -> anyhow::Result<&mut Child> {
         let child = self.children.iter_mut().find(|(of, _)| *of == node_id);
         child.map(|(_, child)| child).with_context(|| format!("no server {node_id}"))
     }
@@ -149,7 +150,7 @@ impl Servers {
         self.dir.join("nodes.conf")
     }
 
-    pub(crate) fn data(&self, node_id: u32) -> PathBuf {
+    pub(crate) fn data(&self, node_id: NodeId) -> PathBuf {
         self.dir.join(format!("server-{node_id}"))
     }
 
@@ -172,7 +173,7 @@ impl Servers {
     }
 
     /// The process ID of each server, for users who want to kill one.
-    pub(crate) fn processes(&self, leader: u32) -> String {
+    pub(crate) fn processes(&self, leader: NodeId) -> String {
         let each = self.children.iter().map(|(node_id, child)| {
             let leads = if *node_id == leader { ", leader" } else { "" };
             format!("{} (n{node_id}{leads})", child.id())
@@ -181,7 +182,7 @@ impl Servers {
     }
 
     /// The log file of a server.
-    pub(crate) fn log(&self, node_id: u32) -> PathBuf {
+    pub(crate) fn log(&self, node_id: NodeId) -> PathBuf {
         log(&self.dir, node_id)
     }
 
@@ -198,55 +199,57 @@ impl Servers {
         self.discovery = self.layout.discovery.unwrap_or(udp.local_addr()?.port());
         let name = &self.layout.cluster;
         let mut text = format!("cluster = \"{name}\"\ndiscovery = {}\n", self.discovery);
-        let mut held = Vec::new();
-        for node_id in 1..=count {
-            self.configure_node(node_id, &mut text, &mut held)?;
+        let mut listeners = Vec::new();
+        for node_id in (1..=count).map(NodeId) {
+            self.configure_node(node_id, &mut text, &mut listeners)?;
         }
         fs::write(self.conf(), text)?;
         Ok(())
     }
 
-    /// Appends a server to the text of `nodes.conf`. Its ports stay bound in `held`.
+    /// Appends a server to the text of `nodes.conf`. Its ports stay bound in `listeners`.
     fn configure_node(
         &mut self,
-        node_id: u32,
+        node_id: NodeId,
         text: &mut String,
-        held: &mut Vec<TcpListener>,
+        listeners: &mut Vec<TcpListener>,
     ) -> anyhow::Result<ServerAddress> {
-        let [client, peer] = [TcpListener::bind("127.0.0.1:0")?, TcpListener::bind("127.0.0.1:0")?];
-        let [client_port, peer_port] = [client.local_addr()?.port(), peer.local_addr()?.port()];
+        let client = TcpListener::bind("127.0.0.1:0")?;
+        let peer = TcpListener::bind("127.0.0.1:0")?;
+        let client_port = client.local_addr()?.port();
+        let peer_port = peer.local_addr()?.port();
         write!(
             text,
             "[[node]]\nid = {node_id}\nhost = \"127.0.0.1\"\n\
              client = {client_port}\npeer = {peer_port}\n"
         )?;
         self.addresses.push(format!("127.0.0.1:{client_port}"));
-        held.extend([client, peer]);
+        listeners.extend([client, peer]);
         if self.layout.irc {
             let irc = TcpListener::bind("127.0.0.1:0")?;
             self.irc.push(irc.local_addr()?.to_string());
-            held.push(irc);
+            listeners.push(irc);
         }
         if self.layout.admin {
             let admin = TcpListener::bind("127.0.0.1:0")?;
             writeln!(text, "admin = {}", admin.local_addr()?.port())?;
-            held.push(admin);
+            listeners.push(admin);
         }
         let host = "127.0.0.1".to_owned();
-        Ok(ServerAddress { seat: node_id, host, client: client_port, peer: peer_port })
+        Ok(ServerAddress { seat: node_id.0, host, client: client_port, peer: peer_port })
     }
 
     fn make_keys(&self, count: u32) -> anyhow::Result<Fingerprint> {
         let dir = self.dir.join("keys");
         let now = SystemTime::now();
         let key = tls::make_keys(&dir, &self.layout.cluster, now)?;
-        for node_id in 1..=count {
+        for node_id in (1..=count).map(NodeId) {
             tls::make_node(&dir, node_id, false, now)?;
         }
         Ok(key)
     }
 
-    fn spawn(&self, node_id: u32, store: &StoreUrl, options: &[&str]) -> anyhow::Result<Child> {
+    fn spawn(&self, node_id: NodeId, store: &StoreUrl, options: &[&str]) -> anyhow::Result<Child> {
         let program = std::env::current_exe().context("finding this program")?;
         let mut command = Command::new(program);
         // These servers must not inherit the settings of this machine's server or of this user.
@@ -263,7 +266,8 @@ impl Servers {
             command.arg("--capacity").arg(capacity.to_string());
         }
         command.args(self.layout.copies.map(|copies| format!("--copies={copies}")));
-        if let Some((_, address)) = (1..).zip(&self.irc).find(|(id, _)| *id == node_id) {
+        if let Some((_, address)) = (1..).map(NodeId).zip(&self.irc).find(|(id, _)| *id == node_id)
+        {
             command.args(["--irc", address]);
             if self.key.is_some() {
                 let keys = tls::node_file(&self.dir.join("keys"), node_id);
@@ -317,7 +321,7 @@ impl Drop for Servers {
     }
 }
 
-fn log(dir: &Path, node_id: u32) -> PathBuf {
+fn log(dir: &Path, node_id: NodeId) -> PathBuf {
     dir.join(format!("server-{node_id}.log"))
 }
 
@@ -342,7 +346,7 @@ mod tests {
             let mut command = Command::new(name);
             command.arg(word).stdin(Stdio::piped()).stdout(Stdio::null()).spawn().unwrap()
         };
-        let children = vec![(1, spawn("cat", "-")), (2, spawn("tail", "-f"))];
+        let children = vec![(NodeId(1), spawn("cat", "-")), (NodeId(2), spawn("tail", "-f"))];
         Servers {
             children,
             stores: Vec::new(),
@@ -359,10 +363,13 @@ mod tests {
     #[test]
     fn a_server_is_killed_and_one_that_runs_is_not_started_again() {
         let mut servers = stand_ins();
-        assert!(servers.restart(1).is_err(), "it runs");
-        servers.kill(2).unwrap();
+        assert!(servers.restart(NodeId(1)).is_err(), "it runs");
+        servers.kill(NodeId(2)).unwrap();
         assert_eq!(servers.running(), 1);
-        assert!(servers.kill(3).is_err() && servers.restart(3).is_err(), "there is none");
+        assert!(
+            servers.kill(NodeId(3)).is_err() && servers.restart(NodeId(3)).is_err(),
+            "there is none"
+        );
     }
 
     #[test]
@@ -372,7 +379,7 @@ mod tests {
         let dir = servers.dir.clone();
         let pids: Vec<_> = servers.children.iter().map(|(_, child)| child.id()).collect();
         let named = format!("{} (n1), {} (n2, leader)", pids[0], pids[1]);
-        assert_eq!(servers.processes(2), named);
+        assert_eq!(servers.processes(NodeId(2)), named);
         let panicked = std::panic::catch_unwind(std::panic::AssertUnwindSafe(move || {
             let _servers = servers;
             panic!("on purpose");

@@ -117,8 +117,8 @@ fn a_revoked_device_is_disconnected_and_needs_the_password_again(stores: Stores)
     assert_eq!(this.iter().filter(|this| **this).count(), 1, "{all:?}");
     assert_eq!((all.len(), all.iter().filter(|d| d["revoked"] == false).count()), (2, 2));
     account(&cluster, &alice, 64, &["devices", "--revoke", "ff00"]);
-    let said = account(&cluster, &alice, 0, &["devices", "--revoke", "abab"]);
-    assert!(said.contains("abababababab is revoked"), "{said}");
+    let printed = account(&cluster, &alice, 0, &["devices", "--revoke", "abab"]);
+    assert!(printed.contains("abababababab is revoked"), "{printed}");
     await_revocation(&mut laptop);
     let listed = devices(&cluster, &alice);
     assert_eq!(listed[1]["id"].as_str(), Some(&*device.to_string()));
@@ -145,11 +145,11 @@ fn logout_leaves_nothing_behind(stores: Stores) {
     alice.register();
     let laptop = cluster.person("alice").elsewhere("laptop");
     laptop.register();
-    let kept = laptop.home().join("state/rustchat/alice/devices/1");
-    assert!(kept.join("token").is_file(), "{}", kept.display());
-    let said = account(&cluster, &laptop, 0, &["logout"]);
-    assert!(said.contains("logged out"), "{said}");
-    assert!(!kept.exists());
+    let device_dir = laptop.home().join("state/rustchat/alice/devices/1");
+    assert!(device_dir.join("token").is_file(), "{}", device_dir.display());
+    let printed = account(&cluster, &laptop, 0, &["logout"]);
+    assert!(printed.contains("logged out"), "{printed}");
+    assert!(!device_dir.exists());
     let all = devices(&cluster, &alice);
     assert_eq!((all.len(), &all[1]["revoked"]), (2, &Value::Bool(true)), "{all:?}");
     // After the next logout, the device needs the password again.
@@ -162,8 +162,8 @@ fn logout_leaves_nothing_behind(stores: Stores) {
     let all = devices(&cluster, &phone);
     let own = all.iter().find(|device| device["this"] == true).unwrap();
     account(&cluster, &alice, 0, &["devices", "--revoke", own["id"].as_str().unwrap()]);
-    let said = account(&cluster, &phone, 0, &["logout"]);
-    assert!(said.contains("logged out"), "{said}");
+    let printed = account(&cluster, &phone, 0, &["logout"]);
+    assert!(printed.contains("logged out"), "{printed}");
 }
 
 fn another_password_logs_the_other_devices_out(stores: Stores) {

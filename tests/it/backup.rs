@@ -34,8 +34,8 @@ fn rustchat(cluster: &Cluster, words: &[&str], file: &Path) -> Output {
 fn create(cluster: &mut Cluster, node_id: u32, name: &str, code: i32) -> (PathBuf, String) {
     let file = cluster.home().join(name);
     let out = file.to_str().unwrap().to_owned();
-    let said = ends(&cluster.node(node_id).tool(&["backup", "create", "--out", &out]), code);
-    (file, said)
+    let printed = ends(&cluster.node(node_id).tool(&["backup", "create", "--out", &out]), code);
+    (file, printed)
 }
 
 /// Stops a server cleanly.
@@ -46,8 +46,8 @@ fn stop(cluster: &mut Cluster, node_id: u32) {
 }
 
 fn inspect(cluster: &Cluster, file: &Path) -> Value {
-    let said = ends(&rustchat(cluster, &["backup", "inspect", "--json"], file), 0);
-    serde_json::from_str(&said).unwrap()
+    let printed = ends(&rustchat(cluster, &["backup", "inspect", "--json"], file), 0);
+    serde_json::from_str(&printed).unwrap()
 }
 
 #[track_caller]
@@ -72,27 +72,27 @@ fn a_stopped_server_is_backed_up_and_nothing_is_overwritten(stores: Stores) {
     bob.register();
     let lines: Vec<_> = (0..300).map(|n| format!("line {n}")).collect();
     alice.send("bob", &lines.iter().map(String::as_str).collect::<Vec<_>>());
-    let (running, said) = create(&mut cluster, 1, "running.backup", REFUSED);
-    assert!(!running.exists() && said.contains("rustchat process"), "{said}");
+    let (running, printed) = create(&mut cluster, 1, "running.backup", REFUSED);
+    assert!(!running.exists() && printed.contains("rustchat process"), "{printed}");
     // Everything acknowledged is also there after a server was killed.
     cluster.kill(1);
-    let (file, said) = create(&mut cluster, 1, "cluster.backup", 0);
-    assert!(said.contains(": ok, ") && said.contains("300 messages"), "{said}");
+    let (file, printed) = create(&mut cluster, 1, "cluster.backup", 0);
+    assert!(printed.contains(": ok, ") && printed.contains("300 messages"), "{printed}");
     let mode = file.metadata().unwrap().permissions().mode();
     assert_eq!(mode & 0o777, 0o600, "{mode:o}");
-    let said = ends(&rustchat(&cluster, &["backup", "verify"], &file), 0);
-    assert!(said.contains("whole"), "{said}");
+    let printed = ends(&rustchat(&cluster, &["backup", "verify"], &file), 0);
+    assert!(printed.contains("whole"), "{printed}");
     let head = inspect(&cluster, &file);
     assert_eq!(head["counts"]["messages"], 300);
     assert_eq!((&head["counts"]["users"], &head["offline"]), (&2.into(), &true.into()));
     assert_eq!(head["cluster"]["name"], "test");
 
     let whole = std::fs::read(&file).unwrap();
-    let (_, said) = create(&mut cluster, 1, "cluster.backup", REFUSED);
-    assert!(said.contains("is not overwritten"), "{said}");
+    let (_, printed) = create(&mut cluster, 1, "cluster.backup", REFUSED);
+    assert!(printed.contains("is not overwritten"), "{printed}");
     assert_eq!(std::fs::read(&file).unwrap(), whole);
-    let said = restore(&mut cluster, 1, &file, &[], REFUSED);
-    assert!(said.contains("--move-aside"), "{said}");
+    let printed = restore(&mut cluster, 1, &file, &[], REFUSED);
+    assert!(printed.contains("--move-aside"), "{printed}");
 
     let bad = cluster.home().join("bad.backup");
     let step = whole.len() / 12;
@@ -124,9 +124,9 @@ fn a_restore_names_the_access_and_the_old_data_that_it_leaves(stores: Stores) {
     cluster.done(&["backup", "create", "--out", file.to_str().unwrap()]);
     cluster.done(&["user", "disable", "bob"]);
     stop(&mut cluster, 1);
-    let said = restore(&mut cluster, 1, &file, &["--successor", "--move-aside"], 0);
+    let printed = restore(&mut cluster, 1, &file, &["--successor", "--move-aside"], 0);
     for part in ["can log in: bob", "undone: bob was disabled"] {
-        assert!(said.contains(part), "{said}");
+        assert!(printed.contains(part), "{printed}");
     }
     cluster.up(1);
     cluster.leader();
@@ -134,8 +134,8 @@ fn a_restore_names_the_access_and_the_old_data_that_it_leaves(stores: Stores) {
     assert!(trail.contains("user disable bob"), "{trail}");
     let old = if stores == Stores::Embedded { ".damaged-1" } else { ".aside_" };
     for command in [&["retention", "scrub"][..], &["status"]] {
-        let said = String::from_utf8(cluster.rustchat(command).stdout).unwrap();
-        assert!(said.contains(old), "{said}");
+        let printed = String::from_utf8(cluster.rustchat(command).stdout).unwrap();
+        assert!(printed.contains(old), "{printed}");
     }
 }
 
@@ -229,12 +229,14 @@ fn an_online_backup_counts_only_when_complete() {
 fn hears(person: &Person, last: &str) -> Vec<PrintedMessage> {
     let tail = person.tail();
     let what = format!("{} hears {last:?}", person.name);
-    wait_until(SOON, &what, || tail.said().iter().any(|said| said.text == last).then_some(()));
+    wait_until(SOON, &what, || {
+        tail.messages().iter().any(|message| message.text == last).then_some(())
+    });
     tail.end()
 }
 
-fn said(all: &[PrintedMessage]) -> Vec<&str> {
-    all.iter().map(|said| said.text.as_str()).collect()
+fn texts_of(all: &[PrintedMessage]) -> Vec<&str> {
+    all.iter().map(|message| message.text.as_str()).collect()
 }
 
 /// Alice sends while every server is killed, so that her later lines stay in the outbox. Returns
@@ -288,7 +290,7 @@ fn old_clients_resume_on_a_restored_cluster(stores: Stores) {
     let carol = cluster.person("carol");
     bob.register();
     let before = alice.send("bob", &["before 1", "before 2", "before 3"]);
-    assert_eq!(said(&hears(&bob, "before 3")), ["before 1", "before 2", "before 3"]);
+    assert_eq!(texts_of(&hears(&bob, "before 3")), ["before 1", "before 2", "before 3"]);
     alice.send("bob", &["before 4"]);
     cluster.same_state();
     stop(&mut cluster, 3);
@@ -330,7 +332,7 @@ fn old_clients_resume_on_a_restored_cluster(stores: Stores) {
     let log = std::fs::read_to_string(bob.home().join("tail.log")).unwrap();
     assert!(log.contains("restored from a backup"), "{log}");
     let late: Vec<&str> =
-        said(&heard).into_iter().filter(|text| text.starts_with("late")).collect();
+        texts_of(&heard).into_iter().filter(|text| text.starts_with("late")).collect();
     // These are all lines that had reached the outbox without an acknowledgement.
     let first = lines.iter().position(|line| Some(line.as_str()) == late.first().copied());
     let first = first.expect("some waited");
@@ -339,11 +341,11 @@ fn old_clients_resume_on_a_restored_cluster(stores: Stores) {
     assert!(first >= acked, "{first} of {acked}");
     // Bob has printed `before 4`, which the backup does not record. He does not see it again.
     let others: Vec<&str> =
-        said(&heard).into_iter().filter(|text| !text.starts_with("late")).collect();
+        texts_of(&heard).into_iter().filter(|text| !text.starts_with("late")).collect();
     assert_eq!(others, ["after 1"], "no lost one comes back, none comes twice");
     assert_eq!(heard[0].seq, before[2].seq + 2, "in the place of a lost one");
 
     // Carol registers again. Her conversation is not the one that was lost.
     carol.send("bob", &["carol again"]);
-    assert_eq!(said(&hears(&bob, "carol again")), ["carol again"]);
+    assert_eq!(texts_of(&hears(&bob, "carol again")), ["carol again"]);
 }

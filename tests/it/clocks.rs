@@ -31,8 +31,8 @@ fn ahead(person: &Person) -> i64 {
     let output = person.run(&["--send", &person.name, "--json"], &["what time is it?"]);
     let (out, err) = texts(&output);
     assert!(output.status.success(), "{out}{err}");
-    let said: Value = serde_json::from_str(&out).unwrap();
-    let at = said["at"].as_str().unwrap_or_else(|| panic!("no time in {said}"));
+    let printed: Value = serde_json::from_str(&out).unwrap();
+    let at = printed["at"].as_str().unwrap_or_else(|| panic!("no time in {printed}"));
     let parsed = Command::new("date").args(["-u", "+%s", "-d", at]).output().unwrap();
     let at: i64 = texts(&parsed).0.trim().parse().unwrap();
     let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap().as_secs();

@@ -34,9 +34,9 @@ fn stay(real: &mut Cluster, other: &Cluster, tail: &ChatProcess, heard: usize, t
     watch(OUTAGE, "nobody goes to the other cluster", || {
         let sessions = other.status_json()["nodes"][0]["sessions"].as_u64();
         asking = if sessions == Some(0) { 0 } else { asking + 1 };
-        match during.said().is_empty() && asking < 4 {
+        match during.messages().is_empty() && asking < 4 {
             true => Ok(()),
-            false => Err(format!("{sessions:?} sessions, {:?}", during.said())),
+            false => Err(format!("{sessions:?} sessions, {:?}", during.messages())),
         }
     });
     let log = std::fs::read_to_string(alice.home().join("send.log")).unwrap();
@@ -64,12 +64,12 @@ fn a_restored_test_copy_attracts_no_clients() {
     let mut copy = beside(&real);
     let conf = copy.conf();
     let words = ["backup", "restore", backup, "--node", "1", "--nodes", conf.to_str().unwrap()];
-    let said = ends(&copy.node(1).tool(&words), 0);
-    assert!(said.contains("--successor") && said.contains("--server"), "{said}");
+    let printed = ends(&copy.node(1).tool(&words), 0);
+    assert!(printed.contains("--successor") && printed.contains("--server"), "{printed}");
     copy.up(1);
     copy.leader();
     let copy_id = id(&copy);
-    assert!(said.contains(&copy_id), "{said}");
+    assert!(printed.contains(&copy_id), "{printed}");
 
     let tail = bob.tail();
     tail.wait_for(1, SOON);
@@ -83,9 +83,9 @@ fn a_restored_test_copy_attracts_no_clients() {
     // With the address alone, a client that knows the cluster does not connect.
     let by_chance =
         alice.start_sending_with("bob", &["by chance".to_owned()], &["--server", &server]);
-    watch(Duration::from_secs(3), "it waits", || match by_chance.said().as_slice() {
+    watch(Duration::from_secs(3), "it waits", || match by_chance.messages().as_slice() {
         [] => Ok(()),
-        said => Err(format!("{said:?}")),
+        printed => Err(format!("{printed:?}")),
     });
     drop(by_chance);
     let after = alice.send("bob", &["after"]);
@@ -128,8 +128,8 @@ fn a_recreated_cluster_needs_the_users_confirmation() {
     let carol = real.person("carol");
     let server = real.address(1).to_string();
     // Two clusters with the same name and key answer, and carol knows neither.
-    let said = ends(&carol.run(&["--send", "bob"], &["to whom?"]), 64);
-    assert!(said.contains(&other_id) && said.contains(&server), "{said}");
+    let printed = ends(&carol.run(&["--send", "bob"], &["to whom?"]), 64);
+    assert!(printed.contains(&other_id) && printed.contains(&server), "{printed}");
     ends(&carol.run(&["--send", "bob", "--server", &server], &["still there"]), 0);
     assert_eq!(tail.wait_for(3, SOON)[2].text, "still there");
 }

@@ -20,8 +20,12 @@ fn lines(prefix: &str, count: usize) -> Vec<String> {
     (1..=count).map(|number| format!("{prefix} {number}")).collect()
 }
 
-fn spoken<'a>(said: &'a [PrintedMessage], by: &str) -> Vec<&'a str> {
-    said.iter().filter(|said| said.from == by).map(|said| said.text.as_str()).collect()
+fn spoken<'a>(messages: &'a [PrintedMessage], by: &str) -> Vec<&'a str> {
+    messages
+        .iter()
+        .filter(|message| message.from == by)
+        .map(|message| message.text.as_str())
+        .collect()
 }
 
 fn two_people_on_two_servers_hear_each_other(stores: Stores) {
@@ -48,7 +52,7 @@ fn two_people_on_two_servers_hear_each_other(stores: Stores) {
     assert_eq!(heard, first, "bob sees exactly what alice was told is committed");
     bob.send("alice", &["fine, \u{1b}[31mand you? ✓"]);
     wait_until(SOON, "alice sees bob's answer", || {
-        (spoken(&hears_a.said(), "bob") == ["fine, \u{1b}[31mand you? ✓"]).then_some(())
+        (spoken(&hears_a.messages(), "bob") == ["fine, \u{1b}[31mand you? ✓"]).then_some(())
     });
 }
 
@@ -97,7 +101,7 @@ fn all_servers_die_while_sending_and_nothing_acknowledged_is_lost(stores: Stores
     alice.register();
     let texts = lines("line", 3000);
     let printed = alice.home().join("sent.json");
-    let said = || -> Vec<PrintedMessage> {
+    let messages = || -> Vec<PrintedMessage> {
         let text = std::fs::read_to_string(&printed).unwrap();
         let whole = text.split_inclusive('\n').filter(|line| line.ends_with('\n'));
         whole.map(PrintedMessage::read).collect()
@@ -109,9 +113,9 @@ fn all_servers_die_while_sending_and_nothing_acknowledged_is_lost(stores: Stores
     // The last lines are held back, so that alice is still sending however fast the servers are.
     let (first, last) = texts.split_at(2900);
     input.write_all((first.join("\n") + "\n").as_bytes()).unwrap();
-    wait_until(SOON, "300 lines are acknowledged", || (said().len() >= 300).then_some(()));
+    wait_until(SOON, "300 lines are acknowledged", || (messages().len() >= 300).then_some(()));
     cluster.kill_all();
-    let acknowledged = said();
+    let acknowledged = messages();
     input.write_all((last.join("\n") + "\n").as_bytes()).unwrap();
     drop(input);
     cluster.start_all();
@@ -119,7 +123,7 @@ fn all_servers_die_while_sending_and_nothing_acknowledged_is_lost(stores: Stores
     let status =
         wait_until(Duration::from_secs(60), "alice's send ends", || sending.0.try_wait().unwrap());
     assert!(status.success(), "{status}");
-    let sent = said();
+    let sent = messages();
     assert_eq!(spoken(&sent, "alice"), texts, "all are committed in the end");
     assert_eq!(&sent[..acknowledged.len()], acknowledged);
     let heard = bob.tail().wait_for(texts.len(), Duration::from_secs(30));

@@ -83,8 +83,8 @@ fn a_second_drain_moves_the_clients_of_a_drained_server() {
     let node_ids = ["1", "2"];
     node_ids.iter().for_each(|node_id| drop(cluster.done(&["drain", node_id])));
     wait_until(SOON, "the last drain is refused", || {
-        let (_, said) = crate::harness::texts(&cluster.rustchat(&["drain", "3", "--dry-run"]));
-        said.contains("undrain one first").then_some(())
+        let (_, printed) = crate::harness::texts(&cluster.rustchat(&["drain", "3", "--dry-run"]));
+        printed.contains("undrain one first").then_some(())
     });
     cluster.kill(3);
     let tail = bob.tail();

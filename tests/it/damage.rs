@@ -137,18 +137,18 @@ fn with_any_damage_a_server_has_everything_or_explains_recovery() {
     cluster.signal(1, "TERM");
     assert!(cluster.node(1).ended(DETECTION).success());
     let data = cluster.node(1).data.clone();
-    let kept = cluster.home().join("kept");
-    copy(&data, &kept);
-    let opened = Command::new("chmod").args(["-R", "a+rX"]).arg(&kept).status().unwrap();
+    let pristine = cluster.home().join("kept");
+    copy(&data, &pristine);
+    let opened = Command::new("chmod").args(["-R", "a+rX"]).arg(&pristine).status().unwrap();
     assert!(opened.success());
     let mut paths = Vec::new();
-    everything(&kept, Path::new(""), &mut paths);
-    paths.retain(|path| kept.join(path).is_file());
+    everything(&pristine, Path::new(""), &mut paths);
+    paths.retain(|path| pristine.join(path).is_file());
     paths.sort();
     let mut refused = 0;
     for (path, (way, damage)) in paths.iter().zip(WAYS.iter().cycle()) {
         std::fs::remove_dir_all(&data).unwrap();
-        copy(&kept, &data);
+        copy(&pristine, &data);
         damage(&data.join(path));
         let what = format!("{way}: {}", path.display());
         let before = cluster.node(1).wrote("log").len();

@@ -59,18 +59,23 @@ fn an_election_is_seen_as_it_happens() {
     cluster.kill(old.node_id);
     // Every role that the rows have shown, in order, and whether the cause of the failure was
     // shown.
-    let mut said: Vec<(u32, String)> = Vec::new();
+    let mut messages: Vec<(u32, String)> = Vec::new();
     let mut cause = false;
     wait_until(SOON, "the screen shows who campaigns and who leads then", || {
         let text = screen.text();
         for node_id in cluster.node_ids() {
             let now = role(&text, node_id).unwrap_or_default();
-            if said.iter().rev().find(|(of, _)| *of == node_id).is_none_or(|(_, was)| *was != now) {
-                said.push((node_id, now));
+            if messages
+                .iter()
+                .rev()
+                .find(|(of, _)| *of == node_id)
+                .is_none_or(|(_, was)| *was != now)
+            {
+                messages.push((node_id, now));
             }
         }
         cause |= text.contains("conn_refused");
-        let leads = |node_id: u32| said.contains(&(node_id, "LEADER".to_owned()));
+        let leads = |node_id: u32| messages.contains(&(node_id, "LEADER".to_owned()));
         cluster
             .node_ids()
             .iter()
@@ -78,13 +83,14 @@ fn an_election_is_seen_as_it_happens() {
             .then_some(())
     });
     let new = cluster.leader();
-    let of =
-        |node_id| said.iter().filter(move |(of, _)| *of == node_id).map(|(_, role)| role.as_str());
-    assert_eq!(of(old.node_id).next_back(), Some("UNREACHABLE"), "{said:?}");
+    let of = |node_id| {
+        messages.iter().filter(move |(of, _)| *of == node_id).map(|(_, role)| role.as_str())
+    };
+    assert_eq!(of(old.node_id).next_back(), Some("UNREACHABLE"), "{messages:?}");
     assert!(cause, "the cause was told");
     let winner: Vec<_> = of(new.node_id).collect();
-    assert!(winner.contains(&"PRECANDIDATE"), "{said:?}");
-    assert!(winner.ends_with(&["CANDIDATE", "LEADER"]), "{said:?}");
+    assert!(winner.contains(&"PRECANDIDATE"), "{messages:?}");
+    assert!(winner.ends_with(&["CANDIDATE", "LEADER"]), "{messages:?}");
     screen.wait_for(SOON, "DEGRADED");
     screen.wait_for(SOON, &format!("leader n{} t{}", new.node_id, new.term));
     // After a split vote, the history is longer than its part of the first view.

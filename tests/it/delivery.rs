@@ -115,13 +115,13 @@ fn every_device_of_a_user_gets_everything(stores: Stores) {
     // A session counts before its delivery starts, and then misses what another device has read.
     wait_until(Duration::from_secs(10), "every device prints", || {
         alice.send("bob", &["ready?"]);
-        devices.iter().all(|device| !device.said().is_empty()).then_some(())
+        devices.iter().all(|device| !device.messages().is_empty()).then_some(())
     });
     alice.send("bob", &["one", "two"]);
     bob.send("alice", &["three"]);
     for device in devices {
         let texts = wait_until(Duration::from_secs(10), "a device has three messages", || {
-            let texts = device.said().into_iter().map(|said| said.text);
+            let texts = device.messages().into_iter().map(|message| message.text);
             let texts: Vec<_> = texts.skip_while(|text| text == "ready?").collect();
             (texts.len() >= 3).then_some(texts)
         });

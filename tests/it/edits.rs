@@ -53,8 +53,8 @@ fn a_deleted_text_leaves_no_copy_although_servers_die(stores: Stores) {
     let alice = cluster.person("alice");
     let bob = cluster.person("bob");
     bob.register();
-    let said = alice.send("bob", &["the secret word", "hello"]);
-    let id = said[0].id.as_str();
+    let sent = alice.send("bob", &["the secret word", "hello"]);
+    let id = sent[0].id.as_str();
     change(&alice, "bob", &["--edit", id], &["a better secret"]);
     // One server misses the deletion, and the leader dies while it is on its way.
     let leader = cluster.leader().node_id;
@@ -105,11 +105,11 @@ fn topics_and_messages_of_an_archived_room_are_deleted(stores: Stores) {
     alice.register();
     create(&cluster, &["ops", "--owner", "alice"]);
     create(&cluster, &["dev", "--owner", "alice"]);
-    let said = alice.send("#ops", &["the secret word", "hello"]);
+    let sent = alice.send("#ops", &["the secret word", "hello"]);
     cluster.done(&["rooms", "set", "ops", "--topic", "a secret topic"]);
     cluster.done(&["rooms", "set", "ops", "--topic", "deploys"]);
     cluster.done(&["rooms", "archive", "ops"]);
-    for id in [said[0].id.clone(), topic_note(&alice, "#ops", "a secret topic")] {
+    for id in [sent[0].id.clone(), topic_note(&alice, "#ops", "a secret topic")] {
         let refused = ends(&alice.run(&["--send", "#dev", "--delete", &id], &[]), 5);
         assert!(refused.contains("no such message"), "{refused}");
         change(&alice, "#ops", &["--delete", &id], &[]);
@@ -125,9 +125,9 @@ fn lines_say_what_became_of_a_message() {
     let alice = cluster.person("alice");
     let bob = cluster.person("bob");
     bob.register();
-    let said = alice.send("bob", &["helo", "wrong window"]);
-    let helo = said[0].id.as_str();
-    let wrong = said[1].id.as_str();
+    let printed = alice.send("bob", &["helo", "wrong window"]);
+    let helo = printed[0].id.as_str();
+    let wrong = printed[1].id.as_str();
     let edit = change(&alice, "bob", &["--edit", helo], &["hello", "bob"]);
     assert_eq!((&edit["edits"], &edit["text"]), (&json!(helo), &json!("hello\nbob")));
     let reaction = change(&alice, "bob", &["--react", helo], &[":rocket:"]);
@@ -135,16 +135,16 @@ fn lines_say_what_became_of_a_message() {
     let unknown = ends(&alice.run(&["--send", "bob", "--react", helo], &[":nonsense:"]), 64);
     assert!(unknown.contains("no emoji is called"), "{unknown}");
     for option in ["--edit", "--react"] {
-        let said = ends(&alice.run(&["--send", "bob", option, wrong], &[" "]), 64);
-        assert!(said.contains("the input is empty"), "{said}");
+        let printed = ends(&alice.run(&["--send", "bob", option, wrong], &[" "]), 64);
+        assert!(printed.contains("the input is empty"), "{printed}");
     }
     let deletion = change(&alice, "bob", &["--delete", wrong], &[]);
     assert_eq!((&deletion["deletes"], &deletion["text"]), (&json!(wrong), &json!(null)));
     let reply = change(&alice, "bob", &["--reply-to", helo], &["are you there?"]);
     assert_eq!(reply["reply_to"], helo);
     for option in ["--edit", "--delete"] {
-        let said = ends(&bob.run(&["--send", "alice", option, helo], &["forged"]), 5);
-        assert!(said.contains("only its author"), "{said}");
+        let printed = ends(&bob.run(&["--send", "alice", option, helo], &["forged"]), 5);
+        assert!(printed.contains("only its author"), "{printed}");
     }
     let read = bob.run(&["--tail", "--count", "3"], &[]);
     let (out, err) = texts(&read);
@@ -163,8 +163,8 @@ fn an_older_client_gets_an_edit_as_a_text() {
     bob.register("bob", "the password of bob");
     bob.resume(vec![]);
     let alice = cluster.person("alice");
-    let said = alice.send("bob", &["helo"]);
-    change(&alice, "bob", &["--edit", &said[0].id], &["hello"]);
+    let sent = alice.send("bob", &["helo"]);
+    change(&alice, "bob", &["--edit", &sent[0].id], &["hello"]);
     let edit = Body::text("* hello");
     let seq = bob.until("the edit", |message| match message {
         ServerMsg::Push { runs, .. } => {
@@ -190,8 +190,8 @@ fn a_text_is_deleted_in_the_other_cluster_too() {
     tail.end();
     east.kill_all();
     let waiting = alice.send("bob@east", &["another secret"]);
-    for said in [&known[0], &waiting[0]] {
-        change(&alice, "bob@east", &["--delete", &said.id], &[]);
+    for message in [&known[0], &waiting[0]] {
+        change(&alice, "bob@east", &["--delete", &message.id], &[]);
     }
     alice.send("bob@east", &["the end"]);
     east.start_all();

@@ -48,10 +48,11 @@ fn the_surviving_servers_report_the_whole_election() {
     });
     let of_term = |e: &&Value| e["term"] == term && e["node"] == *node_id;
     let kinds: Vec<_> = all.iter().filter(of_term).map(|e| e["kind"].as_str().unwrap()).collect();
-    let place = |kind: &str| {
+    let position_of = |kind: &str| {
         kinds.iter().position(|k| *k == kind).unwrap_or_else(|| panic!("no {kind} in {kinds:?}"))
     };
-    let order = ["timeout", "prevote_asked", "prevote", "vote_asked", "vote", "elected"].map(place);
+    let order =
+        ["timeout", "prevote_asked", "prevote", "vote_asked", "vote", "elected"].map(position_of);
     assert!(order.is_sorted(), "{kinds:?}");
     let elected = all.iter().filter(of_term).find(|e| e["kind"] == "elected").unwrap();
     assert!(elected["cause"].is_string() && elected["took_seconds"].is_f64(), "{elected}");
@@ -145,13 +146,13 @@ fn a_script_waits_for_what_it_needs() {
 fn a_cluster_is_discovered_without_an_address() {
     let cluster = Cluster::start(3);
     cluster.leader();
-    let place = cluster.home().join("elsewhere");
-    std::fs::create_dir(&place).unwrap();
+    let directory = cluster.home().join("elsewhere");
+    std::fs::create_dir(&directory).unwrap();
     let port = cluster.discovery().to_string();
     for words in [&["status"][..], &["events"], &["dash", "--once"]] {
         wait_until(LEADER, "the leader answers on the network", || {
             let mut command = cluster.program();
-            command.args(words).args(["--discovery", &port]).current_dir(&place);
+            command.args(words).args(["--discovery", &port]).current_dir(&directory);
             let output = command.output().unwrap();
             let (out, _) = texts(&output);
             let all = ["1", "2", "3"].iter().all(|node_id| out.contains(&format!("n{node_id}")));
@@ -160,7 +161,7 @@ fn a_cluster_is_discovered_without_an_address() {
         });
     }
     let mut command = cluster.program();
-    command.args(["status", "--cluster", "atlantis", "--discovery", &port]).current_dir(&place);
+    command.args(["status", "--cluster", "atlantis", "--discovery", &port]).current_dir(&directory);
     let output = command.output().unwrap();
     assert_eq!(output.status.code(), Some(69));
     assert!(texts(&output).1.contains("--node"), "{}", texts(&output).1);

@@ -52,7 +52,7 @@ fn a_resend_after_the_leader_died_with_its_answer_stands_once(stores: Stores) {
     cluster.up(leader);
     cluster.same_state();
     assert_eq!(history(&mut alice, first.0), ["one", "two", "three", "four"]);
-    let texts: Vec<_> = tail.end().into_iter().map(|said| said.text).collect();
+    let texts: Vec<_> = tail.end().into_iter().map(|message| message.text).collect();
     assert_eq!(texts, ["one", "two", "three", "four"]);
 }
 
@@ -72,8 +72,8 @@ fn a_gap_in_the_numbers_is_answered_with_the_number_that_is_expected(stores: Sto
     assert_eq!(expected, 1);
     alice.say(me, 1, &["one", "two"]);
     alice.say(me, 3, &["three"]);
-    let place = committed(&alice.ack(3), 3);
-    assert_eq!(history(&mut alice, place.0), ["one", "two", "three"]);
+    let stored_at = committed(&alice.ack(3), 3);
+    assert_eq!(history(&mut alice, stored_at.0), ["one", "two", "three"]);
 }
 
 fn messages_sent_while_leaders_die_arrive_once_and_in_order(stores: Stores) {
@@ -90,7 +90,7 @@ fn messages_sent_while_leaders_die_arrive_once_and_in_order(stores: Stores) {
         for round in 1..=2 {
             let want = round * 700;
             wait_until(Duration::from_secs(30), "messages flow", || {
-                (tail.said().len() >= want).then_some(())
+                (tail.messages().len() >= want).then_some(())
             });
             let leader = cluster.leader().node_id;
             cluster.kill(leader);
@@ -99,13 +99,13 @@ fn messages_sent_while_leaders_die_arrive_once_and_in_order(stores: Stores) {
         }
         sending.join().unwrap()
     });
-    let committed: Vec<_> = sender.into_iter().flatten().map(|said| said.text).collect();
+    let committed: Vec<_> = sender.into_iter().flatten().map(|message| message.text).collect();
     assert_eq!(committed, lines, "what the sender was told");
     tail.wait_for(lines.len(), Duration::from_secs(30));
-    let said = tail.end();
-    let got: Vec<_> = said.iter().map(|said| said.text.clone()).collect();
+    let messages = tail.end();
+    let got: Vec<_> = messages.iter().map(|message| message.text.clone()).collect();
     assert_eq!(got, lines, "what the receiver saw");
-    assert!(said.windows(2).all(|two| two[0].seq + 1 == two[1].seq), "without gaps");
+    assert!(messages.windows(2).all(|two| two[0].seq + 1 == two[1].seq), "without gaps");
     cluster.same_state();
 }
 
@@ -162,7 +162,7 @@ fn the_newer_connection_of_a_device_replaces_the_older_on_any_server(stores: Sto
     assert!(older.try_receive().is_err(), "nothing more is said to it");
 
     newer.say(me, 1, &["one", "two", "three"]);
-    let place = committed(&newer.ack(3), 3);
-    assert_eq!(history(&mut newer, place.0), ["one", "two", "three"]);
+    let stored_at = committed(&newer.ack(3), 3);
+    assert_eq!(history(&mut newer, stored_at.0), ["one", "two", "three"]);
     cluster.same_state();
 }

@@ -138,9 +138,12 @@ fn a_renamed_cluster_is_not_created_again() {
     one.says("leads in term");
     one.stop();
     one.write("company");
-    let (_, said) = texts(&one.serve(&[]).output().unwrap());
+    let (_, printed) = texts(&one.serve(&[]).output().unwrap());
     let old = one.data("team");
-    assert!(said.contains(&old.display().to_string()) && said.contains("\"team\""), "{said}");
+    assert!(
+        printed.contains(&old.display().to_string()) && printed.contains("\"team\""),
+        "{printed}"
+    );
     assert!(!one.data("company").exists());
     one.write("team");
     one.start(&[]);
@@ -176,8 +179,8 @@ fn a_cluster_of_one_waits_for_its_data_and_starts_empty_only_when_told() {
 fn the_id_that_comes_with_the_keys_can_be_in_nodes_conf_at_the_first_start() {
     let mut one = One::new("team");
     let made = program(one.home.path()).args(["keys", "init"]).output().unwrap();
-    let (said, _) = texts(&made);
-    let line = said.lines().last().unwrap().split("nodes.conf: ").nth(1).unwrap().to_owned();
+    let (printed, _) = texts(&made);
+    let line = printed.lines().last().unwrap().split("nodes.conf: ").nth(1).unwrap().to_owned();
     let conf = one.home.path().join("nodes.conf");
     let text = fs::read_to_string(&conf).unwrap();
     fs::write(&conf, format!("{line}\n{text}")).unwrap();

@@ -39,10 +39,10 @@ fn a_full_disk_keeps_messages_waiting_and_nothing_else() {
     let sending = alice.start_sending("bob", &lines);
     wait_until(LONG, "the disk is full", || is_full(&cluster).then_some(()));
     wait_until(SOON, "alice is told why her messages wait", || {
-        let said = std::fs::read_to_string(alice.home().join("send.log")).unwrap();
-        said.contains("disks are nearly full").then_some(())
+        let printed = std::fs::read_to_string(alice.home().join("send.log")).unwrap();
+        printed.contains("disks are nearly full").then_some(())
     });
-    let sent = sending.said().len();
+    let sent = sending.messages().len();
     assert!(sent > 0 && sent < lines.len(), "{sent}");
 
     let tail = bob.tail();
@@ -54,10 +54,11 @@ fn a_full_disk_keeps_messages_waiting_and_nothing_else() {
     assert!(is_full(&cluster) && cluster.node(1).runs());
 
     std::fs::remove_file(ballast).unwrap();
-    inside::sh(&format!("mount -o remount,size=400m {}", data.display()));
+    // The present options name the owner by an ID that a user namespace does not have.
+    inside::sh(&format!("mount --options-mode ignore -o remount,size=400m {}", data.display()));
     assert_eq!(sending.ended(LONG).len(), lines.len());
     let got = tail.wait_for(lines.len(), LONG);
-    assert!(got.iter().map(|said| &said.text).eq(&lines), "once, and in order");
+    assert!(got.iter().map(|message| &message.text).eq(&lines), "once, and in order");
     assert!(cluster.node(1).runs() && !is_full(&cluster));
 }
 

@@ -72,12 +72,14 @@ fn a_device_resumes_as_a_guest_and_again_at_home() {
     assert_eq!(device(&sent[0].id), device(&back[0].id), "it is the same device");
     let tail = bob.tail();
     alice.send("bob", &["four"]);
-    let until_four = |all: &Vec<PrintedMessage>| all.last().is_some_and(|said| said.text == "four");
+    let until_four =
+        |all: &Vec<PrintedMessage>| all.last().is_some_and(|message| message.text == "four");
     let news = (1..).map(|count| tail.wait_for(count, SOON)).find(until_four).unwrap();
     tail.end();
-    let old = |said: &PrintedMessage| ["one", "two", "three"].contains(&said.text.as_str());
+    let old = |message: &PrintedMessage| ["one", "two", "three"].contains(&message.text.as_str());
     assert!(!news.iter().any(old), "what was read there is not new here: {news:?}");
-    let text: Vec<_> = alice.tail().wait_for(3, SOON).into_iter().map(|said| said.text).collect();
+    let text: Vec<_> =
+        alice.tail().wait_for(3, SOON).into_iter().map(|message| message.text).collect();
     assert_eq!(text, ["from west", "from home", "four"]);
 }
 
@@ -87,8 +89,11 @@ fn a_first_login_must_be_at_the_home_cluster() {
     let bob = east.person("bob");
     bob.register();
     let guest = at(&east.person("bob").elsewhere("other"), west.address(1));
-    let said = ends(&guest.run(&["--send", "alice"], &[]), AUTH);
-    assert!(said.contains("--cluster east") && said.contains("passwords are never sent"), "{said}");
+    let printed = ends(&guest.run(&["--send", "alice"], &[]), AUTH);
+    assert!(
+        printed.contains("--cluster east") && printed.contains("passwords are never sent"),
+        "{printed}"
+    );
 }
 
 #[test]
@@ -98,11 +103,11 @@ fn relaying_needs_the_consent_of_both_operators() {
     let bob = east.person("bob");
     bob.register();
     let guest = at(&bob, west.address(1));
-    let said = ends(&guest.run(&["--send", "bob"], &["hello"]), AUTH);
-    assert!(said.contains("not linked to this one"), "{said}");
+    let printed = ends(&guest.run(&["--send", "bob"], &["hello"]), AUTH);
+    assert!(printed.contains("not linked to this one"), "{printed}");
     trust(&west, &east);
-    let said = ends(&guest.run(&["--send", "bob"], &["hello"]), AUTH);
-    assert!(said.contains("your cluster accepts no users through this one"), "{said}");
+    let printed = ends(&guest.run(&["--send", "bob"], &["hello"]), AUTH);
+    assert!(printed.contains("your cluster accepts no users through this one"), "{printed}");
     trust(&east, &west);
     guest.send("bob", &["hello"]);
     // A guest who is connected is sent away when either side withdraws its trust.
@@ -119,8 +124,8 @@ fn relaying_needs_the_consent_of_both_operators() {
         cluster.done(&["link", "distrust", name]);
         sessions(&east, 0);
         tail.end();
-        let said = ends(&guest.run(&["--send", "bob"], &["again"]), AUTH);
-        assert!(said.contains("accepts no guest"), "{said}");
+        let printed = ends(&guest.run(&["--send", "bob"], &["again"]), AUTH);
+        assert!(printed.contains("accepts no guest"), "{printed}");
         trust(cluster, other);
         guest.send("bob", &["back"]);
     }
@@ -160,9 +165,9 @@ fn messages_wait_while_the_home_cluster_is_down_and_the_screen_says_so() {
     east.start_all();
     east.leader();
     screen.wait_for(SOON, "bob@east via west n1");
-    let said = alice.tail().wait_for(3, SOON);
-    let said: Vec<_> = said.iter().map(|said| said.text.as_str()).collect();
-    assert_eq!(said, ["one", "two", "three"], "in order, and once");
+    let messages = alice.tail().wait_for(3, SOON);
+    let messages: Vec<_> = messages.iter().map(|message| message.text.as_str()).collect();
+    assert_eq!(messages, ["one", "two", "three"], "in order, and once");
     screen.keys("\x1b1four\r");
     screen.wait_for(SOON, "✓    bob  four");
     quit(screen);
@@ -209,8 +214,9 @@ fn a_guest_is_relayed_to_another_home_server_when_one_dies() {
     east.kill(1);
     east.leader_among(&[2, 3]);
     alice.send("bob", &["two"]);
-    let said: Vec<_> = tail.wait_for(2, 2 * SOON).into_iter().map(|said| said.text).collect();
-    assert_eq!(said, ["one", "two"]);
+    let messages: Vec<_> =
+        tail.wait_for(2, 2 * SOON).into_iter().map(|message| message.text).collect();
+    assert_eq!(messages, ["one", "two"]);
 }
 
 #[test]
@@ -247,8 +253,8 @@ fn a_revoked_device_is_disconnected_as_a_guest_too() {
     let of_guest = all["devices"].as_array().unwrap().iter().find(|d| d["this"] == false).unwrap();
     account(&east, &laptop, &["devices", "--revoke", of_guest["id"].as_str().unwrap()]);
     tail.fails(SOON);
-    let said = ends(&guest.run(&["--send", "bob"], &["again"]), AUTH);
-    assert!(said.contains("--cluster east"), "{said}");
+    let printed = ends(&guest.run(&["--send", "bob"], &["again"]), AUTH);
+    assert!(printed.contains("--cluster east"), "{printed}");
 }
 
 /// Waits until this cluster has `count` sessions.
@@ -319,11 +325,12 @@ fn a_relay_can_neither_read_nor_impersonate_a_guest() {
         let now = rogue.seen();
         (now.there != seen.there && now.there.len() > 100).then_some(())
     });
-    assert_eq!(sending.said(), [], "nothing is committed");
+    assert_eq!(sending.messages(), [], "nothing is committed");
     rogue.tamper(false);
     sending.ended(SOON);
-    let said: Vec<_> = alice.tail().wait_for(2, SOON).into_iter().map(|said| said.text).collect();
-    assert_eq!(said, ["meet me at the harbour", "changed on the way"], "each of them once");
+    let messages: Vec<_> =
+        alice.tail().wait_for(2, SOON).into_iter().map(|message| message.text).collect();
+    assert_eq!(messages, ["meet me at the harbour", "changed on the way"], "each of them once");
 }
 
 fn hello(purpose: Purpose, device: Option<DeviceId>) -> ClientMsg {
@@ -369,6 +376,6 @@ fn a_client_is_a_guest_only_if_home_is_unreachable() {
     let told = |person: &Person| texts(&person.run(&["--send", "bob"], &["hello"])).1;
     assert!(!told(&anywhere).contains("via"), "home answers: one goes home");
     let through = bob.away("east", &["--cluster", "west"]);
-    let said = told(&through);
-    assert!(said.contains("east via west n1"), "{said}");
+    let printed = told(&through);
+    assert!(printed.contains("east via west n1"), "{printed}");
 }

@@ -118,8 +118,8 @@ fn misses_nothing<C: IrcClient>() {
     let leader = cluster.leader().node_id;
     let from_bob = |texts: &[&str]| {
         wait_until(SOON, &format!("alice has {texts:?}"), || {
-            let said = reading.said().into_iter().filter(|said| said.from == "bob");
-            (said.map(|said| said.text).collect::<Vec<_>>() == texts).then_some(())
+            let messages = reading.messages().into_iter().filter(|message| message.from == "bob");
+            (messages.map(|message| message.text).collect::<Vec<_>>() == texts).then_some(())
         });
     };
     fs::create_dir(&home).unwrap();

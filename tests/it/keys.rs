@@ -2,6 +2,7 @@
 //! and certificates are renewed in time.
 
 use crate::harness::{Cluster, program, texts, wait_until};
+use rustchat::chat::ids::NodeId;
 use rustchat::tls::{self, Authority};
 use std::fs::{self, File};
 use std::path::Path;
@@ -34,7 +35,10 @@ fn all_keys_are_made_even_if_the_output_is_closed() {
         };
         assert_eq!(code, Some(if full { 74 } else { 0 }));
         for node_id in 1..=3 {
-            assert!(tls::node_file(&home.join("keys"), node_id).is_file(), "server {node_id}");
+            assert!(
+                tls::node_file(&home.join("keys"), NodeId(node_id)).is_file(),
+                "server {node_id}"
+            );
         }
     }
 }
@@ -71,7 +75,7 @@ fn certificate(cluster: &Cluster, made: SystemTime, days: u64) -> String {
         pem::parse(&text).unwrap().into_contents()
     };
     let authority = Authority::new(part("cluster.crt"), part("cluster.key")).unwrap();
-    authority.node(1, made, days).unwrap()
+    authority.node(NodeId(1), made, days).unwrap()
 }
 
 #[test]
@@ -80,7 +84,7 @@ fn a_running_server_keeps_its_certificate_when_a_useless_one_comes() {
     cluster.leader();
     let dir = cluster.home().join("keys");
     let now = SystemTime::now();
-    let file = tls::node_file(&dir, 1);
+    let file = tls::node_file(&dir, NodeId(1));
     let good = fs::read_to_string(&file).unwrap();
     let old = certificate(&cluster, now - 9 * DAY, 3);
     let early = certificate(&cluster, now + 9 * DAY, 3);
@@ -104,7 +108,7 @@ fn a_running_server_keeps_its_certificate_when_a_useless_one_comes() {
 #[test]
 fn a_cluster_of_one_renews_its_certificate_by_itself() {
     let mut cluster = Cluster::of(1);
-    let file = tls::node_file(&cluster.home().join("keys"), 1);
+    let file = tls::node_file(&cluster.home().join("keys"), NodeId(1));
     let now = SystemTime::now();
     for (made, days) in [(now - 9 * DAY, 3), (now + 9 * DAY, 90), (now, 30)] {
         fs::write(&file, certificate(&cluster, made, days)).unwrap();

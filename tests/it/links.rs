@@ -33,8 +33,12 @@ fn trust(one: &Cluster, other: &Cluster) {
     one.trusts(other.address(other.leader().node_id), &other.fingerprint());
 }
 
-fn texts(said: &[PrintedMessage], by: &str) -> Vec<String> {
-    said.iter().filter(|said| said.from == by).map(|said| said.text.clone()).collect()
+fn texts(messages: &[PrintedMessage], by: &str) -> Vec<String> {
+    messages
+        .iter()
+        .filter(|message| message.from == by)
+        .map(|message| message.text.clone())
+        .collect()
 }
 
 fn numbered(prefix: &str, count: usize) -> Vec<String> {
@@ -50,13 +54,15 @@ fn a_message_crosses_and_the_answer_comes_back(stores: Stores) {
     let sent = alice.send("bob@east", &["hello bob", "how is the east?"]);
     let heard = hears_b.wait_for(2, SOON);
     assert_eq!(texts(&heard, "alice@west"), ["hello bob", "how is the east?"]);
-    let ids = |said: &[PrintedMessage]| said.iter().map(|said| said.id.clone()).collect::<Vec<_>>();
+    let ids = |printed: &[PrintedMessage]| {
+        printed.iter().map(|message| message.id.clone()).collect::<Vec<_>>()
+    };
     assert_eq!(ids(&heard), ids(&sent), "a message has the same id everywhere");
 
     let hears_a = alice.tail();
     bob.send("alice@west", &["sunny"]);
     wait_until(SOON, "alice sees the answer", || {
-        (texts(&hears_a.said(), "bob@east") == ["sunny"]).then_some(())
+        (texts(&hears_a.messages(), "bob@east") == ["sunny"]).then_some(())
     });
     // An unknown user, and a cluster without a link.
     let output = alice.run(&["--send", "nobody@east"], &["x"]);
@@ -102,7 +108,7 @@ fn nothing_is_lost_or_doubled_while_leaders_die_on_both_sides() {
     for round in 1..=2 {
         let want = round * count / 3;
         wait_until(SOON * 6, "messages flow", || {
-            (texts(&hears_b.said(), "alice@west").len() >= want).then_some(())
+            (texts(&hears_b.messages(), "alice@west").len() >= want).then_some(())
         });
         for cluster in [&mut west, &mut east] {
             let old = cluster.leader();
@@ -117,7 +123,7 @@ fn nothing_is_lost_or_doubled_while_leaders_die_on_both_sides() {
     sends_b.ended(SOON * 6);
     for (tail, from, sent) in [(hears_b, "alice@west", &there), (hears_a, "bob@east", &back)] {
         wait_until(SOON * 6, "everything arrives", || {
-            (texts(&tail.said(), from).len() >= sent.len()).then_some(())
+            (texts(&tail.messages(), from).len() >= sent.len()).then_some(())
         });
         assert_eq!(&texts(&tail.end(), from), sent, "once and in order");
     }
@@ -144,7 +150,7 @@ fn both_clusters_resume_after_a_power_loss(stores: Stores) {
     west.leader();
     east.leader();
     alice.send("bob@east", &["after"]);
-    wait_until(SOON, "what was missed comes first", || (tail.said().len() >= 3).then_some(()));
+    wait_until(SOON, "what was missed comes first", || (tail.messages().len() >= 3).then_some(()));
     assert_eq!(texts(&tail.end(), "alice@west"), ["before", "while the east was away", "after"]);
     west.same_state();
     east.same_state();
@@ -172,7 +178,7 @@ fn a_cut_or_black_holed_link_reconnects() {
         want.push(text);
         line.set(Flow::Open);
         wait_until(SOON, "the line is made again", || {
-            (tail.said().len() >= want.len()).then_some(())
+            (tail.messages().len() >= want.len()).then_some(())
         });
     }
     assert_eq!(texts(&tail.end(), "alice@west"), want);
@@ -212,7 +218,10 @@ fn a_message_to_a_user_whom_a_restore_has_lost_is_reported() {
     west.done(&["link", "trust", "east", "--fingerprint", &east.fingerprint()]);
     let tail = alice.tail();
     wait_until(SOON, "alice is told", || {
-        tail.said().iter().any(|said| said.text.contains("Not delivered: east")).then_some(())
+        tail.messages()
+            .iter()
+            .any(|message| message.text.contains("Not delivered: east"))
+            .then_some(())
     });
     for (cluster, count) in [(&west, "turned down there: 1"), (&east, "turned down here: 1")] {
         let status = String::from_utf8(cluster.rustchat(&["status"]).stdout).unwrap();
@@ -248,7 +257,7 @@ fn a_cluster_that_was_restored_nine_times_is_linked_with_all_its_users() {
     alice.send("bob@east", &["there"]);
     bob.send("alice@west", &["back"]);
     for (tail, from, text) in [(hears_b, "alice@west", "there"), (hears_a, "bob@east", "back")] {
-        wait_until(SOON, "it arrives", || (texts(&tail.said(), from) == [text]).then_some(()));
+        wait_until(SOON, "it arrives", || (texts(&tail.messages(), from) == [text]).then_some(()));
     }
 }
 
@@ -285,16 +294,16 @@ fn a_cluster_that_is_restored_from_a_backup_goes_on_once_it_is_trusted_again() {
     // West receives again what it had lost of east's messages.
     let hears_a = alice.tail();
     wait_until(SOON, "what bob wrote is told again", || {
-        texts(&hears_a.said(), "bob@east").contains(&"before the fire".to_owned()).then_some(())
+        texts(&hears_a.messages(), "bob@east").contains(&"before the fire".to_owned()).then_some(())
     });
     alice.send("bob@east", &["three again", "four again", "five"]);
-    wait_until(SOON, "the west's new messages come", || (tail.said().len() >= 7).then_some(()));
+    wait_until(SOON, "the west's new messages come", || (tail.messages().len() >= 7).then_some(()));
     let all = ["one", "two", "three", "four", "three again", "four again", "five"];
     assert_eq!(texts(&tail.end(), "alice@west"), all);
     assert_eq!(texts(&hears_a.end(), "bob@east"), ["before the fire"]);
-    let kept = east.home().join("east.backup").display().to_string();
-    east.done(&["backup", "create", "--out", &kept]);
-    east.done(&["backup", "verify", &kept]);
+    let backup_file = east.home().join("east.backup").display().to_string();
+    east.done(&["backup", "create", "--out", &backup_file]);
+    east.done(&["backup", "verify", &backup_file]);
 }
 
 /// The link is cut, or drops all traffic, while people on both sides write in one room. Nobody has
@@ -329,14 +338,14 @@ fn a_shared_room_has_one_order_on_both_sides_of_a_cut_link() {
     let mut from_west = Vec::new();
     let mut from_east = Vec::new();
     for (round, flow) in [Flow::Cut, Flow::Swallow, Flow::Cut].into_iter().enumerate() {
-        let heard = [&at_home, &away].map(|tail| tail.said().len());
+        let heard = [&at_home, &away].map(|tail| tail.messages().len());
         let there = numbered(&format!("west {round}:"), 200);
         let back = numbered(&format!("east {round}:"), 200);
         let sends = [alice.start_sending("#ops", &there), bob.start_sending("#ops@west", &back)];
         from_west.extend(there);
         from_east.extend(back);
         wait_until(SOON, "messages flow", || {
-            let flows = at_home.said().len() > heard[0] && away.said().len() > heard[1];
+            let flows = at_home.messages().len() > heard[0] && away.messages().len() > heard[1];
             flows.then_some(())
         });
         lines.iter().for_each(|line| line.set(flow));
@@ -354,14 +363,14 @@ fn a_shared_room_has_one_order_on_both_sides_of_a_cut_link() {
     let away = away.end();
     assert_eq!(texts(&at_home, "alice"), from_west, "once and in order");
     assert_eq!(texts(&at_home, "bob@east"), from_east, "once and in order");
-    let order = |said: &[PrintedMessage]| -> Vec<(String, String)> {
-        said.iter().map(|said| (said.id.clone(), said.text.clone())).collect()
+    let order = |printed: &[PrintedMessage]| -> Vec<(String, String)> {
+        printed.iter().map(|message| (message.id.clone(), message.text.clone())).collect()
     };
     assert_eq!(order(&at_home), order(&away));
     assert!(east.done(&["rooms", "list"]).contains("#ops@west"));
     for cluster in [&west, &east] {
-        let kept = cluster.home().join("backup").display().to_string();
-        cluster.done(&["backup", "create", "--out", &kept]);
-        cluster.done(&["backup", "verify", &kept]);
+        let backup_file = cluster.home().join("backup").display().to_string();
+        cluster.done(&["backup", "create", "--out", &backup_file]);
+        cluster.done(&["backup", "verify", &backup_file]);
     }
 }

@@ -32,14 +32,14 @@ fn a_cluster_is_trusted_by_the_address_of_a_server_once_its_key_is_compared() {
     let none = west.done(&["link", "list"]);
     assert!(none.contains("no other cluster"), "{none}");
     // Without a terminal, nobody can compare the key.
-    let said = west.fails(AUTH, &["link", "trust", &at]);
-    assert!(said.contains(&format!("--fingerprint {key}")), "it says what to type: {said}");
-    let said = west.fails(AUTH, &["link", "trust", &at, "--fingerprint", &west.fingerprint()]);
-    assert!(said.contains(&key), "it shows the key that is there: {said}");
+    let printed = west.fails(AUTH, &["link", "trust", &at]);
+    assert!(printed.contains(&format!("--fingerprint {key}")), "it says what to type: {printed}");
+    let printed = west.fails(AUTH, &["link", "trust", &at, "--fingerprint", &west.fingerprint()]);
+    assert!(printed.contains(&key), "it shows the key that is there: {printed}");
     assert_eq!(west.link("east"), None, "nothing was noted");
 
-    let said = west.done(&["link", "trust", &at, "--fingerprint", &key]);
-    assert!(said.contains("NAME@east"), "{said}");
+    let printed = west.done(&["link", "trust", &at, "--fingerprint", &key]);
+    assert!(printed.contains("NAME@east"), "{printed}");
     let link = west.link("east").expect("it is in the map");
     assert_eq!((&link["fingerprint"], &link["addr"]), (&key.into(), &at.into()));
     // The other cluster must trust this one, too.
@@ -85,18 +85,18 @@ fn a_trust_is_taken_back_and_given_again_by_name_or_key() {
     west.done(&["link", "trust", &at, "--fingerprint", &key]);
     west.done(&["link", "distrust", "east"]);
     assert_eq!(west.link("east").unwrap()["state"], "distrusted");
-    let said = west.fails(AUTH, &["link", "trust", "east"]);
-    assert!(said.contains(&key), "a name alone is not enough: {said}");
+    let printed = west.fails(AUTH, &["link", "trust", "east"]);
+    assert!(printed.contains(&key), "a name alone is not enough: {printed}");
     west.done(&["link", "trust", &key]);
     west.done(&["link", "distrust", &at]);
     west.done(&["link", "trust", "east", "--fingerprint", &key]);
     assert_ne!(west.link("east").unwrap()["state"], "distrusted");
-    let said = west.fails(REFUSED, &["link", "resume", "east"]);
-    assert!(said.contains("not stopped"), "{said}");
+    let printed = west.fails(REFUSED, &["link", "resume", "east"]);
+    assert!(printed.contains("not stopped"), "{printed}");
     for who in ["north", "SHA256:AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA"] {
         for order in ["trust", "distrust", "resume"] {
-            let said = west.fails(REFUSED, &["link", order, who]);
-            assert!(said.contains("link list"), "{said}");
+            let printed = west.fails(REFUSED, &["link", order, who]);
+            assert!(printed.contains("link list"), "{printed}");
         }
     }
     west.fails(USAGE, &["link", "trust", &at, "--fingerprint", "SHA256:short"]);
@@ -104,7 +104,9 @@ fn a_trust_is_taken_back_and_given_again_by_name_or_key() {
 
 #[test]
 fn names_behind_the_at_are_unique_and_another_can_be_chosen() {
-    let (west, east, other) = (named("west"), named("east"), named("east"));
+    let west = named("west");
+    let other = named("east");
+    let east = named("east");
     for cluster in [&west, &east, &other] {
         cluster.leader();
     }
@@ -121,8 +123,8 @@ fn names_behind_the_at_are_unique_and_another_can_be_chosen() {
         (Some("East!"), "cannot be a cluster's name"),
     ] {
         let more: Vec<&str> = name.iter().flat_map(|name| ["--as", name]).collect();
-        let said = trust(REFUSED, &other, &more);
-        assert!(said.contains(why) && said.contains("--as"), "{said}");
+        let printed = trust(REFUSED, &other, &more);
+        assert!(printed.contains(why) && printed.contains("--as"), "{printed}");
     }
     trust(0, &other, &["--as", "far-east"]);
     let near = west.link("east").unwrap();
@@ -132,8 +134,8 @@ fn names_behind_the_at_are_unique_and_another_can_be_chosen() {
     // Another name for a cluster that is already trusted.
     trust(0, &east, &["--as", "near"]);
     assert!(west.link("near").is_some() && west.link("east").is_none());
-    let said = trust(REFUSED, &west, &[]);
-    assert!(said.contains("of this cluster itself"), "{said}");
+    let printed = trust(REFUSED, &west, &[]);
+    assert!(printed.contains("of this cluster itself"), "{printed}");
 }
 
 /// Two clusters that use the same UDP port for discovery.
@@ -213,8 +215,8 @@ fn a_configured_address_needs_no_broadcast_and_announces_nothing() {
         (&heard["state"], &heard["fingerprint"]),
         (&"seen".into(), &east.fingerprint().into())
     );
-    let said = east.done(&["link", "list"]);
-    assert!(said.contains("no other cluster"), "{said}");
+    let printed = east.done(&["link", "list"]);
+    assert!(printed.contains("no other cluster"), "{printed}");
 }
 
 #[test]
@@ -260,8 +262,11 @@ fn new_clusters_are_trusted_if_the_operator_enables_it() {
 fn a_user_names_one_of_several_clusters_and_it_becomes_the_default() {
     let (west, east) = in_one_network(1, |setup| setup);
     let bob = west.person("bob").anywhere();
-    let said = ends(&bob.run(&["--send", "bob"], &["where?"]), USAGE);
-    assert!(said.contains("west") && said.contains("east") && said.contains("--cluster"), "{said}");
+    let printed = ends(&bob.run(&["--send", "bob"], &["where?"]), USAGE);
+    assert!(
+        printed.contains("west") && printed.contains("east") && printed.contains("--cluster"),
+        "{printed}"
+    );
     ends(&bob.run(&["--send", "bob", "--cluster", "east"], &["here"]), 0);
     // Without `--cluster`, the client uses the same cluster as last time.
     ends(&bob.run(&["--send", "bob"], &["here again"]), 0);

@@ -159,11 +159,11 @@ fn every_damage_of_a_log_is_refused_or_harmless() {
         let open = cluster.paths().connections();
         open.iter().all(|(a, b)| *a != victim && *b != victim).then_some(())
     });
-    let kept = cluster.home().join("kept");
-    copy(&data, &kept);
+    let pristine = cluster.home().join("kept");
+    copy(&data, &pristine);
     for (what, outcome, damage) in cases() {
         fs::remove_dir_all(&data).unwrap();
-        copy(&kept, &data);
+        copy(&pristine, &data);
         damage(&data);
         let sent = cluster.paths().frames_of(victim);
         let log = cluster.node(victim).wrote("log");

@@ -174,9 +174,9 @@ fn drip(cluster: &Cluster, servers: &[SocketAddr], enough: &AtomicBool, made: &A
                     NonblockingClient::bare(source, server).ok().map(|stranger| (stranger, 0));
                 made.fetch_add(usize::from(stranger.is_some()), Ordering::Relaxed);
             }
-            if let Some((stranger, said)) = stranger {
-                stranger.say(&handshake[*said..=*said]);
-                *said = (*said + 1) % handshake.len();
+            if let Some((stranger, messages)) = stranger {
+                stranger.say(&handshake[*messages..=*messages]);
+                *messages = (*messages + 1) % handshake.len();
             }
         }
     }
@@ -240,8 +240,8 @@ fn guess(from: Ipv4Addr, to: SocketAddr, enough: &AtomicBool, counts: &[AtomicUs
         {
             continue;
         }
-        while let Ok(said) = raw.try_receive() {
-            match said {
+        while let Ok(printed) = raw.try_receive() {
+            match printed {
                 ServerMsg::Welcome(_) | ServerMsg::Cluster(_) => continue,
                 ServerMsg::Refused { .. } => counts[0].fetch_add(1, Ordering::Relaxed),
                 _ => counts[1].fetch_add(1, Ordering::Relaxed),

@@ -18,7 +18,6 @@ mod harness;
 use rustchat_testing as support;
 
 mod accounts;
-mod architecture;
 mod backup;
 mod bench;
 mod chat_setup;
@@ -72,6 +71,7 @@ mod placement;
 mod port_forwarding;
 mod power;
 mod presence;
+mod project;
 mod python;
 mod reads;
 mod recover;

@@ -45,10 +45,12 @@ fn the_documents_say_what_was_sent_through_the_chat() {
         });
         let all = documents.find("messages", doc! {});
         assert_eq!(all.len(), sent.len(), "server {node_id}: {all:?}");
-        for said in &sent {
-            let found = documents.find("messages", doc! { "id": &said.id });
-            let [message] = &found[..] else { panic!("server {node_id}: {said:?}: {found:?}") };
-            assert_says(message, said);
+        for printed_message in &sent {
+            let found = documents.find("messages", doc! { "id": &printed_message.id });
+            let [message] = &found[..] else {
+                panic!("server {node_id}: {printed_message:?}: {found:?}")
+            };
+            assert_says(message, printed_message);
             let at = message.get_datetime("at").unwrap();
             assert!(begun <= *at && *at <= ended, "{at} is not within {begun} and {ended}");
         }
@@ -58,11 +60,11 @@ fn the_documents_say_what_was_sent_through_the_chat() {
 }
 
 #[track_caller]
-fn assert_says(message: &Document, said: &PrintedMessage) {
+fn assert_says(message: &Document, messages: &PrintedMessage) {
     let text = |field: &str| message.get_str(field).unwrap();
-    assert_eq!((text("from"), text("text")), (&*said.from, &*said.text));
-    assert_eq!(text("to"), if said.from == "alice" { "bob" } else { "alice" });
-    assert_eq!(message.get_i64("seq").unwrap().cast_unsigned(), said.seq);
+    assert_eq!((text("from"), text("text")), (&*messages.from, &*messages.text));
+    assert_eq!(text("to"), if messages.from == "alice" { "bob" } else { "alice" });
+    assert_eq!(message.get_i64("seq").unwrap().cast_unsigned(), messages.seq);
 }
 
 fn assert_people(documents: &Documents) {
@@ -123,9 +125,9 @@ fn unread_messages_can_be_queried() {
         found.sort();
         found.into_iter().map(|(_, text)| text).collect::<Vec<_>>()
     };
-    let becomes = |of: &str, wanted: &[&str]| {
-        wait_until(SOON, &format!("unread of {of}: {wanted:?}"), || {
-            (unread(of) == wanted).then_some(())
+    let becomes = |of: &str, expected: &[&str]| {
+        wait_until(SOON, &format!("unread of {of}: {expected:?}"), || {
+            (unread(of) == expected).then_some(())
         });
     };
     becomes("bob", &["one", "two", "three"]);

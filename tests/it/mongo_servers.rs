@@ -66,13 +66,13 @@ fn the_shared_server_answers_the_driver() {
 
 #[test]
 fn a_database_goes_into_any_uri() {
-    for (uri, wanted) in [
+    for (uri, expected) in [
         ("mongodb://a:1", "mongodb://a:1/x"),
         ("mongodb://a:1/", "mongodb://a:1/x"),
         ("mongodb://u:p@a,b:2/admin?replicaSet=r", "mongodb://u:p@a,b:2/x?replicaSet=r"),
         ("mongodb+srv://a?w=1", "mongodb+srv://a/x?w=1"),
     ] {
-        assert_eq!(in_database(uri, "x"), wanted);
+        assert_eq!(in_database(uri, "x"), expected);
     }
     assert_ne!(fresh_name("n"), fresh_name("n"));
 }

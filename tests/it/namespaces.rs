@@ -30,8 +30,8 @@ fn a_client_without_an_address_finds_the_leader_on_another_host() {
     // The key of an unknown cluster has to be compared by a person, once.
     let asked = net.chat("c1", dir, "alice", &["--register", "--send", "alice"], "to myself\n");
     assert_eq!(asked.status.code(), Some(77), "{}", describe(&asked, &all.servers));
-    let said = String::from_utf8_lossy(&asked.stderr);
-    assert!(said.contains("is new here") && said.contains(&key), "{said}");
+    let printed = String::from_utf8_lossy(&asked.stderr);
+    assert!(printed.contains("is new here") && printed.contains(&key), "{printed}");
     let compared = ["--fingerprint", &key, "--register", "--send", "alice"];
     let alice = net.chat("c1", dir, "alice", &compared, "to myself again\n");
     assert!(alice.status.success(), "{}", describe(&alice, &all.servers));
@@ -88,16 +88,16 @@ fn a_rogue_that_always_answers_first_gets_no_password_and_keeps_nobody_away() {
         if signed {
             let words = ["--trust-new", "--register", "--send", "alice"];
             let new = net.chat("c1", dir, "eve", &words, "new\n");
-            let said = String::from_utf8_lossy(&new.stderr);
+            let printed = String::from_utf8_lossy(&new.stderr);
             assert_eq!(new.status.code(), Some(64), "{}", describe(&new, &all.servers));
-            assert!(said.contains("several clusters") && said.contains(&key), "{said}");
+            assert!(printed.contains("several clusters") && printed.contains(&key), "{printed}");
             assert_eq!(rogue.connections(), 0);
             // Even a client that is given the rogue's address sends it nothing.
             let to = ["--server", "10.99.0.5:7101", "--send", "alice"];
             let sent = net.chat("c1", dir, "alice", &to, "by hand\n");
-            let said = String::from_utf8_lossy(&sent.stderr);
+            let printed = String::from_utf8_lossy(&sent.stderr);
             assert_eq!(sent.status.code(), Some(77), "{}", describe(&sent, &all.servers));
-            assert!(said.contains("THE KEY HAS CHANGED"), "{said}");
+            assert!(printed.contains("THE KEY HAS CHANGED"), "{printed}");
             assert_eq!(rogue.told(), 0, "not a byte of the protocol reached it");
         }
     }

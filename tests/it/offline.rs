@@ -52,16 +52,16 @@ fn text(body: &Body) -> String {
     String::from_utf8(body.data.to_vec()).unwrap()
 }
 
-/// Receives events until `wanted` accepts one.
+/// Receives events until `select` accepts one.
 async fn until<T>(
     events: &mut Receiver<ClientEvent>,
     what: &str,
-    mut wanted: impl FnMut(ClientEvent) -> Option<T>,
+    mut select: impl FnMut(ClientEvent) -> Option<T>,
 ) -> T {
     let found = async {
         loop {
             let event = events.recv().await.unwrap_or_else(|| panic!("ended before {what}"));
-            if let Some(found) = wanted(event) {
+            if let Some(found) = select(event) {
                 return found;
             }
         }
@@ -126,7 +126,7 @@ fn offline_messages_arrive_once_and_in_order() {
         client.close().await;
     });
     tail.wait_for(3, SOON);
-    let texts: Vec<_> = tail.end().into_iter().map(|said| said.text).collect();
+    let texts: Vec<_> = tail.end().into_iter().map(|message| message.text).collect();
     assert_eq!(texts, ["one", "two", "three"]);
 }
 
@@ -171,7 +171,7 @@ fn without_a_majority_messages_stay_here_and_can_be_taken_back() {
     });
     let tail = bob.tail();
     tail.wait_for(1, SOON);
-    let texts: Vec<_> = tail.end().into_iter().map(|said| said.text).collect();
+    let texts: Vec<_> = tail.end().into_iter().map(|message| message.text).collect();
     assert_eq!(texts, ["all is well"]);
 }
 
@@ -292,11 +292,14 @@ fn a_full_disk_refuses_what_is_written_and_nothing_else_ends() {
     });
     let tail = bob.tail();
     tail.wait_for(4, SOON);
-    let said = tail.end();
-    let texts: Vec<_> =
-        said.iter().filter(|said| said.from == "alice").map(|said| &said.text).collect();
+    let printed_messages = tail.end();
+    let texts: Vec<_> = printed_messages
+        .iter()
+        .filter(|message| message.from == "alice")
+        .map(|message| &message.text)
+        .collect();
     assert_eq!(texts, ["one", "four"]);
-    inside::sh(&format!("mount -o remount,ro {}", state.display()));
+    inside::sh(&format!("mount --options-mode ignore -o remount,ro {}", state.display()));
     let refused = Client::start(config(&cluster, &alice)).err().unwrap().to_string();
     assert!(
         refused.contains(&*state.to_string_lossy()) && refused.contains("--state"),

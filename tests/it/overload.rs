@@ -57,12 +57,12 @@ fn an_address_at_its_limit_evicts_only_its_own_connections() {
         match late.try_receive() {
             Ok(ServerMsg::Busy { retry_after_ms: 1.. }) => None,
             Ok(ServerMsg::Welcome(_)) => Some(()),
-            said => panic!("a full server answered {said:?}"),
+            printed => panic!("a full server answered {printed:?}"),
         }
     });
     let told = idle_clients.remove(0).try_receive();
     assert!(matches!(told, Ok(ServerMsg::Busy { retry_after_ms: 1.. })), "{told:?}");
     other.hello(true);
-    let said = other.try_receive();
-    assert!(matches!(said, Ok(ServerMsg::Welcome(_))), "{said:?}");
+    let printed = other.try_receive();
+    assert!(matches!(printed, Ok(ServerMsg::Welcome(_))), "{printed:?}");
 }

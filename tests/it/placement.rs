@@ -13,7 +13,7 @@ use std::time::Duration;
 fn a_hundred_clients_are_spread_evenly() {
     let mut cluster = Cluster::start(5);
     let leader = all_take_part(&cluster, 4);
-    let spread = place(&cluster, leader, 100);
+    let spread = clients_by_server(&cluster, leader, 100);
     assert_eq!(spread.len(), 4, "the followers alone serve: {spread:?}");
     assert!(!spread.contains_key(&leader), "{spread:?}");
     even(&spread);
@@ -25,7 +25,7 @@ fn a_hundred_clients_are_spread_evenly() {
         let node = all.iter().find(|node| node.node_id == leader)?;
         (node.json["peers"].as_array()?.len() == 3).then_some(())
     });
-    let spread = place(&cluster, leader, 99);
+    let spread = clients_by_server(&cluster, leader, 99);
     assert!(!spread.contains_key(&gone), "{spread:?}");
     assert_eq!(spread.len(), 3, "{spread:?}");
     even(&spread);
@@ -34,13 +34,13 @@ fn a_hundred_clients_are_spread_evenly() {
     cluster.kill(leader);
     cluster.same_state();
     let next = all_take_part(&cluster, 3);
-    let spread = place(&cluster, next, 99);
+    let spread = clients_by_server(&cluster, next, 99);
     assert_eq!(spread.len(), 3, "{spread:?}");
     even(&spread);
 }
 
 /// Asks the leader for a server `count` times, and counts how often each was named.
-fn place(cluster: &Cluster, leader: u32, count: u8) -> BTreeMap<u32, u32> {
+fn clients_by_server(cluster: &Cluster, leader: u32, count: u8) -> BTreeMap<u32, u32> {
     let mut spread = BTreeMap::new();
     for n in 0..count {
         *spread.entry(placed(cluster, leader, n)).or_default() += 1;

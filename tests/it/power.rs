@@ -50,12 +50,15 @@ fn acknowledged_messages_survive_killing_all_servers(stores: Stores) {
     cluster.leader();
     let tail = bob.tail();
     tail.wait_for(acknowledged.len(), Duration::from_secs(30));
-    let got = tail.said();
-    for (n, said) in acknowledged.iter().enumerate() {
-        assert_eq!(said.text, format!("message {}", n + 1), "acknowledged in order");
-        assert_eq!((got[n].seq, &got[n].id, &got[n].text), (said.seq, &said.id, &said.text));
+    let got = tail.messages();
+    for (n, printed) in acknowledged.iter().enumerate() {
+        assert_eq!(printed.text, format!("message {}", n + 1), "acknowledged in order");
+        assert_eq!(
+            (got[n].seq, &got[n].id, &got[n].text),
+            (printed.seq, &printed.id, &printed.text)
+        );
     }
-    let unique: std::collections::BTreeSet<_> = got.iter().map(|said| &said.text).collect();
+    let unique: std::collections::BTreeSet<_> = got.iter().map(|message| &message.text).collect();
     assert_eq!(unique.len(), got.len(), "nothing twice");
     cluster.same_state();
 }
@@ -69,7 +72,7 @@ fn an_acknowledged_message_is_on_the_disks_of_a_majority(stores: Stores) {
     let alice = cluster.person("alice");
     let bob = cluster.person("bob");
     bob.register();
-    let said = alice.send("bob", &["a word for the disks"]);
+    let sent = alice.send("bob", &["a word for the disks"]);
     cluster.kill_all();
 
     for node_id in [1, 2] {
@@ -77,11 +80,11 @@ fn an_acknowledged_message_is_on_the_disks_of_a_majority(stores: Stores) {
         let (text, err) = texts(&output);
         assert!(output.status.success(), "server {node_id}: {}: {err}", output.status);
         assert!(text.contains("a word for the disks"), "server {node_id}:\n{text}");
-        assert!(text.contains(&said[0].id), "server {node_id}: {} in\n{text}", said[0].id);
+        assert!(text.contains(&sent[0].id), "server {node_id}: {} in\n{text}", sent[0].id);
     }
     cluster.start_all();
     cluster.leader();
-    assert_eq!(bob.tail().wait_for(1, Duration::from_secs(10))[0].id, said[0].id);
+    assert_eq!(bob.tail().wait_for(1, Duration::from_secs(10))[0].id, sent[0].id);
 }
 
 /// The server has missed more than the log keeps.

@@ -72,15 +72,16 @@ fn a_client_in_python_talks_with_ours() {
     );
     assert!(sent.status.success(), "{}", texts(&sent).1);
     let heard = alice.tail().wait_for(2, Duration::from_secs(15));
-    let heard: Vec<_> = heard.iter().map(|said| (said.from.as_str(), said.text.as_str())).collect();
+    let heard: Vec<_> =
+        heard.iter().map(|message| (message.from.as_str(), message.text.as_str())).collect();
     assert_eq!(heard, [("carol", "one"), ("carol", "two")]);
 
     // The second run uses the same device, and needs no password.
-    let kept = carol.home().join("device.json");
-    let mode = std::fs::metadata(&kept).unwrap().permissions().mode();
+    let device_file = carol.home().join("device.json");
+    let mode = std::fs::metadata(&device_file).unwrap().permissions().mode();
     assert_eq!(mode & 0o777, 0o600, "the token is for its user alone");
     let carol = carol.with_password("forgotten\n");
-    let before = std::fs::read(&kept).unwrap();
+    let before = std::fs::read(&device_file).unwrap();
     alice.send("carol", &["three", "four"]);
     let got = output(client(&cluster, &carol, &descriptors, &["tail", "--count", "2"]), "");
     let (out, err) = texts(&got);
@@ -88,10 +89,10 @@ fn a_client_in_python_talks_with_ours() {
     let texts: Vec<String> = out
         .lines()
         .map(|line| serde_json::from_str::<serde_json::Value>(line).unwrap())
-        .map(|said| said["text"].as_str().unwrap().to_owned())
+        .map(|message| message["text"].as_str().unwrap().to_owned())
         .collect();
     assert_eq!(texts, ["three", "four"]);
-    assert_eq!(std::fs::read(&kept).unwrap(), before, "the device and its token stay");
+    assert_eq!(std::fs::read(&device_file).unwrap(), before, "the device and its token stay");
     // The client sends nothing to a server whose certificate is from another authority.
     let other = cluster.home().join("other");
     rustchat::tls::make_keys(&other, "test", std::time::SystemTime::now()).unwrap();
@@ -125,12 +126,13 @@ fn the_client_in_python_lists_rooms_and_joins_one_to_write_there() {
     let tail = alice.tail();
     python(&["send", "#ops"], "one\ntwo\n");
     let heard = tail.wait_for(2, Duration::from_secs(15));
-    let heard: Vec<_> = heard.iter().map(|said| (said.from.as_str(), said.text.as_str())).collect();
+    let heard: Vec<_> =
+        heard.iter().map(|message| (message.from.as_str(), message.text.as_str())).collect();
     assert_eq!(heard, [("carol", "one"), ("carol", "two")]);
     alice.send("#ops", &["three"]);
-    let said = read(&python(&["tail", "--count", "1"], ""));
-    assert_eq!((&said["room"], &said["from"]), (&json!("#ops"), &json!("alice")));
-    assert_eq!(said["text"], "three");
+    let printed = read(&python(&["tail", "--count", "1"], ""));
+    assert_eq!((&printed["room"], &printed["from"]), (&json!("#ops"), &json!("alice")));
+    assert_eq!(printed["text"], "three");
 }
 
 /// Servers disconnect clients that are silent for a minute, and sockets have a timeout of their
@@ -165,12 +167,12 @@ fn the_client_in_python_pings_while_nothing_comes() {
     command.arg(&script).args(usual.get_args().skip(1));
     command.stdout(Stdio::piped()).stderr(std::fs::File::create(&log).unwrap());
     let child = command.spawn().unwrap();
-    let said = || std::fs::read_to_string(&log).unwrap();
+    let printed = || std::fs::read_to_string(&log).unwrap();
     wait_until(Duration::from_secs(15), "it pings", || {
-        (said().lines().filter(|line| *line == "ping").count() >= 5).then_some(())
+        (printed().lines().filter(|line| *line == "ping").count() >= 5).then_some(())
     });
     alice.send("carol", &["still there?"]);
     let output = child.wait_with_output().unwrap();
-    assert!(output.status.success(), "{}", said());
-    assert!(texts(&output).0.contains("still there?"), "{}", said());
+    assert!(output.status.success(), "{}", printed());
+    assert!(texts(&output).0.contains("still there?"), "{}", printed());
 }

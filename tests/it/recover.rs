@@ -42,8 +42,8 @@ fn merge(cluster: &Cluster, plans: &[&Path], out: &str) -> (PathBuf, String) {
     let file = cluster.home().join(out);
     let mut command = cluster.program();
     command.args(["recover", "plan", "--out"]).arg(&file).arg("--merge").args(plans);
-    let said = ends(&command.output().unwrap(), 0);
-    (file, said)
+    let printed = ends(&command.output().unwrap(), 0);
+    (file, printed)
 }
 
 #[track_caller]
@@ -97,9 +97,9 @@ fn say_until_lost(cluster: &mut Cluster, raw: &mut Raw, to: Target) -> u64 {
 #[track_caller]
 fn receives(person: &Person, at_least: usize) -> Vec<String> {
     let tail = person.tail();
-    let said = tail.wait_for(at_least, SOON);
+    let messages = tail.wait_for(at_least, SOON);
     drop(tail.end());
-    said.into_iter().map(|said| said.text).collect()
+    messages.into_iter().map(|message| message.text).collect()
 }
 
 /// Servers 1 and 2 start again with their old data. They are refused, and stop before they could
@@ -148,16 +148,16 @@ fn one_of_three_goes_on_with_everything_that_it_acknowledged(stores: Stores) {
     }
 
     let file = plan(&mut cluster, 3, "n3.plan");
-    let (merged, said) = merge(&cluster, &[&file], "merged.plan");
+    let (merged, printed) = merge(&cluster, &[&file], "merged.plan");
     assert!(
-        said.contains("continue with server 3") && said.contains("no plan of servers 1, 2"),
-        "{said}"
+        printed.contains("continue with server 3") && printed.contains("no plan of servers 1, 2"),
+        "{printed}"
     );
     let id = read(&file)["cluster"].as_str().unwrap().to_owned();
-    let said = recover(&mut cluster, 3, &merged, &id, 0);
-    assert!(said.contains("uncommitted entries kept: "), "{said}");
-    assert!(said.contains("generation 2"), "{said}");
-    assert!(said.contains("accounts that can log in: alice, bob"), "{said}");
+    let printed = recover(&mut cluster, 3, &merged, &id, 0);
+    assert!(printed.contains("uncommitted entries kept: "), "{printed}");
+    assert!(printed.contains("generation 2"), "{printed}");
+    assert!(printed.contains("accounts that can log in: alice, bob"), "{printed}");
 
     cluster.up(3);
     let leader = wait_until(LEADER, "server 3 leads alone", || {
@@ -202,8 +202,8 @@ fn a_recovery_is_refused_wherever_it_could_lose_more(stores: Stores) {
     cluster.same_state();
     let busy = cluster.home().join("busy.plan");
     let words = ["recover", "plan", "--out", busy.to_str().unwrap()];
-    let said = ends(&cluster.node(1).tool(&words), REFUSED);
-    assert!(said.contains("rustchat process") && !busy.exists(), "{said}");
+    let printed = ends(&cluster.node(1).tool(&words), REFUSED);
+    assert!(printed.contains("rustchat process") && !busy.exists(), "{printed}");
 
     // One server falls behind while the others continue.
     let behind = if leader.node_id == 1 { 2 } else { 1 };
@@ -217,16 +217,16 @@ fn a_recovery_is_refused_wherever_it_could_lose_more(stores: Stores) {
     assert_eq!(read(&less)["last"], read(&again)["last"], "a plan changes nothing");
     assert_eq!(read(&less)["id"], behind.to_string());
     let id = read(&less)["cluster"].as_str().unwrap().to_owned();
-    let (merged, said) = merge(&cluster, &[&less, &more], "merged.plan");
-    assert!(said.contains(&format!("continue with server {ahead}")), "{said}");
-    assert!(said.contains("are a majority"), "{said}");
+    let (merged, printed) = merge(&cluster, &[&less, &more], "merged.plan");
+    assert!(printed.contains(&format!("continue with server {ahead}")), "{printed}");
+    assert!(printed.contains("are a majority"), "{printed}");
 
-    let said = recover(&mut cluster, behind, &merged, &id, REFUSED);
-    assert!(said.contains(&format!("the plan chooses server {ahead}")), "{said}");
-    let said = recover(&mut cluster, behind, &more, &id, REFUSED);
-    assert!(said.contains("does not include the data here"), "{said}");
-    let said = recover(&mut cluster, behind, &less, &"0".repeat(32), REFUSED);
-    assert!(said.contains("another cluster"), "{said}");
+    let printed = recover(&mut cluster, behind, &merged, &id, REFUSED);
+    assert!(printed.contains(&format!("the plan chooses server {ahead}")), "{printed}");
+    let printed = recover(&mut cluster, behind, &more, &id, REFUSED);
+    assert!(printed.contains("does not include the data here"), "{printed}");
+    let printed = recover(&mut cluster, behind, &less, &"0".repeat(32), REFUSED);
+    assert!(printed.contains("another cluster"), "{printed}");
 
     // None of these commands changed anything: the three servers are the same cluster as before.
     cluster.start_all();
@@ -235,8 +235,8 @@ fn a_recovery_is_refused_wherever_it_could_lose_more(stores: Stores) {
     alice.send("bob", &["four"]);
     cluster.same_state();
     cluster.kill_all();
-    let said = recover(&mut cluster, behind, &less, &id, REFUSED);
-    assert!(said.contains("has changed since the plan was made"), "{said}");
+    let printed = recover(&mut cluster, behind, &less, &id, REFUSED);
+    assert!(printed.contains("has changed since the plan was made"), "{printed}");
 }
 
 fn clients_of_a_recovered_cluster_neither_miss_nor_repeat(stores: Stores) {
@@ -245,7 +245,7 @@ fn clients_of_a_recovered_cluster_neither_miss_nor_repeat(stores: Stores) {
     let alice = cluster.person("alice");
     let bob = cluster.person("bob");
     bob.register();
-    let kept = alice.send("bob", &["kept 1", "kept 2", "kept 3"]);
+    let surviving = alice.send("bob", &["kept 1", "kept 2", "kept 3"]);
     assert_eq!(receives(&bob, 3), ["kept 1", "kept 2", "kept 3"]);
     // Dave's client stays connected through all that follows.
     let dave = cluster.person("dave");
@@ -275,11 +275,11 @@ fn clients_of_a_recovered_cluster_neither_miss_nor_repeat(stores: Stores) {
     let sent = alice.send("bob", &["new 1", "new 2"]);
     assert_eq!(sent[0].seq, lost[0].seq, "in the place of a lost one");
     assert!(lost.iter().all(|lost| sent.iter().all(|new| new.id != lost.id)), "{sent:?} {lost:?}");
-    assert_eq!(kept.len(), 3);
+    assert_eq!(surviving.len(), 3);
     assert_eq!(receives(&bob, 2), ["new 1", "new 2"]);
     alice.send("dave", &["new 3"]);
     live.wait_for(3, SOON);
-    let heard: Vec<_> = live.end().into_iter().map(|said| said.text).collect();
+    let heard: Vec<_> = live.end().into_iter().map(|message| message.text).collect();
     assert_eq!(heard, ["kept 4", "lost 3", "new 3"]);
     for home in [bob.home(), dave.home()] {
         let log = std::fs::read_to_string(home.join("tail.log")).unwrap();

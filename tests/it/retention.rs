@@ -249,10 +249,10 @@ fn a_user_at_the_quota_is_refused_until_a_message_is_deleted() {
     admin(&cluster, &["quota", "set", "1kB"]);
     let alice = cluster.person("alice");
     let long = "x".repeat(850);
-    let said = alice.send("alice", &[&long]);
+    let sent = alice.send("alice", &[&long]);
     assert!(ends(&alice.run(&["--send", "alice"], &["more"]), 5).contains("quota"));
     assert_eq!(shown(&cluster, "quota")["cluster"]["users_near_quota"], 1);
-    change(&alice, "alice", &["--delete", &said[0].id], &[]);
+    change(&alice, "alice", &["--delete", &sent[0].id], &[]);
     let is_free = || (shown(&cluster, "quota")["users"][0]["bytes"] == 0).then_some(());
     wait_until(SOON, "the deleted message no longer counts", is_free);
     alice.send("alice", &[&long]);
@@ -298,8 +298,8 @@ fn a_scrub_leaves_deleted_text_in_no_file() {
     wait_until(SOON, "the journal has the text", || {
         files_with(&data, KEY).contains(".jnl").then_some(())
     });
-    for said in [long, short] {
-        change(&alice, "alice", &["--delete", &said[0].id], &[]);
+    for message in [long, short] {
+        change(&alice, "alice", &["--delete", &message[0].id], &[]);
     }
     let before = files_with(&data, KEY);
     assert!([".wal", ".jnl", "blobs"].iter().all(|kind| before.contains(kind)), "{before}");
@@ -318,8 +318,8 @@ fn a_leader_without_history_counts_and_cuts_that_of_the_others() {
     admin(&cluster, &["status", "--wait", "settled"]);
     cluster.make_leader(1);
     let alice = cluster.person("alice");
-    let said = alice.send("alice", &["a secret", "another secret", "hello"]);
-    change(&alice, "alice", &["--delete", &said[0].id], &[]);
+    let sent = alice.send("alice", &["a secret", "another secret", "hello"]);
+    change(&alice, "alice", &["--delete", &sent[0].id], &[]);
     keep_one(&cluster);
     assert_eq!(shown(&cluster, "retention")["cluster"]["bytes"], 105);
     wait_for_removal(&cluster, 2);

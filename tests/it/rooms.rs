@@ -215,7 +215,7 @@ fn messages_sent_while_leaders_die_appear_once_in_the_room(stores: Stores) {
             .spawn(|| texts.chunks(500).flat_map(|c| alice.send("#ops", c)).collect::<Vec<_>>());
         for round in 1..=2 {
             wait_until(Duration::from_secs(30), "messages flow", || {
-                (tail.said().len() >= round * 500).then_some(())
+                (tail.messages().len() >= round * 500).then_some(())
             });
             let leader = cluster.leader().node_id;
             cluster.kill(leader);
@@ -225,7 +225,7 @@ fn messages_sent_while_leaders_die_appear_once_in_the_room(stores: Stores) {
         sending.join().unwrap()
     });
     assert_eq!(tail.wait_for(lines.len(), Duration::from_secs(30)), sent, "what alice was told");
-    let heard: Vec<_> = tail.end().into_iter().map(|said| said.text).collect();
+    let heard: Vec<_> = tail.end().into_iter().map(|message| message.text).collect();
     assert_eq!(heard, lines, "each once and in order");
     cluster.same_state();
 }
@@ -410,8 +410,8 @@ fn a_private_room_exists_for_its_members_alone() {
     let outcome = bob.ack(1).outcomes[0].outcome;
     assert_eq!(outcome, Outcome::Refused(Refusal::NoSuchConversation));
     let output = cluster.person("carol").run(&["--send", "#board"], &["hello?"]);
-    let said = crate::harness::ends(&output, 64);
-    assert!(said.contains("there is no room #board"), "{said}");
+    let printed = crate::harness::ends(&output, 64);
+    assert!(printed.contains("there is no room #board"), "{printed}");
     let events = cluster.done(&["events", "--json", "--since", "1h"]);
     // Only the audit trail names the room. The other events are for everybody.
     let (audit, public): (Vec<_>, Vec<_>) = events.lines().partition(|e| e.contains("\"via\":"));
@@ -430,15 +430,15 @@ fn the_command_line_refuses_what_would_open_a_private_room() {
     cluster.leader();
     create(&cluster, &["hr", "--default"]);
     let refused = |words: &[&str], why: &str| {
-        let said = cluster.fails(5, &[&["rooms"], words].concat());
-        assert!(said.contains(why), "{said}");
+        let printed = cluster.fails(5, &[&["rooms"], words].concat());
+        assert!(printed.contains(why), "{printed}");
     };
     refused(&["create", "board", "--private", "--default"], "cannot be a default room");
     refused(&["set", "hr", "--private", "on", "--default", "on"], "cannot be a default room");
     let listed = cluster.done(&["rooms", "list"]);
     assert!(!listed.contains("board") && !listed.contains("private"), "{listed}");
-    let said = cluster.done(&["rooms", "set", "hr", "--private", "on", "--name", "people"]);
-    assert!(said.contains("#hr is now #people; it is no longer a default room"), "{said}");
+    let printed = cluster.done(&["rooms", "set", "hr", "--private", "on", "--name", "people"]);
+    assert!(printed.contains("#hr is now #people; it is no longer a default room"), "{printed}");
     refused(&["create", "hr"], "former name of a private room");
     cluster.done(&["rooms", "create", "hr", "--private"]);
 }

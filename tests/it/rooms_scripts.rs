@@ -38,8 +38,8 @@ fn lines_name_the_room_and_only_json_has_its_changes() {
     assert_eq!((direct.len(), &direct[0]["to"]), (1, &json!("bob")));
     assert!(direct[0].get("room").is_none() && direct[0].get("note").is_none(), "{direct:?}");
     let in_room: Vec<_> = read.iter().filter(|line| line["room"] == "#ops").collect();
-    let said: Vec<_> = in_room.iter().map(|line| (&line["note"], &line["text"])).collect();
-    assert_eq!(said, [(&json!("joined"), &json!(null)), (&json!(null), &json!("here I am"))]);
+    let messages: Vec<_> = in_room.iter().map(|line| (&line["note"], &line["text"])).collect();
+    assert_eq!(messages, [(&json!("joined"), &json!(null)), (&json!(null), &json!("here I am"))]);
     assert!(in_room.iter().all(|line| line["from"] == "carol" && line["to"] == "#ops"));
 }
 
@@ -53,13 +53,13 @@ fn offline_messages_reach_the_room_later() {
     bob.send("#ops", &[]);
     cluster.kill_all();
     let output = alice.run(&["--send", "#ops", "--json", "--within", "1s"], &["one", "two"]);
-    let said = ends(&output, 75);
-    assert!(said.contains("in the outbox"), "{said}");
+    let printed = ends(&output, 75);
+    assert!(printed.contains("in the outbox"), "{printed}");
     cluster.start_all();
     cluster.leader();
     alice.send("#ops", &["three"]);
     let heard = bob.tail().wait_for(3, SOON);
-    let heard: Vec<_> = heard.iter().map(|said| said.text.as_str()).collect();
+    let heard: Vec<_> = heard.iter().map(|message| message.text.as_str()).collect();
     assert_eq!(heard, ["one", "two", "three"]);
 }
 
@@ -75,7 +75,7 @@ fn a_reader_gets_everything_unread_however_much_it_is() {
     let lines: Vec<_> = (1..=3 * limits::ROOM_BACKLOG).map(|n| format!("line {n}")).collect();
     alice.send("#ops", &lines.iter().map(String::as_str).collect::<Vec<_>>());
     let heard = bob.tail().wait_for(lines.len(), SOON);
-    assert!(heard.iter().map(|said| &said.text).eq(&lines), "{heard:?}");
+    assert!(heard.iter().map(|message| &message.text).eq(&lines), "{heard:?}");
 }
 
 #[test]
@@ -93,14 +93,14 @@ fn a_reader_joins_the_room_and_ends_when_it_is_removed() {
         cluster.done(&["rooms", "role", "ops", "bot", "banned"]);
         reading.join().unwrap()
     });
-    let said = ends(&output, 5);
-    assert!(said.contains("no longer in #ops"), "{said}");
+    let printed = ends(&output, 5);
+    assert!(printed.contains("no longer in #ops"), "{printed}");
     for words in [&["--tail", "#ops"], &["--send", "#ops"]] {
-        let said = ends(&bot.run(words, &["hello?"]), 5);
-        assert!(said.contains("banned"), "{said}");
+        let printed = ends(&bot.run(words, &["hello?"]), 5);
+        assert!(printed.contains("banned"), "{printed}");
     }
-    let said = ends(&bot.run(&["--tail", "#nowhere"], &[]), 64);
-    assert!(said.contains("there is no room #nowhere"), "{said}");
+    let printed = ends(&bot.run(&["--tail", "#nowhere"], &[]), 64);
+    assert!(printed.contains("there is no room #nowhere"), "{printed}");
 }
 
 /// The room in `rustchat rooms list --json`.
@@ -139,8 +139,8 @@ fn operators_create_change_and_archive_rooms() {
     cluster.done(&["rooms", "set", "ops", "--name", "team", "--moderated", "on", "--topic", ""]);
     let room = listed(&cluster, "#team");
     assert_eq!((&room["moderated"], &room["topic"]), (&json!(true), &json!("")));
-    let said = ends(&bob.run(&["--send", "#team"], &["may I?"]), 5);
-    assert!(said.contains("line 1 was refused") && said.contains("moderators"), "{said}");
+    let printed = ends(&bob.run(&["--send", "#team"], &["may I?"]), 5);
+    assert!(printed.contains("line 1 was refused") && printed.contains("moderators"), "{printed}");
     assert_eq!(
         cluster.done(&["rooms", "role", "team", "bob", "moderator"]),
         "bob is moderator of #team\n"
@@ -148,8 +148,8 @@ fn operators_create_change_and_archive_rooms() {
     bob.send("#team", &["I may"]);
 
     cluster.done(&["rooms", "archive", "#team"]);
-    let said = ends(&alice.run(&["--send", "#team"], &["anybody?"]), 5);
-    assert!(said.contains("archived"), "{said}");
+    let printed = ends(&alice.run(&["--send", "#team"], &["anybody?"]), 5);
+    assert!(printed.contains("archived"), "{printed}");
     cluster.done(&["rooms", "unarchive", "team"]);
     alice.send("#team", &["back again"]);
     // Other servers follow at once.

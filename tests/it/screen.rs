@@ -338,7 +338,7 @@ fn an_hour_with_a_paste_a_resize_a_kill_a_search_and_a_reply() {
     screen.keys("/reply 2 the first one\r");
     screen.wait_for(SOON, "> bob: ");
     let heard = bob.tail().wait_for(2, SOON);
-    let texts: Vec<_> = heard.iter().map(|said| said.text.as_str()).collect();
+    let texts: Vec<_> = heard.iter().map(|message| message.text.as_str()).collect();
     assert_eq!(texts, ["sda1 100%\nsdb1 12%", "the first one"]);
     quit(screen);
 

@@ -58,8 +58,8 @@ fn words_are_found_by_those_who_may_read_them(stores: Stores) {
     // A user who is removed finds nothing there any more.
     cluster.done(&["rooms", "role", "ops", "bob", "none"]);
     finds(bob, &["disk"], &["disk: done"]);
-    let said = ends(&eve.command("search", &["disk", "in:#nowhere"]), 64);
-    assert!(said.contains("there is no such conversation"), "{said}");
+    let printed = ends(&eve.command("search", &["disk", "in:#nowhere"]), 64);
+    assert!(printed.contains("there is no such conversation"), "{printed}");
 }
 
 #[test]
@@ -83,10 +83,10 @@ fn an_export_tells_what_people_and_servers_did() {
     let times: Vec<&str> =
         out.lines().map(|line| &line[.."2026-12-24T12:00:00.000Z".len()]).collect();
     assert!(times.is_sorted(), "{out}");
-    let place = |part: &str| out.find(part).unwrap_or_else(|| panic!("no {part:?} in {out}"));
-    let lost = place(&format!("lost n{leader}"));
-    assert!(place("alice: is everything up?") < lost, "{out}");
-    assert!(lost < place("alice: it is again"), "{out}");
+    let offset_of = |part: &str| out.find(part).unwrap_or_else(|| panic!("no {part:?} in {out}"));
+    let lost = offset_of(&format!("lost n{leader}"));
+    assert!(offset_of("alice: is everything up?") < lost, "{out}");
+    assert!(lost < offset_of("alice: it is again"), "{out}");
     assert!(out[lost..].contains("LEADER"), "{out}");
 
     let file = alice.home().join("outage.md");
@@ -106,9 +106,9 @@ fn searches_and_exports_know_edits_and_deletions() {
     let alice = cluster.person("alice");
     let bob = cluster.person("bob");
     bob.register();
-    let said = alice.send("bob", &["the dsk is full", "the disk of db3"]);
-    let dsk = said[0].id.as_str();
-    let db3 = said[1].id.as_str();
+    let sent = alice.send("bob", &["the dsk is full", "the disk of db3"]);
+    let dsk = sent[0].id.as_str();
+    let db3 = sent[1].id.as_str();
     change(&alice, "bob", &["--edit", dsk], &["the disk is full"]);
     change(&alice, "bob", &["--delete", db3], &[]);
     change(&bob, "alice", &["--reply-to", dsk], &["which disk?"]);

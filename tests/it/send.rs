@@ -27,15 +27,15 @@ fn an_interrupted_send_is_finished_by_the_next_run(stores: Stores) {
     let mut child = command.spawn().unwrap();
     let mut input = child.stdin.take().unwrap();
     input.write_all(b"one\n").unwrap();
-    let mut said = String::new();
-    BufReader::new(child.stdout.as_mut().unwrap()).read_line(&mut said).unwrap();
-    assert!(said.contains("one"), "committed: {said}");
+    let mut sent = String::new();
+    BufReader::new(child.stdout.as_mut().unwrap()).read_line(&mut sent).unwrap();
+    assert!(sent.contains("one"), "committed: {sent}");
     cluster.kill_all();
     input.write_all(b"two\nthree\n").unwrap();
     let outbox = alice.home().join("state/rustchat/alice/devices/1/outbox");
     wait_until(SOON, "the outbox has them", || {
-        let kept = std::fs::read(&outbox).unwrap();
-        kept.windows(5).any(|part| part == b"three").then_some(())
+        let stored = std::fs::read(&outbox).unwrap();
+        stored.windows(5).any(|part| part == b"three").then_some(())
     });
     signal(child.id(), "TERM");
     let output = child.wait_with_output().unwrap();
@@ -46,10 +46,10 @@ fn an_interrupted_send_is_finished_by_the_next_run(stores: Stores) {
 
     cluster.start_all();
     cluster.leader();
-    let said = alice.send("bob", &["four"]);
-    assert_eq!(said[0].seq, 4, "after the two of the run before");
+    let sent = alice.send("bob", &["four"]);
+    assert_eq!(sent[0].seq, 4, "after the two of the run before");
     let heard = bob.tail().wait_for(4, SOON);
-    let heard: Vec<_> = heard.iter().map(|said| said.text.as_str()).collect();
+    let heard: Vec<_> = heard.iter().map(|message| message.text.as_str()).collect();
     assert_eq!(heard, ["one", "two", "three", "four"]);
 }
 
@@ -79,7 +79,7 @@ fn an_odd_byte_and_a_long_line_change_that_line_alone() {
     assert_eq!(output.status.code(), Some(65), "something was changed: {err}");
     assert!(err.contains("line 3 is not UTF-8") && err.contains("line 4 is too long"), "{err}");
     let heard = tail.wait_for(5, SOON);
-    let heard: Vec<_> = heard.iter().map(|said| said.text.as_str()).collect();
+    let heard: Vec<_> = heard.iter().map(|message| message.text.as_str()).collect();
     assert_eq!(heard, ["fine", "caf\u{fffd}", &long[1..], "x", "the disk failed"]);
     // The same letters in UTF-16 arrive unchanged.
     let units = "\u{feff}größer\r\nals\r\n".encode_utf16();
@@ -104,8 +104,8 @@ fn a_time_limit_ends_sending_and_says_what_became_of_every_line() {
     let mut cluster = Cluster::of(3);
     let alice = cluster.person("alice");
     let words = ["--send", "bob", "--json", "--within", "1s"];
-    let (said, err) = given_up(&alice.run(&words, &["a", "b"]));
-    assert_eq!(said, json!({ "committed": 0, "next_line": 3, "waiting": 2 }), "{err}");
+    let (printed, err) = given_up(&alice.run(&words, &["a", "b"]));
+    assert_eq!(printed, json!({ "committed": 0, "next_line": 3, "waiting": 2 }), "{err}");
     cluster.start_all();
     cluster.leader();
     let bob = cluster.person("bob");
@@ -132,15 +132,15 @@ fn a_time_limit_ends_sending_and_says_what_became_of_every_line() {
     input.write_all(b"two\nthree\nfo").unwrap();
     let output = child.wait_with_output().unwrap();
     drop(input);
-    let (said, err) = given_up(&output);
-    assert_eq!(said, json!({ "committed": 2, "next_line": 5, "waiting": 2 }), "{err}");
+    let (printed, err) = given_up(&output);
+    assert_eq!(printed, json!({ "committed": 2, "next_line": 5, "waiting": 2 }), "{err}");
     assert!(err.contains("lines 1 to 2 are committed; lines 3 to 4 are in the outbox"), "{err}");
     cluster.start_all();
     cluster.leader();
     // Like a script that continues with the line that was not read.
     alice.send("bob", &["four"]);
     let heard = tail.wait_for(7, SOON);
-    let heard: Vec<_> = heard.iter().map(|said| said.text.as_str()).collect();
+    let heard: Vec<_> = heard.iter().map(|message| message.text.as_str()).collect();
     assert_eq!(heard, ["a", "b", "c", "one", "two", "three", "four"]);
 }
 
@@ -165,11 +165,11 @@ fn processes_of_one_user_on_one_machine_do_not_disturb_each_other(stores: Stores
     alice.register();
     let lines = |by: char| (1..=200).map(|n| format!("{by} {n}")).collect::<Vec<_>>();
     let three: Vec<_> = ['a', 'b', 'c'].map(|by| alice.start_sending("bob", &lines(by))).into();
-    let said: Vec<_> = three.into_iter().map(|sending| sending.ended(SOON)).collect();
+    let messages: Vec<_> = three.into_iter().map(|sending| sending.ended(SOON)).collect();
     let heard = bob.tail().wait_for(600, SOON);
     assert_eq!(heard.len(), 600);
-    for (by, said) in ['a', 'b', 'c'].into_iter().zip(said) {
-        let texts: Vec<_> = said.iter().map(|s| s.text.clone()).collect();
+    for (by, messages) in ['a', 'b', 'c'].into_iter().zip(messages) {
+        let texts: Vec<_> = messages.iter().map(|s| s.text.clone()).collect();
         assert_eq!(texts, lines(by));
         let of_one: Vec<_> =
             heard.iter().filter(|h| h.text.starts_with(by)).map(|h| h.text.clone()).collect();
@@ -205,12 +205,12 @@ fn a_tail_ends_after_as_many_messages_as_were_wanted() {
     let bob = cluster.person("bob");
     bob.register();
     alice.send("bob", &["one", "two", "three"]);
-    for wanted in [&["one"][..], &["two", "three"]] {
-        let count = wanted.len().to_string();
+    for expected in [&["one"][..], &["two", "three"]] {
+        let count = expected.len().to_string();
         let output = bob.run(&["--tail", "@alice", "--json", "--count", &count], &[]);
-        let said: Vec<_> =
+        let messages: Vec<_> =
             texts(&output).0.lines().map(|line| PrintedMessage::read(line).text).collect();
-        assert_eq!(said, wanted, "{}", texts(&output).1);
+        assert_eq!(messages, expected, "{}", texts(&output).1);
     }
 }
 
@@ -252,12 +252,12 @@ fn a_reader_of_everything_goes_on_where_it_stopped() {
     desk.register();
     let everything = |count: &str| {
         let output = phone.run(&["--tail", "--all", "--json", "--count", count], &[]);
-        let said = texts(&output)
+        let messages = texts(&output)
             .0
             .lines()
             .map(|line| PrintedMessage::read(line).text)
             .collect::<Vec<_>>();
-        said.join(" ")
+        messages.join(" ")
     };
     alice.send("bob", &["one", "two"]);
     assert_eq!(everything("1"), "one");

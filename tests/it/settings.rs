@@ -51,7 +51,7 @@ fn check_tells_all_that_is_wrong_and_show_where_each_value_is_from() {
 
     let (out, _) = texts(&config(home.path(), &env, &["show", "--json", "--data", "d"]));
     let json: Value = serde_json::from_str(&out).unwrap();
-    let said = |key: &str| {
+    let printed = |key: &str| {
         let row = &json["settings"][key];
         (row["value"].as_str().unwrap().to_owned(), row["origin"].as_str().unwrap().to_owned())
     };
@@ -64,7 +64,7 @@ fn check_tells_all_that_is_wrong_and_show_where_each_value_is_from() {
         ("shutdown_grace", "30s", "default"),
     ];
     for (key, value, origin) in expected {
-        assert_eq!(said(key), (value.to_owned(), origin.to_owned()), "{key}");
+        assert_eq!(printed(key), (value.to_owned(), origin.to_owned()), "{key}");
     }
     let (table, _) = texts(&config(home.path(), &env, &["show", "--origin"]));
     assert!(!table.contains("secret") && !out.contains("secret"), "{table}{out}");
@@ -109,8 +109,8 @@ fn lines(cluster: &mut Cluster) -> Vec<Value> {
 }
 
 #[track_caller]
-fn heard(cluster: &mut Cluster, what: &str, wanted: impl Fn(&Value) -> bool) -> Value {
-    wait_until(SOON, what, || lines(cluster).into_iter().find(|line| wanted(line)))
+fn heard(cluster: &mut Cluster, what: &str, matches: impl Fn(&Value) -> bool) -> Value {
+    wait_until(SOON, what, || lines(cluster).into_iter().find(|line| matches(line)))
 }
 
 fn says(line: &Value, msg: &str) -> bool {

@@ -28,11 +28,11 @@ fn start(home: &Path, store: Option<&str>) -> (Child, String) {
     command.stdout(File::create(&out).unwrap()).stderr(log);
     let child = command.spawn().unwrap();
     let ready = if store.is_some() { READY_ON_A_DATABASE } else { READY };
-    let said = wait_until(ready, "a cluster of one leads itself", || {
-        let said = std::fs::read_to_string(&out).unwrap();
-        said.contains("leads in term").then_some(said)
+    let printed = wait_until(ready, "a cluster of one leads itself", || {
+        let printed = std::fs::read_to_string(&out).unwrap();
+        printed.contains("leads in term").then_some(printed)
     });
-    (child, said)
+    (child, printed)
 }
 
 fn one_server_without_a_file_is_ready_at_once_and_after_a_restart(stores: Stores) {
@@ -41,17 +41,17 @@ fn one_server_without_a_file_is_ready_at_once_and_after_a_restart(stores: Stores
     });
     let home = TempDir::with_prefix("rustchat-it-").unwrap();
     let store = stores.fresh(1);
-    let (mut child, said) = start(home.path(), store.as_deref());
-    let id = said.split("cluster_id = \"").nth(1).and_then(|rest| rest.split('"').next());
-    let id = id.unwrap_or_else(|| panic!("no id in {said}"));
+    let (mut child, printed) = start(home.path(), store.as_deref());
+    let id = printed.split("cluster_id = \"").nth(1).and_then(|rest| rest.split('"').next());
+    let id = id.unwrap_or_else(|| panic!("no id in {printed}"));
     let in_the_users_directory = home.path().join("data/rustchat/single/1").is_dir();
     assert_eq!(in_the_users_directory, store.is_none());
     child.kill().unwrap();
     child.wait().unwrap();
 
-    let (mut child, said) = start(home.path(), store.as_deref());
+    let (mut child, printed) = start(home.path(), store.as_deref());
     // With a database, the server prints the ID until it is in `nodes.conf`.
-    assert_eq!(said.contains("cluster_id"), store.is_some(), "{said}");
+    assert_eq!(printed.contains("cluster_id"), store.is_some(), "{printed}");
     let output = program(home.path()).args(["status", "--json"]).output().unwrap();
     let (out, err) = texts(&output);
     assert_eq!(output.status.code(), Some(0), "{out}{err}");

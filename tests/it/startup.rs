@@ -128,7 +128,7 @@ fn names_and_addresses_may_come_later() {
 #[test]
 fn a_port_in_use_and_a_key_on_its_way_are_waited_for() {
     let mut cluster = Cluster::of(1);
-    let held = TcpListener::bind(cluster.address(1)).unwrap();
+    let occupant = TcpListener::bind(cluster.address(1)).unwrap();
     cluster.up(1);
     let says = |cluster: &mut Cluster, part: &str| {
         wait_until(SOON, &format!("it says {part:?}"), || {
@@ -137,7 +137,7 @@ fn a_port_in_use_and_a_key_on_its_way_are_waited_for() {
         });
     };
     says(&mut cluster, "another process listens on");
-    drop(held);
+    drop(occupant);
     cluster.leader();
     cluster.signal(1, "TERM");
     assert!(cluster.node(1).ended(SOON).success());
@@ -168,8 +168,8 @@ fn an_unusable_data_directory_is_named() {
     fs::write(home.join("file"), "").unwrap();
     for data in ["file", "file/1"] {
         let output = program(home).args(["serve", "--data", data]).output().unwrap();
-        let said = String::from_utf8_lossy(&output.stderr).into_owned();
-        assert_eq!(output.status.code(), Some(78), "{said}");
-        assert!(said.contains(data) && said.contains("is a file"), "{said}");
+        let printed = String::from_utf8_lossy(&output.stderr).into_owned();
+        assert_eq!(output.status.code(), Some(78), "{printed}");
+        assert!(printed.contains(data) && printed.contains("is a file"), "{printed}");
     }
 }

@@ -2,6 +2,7 @@
 
 use crate::harness::{Cluster, ends, texts, wait_until};
 use crate::operators::{get, probes::alerts_know};
+use rustchat::chat::ids::NodeId;
 use rustchat::tls;
 use serde_json::json;
 use std::path::Path;
@@ -14,7 +15,7 @@ fn other_keys(dir: &Path) {
     std::fs::remove_dir_all(dir).unwrap();
     tls::make_keys(dir, "test", SystemTime::now()).unwrap();
     for node_id in 1..=3 {
-        tls::make_node(dir, node_id, false, SystemTime::now()).unwrap();
+        tls::make_node(dir, NodeId(node_id), false, SystemTime::now()).unwrap();
     }
 }
 
@@ -35,15 +36,15 @@ fn a_changed_key_is_a_hard_stop_until_a_person_forgets_the_old_one() {
     cluster.up(1);
     cluster.leader();
     let server = cluster.address(1).to_string();
-    let said = ends(&alice.run(&["--send", "alice", "--server", &server], &["no"]), 77);
-    assert!(said.contains("THE KEY HAS CHANGED"), "{said}");
-    assert!(said.contains(&first) && said.contains(&second), "{said}");
-    assert!(said.contains("keys forget"), "it says what to do: {said}");
+    let printed = ends(&alice.run(&["--send", "alice", "--server", &server], &["no"]), 77);
+    assert!(printed.contains("THE KEY HAS CHANGED"), "{printed}");
+    assert!(printed.contains(&first) && printed.contains(&second), "{printed}");
+    assert!(printed.contains("keys forget"), "it says what to do: {printed}");
     // Another device that names the old key is refused, too.
     let other = alice.elsewhere("tablet");
     let named = ["--send", "alice", "--server", &server, "--fingerprint", &first];
-    let said = ends(&other.run(&named, &["no"]), 77);
-    assert!(said.contains("THE KEY HAS CHANGED"), "{said}");
+    let printed = ends(&other.run(&named, &["no"]), 77);
+    assert!(printed.contains("THE KEY HAS CHANGED"), "{printed}");
 
     ends(&other.keys(&["forget", "test"]), 64);
     let alice = cluster.person("alice");
@@ -63,11 +64,11 @@ fn plain_and_tls_peers_refuse_each_other() {
     let eve = plain.person("eve");
     let to = plain.address(1).to_string();
     // Commands that wait for a server would keep waiting. `status` asks once, and says why.
-    let said = encrypted.fails(3, &["status", "--node", &to, "--json"]);
-    assert!(said.contains("does not use TLS"), "{said}");
+    let printed = encrypted.fails(3, &["status", "--node", &to, "--json"]);
+    assert!(printed.contains("does not use TLS"), "{printed}");
     let to = encrypted.address(1).to_string();
-    let said = plain.fails(3, &["status", "--node", &to, "--json"]);
-    assert!(said.contains("speaks TLS") && said.contains("--insecure-plain"), "{said}");
+    let printed = plain.fails(3, &["status", "--node", &to, "--json"]);
+    assert!(printed.contains("speaks TLS") && printed.contains("--insecure-plain"), "{printed}");
     bob.send("bob", &["encrypted"]);
     eve.send("eve", &["plain"]);
     let log = plain.node(1).wrote("log");
@@ -155,8 +156,8 @@ fn a_key_is_renewed_while_the_server_runs_and_its_expiry_is_reported() {
         pem_contents(&text)
     };
     let authority = tls::Authority::new(part("cluster.crt"), part("cluster.key")).unwrap();
-    let file = tls::node_file(&keys, 2);
-    std::fs::write(&file, authority.node(2, now, 9).unwrap()).unwrap();
+    let file = tls::node_file(&keys, NodeId(2));
+    std::fs::write(&file, authority.node(NodeId(2), now, 9).unwrap()).unwrap();
     cluster.start_all();
     cluster.leader();
     let is_expiring = |cluster: &Cluster| {
@@ -176,7 +177,7 @@ fn a_key_is_renewed_while_the_server_runs_and_its_expiry_is_reported() {
     cluster.up(1);
     cluster.up(3);
     cluster.leader();
-    wait_until(SOON, "all three are well", || cluster.well());
+    wait_until(SOON, "all three are well", || cluster.status_if_healthy());
 }
 
 fn pem_contents(text: &str) -> Vec<u8> {
@@ -202,18 +203,18 @@ fn an_impostor_with_a_known_name_is_sent_nothing() {
     let to = other.address(1).to_string();
     for more in [&[][..], &["--trust-new"]] {
         let words = [&["--send", "bob", "--state", state, "--server", &to], more].concat();
-        let said = ends(&bob.run(&words, &["a secret"]), 77);
-        assert!(said.contains("THE KEY HAS CHANGED") && said.contains(&key), "{said}");
+        let printed = ends(&bob.run(&words, &["a secret"]), 77);
+        assert!(printed.contains("THE KEY HAS CHANGED") && printed.contains(&key), "{printed}");
     }
     let to = plain.address(1).to_string();
     let words = ["--send", "bob", "--state", state, "--server", &to, "--insecure-plain"];
-    let said = ends(&bob.run(&words, &["a secret"]), 77);
-    assert!(said.contains("uses no TLS") && said.contains(&key), "{said}");
+    let printed = ends(&bob.run(&words, &["a secret"]), 77);
+    assert!(printed.contains("uses no TLS") && printed.contains(&key), "{printed}");
     for cluster in [other, plain] {
         assert_eq!(cluster.status_json()["nodes"][0]["sessions"], 0);
         let words = ["--send", "bob", "--server", &cluster.address(1).to_string()];
-        let said = cluster.person("eve").run(&words, &["x"]);
-        assert_eq!(said.status.code(), Some(64), "nobody of that name was registered");
+        let printed = cluster.person("eve").run(&words, &["x"]);
+        assert_eq!(printed.status.code(), Some(64), "nobody of that name was registered");
     }
 }
 
@@ -227,8 +228,8 @@ fn only_the_named_key_is_accepted() {
         &["--send", "alice", "--server", &cluster.address(1).to_string(), "--fingerprint", &wrong],
         &["x"],
     );
-    let said = ends(&output, 77);
-    assert!(said.contains("THE KEY HAS CHANGED"), "{said}");
+    let printed = ends(&output, 77);
+    assert!(printed.contains("THE KEY HAS CHANGED"), "{printed}");
     let right = tls::authority_of(&cluster.home().join("keys")).unwrap().to_string();
     let output = alice.run(&["--send", "alice", "--fingerprint", &right], &["x"]);
     assert!(output.status.success(), "{}", texts(&output).1);

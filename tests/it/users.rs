@@ -48,7 +48,7 @@ fn online(cluster: &Cluster, person: &Person) -> ChatProcess {
     let sent = cluster.person("carol").send(&person.name, &["ping"]);
     let tail = person.tail();
     wait_until(SOON, "the ping arrives", || {
-        tail.said().into_iter().find(|said| said.id == sent[0].id)
+        tail.messages().into_iter().find(|message| message.id == sent[0].id)
     });
     tail
 }
@@ -142,8 +142,8 @@ fn a_deleted_user_leaves_name_and_room_and_by_choice_no_text(stores: Stores) {
     cluster.same_state();
     locked_out(&alice);
     assert_eq!(exported(&cluster, "bob"), ["of bob", "of carol", "an answer"]);
-    let room = ends(&bob.command("export", &["#ops"]), 0);
-    assert!(room.contains("of bob") && !room.contains("secret"), "{room}");
+    let timeline = ends(&bob.command("export", &["#ops"]), 0);
+    assert!(timeline.contains("of bob") && !timeline.contains("secret"), "{timeline}");
     let members = json_of(&cluster, &["rooms", "members", "ops"]);
     assert_eq!(members["members"], json!([{ "role": "owner", "user": "bob" }]));
 

@@ -16,7 +16,7 @@ fn every_command_refuses_a_database() {
     ];
     for command in commands {
         let database = ["--node", "1", "--store", "mongodb://127.0.0.1"];
-        let said = cluster.fails(CONFIG, &[command, &database].concat());
-        assert!(said.contains("build it with the default features"), "{command:?}: {said}");
+        let printed = cluster.fails(CONFIG, &[command, &database].concat());
+        assert!(printed.contains("build it with the default features"), "{command:?}: {printed}");
     }
 }

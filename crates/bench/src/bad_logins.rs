@@ -83,8 +83,8 @@ impl BadLoginLoad {
                 lower_priority();
                 runtime.block_on(async {
                     let tasks = TaskTracker::new();
-                    let all = (tasks.clone(), stop.clone());
-                    let guesses = keep_guessing(to, many, security, pause, counts, all);
+
+                    let guesses = keep_guessing(to, many, security, pause, counts, &tasks, &stop);
                     stop.run_until_cancelled(guesses).await;
                     tasks.close();
                     tasks.wait().await;
@@ -118,7 +118,8 @@ async fn keep_guessing(
     security: Security,
     pause: Duration,
     counts: Arc<Counts>,
-    (tasks, stop): (TaskTracker, CancellationToken),
+    tasks: &TaskTracker,
+    stop: &CancellationToken,
 ) {
     let mut due = interval(pause);
     due.set_missed_tick_behavior(MissedTickBehavior::Burst);
@@ -156,7 +157,9 @@ async fn guess(
     let to = lookup_host(server).await?.next().ok_or(io::ErrorKind::NotFound);
     let to = to.map_err(io::Error::from)?;
     let socket = if to.is_ipv4() { TcpSocket::new_v4()? } else { TcpSocket::new_v6()? };
-    if let Some(from) = from.filter(|_| to.is_ipv4()) {
+    if to.is_ipv4()
+        && let Some(from) = from
+    {
         socket.bind(SocketAddr::new(IpAddr::V4(from), 0))?;
     }
     let stream = socket.connect(to).await?;

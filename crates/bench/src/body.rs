@@ -11,8 +11,8 @@ use std::time::{SystemTime, UNIX_EPOCH};
 const DIGITS: usize = 16;
 /// Bodies are cut from a long text, at one of this many positions: a power of two, and far more
 /// than a store compresses at a time.
-const PLACES: usize = 1 << 20;
-const TEXT: usize = PLACES + limits::BODY_BYTES;
+const OFFSETS: usize = 1 << 20;
+const TEXT: usize = OFFSETS + limits::BODY_BYTES;
 
 static NOISE: LazyLock<String> = LazyLock::new(|| noise(1).take(TEXT).collect());
 
@@ -33,7 +33,7 @@ pub(super) fn stamped(size: usize, due_ns: u64) -> Body {
     text += &format!("{due_ns:0DIGITS$x} ");
     let missing = size.saturating_sub(text.len());
     // Consecutive times lead to distant positions in the text (Knuth, TAOCP 3, 6.4).
-    let scattered = due_ns.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> (u64::BITS - PLACES.ilog2());
+    let scattered = due_ns.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> (u64::BITS - OFFSETS.ilog2());
     let from = usize::try_from(scattered).unwrap_or_default();
     text.push_str(NOISE.get(from..from + missing).unwrap_or_default());
     Body::text(text)

@@ -5,7 +5,7 @@ use anyhow::{Context, anyhow, bail};
 use futures::StreamExt;
 use futures::future::join_all;
 use futures::stream;
-use rustchat_chat::ids::UserId;
+use rustchat_chat::ids::{NodeId, UserId};
 use rustchat_chat::limits;
 use rustchat_client::{Account, Client, ClientConfig, ClientEvent, Connection, Finding};
 use std::time::Duration;
@@ -23,7 +23,7 @@ pub(super) struct BenchClient {
     pub name: String,
     pub user: UserId,
     /// Node ID of its server.
-    pub node_id: u32,
+    pub node_id: NodeId,
     /// Address of its server, `host:port`.
     pub server: String,
     pub client: Client,
@@ -43,7 +43,7 @@ pub(super) async fn log_in(finding: &Finding, account: Account) -> anyhow::Resul
     let config = ClientConfig { finding: finding.clone(), account, state_dir: None, device: None };
     let (client, mut events) = Client::start(config)?;
     let ready = ready(&mut events).await;
-    let (user, node_id, server) = ready.with_context(|| format!("{name} cannot log in"))?;
+    let Login { user, node_id, server } = ready.with_context(|| format!("{name} cannot log in"))?;
     Ok(BenchClient { name, user, node_id, server, client, events })
 }
 
@@ -68,16 +68,20 @@ pub(super) async fn close_all(clients: impl IntoIterator<Item = Client>) {
     join_all(clients.into_iter().map(Client::close)).await;
 }
 
-/// Waits until the client is logged in. Returns the user, and its server's node ID and address.
-async fn ready(events: &mut Receiver<ClientEvent>) -> anyhow::Result<(UserId, u32, String)> {
+struct Login {
+    user: UserId,
+    node_id: NodeId,
+    server: String,
+}
+
+/// Waits until the client is logged in.
+async fn ready(events: &mut Receiver<ClientEvent>) -> anyhow::Result<Login> {
     let mut trouble = "no server".to_owned();
     let wait = async {
         while let Some(event) = events.recv().await {
             match event {
-                ClientEvent::Connection(Connection::Ready {
-                    user, seat: node_id, server, ..
-                }) => {
-                    return Ok((user, node_id, server));
+                ClientEvent::Connection(Connection::Ready { user, seat, server, .. }) => {
+                    return Ok(Login { user, node_id: NodeId(seat), server });
                 }
                 ClientEvent::Connection(Connection::Failed(error)) => return Err(error.into()),
                 ClientEvent::Connection(Connection::Waiting { why, .. }) => trouble = why,

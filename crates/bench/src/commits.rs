@@ -29,8 +29,8 @@ impl CommitTimes {
     /// A client learns at `now_ns` that a message is committed. Returns the nanoseconds since the
     /// first client did; 0 if this is the first.
     pub(super) fn age_ns(&self, number: u64, now_ns: u64) -> u64 {
-        let place = usize::try_from(number.wrapping_sub(self.first_number));
-        let Some(time) = place.ok().and_then(|place| self.times.get(place)) else { return 0 };
+        let offset = usize::try_from(number.wrapping_sub(self.first_number));
+        let Some(time) = offset.ok().and_then(|offset| self.times.get(offset)) else { return 0 };
         match time.compare_exchange(0, now_ns, Ordering::Relaxed, Ordering::Relaxed) {
             Ok(_) => 0,
             Err(first_ns) => now_ns.saturating_sub(first_ns),

@@ -7,9 +7,11 @@ use super::progress::Progress;
 use super::sending::SendObserver;
 use anyhow::{Context, bail};
 use hdrhistogram::Histogram;
+use parking_lot::Mutex;
+use rustchat_chat::ids::NodeId;
 use rustchat_chat::message::{KIND_NOTE, Run};
 use rustchat_client::{ClientEvent, Connection};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Instant;
 use tokio::time::timeout;
 
@@ -42,17 +44,17 @@ impl ReceiptCounts {
 
     /// Latencies in nanoseconds, from being due to being received.
     pub(super) fn ages(&self) -> Histogram<u64> {
-        self.lock().ages.clone()
+        self.counted.lock().ages.clone()
     }
 
     /// Nanoseconds from each commit to the message being received, if that was measured.
     pub(super) fn since_commit(&self) -> Option<Histogram<u64>> {
-        self.commits.as_ref().map(|_| self.lock().since_commit.clone())
+        self.commits.as_ref().map(|_| self.counted.lock().since_commit.clone())
     }
 
     /// Counts a run. Returns how many of its messages are from the benchmark.
     fn take(&self, run: &Run) -> anyhow::Result<u64> {
-        let mut counted = self.lock();
+        let mut counted = self.counted.lock();
         let before = counted.ages.len();
         for age in run.bodies.iter().filter_map(age_ns) {
             counted.ages.record(age.max(1))?;
@@ -67,11 +69,6 @@ impl ReceiptCounts {
         counted.progress.update(after);
         Ok(after - before)
     }
-
-    /// Ignores poisoning: the counts stay right if another thread panics.
-    fn lock(&self) -> MutexGuard<'_, Totals> {
-        self.counted.lock().unwrap_or_else(PoisonError::into_inner)
-    }
 }
 
 impl SendObserver for Arc<ReceiptCounts> {
@@ -83,17 +80,23 @@ impl SendObserver for Arc<ReceiptCounts> {
         }
     }
 
-    fn on_connected(&self, _: u32) {}
+    fn on_connected(&self, _: NodeId) {}
 }
 
-/// Receives `messages` messages of one sender and marks them as delivered. Returns when the last
-/// one arrived, in seconds since `start`.
+/// A sender or receiver that has done its part.
+pub(super) struct Finished<T> {
+    /// Seconds since the start.
+    pub after_s: f64,
+    pub client: T,
+}
+
+/// Receives `messages` messages of one sender and marks them as delivered.
 pub(super) async fn receive(
     mut person: BenchClient,
     messages: u64,
     tally: Arc<ReceiptCounts>,
     start: Instant,
-) -> anyhow::Result<(f64, BenchClient)> {
+) -> anyhow::Result<Finished<BenchClient>> {
     let mut got = 0;
     let mut last = 0;
     while got < messages {
@@ -112,5 +115,5 @@ pub(super) async fn receive(
         got += tally.take(&run)?;
         person.client.mark(run.conversation, run.last_seq(), 0);
     }
-    Ok((start.elapsed().as_secs_f64(), person))
+    Ok(Finished { after_s: start.elapsed().as_secs_f64(), client: person })
 }

@@ -1,8 +1,7 @@
 //! Measures the chat with real clients on a running cluster: how fast messages are stored by a
 //! majority, acknowledged, received and marked as delivered. The caller starts the servers.
-//!
-//! - Everyday jobs (stream, latency, rate, pairs, fanout): `measure` runs them with the clients of
-//!   `participants`, and with `bad_logins` on request. `report` has the results.
+//! - Everyday jobs (stream, latency, rate, pairs, fanout): start at [`run`], which takes a [`Plan`]
+//!   and returns a [`Report`].
 //! - [`rooms`]: several such measurements with the members of one room.
 //! - [`search`]: searches among the messages of such a measurement.
 //! - [`irc`]: idle IRC clients, and a stream to one.
@@ -18,163 +17,20 @@ mod figures;
 pub mod irc;
 mod measure;
 mod participants;
+mod plan;
 mod progress;
 mod report;
+mod room_members;
 pub mod rooms;
 mod schedule;
 pub mod search;
 mod sending;
+mod statuses;
 mod steal_time;
 pub mod trials;
 mod verdict;
 
-pub(crate) use report::Report;
+pub use measure::run;
+pub use plan::{Job, Plan};
+pub use report::Report;
 pub use verdict::{Bounds, Verdict};
-
-use rustchat_client::Finding;
-use sending::Pace;
-
-/// Messages in flight, of all senders together. With more, messages only queue at the servers, and
-/// the measured latency is that of the queue.
-const IN_FLIGHT: u64 = 16_384;
-
-#[derive(Clone, Debug)]
-pub struct Plan {
-    pub job: Job,
-    /// Total number of messages.
-    pub messages: u64,
-    /// Bytes of a body; at least 17.
-    pub size: usize,
-    /// Unacknowledged messages that a sender may have in flight; at most the server's window.
-    pub window: u64,
-    /// Logins with a wrong password per second during the measurement.
-    pub bad_logins: u32,
-    /// The servers run on this machine, on loopback addresses. Bad logins come from such addresses
-    /// then.
-    pub own_servers: bool,
-    pub finding: Finding,
-    /// Show progress on standard error.
-    pub progress: bool,
-    /// The limits that the results must meet.
-    pub bounds: Bounds,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Job {
-    /// One sender, and one receiver on another server, as fast as the window allows.
-    Stream,
-    /// The same with one message at a time.
-    Latency,
-    /// The same at a fixed rate, even if the servers do not keep up.
-    Rate {
-        /// Messages per second; at least 1.
-        per_second: u32,
-    },
-    /// Pairs of a sender and a receiver, on different servers if possible.
-    Pairs {
-        /// At least 1.
-        pairs: u32,
-    },
-    /// One sender, and one receiver with several devices online.
-    Fanout {
-        /// At least 1.
-        devices: u32,
-    },
-    /// One sender in a room, and its connected members.
-    Room {
-        /// Members besides the sender.
-        members: u32,
-        /// How many of them are connected: at least 1.
-        connected: u32,
-        /// Messages per second; `None` for as fast as the window allows.
-        per_second: Option<u32>,
-    },
-}
-
-impl Job {
-    /// The job's name in reports.
-    #[must_use]
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Stream => "stream",
-            Self::Latency => "latency",
-            Self::Rate { .. } => "rate",
-            Self::Pairs { .. } => "pairs",
-            Self::Fanout { .. } => "fanout",
-            Self::Room { .. } => "rooms",
-        }
-    }
-
-    const fn senders(self) -> u32 {
-        match self {
-            Self::Pairs { pairs } => pairs,
-            _ => 1,
-        }
-    }
-}
-
-impl Plan {
-    /// Each sender's window or rate.
-    fn pace(&self) -> Pace {
-        let share = IN_FLIGHT / u64::from(self.job.senders().max(1));
-        match self.job {
-            Job::Latency => Pace::Window(1),
-            Job::Rate { per_second } | Job::Room { per_second: Some(per_second), .. } => {
-                Pace::Rate(per_second)
-            }
-            Job::Pairs { .. } => Pace::Window(self.window.min(share).max(1)),
-            Job::Stream | Job::Fanout { .. } | Job::Room { per_second: None, .. } => {
-                Pace::Window(self.window)
-            }
-        }
-    }
-}
-
-/// Runs the job.
-///
-/// # Errors
-/// Clients cannot register, or fail later. The error names the step.
-pub async fn run(plan: &Plan) -> anyhow::Result<Report> {
-    measure::run(plan).await
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn many_senders_share_what_may_be_in_flight() {
-        let window = |job, window| {
-            let finding = Finding::default();
-            let size = 100;
-            let messages = 100_000;
-            let bad_logins = 0;
-            let own_servers = true;
-            let progress = false;
-            let bounds = Bounds::default();
-            let plan = Plan {
-                job,
-                messages,
-                size,
-                window,
-                bad_logins,
-                own_servers,
-                finding,
-                progress,
-                bounds,
-            };
-            plan.pace()
-        };
-        assert_eq!(window(Job::Stream, 4096), Pace::Window(4096));
-        assert_eq!(window(Job::Latency, 4096), Pace::Window(1));
-        assert_eq!(window(Job::Rate { per_second: 7 }, 4096), Pace::Rate(7));
-        assert_eq!(window(Job::Fanout { devices: 100 }, 64), Pace::Window(64));
-        let room = |per_second| Job::Room { members: 9, connected: 3, per_second };
-        assert_eq!(window(room(None), 64), Pace::Window(64));
-        assert_eq!(window(room(Some(5)), 64), Pace::Rate(5));
-        assert_eq!(window(Job::Pairs { pairs: 2 }, 4096), Pace::Window(4096));
-        assert_eq!(window(Job::Pairs { pairs: 100 }, 4096), Pace::Window(163));
-        assert_eq!(window(Job::Pairs { pairs: 100 }, 20), Pace::Window(20));
-        assert_eq!(window(Job::Pairs { pairs: 1_000_000 }, 20), Pace::Window(1));
-    }
-}

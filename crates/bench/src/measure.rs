@@ -2,30 +2,28 @@
 
 use super::bad_logins::BadLoginLoad;
 use super::commits::CommitTimes;
-use super::count::{ReceiptCounts, receive};
+use super::count::{Finished, ReceiptCounts, receive};
 use super::participants::{self, Participants};
 use super::report::{Measured, UsedServers};
 use super::sending::Sender;
+use super::statuses::statuses;
 use super::steal_time::CpuTicks;
-use super::{Job, Plan, Report};
+use super::{Job, Plan, Report, room_members};
 use anyhow::Context;
-use futures::future::join_all;
 use hdrhistogram::Histogram;
-use rustchat_net::security::Security;
-use rustchat_net::status::status;
-use rustchat_wire::message::Status;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 use tokio::task::JoinHandle;
 
-/// Deadline for a server's status.
-pub(super) const STATUS_TIME: Duration = Duration::from_secs(2);
+/// The task of a sender or receiver.
+type ClientTask<T> = JoinHandle<anyhow::Result<Finished<T>>>;
 
-/// The task of a sender or receiver. It returns when it was done, in seconds since the start.
-type ClientTask<T> = JoinHandle<anyhow::Result<(f64, T)>>;
-
-pub(super) async fn run(plan: &Plan) -> anyhow::Result<Report> {
-    let participants = participants::log_in(plan).await?;
+/// Runs the job.
+///
+/// # Errors
+/// Clients cannot register, or fail later. The error names the step.
+pub async fn run(plan: &Plan) -> anyhow::Result<Report> {
+    let participants = log_in(plan).await?;
     let (report, participants) = measure(plan, participants).await?;
     participants.close().await;
     Ok(report)
@@ -49,8 +47,8 @@ pub(super) async fn measure(
     let receiving = receivers.into_iter().map(|(person, messages)| {
         let received = receive(person, messages, Arc::clone(&tally), start);
         tokio::spawn(async move {
-            let (took_s, person) = received.await?;
-            anyhow::Ok((took_s, (person, messages)))
+            let Finished { after_s, client } = received.await?;
+            anyhow::Ok(Finished { after_s, client: (client, messages) })
         })
     });
     let receiving: Vec<ClientTask<_>> = receiving.collect();
@@ -58,7 +56,10 @@ pub(super) async fn measure(
         let mut sender = sender.observed_by(Arc::clone(&tally));
         tokio::spawn(async move {
             sender.run(messages, pace).await?;
-            anyhow::Ok((start.elapsed().as_secs_f64(), (sender, messages)))
+            anyhow::Ok(Finished {
+                after_s: start.elapsed().as_secs_f64(),
+                client: (sender, messages),
+            })
         })
     });
     let sending: Vec<ClientTask<_>> = sending.collect();
@@ -81,7 +82,7 @@ pub(super) async fn measure(
         waits,
         before,
         after,
-        seats: node_ids,
+        node_ids,
         stolen,
         bad_logins,
     };
@@ -103,9 +104,9 @@ async fn all<T>(parts: Vec<ClientTask<T>>) -> anyhow::Result<(f64, Vec<T>)> {
     let mut last_s = 0_f64;
     let mut done = Vec::new();
     for part in parts {
-        let (took_s, one) = part.await??;
-        last_s = last_s.max(took_s);
-        done.push(one);
+        let Finished { after_s, client } = part.await??;
+        last_s = last_s.max(after_s);
+        done.push(client);
     }
     Ok((last_s, done))
 }
@@ -123,15 +124,11 @@ async fn waits(job: Job, senders: &mut [(Sender, u64)]) -> anyhow::Result<Histog
     Ok(waits)
 }
 
-/// The status of each of these servers that answers, in order.
-pub(super) async fn statuses_of(servers: &[String], security: Security) -> Vec<Status> {
-    let all = join_all(servers.iter().map(|server| status(server, STATUS_TIME, security))).await;
-    all.into_iter().filter_map(Result::ok).collect()
-}
-
-/// The status of each server of the cluster, ordered by node ID. `server` provides the list.
-pub(super) async fn statuses(server: &str, security: Security) -> Vec<Status> {
-    let Ok(one) = status(server, STATUS_TIME, security).await else { return Vec::new() };
-    let servers: Vec<_> = one.servers.iter().map(|node| node.for_clients()).collect();
-    statuses_of(&servers, security).await
+/// Registers and logs in the clients that the job needs.
+pub(super) async fn log_in(plan: &Plan) -> anyhow::Result<Participants> {
+    match plan.job {
+        Job::Fanout { devices } => participants::one_with_devices(plan, devices).await,
+        Job::Room { members, connected, .. } => room_members::enter(plan, members, connected).await,
+        job => participants::pairs(plan, job.senders()).await,
+    }
 }

@@ -1,10 +1,11 @@
 //! Logs in the senders and receivers of each job, and pairs them.
 
+use super::Plan;
 use super::clients::{BenchClient, account, close_all, log_in_all};
 use super::sending::Sender;
-use super::{Job, Plan, rooms};
 use anyhow::Context;
 use rustchat_chat::command::Target;
+use rustchat_chat::ids::NodeId;
 use std::collections::BTreeSet;
 
 /// All clients of a job, logged in.
@@ -15,9 +16,9 @@ pub(super) struct Participants {
     /// The receivers, each with the number of messages to expect.
     pub receivers: Vec<(BenchClient, u64)>,
     /// Node IDs of the senders' servers.
-    pub from: BTreeSet<u32>,
+    pub from: BTreeSet<NodeId>,
     /// Node IDs of the receivers' servers.
-    pub to: BTreeSet<u32>,
+    pub to: BTreeSet<NodeId>,
 }
 
 impl Participants {
@@ -40,32 +41,23 @@ impl Participants {
     }
 }
 
-/// Registers and logs in the clients that the job needs.
-pub(super) async fn log_in(plan: &Plan) -> anyhow::Result<Participants> {
-    match plan.job {
-        Job::Fanout { devices } => one_with_devices(plan, devices).await,
-        Job::Room { members, connected, .. } => rooms::enter(plan, members, connected).await,
-        job => pairs(plan, job.senders()).await,
-    }
-}
-
-async fn pairs(plan: &Plan, count: u32) -> anyhow::Result<Participants> {
+pub(super) async fn pairs(plan: &Plan, count: u32) -> anyhow::Result<Participants> {
     let tag = rand::random::<u32>();
     let accounts = (1..=2 * count).map(|n| account(format!("bench-{tag:08x}-{n}"))).collect();
     let people = log_in_all(&plan.finding, accounts, plan.progress).await?;
     let pairs = pair_up(people, |person| person.node_id);
-    let mut cast = Participants::default();
+    let mut participants = Participants::default();
     for ((sender, receiver), messages) in pairs.into_iter().zip(split(plan.messages, count)) {
-        cast.from.insert(sender.node_id);
-        cast.to.insert(receiver.node_id);
+        participants.from.insert(sender.node_id);
+        participants.to.insert(receiver.node_id);
         let to = vec![Target::User(receiver.user)];
-        cast.senders.push((Sender::new(sender, to, plan.size)?, messages));
-        cast.receivers.push((receiver, messages));
+        participants.senders.push((Sender::new(sender, to, plan.size)?, messages));
+        participants.receivers.push((receiver, messages));
     }
-    Ok(cast)
+    Ok(participants)
 }
 
-async fn one_with_devices(plan: &Plan, devices: u32) -> anyhow::Result<Participants> {
+pub(super) async fn one_with_devices(plan: &Plan, devices: u32) -> anyhow::Result<Participants> {
     let tag = rand::random::<u32>();
     let mut user = account(format!("bench-{tag:08x}-r"));
     let first = vec![account(format!("bench-{tag:08x}-s")), user.clone()];
@@ -76,19 +68,19 @@ async fn one_with_devices(plan: &Plan, devices: u32) -> anyhow::Result<Participa
     people.extend(log_in_all(&plan.finding, others, plan.progress).await?);
     let mut people = people.into_iter();
     let sender = people.next().context("no client is logged in")?;
-    let mut cast = Participants::default();
-    cast.from.insert(sender.node_id);
-    cast.receivers.extend(people.map(|device| (device, plan.messages)));
-    cast.to.extend(cast.receivers.iter().map(|(device, _)| device.node_id));
-    let to = cast.receivers.first().map(|(device, _)| Target::User(device.user));
+    let mut participants = Participants::default();
+    participants.from.insert(sender.node_id);
+    participants.receivers.extend(people.map(|device| (device, plan.messages)));
+    participants.to.extend(participants.receivers.iter().map(|(device, _)| device.node_id));
+    let to = participants.receivers.first().map(|(device, _)| Target::User(device.user));
     let sender = Sender::new(sender, to.into_iter().collect(), plan.size)?;
-    cast.senders.push((sender, plan.messages));
-    Ok(cast)
+    participants.senders.push((sender, plan.messages));
+    Ok(participants)
 }
 
 /// Pairs senders with receivers on different servers, as long as no server has more than half of
 /// the clients. The roles in the pairs alternate, so that the servers share both kinds of work.
-fn pair_up<T>(mut people: Vec<T>, node_id: impl Fn(&T) -> u32) -> Vec<(T, T)> {
+fn pair_up<T>(mut people: Vec<T>, node_id: impl Fn(&T) -> NodeId) -> Vec<(T, T)> {
     people.sort_by_key(node_id);
     let others = people.split_off(people.len() / 2);
     let pairs = people.into_iter().zip(others).enumerate();
@@ -137,7 +129,7 @@ mod tests {
             let people = left.iter().zip(1_u32..).flat_map(|(n, node_id)| vec![node_id; *n]);
             let mut people: Vec<_> = people.enumerate().collect();
             people.reverse();
-            let paired = pair_up(people, |(_, node_id)| *node_id);
+            let paired = pair_up(people, |(_, node_id)| NodeId(*node_id));
             assert_eq!(paired.len(), pairs);
             assert!(paired.iter().all(|(a, b)| a.1 != b.1), "{left:?}: {paired:?}");
             let all = paired.iter().flat_map(|(a, b)| [a.0, b.0]);
@@ -148,7 +140,7 @@ mod tests {
     #[test]
     fn both_sides_are_shared_by_two_servers() {
         let people = [1, 2, 1, 2, 1, 2, 1, 2];
-        let paired = pair_up(people.to_vec(), |node_id| *node_id);
+        let paired = pair_up(people.to_vec(), |node_id| NodeId(*node_id));
         assert_eq!(paired, [(1, 2), (2, 1), (1, 2), (2, 1)]);
     }
 }

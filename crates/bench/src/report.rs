@@ -6,6 +6,7 @@ use super::sending::Pace;
 use super::verdict::Verdict;
 use super::{Job, Plan};
 use hdrhistogram::Histogram;
+use rustchat_chat::ids::NodeId;
 use rustchat_chat::limits;
 use rustchat_wire::message::Status;
 use serde::Serialize;
@@ -52,7 +53,8 @@ pub struct Report {
     /// Log syncs of each server during the measurement, ordered by node ID.
     pub fsyncs: Vec<u64>,
     /// The servers that the clients were connected to.
-    pub seats: UsedServers,
+    #[serde(rename = "seats")]
+    pub node_ids: UsedServers,
     /// Percentage of processor time that the host of this virtual machine took away; `null` if the
     /// system does not report it.
     pub stolen_percent: Option<f64>,
@@ -63,8 +65,8 @@ pub struct Report {
 /// Node IDs of the servers that had clients.
 #[derive(Clone, Debug, Serialize)]
 pub struct UsedServers {
-    pub senders: Vec<u32>,
-    pub receivers: Vec<u32>,
+    pub senders: Vec<NodeId>,
+    pub receivers: Vec<NodeId>,
 }
 
 /// The measurements behind a [`Report`].
@@ -84,7 +86,7 @@ pub(super) struct Measured {
     /// Each server's status after the measurement.
     pub after: Vec<Status>,
     /// The servers that the clients were connected to.
-    pub seats: UsedServers,
+    pub node_ids: UsedServers,
     /// Percentage of processor time that the host took away.
     pub stolen: Option<f64>,
     /// Logins with a wrong password during the measurement.
@@ -97,7 +99,7 @@ impl Report {
             measured;
         // A server that came up during the measurement counts from its start.
         let syncs = after.iter().map(|now| {
-            let then = before.iter().find(|then| then.seat == now.seat);
+            let then = before.iter().find(|then| then.node_id() == now.node_id());
             now.fsyncs.saturating_sub(then.map_or(0, |then| then.fsyncs))
         });
         let (window, rate) = match pace {
@@ -131,7 +133,7 @@ impl Report {
             servers: after.len(),
             store: after.first().map(|s| s.store.clone()).unwrap_or_default(),
             fsyncs: syncs.collect(),
-            seats: measured.seats.clone(),
+            node_ids: measured.node_ids.clone(),
             stolen_percent: measured.stolen,
             bad_logins: measured.bad_logins,
         }
@@ -156,8 +158,8 @@ impl Report {
             self.ack_p50_ms,
             self.ack_p99_ms,
             self.ack_max_ms,
-            servers(&self.seats.senders),
-            servers(&self.seats.receivers),
+            servers(&self.node_ids.senders),
+            servers(&self.node_ids.receivers),
             self.fsyncs,
         );
         if self.devices.is_some() || self.connected.is_some() {
@@ -198,7 +200,7 @@ impl Report {
 }
 
 /// Names servers by their node IDs.
-fn servers(node_ids: &[u32]) -> String {
+fn servers(node_ids: &[NodeId]) -> String {
     let names: Vec<_> = node_ids.iter().map(ToString::to_string).collect();
     let word = if node_ids.len() == 1 { "server" } else { "servers" };
     format!("{word} {}", names.join(", "))

@@ -3,8 +3,7 @@
 
 use super::clients::DEADLINE;
 use super::figures::secured;
-use super::measure::measure;
-use super::participants;
+use super::measure::{log_in, measure};
 use super::verdict::{Bounds, Verdict};
 use super::{Job, Plan, Report};
 use anyhow::{Context, bail};
@@ -58,7 +57,7 @@ pub struct SearchReport {
 pub async fn run(plan: &Plan, search: SearchPlan) -> anyhow::Result<SearchReport> {
     let none = Bounds::default();
     let fill = Plan { job: Job::Stream, bounds: none, ..plan.clone() };
-    let participants = participants::log_in(&fill).await?;
+    let participants = log_in(&fill).await?;
     let (_, mut participants) = measure(&fill, participants).await?;
     let reader = participants.receivers.first().map(|(person, _)| person.client.clone());
     let reader = reader.context("nobody has received the messages")?;

@@ -6,7 +6,7 @@ use super::schedule::Schedule;
 use anyhow::{Context, bail};
 use hdrhistogram::Histogram;
 use rustchat_chat::command::Target;
-use rustchat_chat::ids::{ConversationId, UserId};
+use rustchat_chat::ids::{ConversationId, NodeId, Seq, UserId};
 use rustchat_client::{Client, ClientEvent, Connection};
 use std::collections::{BTreeMap, VecDeque};
 use std::pin::pin;
@@ -31,7 +31,7 @@ pub(super) trait SendObserver: Send + Sync {
     fn on_acknowledged(&self, count: u64);
 
     /// The sender is connected to this server.
-    fn on_connected(&self, node_id: u32);
+    fn on_connected(&self, node_id: NodeId);
 }
 
 pub(super) struct Sender {
@@ -53,9 +53,15 @@ struct Ledger {
     due: VecDeque<u64>,
     /// Nanoseconds from being due to being acknowledged.
     waits: Histogram<u64>,
-    /// For each conversation, the seq of the last own message and the last seq marked as delivered.
-    delivered: BTreeMap<ConversationId, (u64, u64)>,
+    deliveries: BTreeMap<ConversationId, Delivery>,
     observer: Option<Box<dyn SendObserver>>,
+}
+
+/// How far the own messages of a conversation are delivered.
+#[derive(Default)]
+struct Delivery {
+    last_sent: Seq,
+    delivered: Seq,
 }
 
 impl Sender {
@@ -65,7 +71,7 @@ impl Sender {
             own: person.user,
             due: VecDeque::new(),
             waits: Histogram::new(3)?,
-            delivered: BTreeMap::new(),
+            deliveries: BTreeMap::new(),
             observer: None,
         };
         prepare();
@@ -152,7 +158,7 @@ impl Sender {
     }
 
     /// Gives a message to the client. Reads events meanwhile: with unread events the client would
-    /// get no acknowledgements, and so no room for the message.
+    /// get no acknowledgements, and so no capacity for the message.
     async fn send(&mut self, due_ns: u64) -> anyhow::Result<()> {
         let Self { client, events, to, burst, size, sent, ledger } = self;
         let turn = usize::try_from(*sent / *burst)?.checked_rem(to.len());
@@ -204,26 +210,27 @@ impl Ledger {
                 for due in (0..*count).filter_map(|_| self.due.pop_front()) {
                     self.waits.record(now.saturating_sub(due).max(1))?;
                 }
-                let (last, _) = self.delivered.entry(*conversation).or_default();
-                *last = (*last).max((first_seq + count).saturating_sub(1));
+                let Delivery { last_sent, .. } = self.deliveries.entry(*conversation).or_default();
+                *last_sent = (*last_sent).max(Seq(first_seq + count).previous());
             }
             ClientEvent::Marked(mark) if mark.user.is_some_and(|user| user != self.own) => {
-                let (_, delivered) = self.delivered.entry(mark.conversation).or_default();
-                *delivered = (*delivered).max(mark.delivered);
+                let Delivery { delivered, .. } =
+                    self.deliveries.entry(mark.conversation).or_default();
+                *delivered = (*delivered).max(mark.delivered_seq());
             }
             // Conversations are listed again after a reconnect.
             ClientEvent::Conversation(info) => {
                 let others = info.members.iter().filter(|member| member.user != self.own);
-                let known = others.map(|member| member.delivered).max().unwrap_or_default();
-                let (_, delivered) = self.delivered.entry(info.id).or_default();
+                let known = others.map(|member| member.delivered_seq()).max().unwrap_or_default();
+                let Delivery { delivered, .. } = self.deliveries.entry(info.id).or_default();
                 *delivered = (*delivered).max(known);
             }
             ClientEvent::Refused { number, refusal } => {
                 bail!("message {number} was refused: {refusal}")
             }
-            ClientEvent::Connection(Connection::Ready { seat: node_id, .. }) => {
+            ClientEvent::Connection(Connection::Ready { seat, .. }) => {
                 if let Some(observer) = &self.observer {
-                    observer.on_connected(*node_id);
+                    observer.on_connected(NodeId(*seat));
                 }
             }
             ClientEvent::Connection(Connection::Failed(error)) => {
@@ -235,7 +242,7 @@ impl Ledger {
     }
 
     fn all_delivered(&self) -> bool {
-        self.delivered.values().all(|(last, delivered)| delivered >= last)
+        self.deliveries.values().all(|delivery| delivery.delivered >= delivery.last_sent)
     }
 }
 

@@ -25,8 +25,8 @@ impl CpuTicks {
 
     /// Steal time since `before`, as a percentage of all processor time.
     pub(super) fn stolen_since(self, before: Self) -> f64 {
-        let [all, stolen] =
-            [self.all.saturating_sub(before.all), self.stolen.saturating_sub(before.stolen)];
+        let all = self.all.saturating_sub(before.all);
+        let stolen = self.stolen.saturating_sub(before.stolen);
         100.0 * stolen as f64 / all.max(1) as f64
     }
 }

@@ -84,7 +84,10 @@ impl State {
     /// Invalidates the device's token and its sessions.
     pub(super) fn revoke(&mut self, changes: &mut Changes, device: DeviceId) {
         self.end_session(changes, device);
-        self.edit_device(device, |row| (row.revoked, row.token_hash) = (true, [0; 32]));
+        self.edit_device(device, |row| {
+            row.revoked = true;
+            row.token_hash = [0; 32];
+        });
     }
 
     /// Ends the device's session, and fences its commands.

@@ -5,8 +5,8 @@ use super::event::Event;
 use super::ids::{ConversationId, DeviceId, Group, UserId};
 use super::link::{Export, Exported, LinkNumber};
 use super::message::Run;
-use super::state::State;
-use super::write::{Room, SentIndex, Write};
+
+use super::write::{SentIndex, Write};
 use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Debug, Default)]
@@ -38,39 +38,9 @@ pub struct Applied {
 }
 
 impl Changes {
-    /// Returns the rows as they are after the entry.
-    pub(super) fn finish(mut self, state: &State) -> Applied {
-        let mut writes = Vec::new();
-        if self.meta {
-            writes.push(Write::Meta(state.meta.clone()));
+    pub(super) fn link(&mut self, number: LinkNumber) {
+        if self.links.insert(number) {
+            self.events.push(Event::Linked { number });
         }
-        writes.extend(
-            self.users.iter().filter_map(|id| state.users.get(id)).cloned().map(Write::User),
-        );
-        let devices = self.devices.iter().filter_map(|id| state.devices.get(id));
-        writes.extend(devices.map(|d| Write::Device(d.row.clone())));
-        let conversations = self.conversations.iter().filter_map(|id| state.conversations.get(id));
-        writes.extend(conversations.map(|c| Write::Conversation(c.row.clone())));
-        writes.extend(self.marks.iter().filter_map(|(c, u)| state.mark(*c, *u)).map(Write::Mark));
-        let sent = self.sent.iter().filter_map(|(d, g)| state.sent(*d, *g));
-        writes.extend(sent.cloned().map(Write::Sent));
-        let links = self.links.iter().filter_map(|number| state.links.get(number));
-        writes.extend(links.cloned().map(Write::Link));
-        let rooms = self.rooms.iter().filter_map(|id| state.room(*id));
-        writes.extend(rooms.map(|room| Write::Room(Room::clone(&room.row))));
-        let members = self.room_members.iter();
-        let members = members.filter_map(|(room, user)| state.room(*room)?.member(*user));
-        writes.extend(members.cloned().map(Write::RoomMember));
-        writes.extend(self.shards.then(|| Write::Shards(state.shards.clone())));
-        writes.extend(self.index.into_iter().map(Write::SentIndex));
-        for (link, (before, items)) in self.exports {
-            let first = before.position + 1;
-            writes.push(Write::Exports { link, first, before: before.hash, items });
-        }
-        for (conversation, runs) in self.runs {
-            self.events.push(Event::Posted { conversation, runs: runs.clone() });
-            writes.push(Write::History { conversation, runs });
-        }
-        Applied { writes, events: self.events }
     }
 }

@@ -2,7 +2,7 @@
 //! values, hashes and times are determined before it is proposed.
 
 use super::ids::{
-    ChangeId, ClusterId, ConversationId, DeviceId, Group, LoginId, MessageId, UserId,
+    ChangeId, ClusterId, ConversationId, DeviceId, Group, LogIndex, LoginId, MessageId, Seq, UserId,
 };
 use super::link::{ChainHash, Export, Stop};
 use super::message::Body;
@@ -343,9 +343,9 @@ pub struct Advance {
     pub user: UserId,
     pub conversation: ConversationId,
     /// Highest seq that one of the user's devices has stored.
-    pub delivered: u64,
+    pub delivered: Seq,
     /// Highest seq that the user has read.
-    pub read: u64,
+    pub read: Seq,
 }
 
 /// Commands about users and their devices. Proposed from [`super::state::ADMIN_FORMAT`] on.
@@ -365,7 +365,7 @@ pub enum AccountCommand {
     AddToken(AddToken),
     HookPost(HookPost),
     /// Moves [`super::write::Device::replayed`] of these devices forward.
-    Replayed(Vec<(DeviceId, u64)>),
+    Replayed(Vec<(DeviceId, LogIndex)>),
     /// Advances the time up to which a member has read.
     ReadTime {
         user: UserId,

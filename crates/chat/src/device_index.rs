@@ -1,34 +1,11 @@
-//! Indexes and counts that are derived from the rows of devices. Rows of revoked devices stay for
+//! Changes the rows of devices and keeps their indexes up to date. Rows of revoked devices stay for
 //! ever, so frequent commands must not visit all devices of a user.
 
 use super::ids::{ConversationId, DeviceId, UserId};
-use super::room_index::Step;
+use super::indexes::Step;
 use super::state::{Device, State};
 use super::write::{self, Sent};
-use std::collections::{BTreeMap, BTreeSet};
-
-/// The devices of one user.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct Owned {
-    pub all: BTreeSet<DeviceId>,
-    /// Those that are not revoked.
-    pub valid: BTreeSet<DeviceId>,
-    /// Those that are revoked and have never logged in.
-    pub unused: BTreeSet<DeviceId>,
-    /// Tokens and hooks that are not revoked.
-    pub tokens: usize,
-    /// Tokens and hooks, also revoked ones.
-    pub tokens_ever: usize,
-    /// Bytes of the devices' messages. Wide enough for the sum to be exact.
-    pub bytes: u128,
-}
-
-impl Owned {
-    /// Follows a change of one device's bytes.
-    fn recount(&mut self, before: u64, after: u64) {
-        self.bytes = self.bytes.saturating_sub(before.into()).saturating_add(after.into());
-    }
-}
+use std::collections::BTreeMap;
 
 impl State {
     /// Adds a device, or replaces its row.
@@ -53,7 +30,7 @@ impl State {
 
     fn index_device(&mut self, id: DeviceId, step: Step) {
         let Some(Device { row, .. }) = self.devices.get(&id) else { return };
-        let owned = self.owned.entry(row.user).or_default();
+        let owned = self.user_devices.entry(row.user).or_default();
         let tokens = usize::from(row.token.is_some());
         step.set(&mut owned.all, id);
         owned.tokens_ever = step.count(owned.tokens_ever, tokens);
@@ -74,7 +51,7 @@ impl State {
         let bytes = |known: &Device| known.sent.get(&0).map_or(0, |sent| sent.space.bytes);
         let before = bytes(known);
         known.sent.insert(sent.group, sent);
-        self.owned.entry(known.row.user).or_default().recount(before, bytes(known));
+        self.user_devices.entry(known.row.user).or_default().recount(before, bytes(known));
     }
 
     /// Changes the bytes of a device's messages. Returns its progress; `None` if it has never sent.
@@ -83,13 +60,13 @@ impl State {
         let sent = known.sent.get_mut(&0)?;
         let before = sent.space.bytes;
         sent.space.bytes = before.saturating_add_signed(by);
-        self.owned.entry(known.row.user).or_default().recount(before, sent.space.bytes);
+        self.user_devices.entry(known.row.user).or_default().recount(before, sent.space.bytes);
         Some(sent)
     }
 
     /// The devices of a user that are not revoked, in order of their IDs.
     pub(super) fn valid_devices(&self, user: UserId) -> impl Iterator<Item = &write::Device> {
-        let ids = self.owned.get(&user).into_iter().flat_map(|owned| &owned.valid);
+        let ids = self.user_devices.get(&user).into_iter().flat_map(|owned| &owned.valid);
         ids.filter_map(|id| Some(&self.devices.get(id)?.row))
     }
 

@@ -5,7 +5,7 @@
 use super::changes::Changes;
 use super::command::{AddDevice, Attach, Register};
 use super::event::Event;
-use super::ids::{DeviceId, LoginId, UserId};
+use super::ids::{DeviceId, LogIndex, LoginId, UserId};
 use super::name::UserName;
 use super::refusal::Refusal;
 use super::state::{Device, State};
@@ -22,9 +22,9 @@ struct DeviceRequest<'a> {
 }
 
 impl State {
-    pub(super) fn register(&mut self, changes: &mut Changes, at_ms: u64, r: &Register) {
-        let result = self.try_register(changes, at_ms, r);
-        self.emit_login_result(changes, r.device, r.session, result);
+    pub(super) fn register(&mut self, changes: &mut Changes, at_ms: u64, register: &Register) {
+        let result = self.try_register(changes, at_ms, register);
+        self.emit_login_result(changes, register.device, register.session, result);
     }
 
     pub(super) fn add_device(&mut self, changes: &mut Changes, at_ms: u64, add: &AddDevice) {
@@ -40,8 +40,8 @@ impl State {
                 let key = &add.device_key;
                 let session = add.session;
                 let after = add.after;
-                let wanted = DeviceRequest { user, id, token_hash, key, session, after };
-                self.put_device(changes, at_ms, &wanted)
+                let request = DeviceRequest { user, id, token_hash, key, session, after };
+                self.put_device(changes, at_ms, &request)
             }
         };
         self.emit_login_result(changes, add.device, add.session, result);
@@ -73,28 +73,29 @@ impl State {
         &mut self,
         changes: &mut Changes,
         at_ms: u64,
-        r: &Register,
+        register: &Register,
     ) -> Result<(), Refusal> {
-        let name = UserName::exact(&r.name).map_err(|_| Refusal::NameInvalid)?;
+        let name = UserName::exact(&register.name).map_err(|_| Refusal::NameInvalid)?;
         if let Some(&owner) = self.names.get(&name) {
-            let known = self.devices.get(&r.device);
-            let repeated =
-                known.is_some_and(|d| d.row.user == owner && d.row.token_hash == r.token_hash);
+            let known = self.devices.get(&register.device);
+            let repeated = known
+                .is_some_and(|d| d.row.user == owner && d.row.token_hash == register.token_hash);
             return if repeated { Ok(()) } else { Err(Refusal::NameTaken) };
         }
-        if self.devices.contains_key(&r.device) {
+        if self.devices.contains_key(&register.device) {
             return Err(Refusal::DeviceTaken);
         }
-        self.free_name(&r.name)?;
-        self.admit(r)?;
+        self.free_name(&register.name)?;
+        self.admit(register)?;
         let id = self.next_user();
-        let password_hash = r.password_hash.clone();
+        let password_hash = register.password_hash.clone();
         self.put_user(changes, User { password_hash, ..User::new(id, name, at_ms) });
-        let token_hash = r.token_hash;
-        let key = &r.device_key;
-        let session = r.session;
-        let wanted = DeviceRequest { user: id, id: r.device, token_hash, key, session, after: 0 };
-        let added = self.put_device(changes, at_ms, &wanted);
+        let token_hash = register.token_hash;
+        let key = &register.device_key;
+        let session = register.session;
+        let request =
+            DeviceRequest { user: id, id: register.device, token_hash, key, session, after: 0 };
+        let added = self.put_device(changes, at_ms, &request);
         self.join_default_rooms(changes, id);
         added
     }
@@ -103,9 +104,9 @@ impl State {
         &mut self,
         changes: &mut Changes,
         at_ms: u64,
-        wanted: &DeviceRequest<'_>,
+        request: &DeviceRequest<'_>,
     ) -> Result<(), Refusal> {
-        let DeviceRequest { user, id, token_hash, key, session, after } = *wanted;
+        let DeviceRequest { user, id, token_hash, key, session, after } = *request;
         let fresh = || write::Device {
             id,
             user,
@@ -116,7 +117,7 @@ impl State {
             session: LoginId::default(),
             seen_at_ms: 0,
             revoked: false,
-            replayed: 0,
+            replayed: LogIndex::ZERO,
             token: None,
         };
         let known = self.devices.get(&id).map(|device| device.row.clone());

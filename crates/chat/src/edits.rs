@@ -1,7 +1,7 @@
 //! Permissions for edits, deletions and reactions. Each of these is a message that refers to a
 //! target message. The state does not hold the target, but knows whose device sent it.
 
-use super::ids::{ConversationId, DeviceId, Group, MessageId, UserId};
+use super::ids::{ConversationId, DeviceId, Group, MessageId, Seq, UserId};
 use super::link::{KNOWS_EDITS, Link};
 use super::message::{Body, KIND_DELETION, KIND_EDIT, KIND_NOTE, KIND_REACTION, Run};
 use super::note::Note;
@@ -33,7 +33,10 @@ impl State {
         from: Origin,
         body: &Body,
     ) -> Result<(), Refusal> {
-        let Some(message) = body.refers_to.filter(|_| self.is_change(body)) else { return Ok(()) };
+        let Some(message) = body.changed() else { return Ok(()) };
+        if self.meta.format < EDITS_FORMAT {
+            return Ok(());
+        }
         if !self.has_edits_everywhere(id) {
             return Err(Refusal::NoEditsThere);
         }
@@ -70,13 +73,13 @@ impl State {
             && room.row.original.is_none()
             && message.group == Group::MAX
             && is_of_room
-            && (1..=room.row.last_seq).contains(&message.number)
+            && (Seq::FIRST..=room.row.last_seq).contains(&Seq(message.number))
     }
 
     /// Makes the deletions of notes in a run for a copy refer to the copy's notes, whose IDs have
     /// its own seqs. The run begins at `owners_seq` in the owner's room, and a note is as far before
     /// it in both.
-    pub(super) fn refer_to_copied_notes(&self, run: &mut Run, owners_seq: u64) {
+    pub(super) fn refer_to_copied_notes(&self, run: &mut Run, owners_seq: Seq) {
         if self.meta.format < SAFEGUARDS_FORMAT {
             return;
         }
@@ -86,7 +89,7 @@ impl State {
             let Some(note) = body.refers_to.as_mut().filter(|id| id.group == Group::MAX) else {
                 continue;
             };
-            let distance = owners_seq.saturating_sub(note.number);
+            let distance = owners_seq.since(Seq(note.number));
             let number = run.first_seq.saturating_sub(distance);
             *note = MessageId { origin, device, group: Group::MAX, number };
         }
@@ -149,6 +152,7 @@ impl Body {
     /// Whether a change of this kind has an effect on this stored body, which has the ID `id`.
     /// Deleting a message again counts as one: the text is gone.
     #[must_use]
+    #[doc(hidden)]
     pub fn is_affected_by(&self, kind: u32, id: MessageId) -> bool {
         let is_note = id.group == Group::MAX && self.kind == KIND_NOTE;
         match kind {

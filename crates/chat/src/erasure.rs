@@ -26,7 +26,7 @@ impl State {
     /// numbers that the deletions consume.
     #[must_use]
     pub fn eraser_of(&self, user: UserId) -> Option<DeviceId> {
-        self.owned.get(&user)?.unused.first().copied()
+        self.user_devices.get(&user)?.unused.first().copied()
     }
 
     /// Checks whether a user's messages in a conversation can be deleted from here.

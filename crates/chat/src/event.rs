@@ -1,7 +1,7 @@
 //! Events tell the sessions on this server what an applied entry means for them. Apply computes
 //! them in log order, identically on every server.
 
-use super::ids::{ChangeId, ConversationId, DeviceId, Group, LoginId, UserId};
+use super::ids::{ChangeId, ConversationId, DeviceId, Group, LoginId, Seq, UserId};
 use super::link::LinkNumber;
 use super::message::Run;
 use super::refusal::Refusal;
@@ -90,9 +90,9 @@ pub enum Event {
         conversation: ConversationId,
         user: UserId,
         /// Highest seq that one of the user's devices has stored.
-        delivered: u64,
+        delivered: Seq,
         /// Highest seq that the user has read.
-        read: u64,
+        read: Seq,
     },
 }
 
@@ -115,4 +115,20 @@ pub enum Outcome {
     },
     /// Refused permanently.
     Refused(Refusal),
+}
+
+impl Outcome {
+    #[must_use]
+    pub const fn committed(conversation: ConversationId, first: Seq, at_ms: u64) -> Self {
+        Self::Committed { conversation, first_seq: first.0, at_ms }
+    }
+
+    /// Seq of the first message, if the messages were committed.
+    #[must_use]
+    pub const fn first_seq(self) -> Option<Seq> {
+        match self {
+            Self::Committed { first_seq, .. } => Some(Seq(first_seq)),
+            Self::Accepted { .. } | Self::Refused(_) => None,
+        }
+    }
 }

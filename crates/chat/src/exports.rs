@@ -2,10 +2,11 @@
 //! shared rooms. Each export has a position and a hash over all exports up to it.
 
 use super::changes::Changes;
-use super::ids::{ConversationId, DeviceId, Group, UserId};
-use super::link::{Export, LinkNumber, Marks, Messages, UnseenRun, chain_hash};
+use super::ids::{ConversationId, DeviceId, Group, Seq, UserId};
+use super::link::{Export, LinkNumber, MarkedMessage, Marks, Messages, UnseenRun, chain_hash};
 use super::message::{Body, Run};
 use super::state::State;
+use super::write::MarkerPair;
 use crate::limits;
 
 impl State {
@@ -45,24 +46,25 @@ impl State {
         changes: &mut Changes,
         conversation: ConversationId,
         reader: UserId,
-        before: (u64, u64),
+        before: MarkerPair,
     ) {
         let Some(remote) = self.remote_member(conversation) else { return };
-        let Some(room) = self.conversations.get(&conversation) else { return };
-        let after = room.marks.get(&reader).copied().unwrap_or_default();
+        let Some(direct) = self.conversations.get(&conversation) else { return };
+        let after = direct.marks.get(&reader).copied().unwrap_or_default();
         if reader != remote {
-            let last = |upto: u64, from: u64| {
-                let theirs = room.row.trail.iter().filter(|s| self.owner(s.device) == Some(remote));
-                theirs.filter_map(|s| last_in(s, upto, from)).next_back()
+            let last = |upto: Seq, from: Seq| {
+                let theirs =
+                    direct.row.trail.iter().filter(|run| self.owner(run.device) == Some(remote));
+                theirs.filter_map(|run| last_in(run, upto, from)).next_back()
             };
-            let delivered = last(after.0, before.0);
-            let read = last(after.1, before.1);
+            let delivered = last(after.delivered, before.delivered);
+            let read = last(after.read, before.read);
             if delivered.is_some() || read.is_some() {
                 let marks = Marks { reader, writer: remote, delivered, read };
                 self.export(changes, remote, Export::Marks(marks));
             }
         }
-        self.forget_read_runs(changes, conversation, reader, after.1);
+        self.forget_read_runs(changes, conversation, reader, after.read);
     }
 
     fn export(&mut self, changes: &mut Changes, to: UserId, export: Export) {
@@ -92,18 +94,18 @@ impl State {
     }
 
     fn record_unread_run(&mut self, run: &Run) {
-        let Some(room) = self.conversations.get_mut(&run.conversation) else { return };
+        let Some(direct) = self.conversations.get_mut(&run.conversation) else { return };
         let count = run.count();
-        let trail = &mut room.row.trail;
+        let trail = &mut direct.row.trail;
         if let Some(last) = trail.last_mut()
             && last.device == run.device
-            && last.first_seq + last.count == run.first_seq
+            && last.first_seq + last.count == run.first()
             && last.first_number + last.count == run.first_number
         {
             last.count += count;
             return;
         }
-        let first_seq = run.first_seq;
+        let first_seq = run.first();
         let device = run.device;
         let first_number = run.first_number;
         trail.push(UnseenRun { first_seq, count, device, first_number });
@@ -114,12 +116,14 @@ impl State {
     /// Each member has one half, so that a busy sender does not displace the other's last messages.
     /// Removed messages count as read once a later one does.
     fn shorten_trail(&mut self, conversation: ConversationId, sender: UserId) {
-        let Some(room) = self.conversations.get(&conversation) else { return };
-        let theirs = |s: &UnseenRun| self.owner(s.device) == Some(sender);
-        let many = room.row.trail.iter().filter(|s| theirs(s)).count() > limits::UNSEEN_RUNS / 2;
-        let oldest = room.row.trail.iter().position(theirs).filter(|_| many);
-        if let (Some(oldest), Some(room)) = (oldest, self.conversations.get_mut(&conversation)) {
-            room.row.trail.remove(oldest);
+        let Some(direct) = self.conversations.get(&conversation) else { return };
+        let theirs = |run: &UnseenRun| self.owner(run.device) == Some(sender);
+        if direct.row.trail.iter().filter(|run| theirs(run)).count() <= limits::UNSEEN_RUNS / 2 {
+            return;
+        }
+        let oldest = direct.row.trail.iter().position(theirs);
+        if let (Some(oldest), Some(direct)) = (oldest, self.conversations.get_mut(&conversation)) {
+            direct.row.trail.remove(oldest);
         }
     }
 
@@ -129,26 +133,31 @@ impl State {
         changes: &mut Changes,
         conversation: ConversationId,
         reader: UserId,
-        read: u64,
+        read: Seq,
     ) {
-        let Some(room) = self.conversations.get(&conversation) else { return };
-        let seen = |s: &UnseenRun| s.last_seq() <= read && self.owner(s.device) != Some(reader);
-        if !room.row.trail.iter().any(seen) {
+        let Some(direct) = self.conversations.get(&conversation) else { return };
+        let seen =
+            |run: &UnseenRun| run.last_seq() <= read && self.owner(run.device) != Some(reader);
+        if !direct.row.trail.iter().any(seen) {
             return;
         }
-        let kept: Vec<UnseenRun> = room.row.trail.iter().filter(|s| !seen(s)).copied().collect();
-        if let Some(room) = self.conversations.get_mut(&conversation) {
-            room.row.trail = kept;
+        let unread: Vec<UnseenRun> =
+            direct.row.trail.iter().filter(|run| !seen(run)).copied().collect();
+        if let Some(direct) = self.conversations.get_mut(&conversation) {
+            direct.row.trail = unread;
             changes.conversations.insert(conversation);
         }
     }
 }
 
 /// The last message of a run up to seq `upto`, if its seq is greater than `from`.
-fn last_in(unread: &UnseenRun, upto: u64, from: u64) -> Option<(DeviceId, u64)> {
+fn last_in(unread: &UnseenRun, upto: Seq, from: Seq) -> Option<MarkedMessage> {
     let seq = unread.last_seq().min(upto);
-    let there = seq >= unread.first_seq && seq > from;
-    there.then(|| (unread.device, unread.first_number + (seq - unread.first_seq)))
+    let is_in_run = seq >= unread.first_seq && seq > from;
+    is_in_run.then(|| MarkedMessage {
+        device: unread.device,
+        number: unread.first_number + seq.since(unread.first_seq),
+    })
 }
 
 /// Splits a run into runs that fit into one export each.

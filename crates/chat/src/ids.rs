@@ -1,6 +1,7 @@
 //! Identifiers. Stored and transmitted data refers to these, never to names.
 
-pub use crate::numbers::{LogIndex, NodeId, Seq};
+pub use crate::numbers::{LogIndex, NodeId, Seq, SeqRange};
+use hex::FromHex;
 use std::fmt;
 
 /// A cluster: 16 random bytes, chosen by the first leader and committed in the first entry. A
@@ -84,36 +85,36 @@ pub struct Position {
     pub index: u64,
 }
 
-fn hex(f: &mut fmt::Formatter<'_>, bytes: &[u8]) -> fmt::Result {
-    bytes.iter().try_for_each(|b| write!(f, "{b:02x}"))
-}
+impl Position {
+    #[inline]
+    #[must_use]
+    pub const fn new(group: Group, index: LogIndex) -> Self {
+        Self { group, index: index.0 }
+    }
 
-fn unhex(text: &str) -> Option<[u8; 16]> {
-    let mut out = [0; 16];
-    if text.len() != 32 || !text.is_ascii() {
-        return None;
+    /// [`Self::index`] as a [`LogIndex`].
+    #[inline]
+    #[must_use]
+    pub const fn log_index(self) -> LogIndex {
+        LogIndex(self.index)
     }
-    for (byte, pair) in out.iter_mut().zip(text.as_bytes().chunks(2)) {
-        *byte = u8::from_str_radix(std::str::from_utf8(pair).ok()?, 16).ok()?;
-    }
-    Some(out)
 }
 
 impl fmt::Display for ClusterId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        hex(f, &self.0)
+        f.write_str(&hex::encode(self.0))
     }
 }
 
 impl fmt::Display for DeviceId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        hex(f, &self.0)
+        f.write_str(&hex::encode(self.0))
     }
 }
 
 impl fmt::Display for LoginId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        hex(f, &self.0)
+        f.write_str(&hex::encode(self.0))
     }
 }
 
@@ -140,7 +141,7 @@ impl ClusterId {
     /// Reads 32 hexadecimal digits, as `Display` writes them.
     #[must_use]
     pub fn parse(text: &str) -> Option<Self> {
-        unhex(text).map(Self)
+        FromHex::from_hex(text).ok().map(Self)
     }
 }
 
@@ -148,7 +149,7 @@ impl DeviceId {
     /// Reads 32 hexadecimal digits, as `Display` writes them.
     #[must_use]
     pub fn parse(text: &str) -> Option<Self> {
-        unhex(text).map(Self)
+        FromHex::from_hex(text).ok().map(Self)
     }
 }
 
@@ -156,7 +157,7 @@ impl LoginId {
     /// Reads 32 hexadecimal digits, as `Display` writes them.
     #[must_use]
     pub fn parse(text: &str) -> Option<Self> {
-        unhex(text).map(Self)
+        FromHex::from_hex(text).ok().map(Self)
     }
 }
 

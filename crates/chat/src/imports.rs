@@ -7,8 +7,8 @@ use super::changes::Changes;
 use super::command::{AddRemoteUser, Advance, Import};
 use super::ids::{ConversationId, DeviceId, UserId};
 use super::link::{
-    Export, KNOWS_ROOMS, Link, LinkNumber, Marks, Messages, RoomExport, RoomExportPosition,
-    RoomNews, Stop, Trust, UnseenRun, chain_hash,
+    Export, KNOWS_ROOMS, Link, LinkNumber, MarkedMessage, Marks, Messages, RoomExport,
+    RoomExportPosition, RoomUpdate, Stop, Trust, UnseenRun, chain_hash,
 };
 use super::message::{Body, Run};
 use super::name::UserName;
@@ -66,7 +66,7 @@ impl State {
             return;
         }
         for item in &import.items {
-            let taken = match item {
+            let result = match item {
                 Export::Messages(messages) | Export::Deleted { messages, .. } => {
                     self.import_messages(changes, number, at_ms, messages).map_err(|refusal| {
                         self.turn_down(changes, number, messages, refusal);
@@ -75,13 +75,13 @@ impl State {
                 }
                 Export::Marks(marks) => self.import_marks(changes, number, marks),
                 Export::Room(room) | Export::DeletedInRoom { room, .. } => {
-                    self.import_room_news(changes, number, at_ms, room)
+                    self.import_room_update(changes, number, at_ms, room)
                 }
             };
             let Some(link) = self.links.get_mut(&number) else { return };
             link.imported.position += 1;
             link.imported.hash = chain_hash(&link.imported.hash, item);
-            if taken.is_err() {
+            if result.is_err() {
                 link.turned_down = link.turned_down.saturating_add(1);
             }
         }
@@ -92,65 +92,68 @@ impl State {
         changes: &mut Changes,
         number: LinkNumber,
         at_ms: u64,
-        m: &Messages,
+        messages: &Messages,
     ) -> Result<(), Refusal> {
         let link = self.links.get(&number).ok_or(Rejected)?;
-        let last = m.first_number.checked_add(m.bodies.len() as u64).ok_or(Rejected)?;
-        let here = self.is_local(m.to) && self.users.contains_key(&m.to);
-        let sound = m.first_number > 0
+        let last =
+            messages.first_number.checked_add(messages.bodies.len() as u64).ok_or(Rejected)?;
+        let has_recipient = self.is_local(messages.to) && self.users.contains_key(&messages.to);
+        let is_valid = messages.first_number > 0
             && last <= LAST_NUMBER
-            && (1..=limits::EXPORT_MESSAGES).contains(&m.bodies.len())
-            && m.bodies.iter().all(fits);
-        if !sound {
+            && (1..=limits::EXPORT_MESSAGES).contains(&messages.bodies.len())
+            && messages.bodies.iter().all(fits);
+        if !is_valid {
             return Err(Refusal::Protocol);
         }
-        if !link.is(m.origin) || !self.link_owns_user(number, m.sender) {
+        if !link.is(messages.origin) || !self.link_owns_user(number, messages.sender) {
             return Err(Refusal::NotLinked);
         }
-        if !here {
+        if !has_recipient {
             return Err(Refusal::NoSuchUser);
         }
         if self.meta.format >= SAFEGUARDS_FORMAT {
-            let sent = self.sent(m.device, 0).filter(|_| self.owner(m.device) == Some(m.sender));
-            if sent.is_some_and(|sent| sent.last_number >= last - 1) {
+            let is_own = self.owner(messages.device) == Some(messages.sender);
+            if is_own
+                && self.sent(messages.device, 0).is_some_and(|sent| sent.last_number >= last - 1)
+            {
                 // A repeat must not bring back its sender's old name or deleted account.
                 return Ok(());
             }
             // Deletions still apply to what a deleted user has received.
-            if !self.exists(m.to) && !m.bodies.iter().any(Body::is_change) {
+            if !self.exists(messages.to) && !messages.bodies.iter().any(Body::is_change) {
                 return Err(Refusal::NoSuchUser);
             }
         }
-        self.add_user(changes, number, at_ms, m.sender, &m.name)?;
-        let known = self.add_device_of(changes, number, at_ms, m.sender, m.device)?;
+        self.add_user(changes, number, at_ms, messages.sender, &messages.name)?;
+        let known = self.add_device_of(changes, number, at_ms, messages.sender, messages.device)?;
         let next = known.sent.get(&0).map_or(0, |sent| sent.last_number).saturating_add(1);
-        let repeated = next.saturating_sub(m.first_number);
+        let repeated = next.saturating_sub(messages.first_number);
         if next >= last {
             // A repeat: the import was restarted from the first export.
             return Ok(());
         }
         // Fail before the number counts as sent if the conversation cannot be created.
-        let conversation = self.conversation_with(changes, number, m.sender, m.to)?;
-        let known = self.devices.get_mut(&m.device).ok_or(Rejected)?;
-        let fresh = Sent { device: m.device, ..Sent::default() };
+        let conversation = self.conversation_with(changes, number, messages.sender, messages.to)?;
+        let known = self.devices.get_mut(&messages.device).ok_or(Rejected)?;
+        let fresh = Sent { device: messages.device, ..Sent::default() };
         known.sent.entry(0).or_insert(fresh).last_number = last - 1;
-        changes.sent.insert((m.device, 0));
-        let bodies = m.bodies.get(usize::try_from(repeated).unwrap_or(usize::MAX)..);
+        changes.sent.insert((messages.device, 0));
+        let bodies = messages.bodies.get(usize::try_from(repeated).unwrap_or(usize::MAX)..);
         let bodies = bodies.unwrap_or_default().iter();
-        let bodies = bodies.map(|body| self.imported_body(m.sender, body)).collect();
-        let room = self.conversations.get(&conversation).ok_or(Rejected)?;
-        let first_seq = room.row.last_seq + 1;
+        let bodies = bodies.map(|body| self.imported_body(messages.sender, body)).collect();
+        let direct = self.conversations.get(&conversation).ok_or(Rejected)?;
+        let first_seq = direct.row.last_seq.next().0;
         let run = Run {
             conversation,
             first_seq,
             // The other cluster's clock may be ahead, but no message is newer than its import.
-            at_ms: m.at_ms.min(at_ms),
-            sender: m.sender,
+            at_ms: messages.at_ms.min(at_ms),
+            sender: messages.sender,
             sender_name: String::new(),
-            origin: m.origin,
-            device: m.device,
+            origin: messages.origin,
+            device: messages.device,
             group: 0,
-            first_number: m.first_number + repeated,
+            first_number: messages.first_number + repeated,
             bodies,
         };
         self.append(changes, run);
@@ -161,71 +164,81 @@ impl State {
         &mut self,
         changes: &mut Changes,
         number: LinkNumber,
-        m: &Marks,
+        marks: &Marks,
     ) -> Result<(), Rejected> {
         let link = self.links.get(&number).ok_or(Rejected)?;
-        if !link.owns(m.reader) || self.is_local(m.reader) {
+        if !link.owns(marks.reader) || self.is_local(marks.reader) {
             return Err(Rejected);
         }
-        let conversation = self.direct(m.reader, m.writer).filter(|_| self.is_local(m.writer));
+        let conversation = if self.is_local(marks.writer) {
+            self.direct(marks.reader, marks.writer)
+        } else {
+            None
+        };
         let Some(conversation) = conversation else {
-            self.report_if_missing(changes, number, m.writer);
+            self.report_if_missing(changes, number, marks.writer);
             // A restore may have lost the conversation, and then no marker is missed.
             let may_be_lost = self.meta.format >= SAFEGUARDS_FORMAT && self.meta.began_ms > 0;
             return if may_be_lost { Ok(()) } else { Err(Rejected) };
         };
-        let room = self.conversations.get(&conversation).ok_or(Rejected)?;
-        let seq_of = |place: Option<(DeviceId, u64)>| {
-            let (device, number) = place?;
-            let own = |s: &&UnseenRun| {
-                s.device == device && (s.first_number..s.first_number + s.count).contains(&number)
+        let direct = self.conversations.get(&conversation).ok_or(Rejected)?;
+        let seq_of = |message: Option<MarkedMessage>| {
+            let MarkedMessage { device, number } = message?;
+            let own = |run: &&UnseenRun| {
+                run.device == device
+                    && (run.first_number..run.first_number + run.count).contains(&number)
             };
-            let stretch = room.row.trail.iter().find(own)?;
-            (self.owner(device) == Some(m.writer))
-                .then_some(stretch.first_seq + (number - stretch.first_number))
+            let run = direct.row.trail.iter().find(own)?;
+            (self.owner(device) == Some(marks.writer))
+                .then_some(run.first_seq + (number - run.first_number))
         };
-        let delivered = seq_of(m.delivered);
-        let read = seq_of(m.read);
-        let delivered = delivered.unwrap_or(0);
-        let read = read.unwrap_or(0);
-        self.advance(changes, &[Advance { user: m.reader, conversation, delivered, read }]);
+        let delivered = seq_of(marks.delivered).unwrap_or_default();
+        let read = seq_of(marks.read).unwrap_or_default();
+        self.advance(changes, &[Advance { user: marks.reader, conversation, delivered, read }]);
         Ok(())
     }
 
-    fn import_room_news(
+    fn import_room_update(
         &mut self,
         changes: &mut Changes,
         number: LinkNumber,
         at_ms: u64,
         export: &RoomExport,
     ) -> Result<(), Rejected> {
+        if self.meta.format < ROOMS_FORMAT {
+            return Err(Rejected);
+        }
         let room = export.room;
-        let has_rooms = self.meta.format >= ROOMS_FORMAT;
-        let link = self.links.get_mut(&number).filter(|_| has_rooms).ok_or(Rejected)?;
+        let link = self.links.get_mut(&number).ok_or(Rejected)?;
         let position = link.imported.position + 1;
-        let place = RoomExportPosition { began_ms: export.began_ms, position };
+        let this_export = RoomExportPosition { began_ms: export.began_ms, position };
         // Reimported messages restore old names, so renames are applied again, too.
-        if place <= link.room_news && !matches!(export.news, RoomNews::Renamed { .. }) {
+        if this_export <= link.last_room_export
+            && !matches!(export.update, RoomUpdate::Renamed { .. })
+        {
             // The import was restarted from the first export.
             return Ok(());
         }
-        link.room_news = link.room_news.max(place);
+        link.last_room_export = link.last_room_export.max(this_export);
         link.features |= KNOWS_ROOMS;
-        match &export.news {
-            RoomNews::Settings(settings) => self.copy_settings(changes, number, room, settings),
-            RoomNews::Posted { run, members } => {
+        match &export.update {
+            RoomUpdate::Settings(settings) => self.copy_settings(changes, number, room, settings),
+            RoomUpdate::Posted { run, members } => {
                 let id = self.set_copy_size(changes, number, room, *members)?;
                 self.copy_run(changes, number, at_ms, id, run)
             }
-            RoomNews::Role { user, role, answers } => {
+            RoomUpdate::Role { user, role, answers } => {
                 self.report_if_missing(changes, number, *user);
-                self.copy_role(changes, (number, room), *user, *role, *answers)
+                self.copy_role(changes, number, room, *user, *role, *answers)
             }
-            RoomNews::Refused { device, first_number, count, refusal } => {
-                let numbers = (*first_number, *count);
-                self.refuse_unplaced(changes, (number, room), *device, numbers, *refusal)
+            &RoomUpdate::Refused { device, first_number, count, refusal } => {
+                let id = self.copy_of(number, room)?;
+                if self.refuse_unplaced(changes, id, device, first_number, count, refusal) {
+                    self.count_refused(number, count);
+                }
+                Ok(())
             }
-            RoomNews::Written(run) => {
+            RoomUpdate::Written(run) => {
                 let result = self.post_written(changes, number, at_ms, room, run);
                 if result.is_err() {
                     // Without a refusal, the other cluster would wait for these messages forever.
@@ -233,14 +246,14 @@ impl State {
                 }
                 result
             }
-            RoomNews::Renamed { user, name } => self.import_user(changes, number, *user, name),
-            RoomNews::TurnedDown(messages) => self.notify_sender(changes, number, messages),
-            RoomNews::Moved { user, name, joins, change } => {
+            RoomUpdate::Renamed { user, name } => self.import_user(changes, number, *user, name),
+            RoomUpdate::TurnedDown(messages) => self.notify_sender(changes, number, messages),
+            RoomUpdate::Moved { user, name, joins, change } => {
                 if !self.link_owns_user(number, *user) {
                     return Err(Rejected);
                 }
                 self.add_user(changes, number, at_ms, *user, name)?;
-                self.move_member(changes, (number, room), *user, *joins, *change);
+                self.move_member(changes, number, room, *user, *joins, *change);
                 Ok(())
             }
         }
@@ -312,8 +325,8 @@ impl State {
 
     /// Counts a new row against the other cluster's limit.
     pub(super) fn count_row(&mut self, number: LinkNumber) -> Result<(), Rejected> {
-        let room = |link: &&mut Link| link.rows < limits::LINK_ROWS;
-        let link = self.links.get_mut(&number).filter(room).ok_or(Rejected)?;
+        let has_capacity = |link: &&mut Link| link.rows < limits::LINK_ROWS;
+        let link = self.links.get_mut(&number).filter(has_capacity).ok_or(Rejected)?;
         link.rows += 1;
         Ok(())
     }

@@ -24,10 +24,10 @@ impl State {
 
     /// Checks whether a new user may register, and consumes the invitation. The caller has already
     /// ruled out a repeated registration.
-    pub(super) fn admit(&mut self, r: &Register) -> Result<(), Refusal> {
-        self.may_register(r.invite)?;
+    pub(super) fn admit(&mut self, register: &Register) -> Result<(), Refusal> {
+        self.may_register(register.invite)?;
         if self.meta.registration == Registration::Invite {
-            self.use_up(r.invite);
+            self.use_up(register.invite);
         }
         Ok(())
     }

@@ -1,6 +1,10 @@
-//! The chat domain as a deterministic state machine: commands in, row writes and events out. Apply
+//! The rules of the chat as a deterministic state machine: commands in, rows and events out. Apply
 //! never panics, and servers that applied the same log have the same state. Times, random values
 //! and hashes are part of the commands.
+//!
+//! Start at [`state::State::apply`]. It takes [`command`]s and returns the rows of [`mod@write`] and
+//! [`event`]s. Each private module adds the rules of one feature to `State`. The crate also has what
+//! all others share: [`ids`], [`limits`], [`units`] and safe [`text`].
 
 pub mod changes;
 pub mod command;
@@ -29,6 +33,7 @@ pub mod visibility;
 pub mod write;
 
 mod account;
+mod accounting;
 mod device_index;
 mod devices;
 mod edits;
@@ -36,6 +41,7 @@ mod erasure;
 mod exports;
 mod hook_posts;
 mod imports;
+mod indexes;
 mod invitations;
 mod links;
 mod marks;
@@ -46,9 +52,12 @@ mod room_changes;
 mod room_copies;
 mod room_index;
 mod room_posts;
+mod room_role;
 mod sends;
+mod shard_changes;
 mod shared_rooms;
 mod undelivered;
+mod user_status;
 mod users;
 
 #[cfg(any(test, feature = "testing"))]

@@ -419,9 +419,9 @@ pub const PRESENCE_QUEUE: usize = 64;
 /// Unanswered requests of one session.
 pub const REQUESTS: usize = 8;
 /// Bytes of message bodies that all sessions of a server hold until they are committed.
-pub const HELD_BYTES: usize = 128 * 1024 * 1024;
+pub const PENDING_BYTES: usize = 128 * 1024 * 1024;
 /// Those among them that are one user's.
-pub const USER_HELD_BYTES: usize = HELD_BYTES / 4;
+pub const USER_PENDING_BYTES: usize = PENDING_BYTES / 4;
 /// Passwords that wait to be hashed. One is hashed at a time, which takes about 30 ms.
 pub const PASSWORDS: usize = 64;
 /// Waiting passwords from one IPv4 address or one IPv6 /64.
@@ -462,9 +462,9 @@ pub const CLIENT_EVENT_BYTES: usize = 4 * 1024 * 1024;
 pub const CLIENT_REQUESTS: usize = 64;
 /// Bytes of messages that a client holds back because an earlier one of their conversation is
 /// missing.
-pub const CLIENT_HELD_BYTES: usize = 1024 * 1024;
+pub const CLIENT_REORDER_BYTES: usize = 1024 * 1024;
 /// Conversations that a client lists in `Resume`. A frame cannot hold more.
-pub const CLIENT_HAVE: usize = 16_384;
+pub const RESUME_CONVERSATIONS: usize = 16_384;
 /// Messages that a client requests in one `Fetch`.
 pub const FETCH_MESSAGES: u64 = 512;
 /// Devices of one user on one machine, for processes that chat at the same time.

@@ -1,12 +1,12 @@
 //! Other clusters and what is exchanged with them: trust, import and export progress, and the
 //! exports themselves.
 
-use super::ids::{ChangeId, ClusterId, ConversationId, DeviceId, UserId};
+use super::ids::{ChangeId, ClusterId, ConversationId, DeviceId, Seq, UserId};
 use super::message::{Body, Run};
 use super::name::UserName;
 use super::note::role_word;
 use super::refusal::Refusal;
-use super::write::RoomRole;
+use super::room_role::RoomRole;
 
 /// The local number of another cluster, from 1. A cluster that was ever trusted keeps its number.
 pub type LinkNumber = u64;
@@ -20,7 +20,7 @@ pub const KNOWS_ROOMS: u64 = 1;
 pub const KNOWS_EDITS: u64 = 4;
 /// Feature bit: the cluster supports renamed and deleted users.
 pub const KNOWS_RENAMES: u64 = 16;
-/// Feature bit: the cluster supports [`RoomNews::TurnedDown`].
+/// Feature bit: the cluster supports [`RoomUpdate::TurnedDown`].
 pub const KNOWS_TURNED_DOWN: u64 = 32;
 
 /// Another cluster, and the progress of the exchange with it.
@@ -59,7 +59,7 @@ pub struct Link {
     /// [`KNOWS_RENAMES`], [`KNOWS_TURNED_DOWN`].
     pub features: u64,
     /// The last imported [`Export::Room`].
-    pub room_news: RoomExportPosition,
+    pub last_room_export: RoomExportPosition,
 }
 
 /// Identifies an [`Export::Room`] of a cluster. Later ones compare greater, also after a recovery.
@@ -142,8 +142,8 @@ impl Export {
         match self {
             Self::Messages(messages) => for_changes(&messages.bodies),
             Self::Marks(_) => 0,
-            Self::Room(RoomExport { news: RoomNews::Renamed { .. }, .. }) => KNOWS_RENAMES,
-            Self::Room(RoomExport { news: RoomNews::TurnedDown(_), .. }) => KNOWS_TURNED_DOWN,
+            Self::Room(RoomExport { update: RoomUpdate::Renamed { .. }, .. }) => KNOWS_RENAMES,
+            Self::Room(RoomExport { update: RoomUpdate::TurnedDown(_), .. }) => KNOWS_TURNED_DOWN,
             Self::Room(room) => KNOWS_ROOMS | room.run().map_or(0, |run| for_changes(&run.bodies)),
             Self::Deleted { .. } => KNOWS_EDITS,
             Self::DeletedInRoom { .. } => KNOWS_ROOMS | KNOWS_EDITS,
@@ -154,8 +154,8 @@ impl Export {
     #[must_use]
     pub const fn written(&self) -> Option<&Run> {
         match self {
-            Self::Room(room) | Self::DeletedInRoom { room, .. } => match &room.news {
-                RoomNews::Written(run) => Some(run),
+            Self::Room(room) | Self::DeletedInRoom { room, .. } => match &room.update {
+                RoomUpdate::Written(run) => Some(run),
                 _ => None,
             },
             _ => None,
@@ -171,30 +171,30 @@ pub struct RoomExport {
     pub began_ms: u64,
     /// The room's ID in the cluster that owns it.
     pub room: ConversationId,
-    pub news: RoomNews,
+    pub update: RoomUpdate,
 }
 
 impl RoomExport {
     /// The messages in it, if any.
     #[must_use]
     pub const fn run(&self) -> Option<&Run> {
-        match &self.news {
-            RoomNews::Posted { run, .. } | RoomNews::Written(run) => Some(run),
+        match &self.update {
+            RoomUpdate::Posted { run, .. } | RoomUpdate::Written(run) => Some(run),
             _ => None,
         }
     }
 
     /// Like [`Self::run`], for removing the content of deleted messages.
     pub const fn run_mut(&mut self) -> Option<&mut Run> {
-        match &mut self.news {
-            RoomNews::Posted { run, .. } | RoomNews::Written(run) => Some(run),
+        match &mut self.update {
+            RoomUpdate::Posted { run, .. } | RoomUpdate::Written(run) => Some(run),
             _ => None,
         }
     }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum RoomNews {
+pub enum RoomUpdate {
     /// From the owner: the room's settings. The first such export creates the copy.
     Settings(SharedSettings),
     /// From the owner: messages and notes that were appended to the room.
@@ -207,7 +207,7 @@ pub enum RoomNews {
     Role {
         user: UserId,
         role: RoomRole,
-        /// The [`RoomNews::Moved`] that this answers; all zero: none.
+        /// The [`RoomUpdate::Moved`] that this answers; all zero: none.
         answers: ChangeId,
     },
     /// From the owner: messages that it has refused.
@@ -278,8 +278,15 @@ pub struct Messages {
     pub bodies: Vec<Body>,
 }
 
-/// How far a user has received and read another user's messages. A message is identified by the
-/// device that sent it and its send number.
+/// The message at which a marker stands, as both clusters know it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct MarkedMessage {
+    pub device: DeviceId,
+    /// The device's send number.
+    pub number: u64,
+}
+
+/// How far a user has received and read another user's messages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Marks {
     /// A user of the exporting cluster.
@@ -287,16 +294,16 @@ pub struct Marks {
     /// A user of the importing cluster.
     pub writer: UserId,
     /// The last message that one of the reader's devices has stored.
-    pub delivered: Option<(DeviceId, u64)>,
+    pub delivered: Option<MarkedMessage>,
     /// The last message that the reader has read.
-    pub read: Option<(DeviceId, u64)>,
+    pub read: Option<MarkedMessage>,
 }
 
 /// Consecutive messages in a conversation with a user of another cluster that their recipient has
 /// not read. Maps send numbers to seqs and back.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct UnseenRun {
-    pub first_seq: u64,
+    pub first_seq: Seq,
     /// Number of messages, consecutive by seq and by send number.
     pub count: u64,
     pub device: DeviceId,
@@ -306,8 +313,8 @@ pub struct UnseenRun {
 
 impl UnseenRun {
     #[must_use]
-    pub const fn last_seq(&self) -> u64 {
-        (self.first_seq + self.count).saturating_sub(1)
+    pub fn last_seq(&self) -> Seq {
+        (self.first_seq + self.count).previous()
     }
 }
 
@@ -388,14 +395,14 @@ pub fn chain_hash(before: &ChainHash, export: &Export) -> ChainHash {
             hash.bytes(&[2]);
             hash.user(m.reader);
             hash.user(m.writer);
-            hash.place(m.delivered);
-            hash.place(m.read);
+            hash.marked_message(m.delivered);
+            hash.marked_message(m.read);
         }
         Export::Room(room) => {
             hash.bytes(&[3]);
             hash.number(room.began_ms);
             hash.number(room.room.0);
-            hash.news(&room.news);
+            hash.room_update(&room.update);
         }
         Export::Deleted { hash, .. } | Export::DeletedInRoom { hash, .. } => return *hash,
     }
@@ -423,51 +430,51 @@ impl Hasher {
         self.number(user.number);
     }
 
-    fn place(&mut self, place: Option<(DeviceId, u64)>) {
-        self.bytes(&[u8::from(place.is_some())]);
-        if let Some((device, number)) = place {
+    fn marked_message(&mut self, message: Option<MarkedMessage>) {
+        self.bytes(&[u8::from(message.is_some())]);
+        if let Some(MarkedMessage { device, number }) = message {
             self.bytes(&device.0);
             self.number(number);
         }
     }
 
-    fn news(&mut self, news: &RoomNews) {
-        match news {
-            RoomNews::Settings(s) => {
+    fn room_update(&mut self, update: &RoomUpdate) {
+        match update {
+            RoomUpdate::Settings(s) => {
                 self.bytes(&[1]);
                 self.text(s.name.as_bytes());
                 self.text(s.topic.as_bytes());
                 let switches = [s.moderated, s.archived, s.shared_history, s.is_open];
                 self.bytes(&switches.map(u8::from));
             }
-            RoomNews::Posted { run, members } => {
+            RoomUpdate::Posted { run, members } => {
                 self.bytes(&[2]);
                 self.run(run);
                 self.number(*members);
             }
-            RoomNews::Role { user, role, answers } => {
+            RoomUpdate::Role { user, role, answers } => {
                 self.bytes(&[3]);
                 self.user(*user);
                 self.text(role_word(*role).as_bytes());
                 self.bytes(&answers.0);
             }
-            RoomNews::Refused { device, first_number, count, refusal } => {
+            RoomUpdate::Refused { device, first_number, count, refusal } => {
                 self.bytes(&[4]);
                 self.bytes(&device.0);
                 self.number(*first_number);
                 self.number(*count);
                 self.number(u64::from(refusal.code()));
             }
-            RoomNews::Written(run) => {
+            RoomUpdate::Written(run) => {
                 self.bytes(&[5]);
                 self.run(run);
             }
-            RoomNews::Renamed { user, name } => {
+            RoomUpdate::Renamed { user, name } => {
                 self.bytes(&[7]);
                 self.user(*user);
                 self.text(name.as_bytes());
             }
-            RoomNews::TurnedDown(messages) => {
+            RoomUpdate::TurnedDown(messages) => {
                 self.bytes(&[8]);
                 self.user(messages.to);
                 self.bytes(&messages.origin.0);
@@ -476,7 +483,7 @@ impl Hasher {
                 self.number(messages.count);
                 self.number(u64::from(messages.refusal.code()));
             }
-            RoomNews::Moved { user, name, joins, change } => {
+            RoomUpdate::Moved { user, name, joins, change } => {
                 self.bytes(&[6]);
                 self.user(*user);
                 self.text(name.as_bytes());

@@ -3,7 +3,6 @@
 
 use super::changes::Changes;
 use super::command::{ObserveCluster, TrustCluster};
-use super::event::Event;
 use super::ids::{ClusterId, UserId};
 use super::link::{Imported, Link, LinkNumber, Stop, Trust};
 use super::name::{EVERYBODY, UserName};
@@ -51,8 +50,8 @@ impl State {
     /// Trusts a discovered cluster under a unique alias. If a cluster with the same key was trusted
     /// before, this is that cluster, restored from a backup: its users keep their IDs, and its
     /// exports are imported from the first one again.
-    pub(super) fn trust(&mut self, changes: &mut Changes, trusting: &TrustCluster) {
-        let TrustCluster { cluster, key, alias } = trusting;
+    pub(super) fn trust(&mut self, changes: &mut Changes, decision: &TrustCluster) {
+        let TrustCluster { cluster, key, alias } = decision;
         // Match only the current ID: a decision about a former one is out of date.
         let link = self.links().find(|link| link.cluster == *cluster && link.key == *key);
         let Some(number) = link.map(|link| link.number) else { return };
@@ -86,12 +85,12 @@ impl State {
         changes.link(from);
         let Some(link) = self.links.get_mut(&to) else { return };
         link.former.push(link.cluster);
-        let most = match self.meta.format {
+        let limit = match self.meta.format {
             SAFEGUARDS_FORMAT.. => limits::FORMER_CLUSTERS,
             _ => limits::FORMER_CLUSTERS_OF_OLD_PROGRAMS,
         };
-        let many = link.former.len().saturating_sub(most);
-        link.former.drain(..many);
+        let excess = link.former.len().saturating_sub(limit);
+        link.former.drain(..excess);
         link.cluster = new.cluster;
         link.name = new.name;
         link.address = new.address;
@@ -105,10 +104,11 @@ impl State {
     /// never gets an ID of this cluster, or of another known one.
     #[must_use]
     pub fn new_former_ids(&self, cluster: ClusterId, reported: &[ClusterId]) -> Vec<ClusterId> {
-        let link = self.link(cluster).filter(|link| link.cluster == cluster && link.is_open());
-        let Some(link) = link.filter(|_| self.meta.format >= SAFEGUARDS_FORMAT) else {
+        if self.meta.format < SAFEGUARDS_FORMAT {
             return Vec::new();
-        };
+        }
+        let link = self.link(cluster).filter(|link| link.cluster == cluster && link.is_open());
+        let Some(link) = link else { return Vec::new() };
         // The cluster itself may have been discovered under an earlier ID.
         let is_itself = |known: &Link| known.trust == Trust::Seen && known.key == link.key;
         let mut new = Vec::new();
@@ -131,12 +131,15 @@ impl State {
         reported: &[ClusterId],
     ) {
         let new = self.new_former_ids(cluster, reported);
+        if new.is_empty() {
+            return;
+        }
         for id in &new {
             if let Some(heard_ms) = self.link(*id).map(|discovered| discovered.heard_ms) {
                 self.forget(changes, *id, heard_ms);
             }
         }
-        let Some(link) = self.link_mut(cluster).filter(|_| !new.is_empty()) else { return };
+        let Some(link) = self.link_mut(cluster) else { return };
         link.former.extend(new);
         if link.turned_down > 0 {
             link.turned_down = 0;
@@ -292,18 +295,10 @@ impl State {
         let known = self.link(cluster).map(|link| link.number);
         let free = || self.links.values().find(|link| link.is_free()).map(|link| link.number);
         let next = || {
-            let room = self.links.len() < limits::LINKS;
-            room.then(|| self.links.last_key_value().map_or(0, |(number, _)| *number) + 1)
+            let has_capacity = self.links.len() < limits::LINKS;
+            has_capacity.then(|| self.links.last_key_value().map_or(0, |(number, _)| *number) + 1)
         };
         let number = known.or_else(free).or_else(next)?;
         Some(self.links.entry(number).or_insert_with(|| Link { number, ..Link::default() }))
-    }
-}
-
-impl Changes {
-    pub(super) fn link(&mut self, number: LinkNumber) {
-        if self.links.insert(number) {
-            self.events.push(Event::Linked { number });
-        }
     }
 }

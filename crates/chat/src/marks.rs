@@ -3,8 +3,9 @@
 use super::changes::Changes;
 use super::command::Advance;
 use super::event::Event;
-use super::ids::{ConversationId, UserId};
+use super::ids::{ConversationId, Seq, UserId};
 use super::state::State;
+use super::write::MarkerPair;
 
 /// Maximum number of read times per user. They are in the user's row, which each update rewrites.
 const READ_TIMES: usize = 256;
@@ -12,10 +13,10 @@ const READ_TIMES: usize = 256;
 /// A user's markers in a conversation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Markers {
-    pub delivered: u64,
-    pub read: u64,
+    pub delivered: Seq,
+    pub read: Seq,
     /// Seq of the last message: the upper bound of both markers.
-    pub last: u64,
+    pub last: Seq,
     /// Whether the other members see these markers.
     pub is_shared: bool,
 }
@@ -33,7 +34,7 @@ impl State {
         }
         let direct = self.conversations.get(&id)?;
         direct.row.members.binary_search(&user).ok()?;
-        let (delivered, read) = direct.marks.get(&user).copied().unwrap_or_default();
+        let MarkerPair { delivered, read } = direct.marks.get(&user).copied().unwrap_or_default();
         Some(Markers { delivered, read, last: direct.row.last_seq, is_shared: true })
     }
 
@@ -55,7 +56,10 @@ impl State {
         let moves = self.active_user(user).is_ok()
             && self.markers(user, conversation).is_some()
             && self.read_time(user, conversation) < Some(at_ms);
-        let Some(row) = self.users.get_mut(&user).filter(|_| moves) else { return };
+        if !moves {
+            return;
+        }
+        let Some(row) = self.users.get_mut(&user) else { return };
         let times = &mut row.account.read_times;
         times.retain(|(other, _)| *other != conversation);
         times.push((conversation, at_ms));
@@ -65,35 +69,37 @@ impl State {
     }
 
     pub(super) fn advance(&mut self, changes: &mut Changes, marks: &[Advance]) {
-        for m in marks {
-            let Some(room) = self.conversations.get_mut(&m.conversation) else {
-                self.advance_in_room(changes, m);
+        for advance in marks {
+            let Some(direct) = self.conversations.get_mut(&advance.conversation) else {
+                self.advance_in_room(changes, advance);
                 continue;
             };
-            if room.row.members.binary_search(&m.user).is_err() {
+            if direct.row.members.binary_search(&advance.user).is_err() {
                 continue;
             }
-            let before = room.marks.get(&m.user).copied().unwrap_or_default();
-            let read = before.1.max(m.read.min(room.row.last_seq));
-            let delivered = before.0.max(m.delivered.min(room.row.last_seq)).max(read);
-            if (delivered, read) == before {
+            let before = direct.marks.get(&advance.user).copied().unwrap_or_default();
+            let read = before.read.max(advance.read.min(direct.row.last_seq));
+            let delivered =
+                before.delivered.max(advance.delivered.min(direct.row.last_seq)).max(read);
+            let after = MarkerPair { delivered, read };
+            if after == before {
                 continue;
             }
-            room.marks.insert(m.user, (delivered, read));
-            changes.marks.insert((m.conversation, m.user));
-            let conversation = m.conversation;
-            let user = m.user;
+            direct.marks.insert(advance.user, after);
+            changes.marks.insert((advance.conversation, advance.user));
+            let conversation = advance.conversation;
+            let user = advance.user;
             changes.events.push(Event::Marked { conversation, user, delivered, read });
             self.export_marks(changes, conversation, user, before);
         }
     }
 
-    fn advance_in_room(&mut self, changes: &mut Changes, m: &Advance) {
-        let Some(room) = self.rooms.get_mut(&m.conversation) else { return };
+    fn advance_in_room(&mut self, changes: &mut Changes, advance: &Advance) {
+        let Some(room) = self.rooms.get_mut(&advance.conversation) else { return };
         let last = room.row.last_seq;
-        let read = m.read.min(last);
+        let read = advance.read.min(last);
         let notes_read = room.notes_upto(read);
-        let member = room.member_mut(m.user).filter(|member| member.role.is_present());
+        let member = room.member_mut(advance.user).filter(|member| member.role.is_present());
         let Some(member) = member else { return };
         let before = (member.delivered, member.read);
         if read > member.read {
@@ -101,12 +107,12 @@ impl State {
             member.notes_read = notes_read;
             member.mentions = member.mentions.iter().copied().filter(|seq| *seq > read).collect();
         }
-        member.delivered = member.delivered.max(m.delivered.min(last)).max(member.read);
+        member.delivered = member.delivered.max(advance.delivered.min(last)).max(member.read);
         let delivered = member.delivered;
         let read = member.read;
         if (delivered, read) != before {
-            let conversation = m.conversation;
-            let user = m.user;
+            let conversation = advance.conversation;
+            let user = advance.user;
             changes.room_members.insert((conversation, user));
             changes.events.push(Event::Marked { conversation, user, delivered, read });
         }

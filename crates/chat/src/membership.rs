@@ -3,7 +3,7 @@
 
 use super::changes::Changes;
 use super::event::Event;
-use super::ids::{ChangeId, ConversationId, UserId};
+use super::ids::{ChangeId, ConversationId, Seq, UserId};
 use super::link::Link;
 use super::note::Note;
 use super::refusal::Refusal;
@@ -19,7 +19,8 @@ impl State {
         changes: &mut Changes,
         author: Author,
         id: ConversationId,
-        (user, role): (UserId, RoomRole),
+        user: UserId,
+        role: RoomRole,
         reason: &str,
     ) -> Result<(), Refusal> {
         let of_self = author.user == Some(user);
@@ -31,23 +32,23 @@ impl State {
             return Err(Refusal::NoSuchUser);
         }
         if room.row.original.is_some() {
-            return self.set_role_in_copy(changes, author, id, (user, role));
+            return self.set_role_in_copy(changes, author, id, user, role);
         }
         let before = room.role(user);
-        let is_there =
+        let is_unchanged =
             self.has_role(room, user, role) || (role == RoomRole::Invited && before > role);
-        if is_there && of_self {
+        if is_unchanged && of_self {
             return Ok(());
         }
         // Check permissions first, even for a no-op: only moderators may learn who is banned.
         check(room, author.user.map(|own| room.role(own)), of_self, before, role)?;
-        if is_there {
+        if is_unchanged {
             return Ok(());
         }
         let added_by = self.check_adding(author.user, room, user)?;
         if !self.is_local(user) {
-            self.set_remote_role(changes, author, id, (user, role))?;
-            self.note_adder(id, user, added_by);
+            self.set_remote_role(changes, author, id, user, role)?;
+            self.record_adder(id, user, added_by);
             return Ok(());
         }
         if before == RoomRole::Owner
@@ -63,8 +64,8 @@ impl State {
         } else {
             self.change_member(changes, id, user, role)?;
         }
-        self.note_change(id, user, author.change);
-        self.note_adder(id, user, added_by);
+        self.record_change(id, user, author.change);
+        self.record_adder(id, user, added_by);
         if let Some(note) = note {
             self.add_note_body(changes, author, id, note.body_with(reason));
         }
@@ -79,7 +80,8 @@ impl State {
         changes: &mut Changes,
         author: Author,
         id: ConversationId,
-        (user, voiced): (UserId, bool),
+        user: UserId,
+        voiced: bool,
     ) -> Result<(), Refusal> {
         let room = self.visible_room(author, id)?;
         if room.row.original.is_some() || !self.is_local(user) {
@@ -91,7 +93,7 @@ impl State {
         let member = room.present_member(user).cloned().ok_or(Refusal::NoSuchUser)?;
         if member.voiced != voiced && !member.changes.contains(&author.change) {
             self.put_member(changes, RoomMember { voiced, ..member });
-            self.note_change(id, user, author.change);
+            self.record_change(id, user, author.change);
             self.add_note(changes, author, id, &Note::Voice(self.name_of(user), voiced));
         }
         Ok(())
@@ -99,14 +101,14 @@ impl State {
 
     /// Remembers the last change of a user's role, so that a delayed duplicate of the command has
     /// no effect.
-    pub(super) fn note_change(&mut self, id: ConversationId, user: UserId, change: ChangeId) {
+    pub(super) fn record_change(&mut self, id: ConversationId, user: UserId, change: ChangeId) {
         if let Some(member) = self.rooms.get_mut(&id).and_then(|room| room.member_mut(user)) {
             member.changes = [change, member.changes[0]];
         }
     }
 
     /// Counts a row that this entry has added against the limit of the user who caused it.
-    fn note_adder(&mut self, id: ConversationId, user: UserId, added_by: Option<u32>) {
+    fn record_adder(&mut self, id: ConversationId, user: UserId, added_by: Option<u32>) {
         if let Some((added_by, row)) =
             added_by.zip(self.room(id).and_then(|room| room.member(user)))
         {
@@ -117,9 +119,10 @@ impl State {
     /// Whether a user has this role. `*@cluster` has no role only if no user of that cluster is in
     /// the room or invited.
     pub(super) fn has_role(&self, room: &RoomState, user: UserId, role: RoomRole) -> bool {
-        let link = self.link_of(user).filter(|_| user.number == 0 && role == RoomRole::None);
+        let removes_everybody = user.number == 0 && role == RoomRole::None;
         let has_guests = |link: &Link| self.guests_of(room, link.number).next().is_some();
-        room.role(user) == role && !link.is_some_and(has_guests)
+        room.role(user) == role
+            && !(removes_everybody && self.link_of(user).is_some_and(has_guests))
     }
 
     /// Whether another member could own the room. Users of other clusters cannot.
@@ -173,7 +176,7 @@ impl State {
         }
         let is_first = of_self && !self.has_other_local_member(room, user);
         let last = room.row.last_seq;
-        let next = room.row.last_seq + 1;
+        let next = room.row.last_seq.next();
         let row = RoomMember {
             room: id,
             user,
@@ -250,7 +253,7 @@ impl State {
                 self.add_note(changes, author, id, &Note::Role(name, RoomRole::Owner));
             }
         } else if room.present().is_empty()
-            && row.last_seq == row.notes
+            && row.last_seq.since(Seq::ZERO) == row.notes
             && !row.default
             && !self.has_hook(id)
         {
@@ -260,7 +263,10 @@ impl State {
 
     pub(super) fn end_room(&mut self, changes: &mut Changes, id: ConversationId) {
         self.end_sharing(changes, id);
-        self.edit_room(changes, id, |row| (row.name, row.former_names) = (None, Vec::new()));
+        self.edit_room(changes, id, |row| {
+            row.name = None;
+            row.former_names = Vec::new();
+        });
         let Some(room) = self.rooms.get(&id) else { return };
         let invited = room.members().iter().filter(|member| member.role == RoomRole::Invited);
         for member in invited.cloned().collect::<Vec<_>>() {

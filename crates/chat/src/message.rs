@@ -1,6 +1,6 @@
 //! Messages as the chat domain sees them: opaque bodies, grouped into runs.
 
-use super::ids::{ClusterId, ConversationId, DeviceId, Group, MessageId, UserId};
+use super::ids::{ClusterId, ConversationId, DeviceId, Group, MessageId, Seq, SeqRange, UserId};
 use bytes::Bytes;
 
 /// Kind of a UTF-8 text body.
@@ -69,14 +69,16 @@ impl Body {
 
     /// The message that this body changes.
     #[must_use]
+    #[doc(hidden)]
     pub fn changed(&self) -> Option<MessageId> {
-        self.refers_to.filter(|_| self.is_change())
+        if self.is_change() { self.refers_to } else { None }
     }
 
     /// The message that an edit or a reaction is shown with.
     #[must_use]
+    #[doc(hidden)]
     pub fn subject(&self) -> Option<MessageId> {
-        self.refers_to.filter(|_| matches!(self.kind, KIND_EDIT | KIND_REACTION))
+        if matches!(self.kind, KIND_EDIT | KIND_REACTION) { self.refers_to } else { None }
     }
 
     /// The tombstone of this body. The tombstone of a change keeps `refers_to`, so that it is not
@@ -147,8 +149,41 @@ impl Run {
         (self.first_seq + self.count()).saturating_sub(1)
     }
 
+    /// [`Self::first_seq`] as a [`Seq`].
+    #[inline]
+    #[must_use]
+    pub const fn first(&self) -> Seq {
+        Seq(self.first_seq)
+    }
+
+    /// [`Self::last_seq`] as a [`Seq`].
+    #[inline]
+    #[must_use]
+    pub fn last(&self) -> Seq {
+        Seq(self.last_seq())
+    }
+
+    #[inline]
+    #[must_use]
+    pub fn seqs(&self) -> SeqRange {
+        SeqRange::new(self.first(), self.last())
+    }
+
+    /// The bodies, each with its seq.
+    #[inline]
+    pub fn messages(&self) -> impl DoubleEndedIterator<Item = (Seq, &Body)> {
+        self.bodies.iter().enumerate().map(|(offset, body)| (self.first() + offset as u64, body))
+    }
+
+    /// The body with this seq, if it is in the run.
+    #[must_use]
+    pub fn body_at(&self, seq: Seq) -> Option<&Body> {
+        self.bodies.get(usize::try_from(seq.0.checked_sub(self.first_seq)?).ok()?)
+    }
+
     /// Whether there is an edit or a reaction.
     #[must_use]
+    #[doc(hidden)]
     pub fn has_subjects(&self) -> bool {
         self.bodies.iter().any(|body| body.subject().is_some())
     }

@@ -1,7 +1,7 @@
 //! User names: ASCII `[a-z][a-z0-9._-]{0,31}`; `#`, `@` and `:` are reserved. Names are folded to
 //! lower case before a command is proposed, never in apply.
 
-use super::write::UserStatus;
+use super::user_status::UserStatus;
 use std::fmt;
 
 /// The services of IRC networks. People send them passwords out of habit.

@@ -2,7 +2,7 @@
 //! [`KIND_NOTE`] with a text of a few words, such as `joined` or `role bob moderator`.
 
 use super::message::{Body, KIND_NOTE};
-use super::write::RoomRole;
+use super::room_role::RoomRole;
 use bytes::Bytes;
 use std::fmt;
 
@@ -86,7 +86,7 @@ impl Note {
     /// Why somebody left or was removed, if the note says so.
     #[must_use]
     pub fn reason(body: &Body) -> Option<&str> {
-        let text = std::str::from_utf8(&body.data).ok().filter(|_| body.kind == KIND_NOTE)?;
+        let text = note_text(body)?;
         text.split_once('\n').map(|(_, reason)| reason)
     }
 
@@ -112,7 +112,7 @@ impl Note {
 
     /// Reads a note that has no reason.
     pub(super) fn of_whole(body: &Body) -> Option<Self> {
-        let text = std::str::from_utf8(&body.data).ok().filter(|_| body.kind == KIND_NOTE)?;
+        let text = note_text(body)?;
         let (word, rest) = text.split_once(' ').unwrap_or((text, ""));
         let name = rest.to_owned();
         Some(match word {
@@ -140,6 +140,10 @@ impl Note {
             _ => return None,
         })
     }
+}
+
+fn note_text(body: &Body) -> Option<&str> {
+    if body.kind == KIND_NOTE { std::str::from_utf8(&body.data).ok() } else { None }
 }
 
 #[cfg(test)]

@@ -130,6 +130,55 @@ number! {
 }
 position!(Seq);
 
+impl Seq {
+    /// The seq of a conversation's first message.
+    pub const FIRST: Self = Self(1);
+}
+
+/// Consecutive seqs, including both ends. Empty if `to` is before `from`.
+#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct SeqRange {
+    pub from: Seq,
+    pub to: Seq,
+}
+
+impl SeqRange {
+    #[inline]
+    #[must_use]
+    pub const fn new(from: Seq, to: Seq) -> Self {
+        Self { from, to }
+    }
+
+    #[inline]
+    #[must_use]
+    pub const fn is_empty(self) -> bool {
+        self.to.0 < self.from.0
+    }
+
+    #[inline]
+    #[must_use]
+    pub const fn count(self) -> u64 {
+        if self.is_empty() { 0 } else { self.to.since(self.from).saturating_add(1) }
+    }
+
+    #[inline]
+    #[must_use]
+    pub const fn contains(self, seq: Seq) -> bool {
+        self.from.0 <= seq.0 && seq.0 <= self.to.0
+    }
+
+    #[inline]
+    pub fn iter(self) -> impl DoubleEndedIterator<Item = Seq> + Clone {
+        self.from.through(self.to)
+    }
+}
+
+impl fmt::Debug for SeqRange {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        (self.from, self.to).fmt(f)
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -148,5 +197,14 @@ mod tests {
         assert_eq!(Seq(5).since(Seq(3)), 2);
         assert_eq!(Seq(3).since(Seq(5)), 0);
         assert!(Seq(3).through(Seq(5)).eq([Seq(3), Seq(4), Seq(5)]));
+    }
+
+    #[test]
+    fn a_range_includes_both_ends() {
+        let range = SeqRange::new(Seq(3), Seq(5));
+        assert_eq!(range.count(), 3);
+        assert_eq!([2, 3, 5, 6].map(|seq| range.contains(Seq(seq))), [false, true, true, false]);
+        assert_eq!(SeqRange::new(Seq(3), Seq(2)).count(), 0);
+        assert_eq!(format!("{range:?}"), "(3, 5)");
     }
 }

@@ -3,7 +3,7 @@
 use super::changes::Changes;
 use super::ids::{ConversationId, UserId};
 use super::imports::Rejected;
-use super::link::{KNOWS_RENAMES, LinkNumber, RoomNews, Trust};
+use super::link::{KNOWS_RENAMES, LinkNumber, RoomUpdate, Trust};
 use super::name::UserName;
 use super::state::{ADMIN_FORMAT, SAFEGUARDS_FORMAT, State};
 use super::write::{User, UserStatus};
@@ -21,8 +21,8 @@ impl State {
         let links = links.filter(|link| link.features & KNOWS_RENAMES != 0);
         for number in links.map(|link| link.number).collect::<Vec<_>>() {
             let name = name.map(ToString::to_string).unwrap_or_default();
-            let news = RoomNews::Renamed { user, name };
-            self.export_news(changes, (number, ConversationId::default()), news);
+            let update = RoomUpdate::Renamed { user, name };
+            self.export_update(changes, number, ConversationId::default(), update);
         }
     }
 
@@ -37,7 +37,7 @@ impl State {
         if self.meta.format < ADMIN_FORMAT || !self.link_owns_user(number, id) {
             return Err(Rejected);
         }
-        let Some(user) = self.user(id).filter(|_| self.exists(id)).cloned() else { return Ok(()) };
+        let Some(user) = self.existing_user(id).cloned() else { return Ok(()) };
         if !name.is_empty() {
             return self.add_user(changes, number, self.meta.last_at_ms, id, name);
         }

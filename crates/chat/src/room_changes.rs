@@ -4,7 +4,7 @@ use super::account::emit_change_result;
 use super::changes::Changes;
 use super::command::{ChangeRoom, Requester, RoomAction, RoomSetting};
 use super::event::Event;
-use super::ids::{ChangeId, ConversationId, DeviceId, Group, UserId};
+use super::ids::{ChangeId, ConversationId, DeviceId, Group, Seq, UserId};
 use super::message::{Body, Run};
 use super::name::RoomName;
 use super::note::Note;
@@ -28,8 +28,8 @@ pub(super) struct Author {
 }
 
 impl State {
-    pub(super) fn change_room(&mut self, changes: &mut Changes, order: &ChangeRoom) {
-        let (user, by) = match order.by {
+    pub(super) fn change_room(&mut self, changes: &mut Changes, request: &ChangeRoom) {
+        let (user, by) = match request.by {
             Requester::User { user, by } if !self.is_superseded(by) => (Some(user), Some(by)),
             Requester::User { .. } => return,
             Requester::Operator => (None, None),
@@ -38,27 +38,27 @@ impl State {
             (Some(user), Some(by)) => self.check_device(by, user),
             _ => Ok(()),
         };
-        let author = Author { user, change: order.change };
-        let result = allowed.and_then(|()| self.try_change_room(changes, author, order));
+        let author = Author { user, change: request.change };
+        let result = allowed.and_then(|()| self.try_change_room(changes, author, request));
         if let Some(by) = by {
-            emit_change_result(changes, by, order.change, result);
+            emit_change_result(changes, by, request.change, result);
         }
     }
 
     /// Whether the state already reflects the change.
     #[must_use]
-    pub fn shows(&self, order: &ChangeRoom) -> bool {
-        let user = match order.by {
+    pub fn reflects(&self, request: &ChangeRoom) -> bool {
+        let user = match request.by {
             Requester::User { user, .. } => Some(user),
             Requester::Operator => None,
         };
-        let room = self.rooms.get(&order.room);
-        match &order.action {
-            RoomAction::Create { name, .. } => self.has_created(order.change, name),
+        let room = self.rooms.get(&request.room);
+        match &request.action {
+            RoomAction::Create { name, .. } => self.has_created(request.change, name),
             RoomAction::Set { setting, .. } => room.is_some_and(|room| is_set(&room.row, setting)),
             RoomAction::SetRole { user, role } => room.is_some_and(|room| {
                 // A user who joins an empty room becomes its owner instead.
-                let is_applied = |member: &RoomMember| member.changes.contains(&order.change);
+                let is_applied = |member: &RoomMember| member.changes.contains(&request.change);
                 self.has_role(room, *user, *role) || room.member(*user).is_some_and(is_applied)
             }),
             RoomAction::Remove { user, .. } => {
@@ -79,32 +79,30 @@ impl State {
         &mut self,
         changes: &mut Changes,
         author: Author,
-        order: &ChangeRoom,
+        request: &ChangeRoom,
     ) -> Result<(), Refusal> {
         if self.meta.format < ROOMS_FORMAT {
             return Err(Refusal::NotUpgraded);
         }
-        if order.action.needs_admin_format() {
+        if request.action.needs_admin_format() {
             self.check_admin_format()?;
         }
-        let room = order.room;
-        match &order.action {
+        let room = request.room;
+        match &request.action {
             RoomAction::Create { name, topic, private } => {
-                self.create_room(changes, author, (name, topic, *private))
+                self.create_room(changes, author, name, topic, *private)
             }
             RoomAction::Set { setting, version } => {
                 self.set_in_room(changes, author, room, setting, *version)
             }
             RoomAction::SetRole { user, role } => {
-                self.set_role(changes, author, room, (*user, *role), "")
+                self.set_role(changes, author, room, *user, *role, "")
             }
             RoomAction::Remove { user, reason } => {
                 check_topic(reason)?;
-                self.set_role(changes, author, room, (*user, RoomRole::None), reason)
+                self.set_role(changes, author, room, *user, RoomRole::None, reason)
             }
-            RoomAction::SetVoice { user, on } => {
-                self.set_voice(changes, author, room, (*user, *on))
-            }
+            RoomAction::SetVoice { user, on } => self.set_voice(changes, author, room, *user, *on),
             RoomAction::SetNotify(notify) => {
                 let user = author.user.ok_or(Refusal::NotMember)?;
                 let known = self.visible_room(author, room)?;
@@ -120,7 +118,9 @@ impl State {
         &mut self,
         changes: &mut Changes,
         author: Author,
-        (name, topic, private): (&str, &str, bool),
+        name: &str,
+        topic: &str,
+        private: bool,
     ) -> Result<(), Refusal> {
         let name = local_room_name(name)?;
         check_topic(topic)?;
@@ -135,10 +135,10 @@ impl State {
         }
         self.check_new_room(author.user, &name, private)?;
         self.release_former_name(changes, &name);
-        let creator = author.user.filter(|_| self.guards_rooms());
+        let creator = if self.guards_rooms() { author.user } else { None };
         let empty = self.empty_room(changes, creator);
         let id = empty.id;
-        let first = empty.last_seq + 1;
+        let first = empty.last_seq.next();
         self.add_room(Room {
             name: Some(name),
             created_by: author.change,
@@ -147,16 +147,25 @@ impl State {
             private,
             shared_from: (!private).then_some(first),
             created_at_ms: self.stamp(author).map_or(0, |(_, at_ms)| at_ms),
-            topic_set: self.stamp(author).filter(|_| !topic.is_empty()),
+            topic_set: if topic.is_empty() { None } else { self.stamp(author) },
             ..empty
         });
         changes.rooms.insert(id);
         if let Some(user) = author.user {
-            let role = RoomRole::Owner;
-            let last = first - 1;
-            let owner = RoomMember { room: id, user, role, ..Default::default() };
-            let owner = RoomMember { delivered: last, read: last, notes_read: last, ..owner };
-            self.put_member(changes, RoomMember { since: first, visible_from: first, ..owner });
+            let last = first.previous();
+            let owner = RoomMember {
+                room: id,
+                user,
+                role: RoomRole::Owner,
+                since: first,
+                visible_from: first,
+                delivered: last,
+                read: last,
+                // The earlier history has only notes.
+                notes_read: last.since(Seq::ZERO),
+                ..RoomMember::default()
+            };
+            self.put_member(changes, owner);
         }
         self.add_note(changes, author, id, &Note::Created);
         changes.events.push(Event::RoomChanged { room: id });
@@ -268,7 +277,8 @@ impl State {
             }
             _ => {}
         }
-        let stamp = self.stamp(author).filter(|_| matches!(setting, RoomSetting::Topic(_)));
+        let stamp =
+            if matches!(setting, RoomSetting::Topic(_)) { self.stamp(author) } else { None };
         let notes = self.edit_room(changes, id, |row| {
             row.version += 1;
             row.topic_set = stamp.or(row.topic_set);
@@ -286,7 +296,7 @@ impl State {
         let is_own = |row: &&Room| row.private && row.name.is_some() && row.original.is_none();
         let missing = |row: &Room| match row.shared_from {
             // Only a public room shares its first note, so this one was made private later.
-            Some(1) => Some((row.id, RoomSetting::Private(true))),
+            Some(Seq::FIRST) => Some((row.id, RoomSetting::Private(true))),
             _ => row.default.then_some((row.id, RoomSetting::Default(false))),
         };
         let open = self.rooms.values().map(|room| &*room.row).filter(is_own).filter_map(missing);
@@ -332,17 +342,17 @@ impl State {
     ) {
         let Some(room) = self.rooms.get(&id) else { return };
         let cluster = self.meta.cluster;
-        let first_seq = room.row.last_seq + 1;
+        let first_seq = room.row.last_seq.next();
         let run = Run {
             conversation: id,
-            first_seq,
+            first_seq: first_seq.0,
             at_ms: self.meta.last_at_ms,
             sender: author.user.unwrap_or(UserId { cluster, number: 0 }),
             sender_name: author.user.map_or_else(String::new, |user| self.name_of(user)),
             origin: cluster,
             device: self.note_device(id),
             group: Group::MAX,
-            first_number: first_seq,
+            first_number: first_seq.0,
             bodies: vec![body],
         };
         self.append_to_room(changes, run);
@@ -350,8 +360,8 @@ impl State {
 
     /// The pseudo-device in the message IDs of a room's notes.
     pub(super) fn note_device(&self, room: ConversationId) -> DeviceId {
-        let place = (u128::from(room.0) << 64) | u128::from(self.meta.generation);
-        DeviceId(place.to_be_bytes())
+        let id = (u128::from(room.0) << 64) | u128::from(self.meta.generation);
+        DeviceId(id.to_be_bytes())
     }
 }
 
@@ -389,7 +399,7 @@ pub(super) fn set(row: &mut Room, setting: &RoomSetting, is_guarded: bool) -> Ve
             row.former_names.drain(..row.former_names.len().saturating_sub(limits::FORMER_NAMES));
         }
         RoomSetting::Topic(topic) if is_guarded => {
-            row.topic_seq = if topic.is_empty() { 0 } else { row.last_seq + 1 };
+            row.topic_seq = if topic.is_empty() { Seq::ZERO } else { row.last_seq.next() };
         }
         RoomSetting::Private(on) if is_guarded => {
             set_one(row, &RoomSetting::SharedHistory(!on));
@@ -421,7 +431,7 @@ fn set_one(row: &mut Room, setting: &RoomSetting) -> Note {
         }
         RoomSetting::SharedHistory(on) => {
             // Earlier messages stay hidden: they were meant for the members at that time.
-            row.shared_from = on.then_some(row.last_seq + 1);
+            row.shared_from = on.then_some(row.last_seq.next());
             switch("shared-history", *on)
         }
         RoomSetting::Default(on) => {

@@ -8,14 +8,14 @@ use super::event::{Event, Outcome};
 use super::exports::parts;
 use super::ids::{ChangeId, ConversationId, DeviceId, Group, UserId};
 use super::imports::{LAST_NUMBER, Rejected};
-use super::link::{Link, LinkNumber, RoomNews, SharedSettings};
+use super::link::{Link, LinkNumber, RoomUpdate, SharedSettings};
 use super::membership::check;
 use super::message::{Body, KIND_NOTE, Run};
 use super::name::{FullName, RoomName};
 use super::note::Note;
 use super::refusal::Refusal;
 use super::room_changes::{Author, check_topic};
-use super::sends::fits;
+use super::sends::{Batch, fits};
 use super::state::{ADMIN_FORMAT, SAFEGUARDS_FORMAT, State};
 use super::write::{OriginalRoom, Room, RoomMember, RoomRole, Sent, Unplaced};
 use crate::limits;
@@ -59,7 +59,7 @@ impl State {
             self.remove_unconfirmed(changes, id);
         }
         let room = self.rooms.get_mut(&id).ok_or(Rejected)?;
-        let next = room.row.last_seq + 1;
+        let next = room.row.last_seq.next();
         let row = &mut room.row;
         row.topic.clone_from(&received.topic);
         row.private = !received.is_open;
@@ -114,6 +114,15 @@ impl State {
         Ok(id)
     }
 
+    /// The copy of the room that has the ID `original` in another cluster.
+    pub(super) fn copy_of(
+        &self,
+        number: LinkNumber,
+        original: ConversationId,
+    ) -> Result<ConversationId, Rejected> {
+        self.copies.get(&(number, original)).copied().ok_or(Rejected)
+    }
+
     /// The copies of a cluster's rooms.
     fn copies_of(&self, number: LinkNumber) -> Vec<ConversationId> {
         let all = (number, ConversationId(0))..=(number, ConversationId(u64::MAX));
@@ -155,7 +164,7 @@ impl State {
         original: ConversationId,
         members: u64,
     ) -> Result<ConversationId, Rejected> {
-        let id = *self.copies.get(&(number, original)).ok_or(Rejected)?;
+        let id = self.copy_of(number, original)?;
         let room = self.rooms.get_mut(&id).filter(|room| room.row.name.is_some());
         let original = room.and_then(|room| room.row.original.as_mut()).ok_or(Rejected)?;
         if original.members != members {
@@ -189,7 +198,7 @@ impl State {
             // messages and imported them again.
             return Ok(());
         }
-        let first_seq = self.rooms.get(&id).ok_or(Rejected)?.row.last_seq + 1;
+        let first_seq = self.rooms.get(&id).ok_or(Rejected)?.row.last_seq.next().0;
         let alias = self.links.get(&number).map_or_else(String::new, |link| link.alias.clone());
         let mut run = Run {
             conversation: id,
@@ -206,10 +215,12 @@ impl State {
         };
         if !is_own && !self.keeps_id(changes, number, at_ms, received) {
             // No device here has such an ID, so it is unique.
-            (run.origin, run.device) = (self.meta.cluster, self.note_device(id));
-            (run.group, run.first_number) = (Group::MAX, first_seq);
+            run.origin = self.meta.cluster;
+            run.device = self.note_device(id);
+            run.group = Group::MAX;
+            run.first_number = first_seq;
         }
-        self.refer_to_copied_notes(&mut run, received.first_seq);
+        self.refer_to_copied_notes(&mut run, received.first());
         self.append_to_room(changes, run);
         Ok(())
     }
@@ -278,12 +289,13 @@ impl State {
     pub(super) fn copy_role(
         &mut self,
         changes: &mut Changes,
-        (number, original): (LinkNumber, ConversationId),
+        number: LinkNumber,
+        original: ConversationId,
         user: UserId,
         role: RoomRole,
         answers: ChangeId,
     ) -> Result<(), Rejected> {
-        let id = *self.copies.get(&(number, original)).ok_or(Rejected)?;
+        let id = self.copy_of(number, original)?;
         let room = self.rooms.get(&id).filter(|room| room.row.name.is_some()).ok_or(Rejected)?;
         let is_answer = answers != ChangeId::default();
         // The owner may add a local user only in answer to their join.
@@ -321,7 +333,8 @@ impl State {
         changes: &mut Changes,
         author: Author,
         id: ConversationId,
-        (user, role): (UserId, RoomRole),
+        user: UserId,
+        role: RoomRole,
     ) -> Result<(), Refusal> {
         let room = self.rooms.get(&id).ok_or(Refusal::NoSuchConversation)?;
         let original = room.row.original.ok_or(Refusal::NoSuchConversation)?;
@@ -348,24 +361,18 @@ impl State {
         } else {
             self.change_member(changes, id, user, role)?;
         }
-        self.note_change(id, user, author.change);
+        self.record_change(id, user, author.change);
         let name = self.name_of(user);
         let change = author.change;
-        let news = RoomNews::Moved { user, name, joins, change };
-        self.export_news(changes, (original.link, original.id), news);
+        let update = RoomUpdate::Moved { user, name, joins, change };
+        self.export_update(changes, original.link, original.id, update);
         Ok(())
     }
 
     /// Accepts messages for a room of another cluster, and exports them to it. Returns how many
     /// have an outcome.
-    pub(super) fn forward(
-        &mut self,
-        changes: &mut Changes,
-        send: &Send,
-        (at_ms, sender, first_number): (u64, UserId, u64),
-        room: ConversationId,
-        bodies: &[Body],
-    ) -> u64 {
+    pub(super) fn forward(&mut self, changes: &mut Changes, send: &Send, batch: Batch<'_>) -> u64 {
+        let Batch { conversation: room, at_ms, sender, first_number, bodies } = batch;
         let device = send.device;
         let group = send.group;
         let count = bodies.len() as u64;
@@ -381,7 +388,7 @@ impl State {
         self.advance_sent(send, first_number + count - 1, &[]);
         let run = Run {
             conversation: original.id,
-            first_seq: last_seq + 1,
+            first_seq: last_seq.next().0,
             at_ms,
             sender,
             sender_name: self.name_of(sender),
@@ -392,7 +399,7 @@ impl State {
             bodies: bodies.to_vec(),
         };
         for run in parts(&run) {
-            self.export_news(changes, (original.link, original.id), RoomNews::Written(run));
+            self.export_update(changes, original.link, original.id, RoomUpdate::Written(run));
         }
         let outcome = Outcome::Accepted { conversation: room, at_ms };
         changes.events.push(Event::Outcome { device, group, first_number, count, outcome });
@@ -411,26 +418,34 @@ impl State {
         taken.is_some()
     }
 
-    /// Records that the owner has refused messages, and notifies their device.
+    /// Records that the owner has refused messages, and notifies their device. False if they were
+    /// not pending.
     pub(super) fn refuse_unplaced(
         &mut self,
         changes: &mut Changes,
-        (number, original): (LinkNumber, ConversationId),
+        id: ConversationId,
         device: DeviceId,
-        (first_number, count): (u64, u64),
+        first_number: u64,
+        count: u64,
         refusal: Refusal,
-    ) -> Result<(), Rejected> {
-        let id = *self.copies.get(&(number, original)).ok_or(Rejected)?;
+    ) -> bool {
         let sent = self.devices.get_mut(&device).and_then(|known| known.sent.get_mut(&0));
-        if sent.is_some_and(|sent| sent.refuse_unplaced(id, (first_number, count), refusal)) {
+        let was_pending =
+            sent.is_some_and(|sent| sent.refuse_unplaced(id, first_number, count, refusal));
+        if was_pending {
             changes.sent.insert((device, 0));
             changes.events.push(Event::Unplaced { device, first_number, count, refusal });
-            let is_counted = self.meta.format >= SAFEGUARDS_FORMAT;
-            if let Some(link) = self.links.get_mut(&number).filter(|_| is_counted) {
-                link.refused = link.refused.saturating_add(count);
-            }
         }
-        Ok(())
+        was_pending
+    }
+
+    /// Counts messages of local users that another cluster has refused.
+    pub(super) fn count_refused(&mut self, number: LinkNumber, count: u64) {
+        if self.meta.format >= SAFEGUARDS_FORMAT
+            && let Some(link) = self.links.get_mut(&number)
+        {
+            link.refused = link.refused.saturating_add(count);
+        }
     }
 }
 
@@ -477,7 +492,8 @@ impl Sent {
     fn refuse_unplaced(
         &mut self,
         room: ConversationId,
-        (first_number, count): (u64, u64),
+        first_number: u64,
+        count: u64,
         refusal: Refusal,
     ) -> bool {
         let Some(taken) = self.take_unplaced(room, first_number, count) else { return false };

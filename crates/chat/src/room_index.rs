@@ -1,90 +1,12 @@
-//! Indexes and counts that are derived from the rows of rooms and members, so that no command has
-//! to visit all rooms.
+//! Changes the rows of rooms and members, and keeps their indexes up to date.
 
 use super::changes::Changes;
-use super::ids::{ConversationId, UserId};
+use super::ids::ConversationId;
+use super::indexes::Step;
 use super::link::LinkNumber;
-use super::name::RoomName;
 use super::rooms::RoomState;
 use super::state::State;
 use super::write::{Room, RoomMember, RoomRole};
-use std::collections::{BTreeMap, BTreeSet};
-
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct RoomIndex {
-    /// See [`Room::former_names`].
-    pub former_names: BTreeMap<RoomName, ConversationId>,
-    /// Rooms that have not ended, by their creator.
-    pub created: Counts<UserId>,
-    /// Rooms that have ended, by their creator and the time of their creation.
-    pub ended: BTreeSet<(UserId, u64, ConversationId)>,
-    pub ended_counts: Counts<UserId>,
-    /// This cluster's rooms of which another cluster has a copy.
-    pub shared: BTreeSet<(LinkNumber, ConversationId)>,
-    /// Copies of each cluster's rooms.
-    pub copies: Counts<LinkNumber>,
-    /// Those among them that have not ended.
-    pub open_copies: Counts<LinkNumber>,
-    /// Rows of members in all rooms.
-    pub rows: usize,
-    /// Those among them that are in ended rooms.
-    pub ended_rows: usize,
-    /// Rows by [`RoomMember::added_by`].
-    pub added: Counts<u32>,
-}
-
-/// Has no entries for 0, so that equal counts are equal values.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Counts<K>(BTreeMap<K, usize>);
-
-impl<K> Default for Counts<K> {
-    fn default() -> Self {
-        Self(BTreeMap::new())
-    }
-}
-
-impl<K: Copy + Ord> Counts<K> {
-    pub(super) fn of(&self, key: K) -> usize {
-        self.0.get(&key).copied().unwrap_or(0)
-    }
-
-    fn count(&mut self, key: K, step: Step) {
-        match step.count(self.of(key), 1) {
-            0 => self.0.remove(&key),
-            count => self.0.insert(key, count),
-        };
-    }
-}
-
-/// A row is taken out of the indexes before it changes, and added again afterwards.
-#[derive(Clone, Copy)]
-pub(super) enum Step {
-    Add,
-    Remove,
-}
-
-impl Step {
-    pub(super) const fn count(self, before: usize, by: usize) -> usize {
-        match self {
-            Self::Add => before.saturating_add(by),
-            Self::Remove => before.saturating_sub(by),
-        }
-    }
-
-    pub(super) fn set<T: Ord>(self, set: &mut BTreeSet<T>, item: T) {
-        match self {
-            Self::Add => set.insert(item),
-            Self::Remove => set.remove(&item),
-        };
-    }
-
-    fn map<K: Ord, V>(self, map: &mut BTreeMap<K, V>, key: K, value: V) {
-        match self {
-            Self::Add => map.insert(key, value),
-            Self::Remove => map.remove(&key),
-        };
-    }
-}
 
 impl State {
     /// Adds a room without its members, or replaces its row.

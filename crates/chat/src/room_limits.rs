@@ -87,7 +87,7 @@ impl State {
         if created >= limits::USER_ROOMS { Err(Obstacle::UserRooms) } else { Ok(()) }
     }
 
-    /// The ended room whose place a user's next room takes. Rows are never removed, so a user who
+    /// The ended room that a user's next room replaces. Rows are never removed, so a user who
     /// creates and leaves rooms would otherwise fill the servers' memory.
     pub(super) fn room_to_replace(&self, user: UserId) -> Option<ConversationId> {
         if self.room_index.ended_counts.of(user) < limits::USER_ENDED_ROOMS {

@@ -3,7 +3,7 @@
 
 use super::changes::Changes;
 use super::command::RoomSetting;
-use super::ids::{ChangeId, ConversationId, UserId};
+use super::ids::{ChangeId, ConversationId, Seq, UserId};
 use super::link::Link;
 use super::mentions::Mentions;
 use super::message::{Body, KIND_DELETION, KIND_NOTE, Run};
@@ -58,17 +58,18 @@ impl State {
         }
         let last_seq = room.row.last_seq;
         let notes = room.row.notes;
-        if let Some(member) = room.member_mut(sender).filter(|_| has_read) {
-            (member.read, member.notes_read) = (last_seq, notes);
+        if has_read && let Some(member) = room.member_mut(sender) {
+            member.read = last_seq;
+            member.notes_read = notes;
             member.delivered = member.delivered.max(last_seq);
             member.mentions = Box::default();
             changes.room_members.insert((id, sender));
         }
         changes.rooms.insert(id);
         changes.index.push(SentIndex::of(&run));
-        for (seq, body) in (run.first_seq..).zip(&run.bodies) {
+        for (seq, body) in run.messages() {
             let mentions = Mentions::in_body(body);
-            self.mention(changes, id, (sender, seq), &mentions);
+            self.mention(changes, id, sender, seq, &mentions);
         }
         self.export_posted(changes, &run);
         let deletes_topic = self.deletes_topic(&run);
@@ -84,7 +85,9 @@ impl State {
         let deletions = run.bodies.iter().filter(|body| body.kind == KIND_DELETION);
         deletions.filter_map(|body| body.refers_to).any(|note| {
             self.is_deletable_note(run.conversation, note)
-                && self.room(run.conversation).is_some_and(|room| room.row.topic_seq == note.number)
+                && self
+                    .room(run.conversation)
+                    .is_some_and(|room| room.row.topic_seq == Seq(note.number))
         })
     }
 
@@ -92,7 +95,8 @@ impl State {
         &mut self,
         changes: &mut Changes,
         id: ConversationId,
-        (sender, seq): (UserId, u64),
+        sender: UserId,
+        seq: Seq,
         mentions: &Mentions,
     ) {
         let is_local = self.is_local(sender);
@@ -118,7 +122,7 @@ impl State {
 }
 
 /// Appends a seq, and forgets the oldest ones beyond `most`.
-fn remember(seqs: &mut Vec<u64>, seq: u64, most: usize) {
+fn remember(seqs: &mut Vec<Seq>, seq: Seq, most: usize) {
     seqs.push(seq);
     let extra = seqs.len().saturating_sub(most);
     seqs.drain(..extra);

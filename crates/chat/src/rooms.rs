@@ -1,7 +1,7 @@
 //! Rooms: conversations with a name and changing members. Counts of unread messages and mentions
 //! are part of the state, so every server and device shows the same ones.
 
-use super::ids::{ConversationId, UserId};
+use super::ids::{ConversationId, Seq, UserId};
 use super::write::{Room, RoomMember, RoomRole};
 use crate::limits;
 use std::sync::Arc;
@@ -28,8 +28,8 @@ impl RoomState {
     /// A user's row, even if they have left or are only invited.
     #[must_use]
     pub fn member(&self, user: UserId) -> Option<&RoomMember> {
-        let place = self.members.binary_search_by_key(&user, |member| member.user).ok()?;
-        self.members.get(place)
+        let index = self.members.binary_search_by_key(&user, |member| member.user).ok()?;
+        self.members.get(index)
     }
 
     /// The row of a user who is in the room now.
@@ -72,13 +72,13 @@ impl RoomState {
     /// Messages that a member has not read. Notes about the room do not count.
     #[must_use]
     pub fn unread(&self, member: &RoomMember) -> u64 {
-        let read = member.read.max(member.visible_from.saturating_sub(1));
+        let read = member.read.max(member.visible_from.previous());
         let space = &self.row.space;
         let (read, notes_read) = match read < space.removed_upto {
             true => (space.removed_upto, space.removed_notes),
             false => (read, member.notes_read),
         };
-        let messages = self.row.last_seq.saturating_sub(read);
+        let messages = self.row.last_seq.since(read);
         messages.saturating_sub(self.row.notes.saturating_sub(notes_read))
     }
 
@@ -86,7 +86,7 @@ impl RoomState {
     #[must_use]
     pub fn mentions(&self, member: &RoomMember) -> u64 {
         let read = member.read.max(self.row.space.removed_upto);
-        let unread = |seq: &&u64| **seq > read && **seq >= member.visible_from;
+        let unread = |seq: &&Seq| **seq > read && **seq >= member.visible_from;
         let own = member.mentions.iter().filter(unread);
         let of_all = self.row.all_mentions.iter().filter(unread);
         let of_all = of_all.filter(|seq| !member.mentions.contains(seq));
@@ -96,11 +96,11 @@ impl RoomState {
     /// Number of notes up to this seq. An overestimate if the row does not remember all later
     /// notes, which happens only if there are many later messages, too.
     #[must_use]
-    pub(crate) fn notes_upto(&self, seq: u64) -> u64 {
-        let later = |notes: &[u64]| {
-            let begin = notes.first().map_or(0, |first| (*first).max(seq.saturating_add(1)));
-            let end = notes.get(1).copied().unwrap_or(self.row.last_seq + 1);
-            end.saturating_sub(begin)
+    pub(crate) fn notes_upto(&self, seq: Seq) -> u64 {
+        let later = |notes: &[Seq]| {
+            let begin = notes.first().map_or(Seq::ZERO, |first| (*first).max(seq.next()));
+            let end = notes.get(1).copied().unwrap_or(self.row.last_seq.next());
+            end.since(begin)
         };
         let later: u64 = self.row.recent_notes.chunks(2).map(later).sum();
         self.row.notes.saturating_sub(later)
@@ -127,21 +127,21 @@ impl RoomState {
         self.owners += usize::from(row.role == RoomRole::Owner);
         self.owners -= usize::from(self.role(user) == RoomRole::Owner);
         match self.members.binary_search_by_key(&user, |member| member.user) {
-            Ok(place) => self.members[place] = row,
-            Err(place) => insert(&mut self.members, place, row),
+            Ok(index) => self.members[index] = row,
+            Err(index) => insert(&mut self.members, index, row),
         }
         match (self.present.binary_search(&user), is_present) {
-            (Ok(place), false) => {
-                Arc::make_mut(&mut self.present).remove(place);
+            (Ok(index), false) => {
+                Arc::make_mut(&mut self.present).remove(index);
             }
-            (Err(place), true) => insert(Arc::make_mut(&mut self.present), place, user),
+            (Err(index), true) => insert(Arc::make_mut(&mut self.present), index, user),
             _ => {}
         }
     }
 
     pub(super) fn member_mut(&mut self, user: UserId) -> Option<&mut RoomMember> {
-        let place = self.members.binary_search_by_key(&user, |member| member.user).ok()?;
-        self.members.get_mut(place)
+        let index = self.members.binary_search_by_key(&user, |member| member.user).ok()?;
+        self.members.get_mut(index)
     }
 
     /// The member who takes over if the room has no owner: the moderator who joined first, else the
@@ -177,9 +177,9 @@ impl ListedRoom<'_> {
 
 /// Inserts an item without doubling the list's capacity: all rooms together can have a million
 /// members.
-fn insert<T>(list: &mut Vec<T>, place: usize, item: T) {
+fn insert<T>(list: &mut Vec<T>, index: usize, item: T) {
     if list.len() == list.capacity() {
         list.reserve_exact(list.len() / 16 + 1);
     }
-    list.insert(place, item);
+    list.insert(index, item);
 }

@@ -1,26 +1,27 @@
-//! Random logs for tests, here and in `wire`. The same seed gives the same log.
+//! Random logs for the tests of all crates. The same seed gives the same log.
+
+#![allow(clippy::expect_used, reason = "only tests use this")]
 
 pub(crate) mod accounts;
-pub(crate) mod links;
+pub mod arbitrary;
+pub mod links;
 pub mod rooms;
+mod values;
+
+pub use values::{CLUSTER, device, referring, user};
 
 use super::command::{
-    AddDevice, Advance, Attach, Command, Register, RemoveDevice, Send, SessionRef, SetPassword,
-    Target,
+    AddDevice, Advance, Attach, Command, Register, RemoveDevice, Send, SetPassword, Target,
 };
-use super::ids::{ChangeId, ClusterId, ConversationId, DeviceId, LoginId, MessageId, UserId};
-use super::message::{Body, KIND_NOTE, KIND_TEXT};
+use super::ids::{ChangeId, LoginId, Seq};
 use super::state::{FORMAT, State};
 use super::write::{Invitation, Registration};
-use crate::limits;
 use bytes::Bytes;
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
 use rand::{Rng, SeedableRng};
 use std::io::Write as _;
-
-/// The cluster of every log.
-pub const CLUSTER: ClusterId = ClusterId([0xc1; 16]);
+use values::{body, conversation, session};
 
 /// A log entry: the leader's time and the commands.
 pub type Entry = (u64, Vec<Command>);
@@ -83,16 +84,6 @@ pub fn log(rng: &mut StdRng, entries: usize) -> Vec<Entry> {
     log
 }
 
-/// One of a few devices, so that commands often share one.
-pub fn device(number: u8) -> DeviceId {
-    DeviceId([number; 16])
-}
-
-/// One of a few users.
-pub fn user(number: u64) -> UserId {
-    UserId { cluster: CLUSTER, number }
-}
-
 fn command(rng: &mut StdRng, state: &State) -> Command {
     match rng.random_range(0..55) {
         0..3 => Command::Register(register(rng)),
@@ -142,13 +133,6 @@ fn command(rng: &mut StdRng, state: &State) -> Command {
     }
 }
 
-/// Mostly the current session of a device.
-fn session(rng: &mut StdRng, state: &State) -> SessionRef {
-    let device = device(rng.random_range(0..9));
-    let epoch = state.device(device).map_or(0, |known| known.row.epoch);
-    SessionRef { device, epoch: if rng.random_bool(0.8) { epoch } else { rng.random_range(0..4) } }
-}
-
 fn attach(rng: &mut StdRng, state: &State) -> Attach {
     let device = device(rng.random_range(0..9));
     let epoch = state.device(device).map_or(0, |known| known.row.epoch);
@@ -175,18 +159,13 @@ fn register(rng: &mut StdRng) -> Register {
 
 fn advance(rng: &mut StdRng, state: &State) -> Advance {
     let conversation = conversation(rng, state);
-    let last = state.last_seq(conversation).unwrap_or(3);
+    let last = state.last_seq(conversation).map_or(3, |last| last.0);
     Advance {
         user: links::anyone(rng),
         conversation,
-        delivered: rng.random_range(0..last + 3),
-        read: rng.random_range(0..last + 3),
+        delivered: Seq(rng.random_range(0..last + 3)),
+        read: Seq(rng.random_range(0..last + 3)),
     }
-}
-
-fn conversation(rng: &mut StdRng, state: &State) -> ConversationId {
-    let known = state.meta().last_conversation;
-    ConversationId::new(0, rng.random_range(0..known + 2))
 }
 
 fn send(rng: &mut StdRng, state: &State) -> Send {
@@ -210,35 +189,4 @@ fn send(rng: &mut StdRng, state: &State) -> Send {
     let epoch = state.device(device).map_or(0, |known| known.row.epoch);
     let epoch = if rng.random_bool(0.8) { epoch } else { rng.random_range(0..=epoch + 1) };
     Send { device, epoch, group, first_number, confirmed, to, bodies }
-}
-
-/// A reply to one of a few messages, or a change of it.
-pub(crate) fn referring(rng: &mut StdRng, text: &str) -> Body {
-    let device = device(rng.random_range(0..8));
-    let number = rng.random_range(1..15);
-    let id = MessageId { origin: CLUSTER, device, group: 0, number };
-    match rng.random_range(0..5) {
-        0 => Body::reply(text, id),
-        1 => Body::edit(text, id),
-        2 => Body::reaction(text, id),
-        _ => Body::deletion(id),
-    }
-}
-
-fn body(rng: &mut StdRng) -> Body {
-    if rng.random_bool(0.2) {
-        return referring(rng, "@alice look");
-    }
-    let data = match rng.random_range(0..40) {
-        0 => Vec::new(),
-        1 => vec![b'x'; limits::BODY_BYTES + 1],
-        2..12 => {
-            let texts = ["@alice look", "bob: look", "@carol, @dave.", "@all", "erin@example.org"];
-            texts[rng.random_range(0..texts.len())].into()
-        }
-        _ => vec![b'x'; rng.random_range(1..20)],
-    };
-    // Clients may send anything, also what looks like a note.
-    let kind = if rng.random_bool(0.03) { KIND_NOTE } else { KIND_TEXT };
-    Body { kind, data: data.into(), refers_to: None }
 }

@@ -76,22 +76,22 @@ impl Pattern {
         self.words.first().map(|word| word.folded.as_str())
     }
 
-    /// Whether a text contains all words. `space` is a scratch buffer; reuse it for the next text.
+    /// Whether a text contains all words. `scratch` is a scratch buffer; reuse it for the next text.
     #[must_use]
-    pub fn matches(&self, text: &[u8], space: &mut String) -> bool {
+    pub fn matches(&self, text: &[u8], scratch: &mut String) -> bool {
         if self.words.is_empty() {
             return true;
         }
-        space.clear();
+        scratch.clear();
         match std::str::from_utf8(text) {
             Ok(text) if text.is_ascii() => {
-                space.push_str(text);
-                space.make_ascii_lowercase();
+                scratch.push_str(text);
+                scratch.make_ascii_lowercase();
             }
-            Ok(text) => fold(text, space),
-            Err(_) => fold(&String::from_utf8_lossy(text), space),
+            Ok(text) => fold(text, scratch),
+            Err(_) => fold(&String::from_utf8_lossy(text), scratch),
         }
-        self.words.iter().all(|word| word.finder.find(space.as_bytes()).is_some())
+        self.words.iter().all(|word| word.finder.find(scratch.as_bytes()).is_some())
     }
 
     /// The byte range of the first match in a text.
@@ -145,7 +145,8 @@ fn add_parts(out: &mut String, c: char) {
 /// character, because they form a different letter rather than an accent.
 fn add(out: &mut String, c: char) {
     let joins = matches!(c, '\u{3099}' | '\u{309a}' | '\u{1161}'..='\u{11c2}');
-    if let Some(before) = out.chars().next_back().filter(|_| joins)
+    if joins
+        && let Some(before) = out.chars().next_back()
         && let Some(whole) = compose(before, c)
     {
         out.pop();
@@ -240,16 +241,16 @@ mod tests {
 
     #[test]
     fn match_offsets_refer_to_the_original_text() {
-        let place =
+        let found =
             |words: &[&str], text: &str| pattern(words).find(text).map(|at| text[at].to_owned());
-        assert_eq!(place(&["resume"], "x Ré\u{301}sumé y").as_deref(), Some("Ré\u{301}sumé"));
-        assert_eq!(place(&["b", "a"], "c a b").as_deref(), Some("a"), "the first one");
-        assert_eq!(place(&["ss"], "Straße").as_deref(), Some("ß"));
-        assert_eq!(place(&["x"], "Straße"), None);
+        assert_eq!(found(&["resume"], "x Ré\u{301}sumé y").as_deref(), Some("Ré\u{301}sumé"));
+        assert_eq!(found(&["b", "a"], "c a b").as_deref(), Some("a"), "the first one");
+        assert_eq!(found(&["ss"], "Straße").as_deref(), Some("ß"));
+        assert_eq!(found(&["x"], "Straße"), None);
     }
 
     /// A text of letters that differ in case, accents and width, with the plain form of each.
-    fn text(rng: &mut StdRng, most: usize) -> Vec<(&'static str, char)> {
+    fn letters(rng: &mut StdRng, most: usize) -> Vec<(&'static str, char)> {
         const LETTERS: [(&str, char); 12] = [
             ("a", 'a'),
             ("A", 'a'),
@@ -273,20 +274,25 @@ mod tests {
 
     #[test]
     fn texts_are_matched_as_letter_by_letter() {
-        let mut space = String::new();
+        let mut scratch = String::new();
         let mut found = 0;
         seeds(3_000, |rng| {
-            let (text, word) = (text(rng, 30), text(rng, 3));
+            let text = letters(rng, 30);
+            let word = letters(rng, 3);
             let plain = |letters: &[(&str, char)]| letters.iter().map(|l| l.1).collect::<Vec<_>>();
             let spelled =
                 |letters: &[(&str, char)]| letters.iter().map(|l| l.0).collect::<String>();
             let letters = plain(&text);
-            let wanted = plain(&word);
-            let expected = letters.windows(wanted.len()).any(|part| part == wanted);
+            let needle = plain(&word);
+            let expected = letters.windows(needle.len()).any(|part| part == needle);
             let text = spelled(&text);
             let word = spelled(&word);
             let pattern = pattern(&[&word]);
-            assert_eq!(pattern.matches(text.as_bytes(), &mut space), expected, "{word} in {text}");
+            assert_eq!(
+                pattern.matches(text.as_bytes(), &mut scratch),
+                expected,
+                "{word} in {text}"
+            );
             assert_eq!(pattern.find(&text).is_some(), expected, "{word} in {text}");
             found += u32::from(expected);
         });

@@ -26,7 +26,10 @@ pub fn password_devices(user: &User) -> impl Iterator<Item = DeviceId> {
 impl State {
     /// Like [`Self::skip_lost_numbers`], for a device that has logged in, if it is an IRC client.
     pub(super) fn skip_lost_numbers_of_irc(&mut self, changes: &mut Changes, device: DeviceId) {
-        let Some(known) = self.device(device).filter(|_| self.meta.began_ms > 0) else { return };
+        if self.meta.began_ms == 0 {
+            return;
+        }
+        let Some(known) = self.device(device) else { return };
         let is_of_password = |user| password_devices(user).any(|id| id == device);
         if known.row.token.is_some() || self.user(known.row.user).is_some_and(is_of_password) {
             self.skip_lost_numbers(changes, device);
@@ -39,8 +42,10 @@ impl State {
         let least = self.meta.began_ms;
         let group = 0;
         let last = self.sent(device, group).map_or(0, |sent| sent.last_number);
-        let must_skip = self.meta.format >= SAFEGUARDS_FORMAT && last < least;
-        let Some(known) = self.devices.get_mut(&device).filter(|_| must_skip) else { return };
+        if self.meta.format < SAFEGUARDS_FORMAT || last >= least {
+            return;
+        }
+        let Some(known) = self.devices.get_mut(&device) else { return };
         known.sent.entry(group).or_insert(Sent { device, ..Sent::default() }).last_number = least;
         changes.sent.insert((device, group));
     }

@@ -11,11 +11,21 @@ use super::link::Link;
 use super::message::{Body, KIND_DELETION, KIND_NOTE, Run};
 use super::refusal::Refusal;
 use super::state::{ROOMS_FORMAT, State};
-use super::write::{Conversation, Sent, SentIndex};
+use super::write::{Conversation, MarkerPair, Sent, SentIndex};
 use crate::limits;
 
 /// The only valid group. Accepting others would let a device grow its state without bound.
 const ONLY_GROUP: Group = 0;
+
+/// Consecutive messages of a `Send` that have passed the checks.
+#[derive(Clone, Copy)]
+pub(super) struct Batch<'a> {
+    pub conversation: ConversationId,
+    pub at_ms: u64,
+    pub sender: UserId,
+    pub first_number: u64,
+    pub bodies: &'a [Body],
+}
 
 impl State {
     pub(super) fn send(&mut self, changes: &mut Changes, at_ms: u64, send: &Send) {
@@ -73,17 +83,13 @@ impl State {
         let results: Vec<_> = (number..).zip(bodies).map(check).collect();
         let mut rest = bodies;
         for same in results.chunk_by(|a, b| a == b) {
-            let (batch, later) = rest.split_at(same.len());
+            let (bodies, later) = rest.split_at(same.len());
             rest = later;
-            let count = batch.len() as u64;
+            let count = bodies.len() as u64;
             let done = match same[0] {
-                Ok(copy) if self.is_copy(copy) => {
-                    self.forward(changes, send, (at_ms, sender, number), copy, batch)
-                }
                 Ok(conversation) => {
-                    let id = (at_ms, sender, number);
-                    self.commit(changes, send, id, conversation, batch);
-                    count
+                    let batch = Batch { conversation, at_ms, sender, first_number: number, bodies };
+                    self.post_batch(changes, send, batch)
                 }
                 Err(refusal) => self.refuse(changes, send, number, count, refusal),
             };
@@ -104,21 +110,33 @@ impl State {
         bodies: &[Body],
     ) {
         self.skip_lost_numbers(changes, device);
-        let Some(known) = self.devices.get_mut(&device).filter(|_| !bodies.is_empty()) else {
+        if bodies.is_empty() {
             return;
-        };
+        }
+        let Some(known) = self.devices.get_mut(&device) else { return };
         let group = ONLY_GROUP;
         let to = Target::Conversation(id);
         let sent = known.sent.entry(group).or_insert(Sent { device, group, ..Sent::default() });
         let first_number = sent.last_number.saturating_add(1);
         changes.sent.insert((device, group));
-        let from = (self.meta.last_at_ms, known.row.user, first_number);
+        let batch = Batch {
+            conversation: id,
+            at_ms: self.meta.last_at_ms,
+            sender: known.row.user,
+            first_number,
+            bodies,
+        };
         let send = Send { device, epoch: 0, group, first_number, confirmed: 0, to, bodies: vec![] };
-        if self.is_copy(id) {
-            self.forward(changes, &send, from, id, bodies);
-        } else {
-            self.commit(changes, &send, from, id, bodies);
+        self.post_batch(changes, &send, batch);
+    }
+
+    /// Commits messages, or forwards them to their room's owner. Returns how many have an outcome.
+    fn post_batch(&mut self, changes: &mut Changes, send: &Send, batch: Batch<'_>) -> u64 {
+        if self.is_copy(batch.conversation) {
+            return self.forward(changes, send, batch);
         }
+        self.commit(changes, send, batch);
+        batch.bodies.len() as u64
     }
 
     /// Checks a body and returns its conversation. `resolved` is the result of resolving `to`,
@@ -149,24 +167,18 @@ impl State {
         self.may_change(id, from, body).map(|()| id)
     }
 
-    fn commit(
-        &mut self,
-        changes: &mut Changes,
-        send: &Send,
-        (at_ms, sender, first_number): (u64, UserId, u64),
-        conversation: ConversationId,
-        bodies: &[Body],
-    ) {
+    fn commit(&mut self, changes: &mut Changes, send: &Send, batch: Batch<'_>) {
+        let Batch { conversation, at_ms, sender, first_number, bodies } = batch;
         let device = send.device;
         let group = send.group;
         let count = bodies.len() as u64;
         let in_room = self.rooms.get(&conversation).map(|room| room.row.last_seq);
         let direct = || self.conversations.get(&conversation).map(|direct| direct.row.last_seq);
         let Some(last_seq) = in_room.or_else(direct) else { return };
-        let first_seq = last_seq + 1;
+        let first_seq = last_seq.next();
         let run = Run {
             conversation,
-            first_seq,
+            first_seq: first_seq.0,
             at_ms,
             sender,
             sender_name: in_room.map_or_else(String::new, |_| self.name_of(sender)),
@@ -183,28 +195,29 @@ impl State {
             self.append(changes, run);
         }
         self.advance_sent(send, last_number, &[]);
-        let outcome = Outcome::Committed { conversation, first_seq, at_ms };
+        let outcome = Outcome::committed(conversation, first_seq, at_ms);
         changes.events.push(Event::Outcome { device, group, first_number, count, outcome });
     }
 
     /// Appends messages to their direct conversation.
     pub(super) fn append(&mut self, changes: &mut Changes, run: Run) {
         let bytes = self.count_run(changes, &run);
-        let is_news = !run.bodies.iter().all(|body| self.is_change(body));
-        let Some(room) = self.conversations.get_mut(&run.conversation) else { return };
-        let last_seq = run.last_seq();
-        room.row.last_seq = last_seq;
-        room.row.space.bytes = room.row.space.bytes.saturating_add(bytes);
-        if self.meta.format >= ROOMS_FORMAT && is_news {
-            room.row.last_at_ms = self.meta.last_at_ms;
+        let has_new_message = !run.bodies.iter().all(|body| self.is_change(body));
+        let Some(direct) = self.conversations.get_mut(&run.conversation) else { return };
+        let last_seq = run.last();
+        direct.row.last_seq = last_seq;
+        direct.row.space.bytes = direct.row.space.bytes.saturating_add(bytes);
+        if self.meta.format >= ROOMS_FORMAT && has_new_message {
+            direct.row.last_at_ms = self.meta.last_at_ms;
         }
         changes.conversations.insert(run.conversation);
         changes.index.push(SentIndex::of(&run));
         // Senders have read their own messages, unless they have not read what came before. This
         // keeps their own messages from counting as unread.
-        let before = room.marks.get(&run.sender).copied().unwrap_or_default();
-        if before.1 + 1 >= run.first_seq {
-            room.marks.insert(run.sender, (before.0.max(last_seq), last_seq));
+        let before = direct.marks.get(&run.sender).copied().unwrap_or_default();
+        if before.read.next() >= run.first() {
+            let after = MarkerPair { delivered: before.delivered.max(last_seq), read: last_seq };
+            direct.marks.insert(run.sender, after);
             changes.marks.insert((run.conversation, run.sender));
             self.export_marks(changes, run.conversation, run.sender, before);
         }
@@ -224,8 +237,8 @@ impl State {
     ) -> u64 {
         let device = send.device;
         let group = send.group;
-        let held = self.sent(device, group).map_or(0, |sent| sent.refusals.len());
-        let taken = count.min(limits::REFUSALS.saturating_sub(held) as u64);
+        let remembered = self.sent(device, group).map_or(0, |sent| sent.refusals.len());
+        let taken = count.min(limits::REFUSALS.saturating_sub(remembered) as u64);
         let refusals: Vec<_> =
             (first_number..).take(taken as usize).map(|n| (n, refusal)).collect();
         if let Some((last_number, _)) = refusals.last() {
@@ -271,11 +284,11 @@ impl State {
                 if self.rooms.contains_key(&id) {
                     return self.may_post(sender, id).map(|()| id);
                 }
-                let room = self.conversations.get(&id).ok_or(Refusal::NoSuchConversation)?;
-                if room.row.members.binary_search(&sender).is_err() {
+                let direct = self.conversations.get(&id).ok_or(Refusal::NoSuchConversation)?;
+                if direct.row.members.binary_search(&sender).is_err() {
                     return Err(Refusal::NotMember);
                 }
-                if !room.row.members.iter().all(|member| self.exists(*member)) {
+                if !direct.row.members.iter().all(|member| self.exists(*member)) {
                     return Err(Refusal::NoSuchUser);
                 }
                 let remote = self.remote_member(id);

@@ -5,9 +5,9 @@ use super::changes::Changes;
 use super::command::Target;
 use super::edits::Origin;
 use super::exports::parts;
-use super::ids::{ChangeId, ConversationId, UserId};
+use super::ids::{ChangeId, ConversationId, Seq, UserId};
 use super::imports::{LAST_NUMBER, Rejected};
-use super::link::{Export, KNOWS_ROOMS, Link, LinkNumber, RoomExport, RoomNews, SharedSettings};
+use super::link::{Export, KNOWS_ROOMS, Link, LinkNumber, RoomExport, RoomUpdate, SharedSettings};
 use super::membership::note;
 use super::message::{Body, KIND_NOTE, Run};
 use super::note::Note;
@@ -27,7 +27,8 @@ impl State {
         changes: &mut Changes,
         author: Author,
         id: ConversationId,
-        (user, role): (UserId, RoomRole),
+        user: UserId,
+        role: RoomRole,
     ) -> Result<(), Refusal> {
         let link = self.link_of(user).ok_or(Refusal::NotLinked)?;
         let room = self.rooms.get(&id).ok_or(Refusal::NoSuchConversation)?;
@@ -50,7 +51,7 @@ impl State {
                 if before >= role {
                     // An administrator adds a user who is already invited.
                     self.change_member(changes, id, user, before)?;
-                    self.note_change(id, user, author.change);
+                    self.record_change(id, user, author.change);
                     return Ok(());
                 }
             }
@@ -59,14 +60,14 @@ impl State {
             _ => return Err(Refusal::LocalOnly),
         }
         self.change_member(changes, id, user, role)?;
-        self.note_change(id, user, author.change);
+        self.record_change(id, user, author.change);
         if role == RoomRole::Invited {
             self.begin_sharing(changes, id, number);
         } else if is_everybody {
             self.remove_users_of(changes, id, number);
         }
         if !is_everybody {
-            self.export_role(changes, (number, id), user, ChangeId::default());
+            self.export_role(changes, number, id, user, ChangeId::default());
         }
         if let Some(note) = note(self.name_of(user), false, before, role) {
             self.add_note(changes, author, id, &note);
@@ -183,7 +184,7 @@ impl State {
     }
 
     fn export_end(&mut self, changes: &mut Changes, id: ConversationId, number: LinkNumber) {
-        self.export_news(changes, (number, id), RoomNews::Settings(SharedSettings::default()));
+        self.export_update(changes, number, id, RoomUpdate::Settings(SharedSettings::default()));
     }
 
     /// Exports a room's settings to all clusters that have a copy.
@@ -211,7 +212,7 @@ impl State {
             shared_history: row.shared_from.is_some(),
             is_open: is_open(room, link),
         };
-        self.export_news(changes, (number, id), RoomNews::Settings(settings));
+        self.export_update(changes, number, id, RoomUpdate::Settings(settings));
     }
 
     /// Exports new messages and notes to all clusters that have a copy of their room.
@@ -224,7 +225,7 @@ impl State {
         let members = room.size();
         for number in shared {
             for run in parts(run) {
-                self.export_news(changes, (number, id), RoomNews::Posted { run, members });
+                self.export_update(changes, number, id, RoomUpdate::Posted { run, members });
             }
         }
     }
@@ -232,24 +233,26 @@ impl State {
     fn export_role(
         &mut self,
         changes: &mut Changes,
-        (number, id): (LinkNumber, ConversationId),
+        number: LinkNumber,
+        id: ConversationId,
         user: UserId,
         answers: ChangeId,
     ) {
         let room = self.rooms.get(&id).filter(|room| room.row.shared.contains(&number));
         let Some(role) = room.map(|room| room.role(user)) else { return };
-        self.export_news(changes, (number, id), RoomNews::Role { user, role, answers });
+        self.export_update(changes, number, id, RoomUpdate::Role { user, role, answers });
     }
 
     /// Exports an update of a room. `room` is its ID in the cluster that owns it.
-    pub(super) fn export_news(
+    pub(super) fn export_update(
         &mut self,
         changes: &mut Changes,
-        (number, room): (LinkNumber, ConversationId),
-        news: RoomNews,
+        number: LinkNumber,
+        room: ConversationId,
+        update: RoomUpdate,
     ) {
         let began_ms = self.meta.began_ms;
-        self.export_to(changes, number, Export::Room(RoomExport { began_ms, room, news }));
+        self.export_to(changes, number, Export::Room(RoomExport { began_ms, room, update }));
     }
 
     /// Posts messages from a user of another cluster. Answers with the placed messages, or with a
@@ -291,7 +294,7 @@ impl State {
             self.export_end(changes, id, number);
             return Ok(());
         }
-        self.repeat_lost_join(changes, (number, id), received);
+        self.repeat_lost_join(changes, number, id, received);
         let resolved = self.may_post(received.sender, id).map(|()| id);
         let check = |(number, body): (u64, &Body)| {
             let from = Origin { user: received.sender, device: received.device, number };
@@ -304,7 +307,7 @@ impl State {
             done += same.len();
             match same[0] {
                 Some(refusal) => self.refuse_written(changes, number, id, &part, refusal),
-                None => self.place_written(changes, at_ms, id, part),
+                None => self.append_written(changes, at_ms, id, part),
             }
         }
         Ok(())
@@ -315,7 +318,8 @@ impl State {
     fn repeat_lost_join(
         &mut self,
         changes: &mut Changes,
-        (number, id): (LinkNumber, ConversationId),
+        number: LinkNumber,
+        id: ConversationId,
         written: &Run,
     ) {
         let user = written.sender;
@@ -323,11 +327,11 @@ impl State {
         let is_unknown = self.rooms.get(&id).is_some_and(|room| room.member(user).is_none());
         if self.meta.format >= SAFEGUARDS_FORMAT && is_former && is_unknown {
             // The other cluster ignores the answer to a change that it does not know.
-            self.move_member(changes, (number, id), user, true, ChangeId(written.device.0));
+            self.move_member(changes, number, id, user, true, ChangeId(written.device.0));
         }
     }
 
-    fn place_written(
+    fn append_written(
         &mut self,
         changes: &mut Changes,
         at_ms: u64,
@@ -336,7 +340,7 @@ impl State {
     ) {
         let run = Run {
             conversation: id,
-            first_seq: self.rooms.get(&id).map_or(0, |room| room.row.last_seq) + 1,
+            first_seq: self.rooms.get(&id).map_or(Seq::FIRST, |room| room.row.last_seq.next()).0,
             // As in direct conversations: when the message was written, but not in the future.
             at_ms: written.at_ms.min(at_ms),
             sender_name: self.name_of(written.sender),
@@ -357,15 +361,16 @@ impl State {
         let device = received.device;
         let first_number = received.first_number;
         let count = received.count();
-        let news = RoomNews::Refused { device, first_number, count, refusal };
-        self.export_news(changes, (number, id), news);
+        let update = RoomUpdate::Refused { device, first_number, count, refusal };
+        self.export_update(changes, number, id, update);
     }
 
     /// Handles a join or leave by a user of another cluster, and answers with their role.
     pub(super) fn move_member(
         &mut self,
         changes: &mut Changes,
-        (number, id): (LinkNumber, ConversationId),
+        number: LinkNumber,
+        id: ConversationId,
         user: UserId,
         joins: bool,
         change: ChangeId,
@@ -375,10 +380,10 @@ impl State {
             return self.export_end(changes, id, number);
         };
         let before = room.role(user);
-        let has_place = room.member(user).is_some() || self.member_rows() < limits::GUEST_ROWS;
+        let has_capacity = room.member(user).is_some() || self.member_rows() < limits::GUEST_ROWS;
         let is_allowed = match before {
             RoomRole::Banned => false,
-            RoomRole::None => joins && !room.row.archived && is_open(room, link) && has_place,
+            RoomRole::None => joins && !room.row.archived && is_open(room, link) && has_capacity,
             RoomRole::Invited => !joins || !room.row.archived,
             RoomRole::Member | RoomRole::Moderator | RoomRole::Owner => !joins,
         };
@@ -387,7 +392,7 @@ impl State {
             (true, true) => self.join(changes, id, user, RoomRole::Member, false),
             (true, false) => self.change_member(changes, id, user, RoomRole::None),
         };
-        self.export_role(changes, (number, id), user, change);
+        self.export_role(changes, number, id, user, change);
         let author = Author { user: Some(user), change };
         if moved.is_ok() && (joins || before.is_present()) {
             self.add_note(changes, author, id, if joins { &Note::Joined } else { &Note::Left });

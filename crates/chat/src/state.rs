@@ -3,15 +3,15 @@
 
 use super::changes::{Applied, Changes};
 use super::command::Command;
-use super::device_index::Owned;
 use super::event::Event;
-use super::ids::{ClusterId, ConversationId, DeviceId, Group, UserId};
+use super::ids::{ClusterId, ConversationId, DeviceId, Group, Seq, UserId};
+use super::indexes::{RoomIndex, UserDevices};
 use super::link::{Link, LinkNumber};
 use super::name::{RoomName, UserName};
-use super::room_index::RoomIndex;
+
 use super::rooms::{ListedRoom, RoomState};
 use super::shards::ShardMap;
-use super::write::{self, Conversation, Mark, Meta, Room, Sent, User, Write};
+use super::write::{self, Conversation, Mark, MarkerPair, Meta, Room, Sent, User, Write};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 
@@ -44,8 +44,8 @@ pub struct Device {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ConversationState {
     pub row: Conversation,
-    /// `(delivered, read)` of each member who has any.
-    pub marks: BTreeMap<UserId, (u64, u64)>,
+    /// The markers of each member who has any.
+    pub marks: BTreeMap<UserId, MarkerPair>,
 }
 
 /// An entry in a user's list of conversations.
@@ -73,7 +73,7 @@ pub struct State {
     pub(super) users: BTreeMap<UserId, User>,
     pub(super) names: BTreeMap<UserName, UserId>,
     pub(super) devices: BTreeMap<DeviceId, Device>,
-    pub(super) owned: BTreeMap<UserId, Owned>,
+    pub(super) user_devices: BTreeMap<UserId, UserDevices>,
     /// The hooks that are not revoked, by their room.
     pub(super) room_hooks: BTreeSet<(ConversationId, DeviceId)>,
     pub(super) conversations: BTreeMap<ConversationId, ConversationState>,
@@ -118,7 +118,7 @@ impl State {
                 Command::Shards(command) => self.change_shards(&mut changes, command),
                 Command::Marks(marks) => self.advance(&mut changes, marks),
                 Command::SetFormat(format) => self.set_format(&mut changes, at_ms, *format),
-                Command::ChangeRoom(order) => self.change_room(&mut changes, order),
+                Command::ChangeRoom(request) => self.change_room(&mut changes, request),
                 Command::Account(command) => self.apply_to_account(&mut changes, command),
                 Command::ObserveCluster(observed) => {
                     self.observe_cluster(&mut changes, at_ms, observed)
@@ -126,7 +126,7 @@ impl State {
                 Command::Forget { cluster, heard_ms } => {
                     self.forget(&mut changes, *cluster, *heard_ms);
                 }
-                Command::Trust(trusting) => self.trust(&mut changes, trusting),
+                Command::Trust(decision) => self.trust(&mut changes, decision),
                 Command::Distrust { cluster } => self.distrust(&mut changes, *cluster),
                 Command::Resume { cluster } => self.resume(&mut changes, *cluster),
                 Command::StopLink { cluster, why } => self.stop_link(&mut changes, *cluster, *why),
@@ -144,7 +144,44 @@ impl State {
                 Command::Recover { generation, skip } => self.recover(at_ms, *generation, *skip),
             }
         }
-        changes.finish(self)
+        self.finish(changes)
+    }
+
+    /// Returns the rows as they are after the entry.
+    fn finish(&self, mut changes: Changes) -> Applied {
+        let mut writes = Vec::new();
+        if changes.meta {
+            writes.push(Write::Meta(self.meta.clone()));
+        }
+        writes.extend(
+            changes.users.iter().filter_map(|id| self.users.get(id)).cloned().map(Write::User),
+        );
+        let devices = changes.devices.iter().filter_map(|id| self.devices.get(id));
+        writes.extend(devices.map(|d| Write::Device(d.row.clone())));
+        let conversations =
+            changes.conversations.iter().filter_map(|id| self.conversations.get(id));
+        writes.extend(conversations.map(|c| Write::Conversation(c.row.clone())));
+        writes.extend(changes.marks.iter().filter_map(|(c, u)| self.mark(*c, *u)).map(Write::Mark));
+        let sent = changes.sent.iter().filter_map(|(d, g)| self.sent(*d, *g));
+        writes.extend(sent.cloned().map(Write::Sent));
+        let links = changes.links.iter().filter_map(|number| self.links.get(number));
+        writes.extend(links.cloned().map(Write::Link));
+        let rooms = changes.rooms.iter().filter_map(|id| self.room(*id));
+        writes.extend(rooms.map(|room| Write::Room(Room::clone(&room.row))));
+        let members = changes.room_members.iter();
+        let members = members.filter_map(|(room, user)| self.room(*room)?.member(*user));
+        writes.extend(members.cloned().map(Write::RoomMember));
+        writes.extend(changes.shards.then(|| Write::Shards(self.shards.clone())));
+        writes.extend(changes.index.into_iter().map(Write::SentIndex));
+        for (link, (before, items)) in changes.exports {
+            let first = before.position + 1;
+            writes.push(Write::Exports { link, first, before: before.hash, items });
+        }
+        for (conversation, runs) in changes.runs {
+            changes.events.push(Event::Posted { conversation, runs: runs.clone() });
+            writes.push(Write::History { conversation, runs });
+        }
+        Applied { writes, events: changes.events }
     }
 
     /// Loads a row when a server starts or installs a snapshot. Tables must come in the order of
@@ -156,8 +193,9 @@ impl State {
             Write::Device(row) => self.add_device_row(row),
             Write::Conversation(row) => self.add_conversation(row),
             Write::Mark(mark) => {
-                if let Some(room) = self.conversations.get_mut(&mark.conversation) {
-                    room.marks.insert(mark.user, (mark.delivered, mark.read));
+                if let Some(direct) = self.conversations.get_mut(&mark.conversation) {
+                    let markers = MarkerPair { delivered: mark.delivered, read: mark.read };
+                    direct.marks.insert(mark.user, markers);
                 }
             }
             Write::Sent(sent) => self.add_sent(sent),
@@ -174,9 +212,9 @@ impl State {
     /// The state as rows, in the order that [`State::load`] needs.
     pub fn rows(&self) -> impl Iterator<Item = Write> + '_ {
         let sent = self.devices.values().flat_map(|d| d.sent.values());
-        let marks = self.conversations.values().flat_map(|room| {
-            let id = room.row.id;
-            room.marks.iter().map(move |(user, (delivered, read))| Mark {
+        let marks = self.conversations.values().flat_map(|direct| {
+            let id = direct.row.id;
+            direct.marks.iter().map(move |(user, MarkerPair { delivered, read })| Mark {
                 conversation: id,
                 user: *user,
                 delivered: *delivered,
@@ -224,7 +262,7 @@ impl State {
 
     /// The devices of a user, in order of their IDs.
     pub fn devices_of(&self, user: UserId) -> impl Iterator<Item = &Device> {
-        let ids = self.owned.get(&user).into_iter().flat_map(|owned| &owned.all);
+        let ids = self.user_devices.get(&user).into_iter().flat_map(|owned| &owned.all);
         ids.filter_map(|id| self.devices.get(id))
     }
 
@@ -241,7 +279,7 @@ impl State {
 
     /// Seq of the last message of a conversation or room; `None` if it does not exist.
     #[must_use]
-    pub fn last_seq(&self, id: ConversationId) -> Option<u64> {
+    pub fn last_seq(&self, id: ConversationId) -> Option<Seq> {
         let direct = self.conversations.get(&id).map(|direct| direct.row.last_seq);
         direct.or_else(|| self.rooms.get(&id).map(|room| room.row.last_seq))
     }
@@ -293,7 +331,8 @@ impl State {
     /// A member's markers; `None` if they were never set.
     #[must_use]
     pub fn mark(&self, conversation: ConversationId, user: UserId) -> Option<Mark> {
-        let (delivered, read) = *self.conversations.get(&conversation)?.marks.get(&user)?;
+        let MarkerPair { delivered, read } =
+            *self.conversations.get(&conversation)?.marks.get(&user)?;
         Some(Mark { conversation, user, delivered, read })
     }
 
@@ -310,7 +349,8 @@ impl State {
         if let (Some(&a), Some(&b)) = (row.members.first(), row.members.last()) {
             self.direct.insert((a, b), row.id);
         }
-        let marks = self.conversations.remove(&row.id).map(|room| room.marks).unwrap_or_default();
+        let marks =
+            self.conversations.remove(&row.id).map(|direct| direct.marks).unwrap_or_default();
         self.conversations.insert(row.id, ConversationState { row, marks });
     }
 

@@ -3,7 +3,7 @@
 use super::account::emit_change_result;
 use super::changes::Changes;
 use super::command::{AddToken, Requester};
-use super::ids::DeviceId;
+use super::ids::{DeviceId, LogIndex};
 use super::refusal::Refusal;
 use super::state::{Device, State};
 use super::write::{self, Token};
@@ -31,7 +31,7 @@ impl State {
 
     fn check_token(&self, add: &AddToken) -> Result<(), Refusal> {
         self.check_admin_format()?;
-        let owned = self.owned.get(&add.user);
+        let owned = self.user_devices.get(&add.user);
         if let Requester::User { by, .. } = add.by {
             self.check_device(by, add.user)?;
             // A stolen token must not create others, which would outlive its revocation.
@@ -87,7 +87,11 @@ impl State {
         self.add_device_row(row);
     }
 
-    pub(super) fn set_replayed(&mut self, changes: &mut Changes, positions: &[(DeviceId, u64)]) {
+    pub(super) fn set_replayed(
+        &mut self,
+        changes: &mut Changes,
+        positions: &[(DeviceId, LogIndex)],
+    ) {
         for &(id, index) in positions {
             let moves = |known: &&mut Device| !known.row.revoked && known.row.replayed < index;
             if let Some(known) = self.devices.get_mut(&id).filter(moves) {

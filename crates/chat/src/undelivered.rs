@@ -5,7 +5,7 @@ use super::changes::Changes;
 use super::ids::{ConversationId, Group, MessageId, UserId};
 use super::imports::Rejected;
 use super::link::{
-    KNOWS_RENAMES, KNOWS_TURNED_DOWN, LinkNumber, Messages, RoomNews, TurnedDown, UnseenRun,
+    KNOWS_RENAMES, KNOWS_TURNED_DOWN, LinkNumber, Messages, RoomUpdate, TurnedDown, UnseenRun,
 };
 use super::message::{Body, Run};
 use super::refusal::Refusal;
@@ -20,15 +20,17 @@ impl State {
         messages: &Messages,
         refusal: Refusal,
     ) {
-        let is_ready = self.meta.format >= SAFEGUARDS_FORMAT;
-        let Some(link) = self.links.get_mut(&number).filter(|_| is_ready) else { return };
+        if self.meta.format < SAFEGUARDS_FORMAT {
+            return;
+        }
+        let Some(link) = self.links.get_mut(&number) else { return };
         link.undelivered_ms = self.meta.last_at_ms;
         if link.features & KNOWS_TURNED_DOWN != 0 {
             let Messages { to, origin, device, first_number, .. } = *messages;
             let count = messages.bodies.len() as u64;
             let turned_down = TurnedDown { to, origin, device, first_number, count, refusal };
-            let news = RoomNews::TurnedDown(turned_down);
-            self.export_news(changes, (number, ConversationId::default()), news);
+            let update = RoomUpdate::TurnedDown(turned_down);
+            self.export_update(changes, number, ConversationId::default(), update);
         }
         self.report_if_missing(changes, number, messages.to);
     }
@@ -43,13 +45,13 @@ impl State {
     ) {
         let has_renames = self.links.get(&number).is_some_and(|l| l.features & KNOWS_RENAMES != 0);
         if self.meta.format >= SAFEGUARDS_FORMAT && has_renames && self.local_user(user).is_err() {
-            let news = RoomNews::Renamed { user, name: String::new() };
-            self.export_news(changes, (number, ConversationId::default()), news);
+            let update = RoomUpdate::Renamed { user, name: String::new() };
+            self.export_update(changes, number, ConversationId::default(), update);
         }
     }
 
     /// Tells a local user that another cluster has turned down their messages. The notice is a
-    /// text in the recipient's place, so that every client shows it, on all of the user's devices.
+    /// text from the recipient, so that every client shows it, on all of the user's devices.
     pub(super) fn notify_sender(
         &mut self,
         changes: &mut Changes,
@@ -68,7 +70,7 @@ impl State {
         if count == 0 {
             return Ok(());
         }
-        let first_seq = direct.row.last_seq + 1;
+        let first_seq = direct.row.last_seq.next().0;
         let link = self.links.get_mut(&number).ok_or(Rejected)?;
         link.refused = link.refused.saturating_add(count);
         link.undelivered_ms = self.meta.last_at_ms;

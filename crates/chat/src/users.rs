@@ -19,7 +19,7 @@ impl State {
         }
         match command {
             AccountCommand::AddBot { name, after } => self.add_bot(changes, name, *after),
-            AccountCommand::ChangeUser(order) => self.change_user(changes, order),
+            AccountCommand::ChangeUser(request) => self.change_user(changes, request),
             AccountCommand::Erase(erase) => self.erase(changes, erase),
             AccountCommand::RevokeInvitation(code_hash) => self.use_up(Some(*code_hash)),
             AccountCommand::AddToken(add) => self.add_token(changes, add),
@@ -56,12 +56,16 @@ impl State {
     /// Whether the user is known, and was not deleted.
     #[must_use]
     pub fn exists(&self, user: UserId) -> bool {
-        self.user(user).is_some_and(|user| user.account.status != UserStatus::Deleted)
+        self.existing_user(user).is_some()
+    }
+
+    pub(super) fn existing_user(&self, id: UserId) -> Option<&User> {
+        self.user(id).filter(|user| user.account.status != UserStatus::Deleted)
     }
 
     /// A user of this cluster who was not deleted.
     pub(super) fn local_user(&self, id: UserId) -> Result<&User, Refusal> {
-        self.user(id).filter(|_| self.is_local(id) && self.exists(id)).ok_or(Refusal::NoSuchUser)
+        self.existing_user(id).filter(|user| self.is_local(user.id)).ok_or(Refusal::NoSuchUser)
     }
 
     /// A user who may log in here.
@@ -89,11 +93,11 @@ impl State {
 
     /// The change's result, derived from the state; `None` while it can still be applied.
     #[must_use]
-    pub fn user_change_outcome(&self, order: &ChangeUser) -> Option<Result<(), Refusal>> {
-        if self.user(order.user).is_some_and(|user| self.has_effect_of(user, &order.action)) {
+    pub fn user_change_outcome(&self, request: &ChangeUser) -> Option<Result<(), Refusal>> {
+        if self.user(request.user).is_some_and(|user| self.has_effect_of(user, &request.action)) {
             return Some(Ok(()));
         }
-        self.check_user_change(order).err().map(Err)
+        self.check_user_change(request).err().map(Err)
     }
 
     fn has_effect_of(&self, user: &User, action: &UserAction) -> bool {
@@ -110,14 +114,14 @@ impl State {
         }
     }
 
-    fn check_user_change(&self, order: &ChangeUser) -> Result<(), Refusal> {
+    fn check_user_change(&self, request: &ChangeUser) -> Result<(), Refusal> {
         self.check_admin_format()?;
-        let user = self.local_user(order.user)?;
-        if user.account.version != order.version {
+        let user = self.local_user(request.user)?;
+        if user.account.version != request.version {
             return Err(Refusal::UserChanged);
         }
         let is_own = |id: &DeviceId| self.owner(*id) == Some(user.id);
-        match &order.action {
+        match &request.action {
             UserAction::Rename(_) | UserAction::Delete if self.link_without_renames().is_some() => {
                 Err(Refusal::NoRenamesThere)
             }
@@ -130,9 +134,10 @@ impl State {
     }
 
     fn add_bot(&mut self, changes: &mut Changes, name: &str, after: u64) {
-        let Some(name) = self.free_name(name).ok().filter(|_| self.meta.last_user == after) else {
+        if self.meta.last_user != after {
             return;
-        };
+        }
+        let Ok(name) = self.free_name(name) else { return };
         let account = Account { bot: true, ..Account::default() };
         let user = User::new(self.next_user(), name, self.meta.last_at_ms);
         self.put_user(changes, User { account, ..user });
@@ -143,11 +148,13 @@ impl State {
         UserId { cluster: self.meta.cluster, number: self.meta.last_user }
     }
 
-    fn change_user(&mut self, changes: &mut Changes, order: &ChangeUser) {
-        let is_open = self.user_change_outcome(order).is_none();
-        let Some(mut user) = self.user(order.user).filter(|_| is_open).cloned() else { return };
+    fn change_user(&mut self, changes: &mut Changes, request: &ChangeUser) {
+        if self.user_change_outcome(request).is_some() {
+            return;
+        }
+        let Some(mut user) = self.user(request.user).cloned() else { return };
         let id = user.id;
-        match &order.action {
+        match &request.action {
             UserAction::Disable => {
                 user.account.status = UserStatus::Disabled;
                 self.log_out(changes, id);
@@ -179,7 +186,7 @@ impl State {
             UserAction::Revoke(devices) => devices.iter().for_each(|id| self.revoke(changes, *id)),
             UserAction::SetOperator(on) => user.account.operator = *on,
         }
-        user.account.version = order.version.saturating_add(1);
+        user.account.version = request.version.saturating_add(1);
         self.put_user(changes, user);
     }
 
@@ -226,7 +233,10 @@ impl State {
     fn clear_devices(&mut self, changes: &mut Changes, user: UserId) {
         for id in self.devices_of(user).map(|known| known.row.id).collect::<Vec<_>>() {
             self.revoke(changes, id);
-            self.edit_device(id, |row| (row.key, row.token) = (bytes::Bytes::new(), None));
+            self.edit_device(id, |row| {
+                row.key = bytes::Bytes::new();
+                row.token = None;
+            });
             changes.devices.insert(id);
         }
     }
@@ -239,7 +249,7 @@ impl State {
         let listed = self.memberships.get(&user).into_iter().flatten().copied();
         for room in listed.filter(|id| self.rooms.contains_key(id)).collect::<Vec<_>>() {
             // An administrator can remove anybody from a room that has not ended.
-            self.set_role(changes, author, room, (user, RoomRole::None), "").unwrap_or_default();
+            self.set_role(changes, author, room, user, RoomRole::None, "").unwrap_or_default();
         }
     }
 

@@ -4,7 +4,7 @@
 //! An edit or a reaction has a seq of its own, but is shown only with its *subject*: the message
 //! that it changes. The state holds no messages, so a server looks the subjects up.
 
-use super::ids::{ConversationId, MessageId, UserId};
+use super::ids::{ConversationId, MessageId, Seq, UserId};
 use super::message::{Body, Run};
 use super::refusal::Refusal;
 use super::state::{Listed, State};
@@ -20,7 +20,7 @@ pub enum Subject {
     /// Not found in the conversation.
     Unknown,
     /// A message with this seq.
-    At(u64),
+    At(Seq),
     /// Itself an edit of this message, or a reaction to it.
     ChangeOf(MessageId),
     Deleted,
@@ -30,7 +30,7 @@ pub type Subjects = BTreeMap<MessageId, Subject>;
 
 impl Subject {
     #[must_use]
-    pub fn of(seq: u64, body: &Body) -> Self {
+    pub fn of(seq: Seq, body: &Body) -> Self {
         if body.is_deleted() {
             return Self::Deleted;
         }
@@ -43,15 +43,15 @@ impl Subject {
 pub enum Visibility {
     All,
     /// The messages from this seq on. A subject that is not found may be an earlier one.
-    From(u64),
+    From(Seq),
 }
 
 impl Visibility {
     /// Seq of the first message that the reader may see.
     #[must_use]
-    pub const fn first_seq(self) -> u64 {
+    pub const fn first_seq(self) -> Seq {
         match self {
-            Self::All => 1,
+            Self::All => Seq::FIRST,
             Self::From(seq) => seq,
         }
     }
@@ -71,7 +71,7 @@ impl Visibility {
     pub fn redact(self, runs: &mut [Run], subjects: &Subjects) -> bool {
         let mut is_changed = false;
         for run in runs {
-            for (body, seq) in run.bodies.iter_mut().zip(run.first_seq..) {
+            for (seq, body) in run.seqs().iter().zip(&mut run.bodies) {
                 let is_shown = self.reaches(Subject::At(seq))
                     && body.subject().is_none_or(|id| self.shows_changes_of(id, subjects));
                 if !is_shown {
@@ -101,8 +101,10 @@ impl Listed<'_> {
     pub fn visibility(&self) -> Visibility {
         match self {
             // A copy lacks what was written before the room was shared.
-            Self::Room(own) if own.member.visible_from > 1 || own.room.row.original.is_some() => {
-                Visibility::From(own.member.visible_from.max(1))
+            Self::Room(own)
+                if own.member.visible_from > Seq::FIRST || own.room.row.original.is_some() =>
+            {
+                Visibility::From(own.member.visible_from.max(Seq::FIRST))
             }
             Self::Room(_) | Self::Direct(_) => Visibility::All,
         }

@@ -1,7 +1,9 @@
 //! The rows that apply writes: the store persists them, snapshots stream them, and a starting
 //! server loads them. A row always holds its whole value, so writing it twice does no harm.
 
-use super::ids::{ChangeId, ClusterId, ConversationId, DeviceId, Group, LoginId, UserId};
+use super::ids::{
+    ChangeId, ClusterId, ConversationId, DeviceId, Group, LogIndex, LoginId, Seq, UserId,
+};
 use super::link::{ChainHash, Export, Link, LinkNumber, UnseenRun};
 use super::message::Run;
 use super::name::{RoomName, UserName};
@@ -9,6 +11,9 @@ use super::refusal::Refusal;
 use super::shards::ShardMap;
 use super::space::{ClusterSpace, DeviceSpace, HistorySpace, UserSpace};
 use bytes::Bytes;
+
+pub use super::room_role::RoomRole;
+pub use super::user_status::UserStatus;
 
 /// A row of the replicated state, or data that only the store keeps: [`Write::History`],
 /// [`Write::SentIndex`] and [`Write::Exports`].
@@ -174,32 +179,6 @@ pub struct Account {
     pub read_times: Vec<(ConversationId, u64)>,
 }
 
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum UserStatus {
-    #[default]
-    Active,
-    Disabled,
-    Deleted,
-    /// A user of another cluster whose name now belongs to another user. Their new name is not
-    /// known yet.
-    Renamed,
-}
-
-impl UserStatus {
-    pub const ALL: [Self; 4] = [Self::Active, Self::Disabled, Self::Deleted, Self::Renamed];
-
-    /// The status as written in output and database documents.
-    #[must_use]
-    pub const fn word(self) -> &'static str {
-        match self {
-            Self::Active => "active",
-            Self::Disabled => "disabled",
-            Self::Deleted => "deleted",
-            Self::Renamed => "renamed",
-        }
-    }
-}
-
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Device {
     pub id: DeviceId,
@@ -221,7 +200,7 @@ pub struct Device {
     /// A revoked device can log in only with the password.
     pub revoked: bool,
     /// The log index up to which the device got its messages over IRC; 0 if it never did.
-    pub replayed: u64,
+    pub replayed: LogIndex,
     /// Set if the device was created with its token instead of by a login.
     pub token: Option<Box<Token>>,
 }
@@ -278,7 +257,7 @@ impl Device {
             session: LoginId::default(),
             seen_at_ms: at_ms,
             revoked: true,
-            replayed: 0,
+            replayed: LogIndex::ZERO,
             token: None,
         }
     }
@@ -299,7 +278,7 @@ pub struct Conversation {
     /// Sorted, without duplicates.
     pub members: Vec<UserId>,
     /// Seq of the last message, 0 while empty. History beyond it is not visible.
-    pub last_seq: u64,
+    pub last_seq: Seq,
     /// Log time of the last message, in milliseconds of UNIX time; 0 if it was in format 1. Edits,
     /// deletions and reactions do not count.
     pub last_at_ms: u64,
@@ -337,12 +316,12 @@ pub struct Room {
     /// All members may set the topic, not only moderators.
     pub open_topic: bool,
     /// New members see the history from this seq on; `None`: only messages after they joined.
-    pub shared_from: Option<u64>,
+    pub shared_from: Option<Seq>,
     /// Number of changes of the fields above, so that a repeated change is not applied over a later
     /// one.
     pub version: u64,
     /// Seq of the last message or note, 0 while empty.
-    pub last_seq: u64,
+    pub last_seq: Seq,
     /// Log time of the last message, in milliseconds of UNIX time. Notes do not count.
     pub last_at_ms: u64,
     /// Number of notes: joins, topics and other changes, which are in the history but never count
@@ -350,9 +329,9 @@ pub struct Room {
     pub notes: u64,
     /// Boundaries of the latest runs of notes, alternating: the seq of a run's first note, then
     /// that of the message after the run. At most [`crate::limits::ROOM_NOTES`].
-    pub recent_notes: Vec<u64>,
+    pub recent_notes: Vec<Seq>,
     /// Seqs of the last messages that mention everybody, at most [`crate::limits::ROOM_MENTIONS`].
-    pub all_mentions: Vec<u64>,
+    pub all_mentions: Vec<Seq>,
     /// Other clusters that have a copy of the room.
     pub shared: Vec<LinkNumber>,
     /// Set if this is a copy of another cluster's room.
@@ -362,7 +341,7 @@ pub struct Room {
     /// Who set the topic and when, if known. User number 0 is an administrator.
     pub topic_set: Option<(UserId, u64)>,
     /// Seq of the note that has the topic; 0 if there is none, or it is from an earlier format.
-    pub topic_seq: u64,
+    pub topic_seq: Seq,
     pub space: HistorySpace,
 }
 
@@ -375,28 +354,6 @@ pub struct OriginalRoom {
     pub id: ConversationId,
     /// Number of its members in all clusters.
     pub members: u64,
-}
-
-/// What a user may do in a room. Higher roles may do more.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub enum RoomRole {
-    /// Barred from joining until a moderator allows it again.
-    Banned,
-    /// Has left, or never joined.
-    #[default]
-    None,
-    Invited,
-    Member,
-    Moderator,
-    Owner,
-}
-
-impl RoomRole {
-    /// Whether the user is in the room and gets its messages.
-    #[must_use]
-    pub const fn is_present(self) -> bool {
-        matches!(self, Self::Member | Self::Moderator | Self::Owner)
-    }
 }
 
 /// A member's notification level for a room.
@@ -418,17 +375,17 @@ pub struct RoomMember {
     /// May write although the room is moderated.
     pub voiced: bool,
     /// Seq at which they joined.
-    pub since: u64,
+    pub since: Seq,
     /// Seq of the first message that they may see.
-    pub visible_from: u64,
+    pub visible_from: Seq,
     /// Highest seq that one of their devices has stored. Not kept in large rooms.
-    pub delivered: u64,
+    pub delivered: Seq,
     /// Highest seq that they have read.
-    pub read: u64,
+    pub read: Seq,
     /// Notes up to `read`.
     pub notes_read: u64,
     /// Seqs of unread messages that mention them, at most [`crate::limits::ROOM_MENTIONS`].
-    pub mentions: Box<[u64]>,
+    pub mentions: Box<[Seq]>,
     /// The last two changes of their role, the latest first, so that a delayed duplicate of one
     /// cannot undo the other. All zero: none.
     pub changes: [ChangeId; 2],
@@ -439,15 +396,22 @@ pub struct RoomMember {
     pub is_unconfirmed: bool,
 }
 
+/// How far a member has got in a conversation.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct MarkerPair {
+    pub delivered: Seq,
+    pub read: Seq,
+}
+
 /// A member's markers in a direct conversation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Mark {
     pub conversation: ConversationId,
     pub user: UserId,
     /// Highest seq that one of the user's devices has stored.
-    pub delivered: u64,
+    pub delivered: Seq,
     /// Highest seq that the user has read; at most `delivered`.
-    pub read: u64,
+    pub read: Seq,
 }
 
 /// A device's send progress in a group. Bounded in size, however many messages are in flight.
@@ -491,7 +455,7 @@ pub struct SentIndex {
     pub last_number: u64,
     pub conversation: ConversationId,
     /// Seq of the first message.
-    pub first_seq: u64,
+    pub first_seq: Seq,
     /// Milliseconds of UNIX time.
     pub at_ms: u64,
 }
@@ -505,7 +469,7 @@ impl SentIndex {
             first_number: run.first_number,
             last_number: (run.first_number + run.count()).saturating_sub(1),
             conversation: run.conversation,
-            first_seq: run.first_seq,
+            first_seq: run.first(),
             at_ms: run.at_ms,
         }
     }

@@ -5,23 +5,23 @@ const FIRST_MS: u64 = 50;
 /// Longest wait if servers are unreachable, in milliseconds.
 const MOST_MS: u64 = 2000;
 /// Longest wait if servers are full, in milliseconds.
-const MOST_CROWDED_MS: u64 = 4000;
+const MOST_FULL_MS: u64 = 4000;
 /// If servers are full, the backoff starts as after this many attempts, so the next wait is up to
 /// 1600 ms.
-const CROWDED: u32 = 5;
+const FULL_TRIES: u32 = 5;
 
 /// Waits that double up to a maximum, with full jitter, so that clients that lost the same server
 /// do not return all at once.
 #[derive(Debug, Default)]
 pub(super) struct Backoff {
     tries: u32,
-    crowded: bool,
+    server_full: bool,
 }
 
 impl Backoff {
     /// The next wait, in milliseconds; `random` is uniform in 0..1.
     pub(super) fn next(&mut self, random: f64) -> u64 {
-        let longest = if self.crowded { MOST_CROWDED_MS } else { MOST_MS };
+        let longest = if self.server_full { MOST_FULL_MS } else { MOST_MS };
         let most = FIRST_MS.saturating_mul(1 << self.tries.min(10)).min(longest);
         self.tries = self.tries.saturating_add(1);
         #[expect(
@@ -36,15 +36,16 @@ impl Backoff {
 
     /// Records whether the last server was full. Thousands of clients may be waiting then. If all
     /// of them retried soon, the server would do nothing but turn them away.
-    pub(super) fn find(&mut self, crowded: bool) {
-        self.crowded = crowded;
-        if crowded {
-            self.tries = self.tries.max(CROWDED);
+    pub(super) fn set_server_full(&mut self, server_full: bool) {
+        self.server_full = server_full;
+        if server_full {
+            self.tries = self.tries.max(FULL_TRIES);
         }
     }
 
     pub(super) const fn reset(&mut self) {
-        (self.tries, self.crowded) = (0, false);
+        self.tries = 0;
+        self.server_full = false;
     }
 }
 
@@ -64,11 +65,11 @@ mod tests {
     #[test]
     fn a_busy_server_lengthens_the_backoff_until_login() {
         let mut backoff = Backoff::default();
-        backoff.find(true);
+        backoff.set_server_full(true);
         assert_eq!([1.0; 4].map(|most| backoff.next(most)), [1600, 3200, 4000, 4000]);
-        backoff.find(true);
+        backoff.set_server_full(true);
         assert_eq!(backoff.next(1.0), 4000);
-        backoff.find(false);
+        backoff.set_server_full(false);
         assert_eq!(backoff.next(1.0), 2000);
         backoff.reset();
         assert_eq!([1.0; 7].map(|most| backoff.next(most)).last(), Some(&2000));

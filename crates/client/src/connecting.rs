@@ -13,8 +13,8 @@ use std::net::IpAddr;
 use std::time::Duration;
 use tokio::time::{Instant, sleep_until};
 
-/// Time limits for the DNS lookup and for connecting.
-const LIMITS: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(2));
+const DNS_TIMEOUT: Duration = Duration::from_secs(1);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// State of the connection.
 pub(super) enum LinkState {
@@ -25,16 +25,16 @@ pub(super) enum LinkState {
     Dialling {
         /// `host:port`.
         to: String,
-        /// A redirect led here.
-        placed: bool,
+        /// The client asks to stay at this server.
+        no_redirect: bool,
         conn: BoxFuture<'static, io::Result<Conn>>,
     },
     /// Asking a server of another cluster to relay a connection to the home cluster.
     Visiting {
         /// `host:port`.
         to: String,
-        /// A redirect led there.
-        placed: bool,
+        /// The client asks to stay at this server.
+        no_redirect: bool,
         relayed: BoxFuture<'static, Result<HomeConnection, GuestError>>,
     },
     Up(Box<Conn>),
@@ -47,16 +47,16 @@ pub(super) enum LinkEvent {
     Dialled {
         /// `host:port`.
         to: String,
-        /// A redirect led here.
-        placed: bool,
+        /// The client asks to stay at this server.
+        no_redirect: bool,
         conn: io::Result<Conn>,
     },
     /// Result of asking the server at `to` to relay a connection to the home cluster.
     Visited {
         /// `host:port`.
         to: String,
-        /// A redirect led there.
-        placed: bool,
+        /// The client asks to stay at this server.
+        no_redirect: bool,
         relayed: Result<HomeConnection, GuestError>,
     },
     /// A received frame; `None` is the end of the stream.
@@ -70,27 +70,33 @@ impl LinkState {
         Self::Finding(Box::pin(finder.find()))
     }
 
-    pub(super) fn dial(to: String, placed: bool, from: Option<IpAddr>, security: Security) -> Self {
+    pub(super) fn dial(
+        to: String,
+        no_redirect: bool,
+        from: Option<IpAddr>,
+        security: Security,
+    ) -> Self {
         let address = to.clone();
-        let conn =
-            Box::pin(async move { dial::dial_again(from, &address, LIMITS, security).await });
-        Self::Dialling { to, placed, conn }
+        let conn = Box::pin(async move {
+            dial::dial_with_timeouts(from, &address, DNS_TIMEOUT, CONNECT_TIMEOUT, security).await
+        });
+        Self::Dialling { to, no_redirect, conn }
     }
 
     /// Asks a server of another cluster, to which `conn` leads, to relay a connection to the home
     /// cluster.
     pub(super) fn visit(
         to: String,
-        placed: bool,
+        no_redirect: bool,
         conn: Conn,
         pass: GuestPass,
         finder: ServerFinder,
     ) -> Self {
-        let relayed = Box::pin(connect_home(to.clone(), conn, placed, pass, finder));
-        Self::Visiting { to, placed, relayed }
+        let relayed = Box::pin(connect_home(to.clone(), conn, no_redirect, pass, finder));
+        Self::Visiting { to, no_redirect, relayed }
     }
 
-    /// Waits for the next step. `read` says whether frames are wanted. Cancel-safe.
+    /// Waits for the next step. `read` says whether to read frames. Cancel-safe.
     pub(super) async fn step(&mut self, read: bool) -> LinkEvent {
         match self {
             Self::Waiting(until) => {
@@ -98,15 +104,15 @@ impl LinkState {
                 LinkEvent::Waited
             }
             Self::Finding(find) => LinkEvent::Found(find.await),
-            Self::Dialling { to, placed, conn } => {
+            Self::Dialling { to, no_redirect, conn } => {
                 let to = to.clone();
-                let placed = *placed;
-                LinkEvent::Dialled { to, placed, conn: conn.await }
+                let no_redirect = *no_redirect;
+                LinkEvent::Dialled { to, no_redirect, conn: conn.await }
             }
-            Self::Visiting { to, placed, relayed } => {
+            Self::Visiting { to, no_redirect, relayed } => {
                 let to = to.clone();
-                let placed = *placed;
-                LinkEvent::Visited { to, placed, relayed: relayed.await }
+                let no_redirect = *no_redirect;
+                LinkEvent::Visited { to, no_redirect, relayed: relayed.await }
             }
             Self::Up(conn) => {
                 let Conn { reader, writer, .. } = &mut **conn;

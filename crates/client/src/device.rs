@@ -10,20 +10,19 @@
 mod choose;
 mod files;
 mod home;
+mod identity;
 
+pub use choose::Found;
 pub(super) use files::write_json;
 pub use home::Used;
 
-use super::ClientError;
 use super::inbox::StartPositions;
 use super::key::DeviceKey;
 use super::outbox::Outbox;
 use super::recent::Recent;
-use super::unsent::Unsent;
 use bytes::Bytes;
-use choose::Candidate;
-use files::{Durability, hex, json, read, read_json, replace};
-use home::ClusterBinding;
+use files::{Durability, json, read_json, replace};
+use identity::ClusterBinding;
 use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId};
 use rustchat_wire::client::encode_server;
 use rustchat_wire::message::{DeviceCertificate, ServerMsg};
@@ -57,19 +56,19 @@ pub struct Device {
     /// `have` covers every conversation that existed when the device was last used.
     complete: bool,
     /// The positions at which this process started to receive messages, if known.
-    begun: Option<BTreeMap<ConversationId, u64>>,
+    start: Option<BTreeMap<ConversationId, u64>>,
     /// `have` has changed since it was last saved.
-    seen: bool,
+    positions_changed: bool,
     /// Positions up to which the user's other devices on this machine have printed messages.
     elsewhere: BTreeMap<ConversationId, u64>,
     /// Cache of the recent conversations.
     recent: Option<Recent>,
-    tie: ClusterBinding,
-    place: Option<DeviceDirectory>,
+    binding: ClusterBinding,
+    directory: Option<DeviceDirectory>,
     /// Delete the directory when the device is released.
     delete_on_release: bool,
     /// Why the directory could not be deleted.
-    left: Option<io::Error>,
+    delete_error: Option<io::Error>,
 }
 
 /// The device's directory. Dropping it releases the lock.
@@ -80,18 +79,6 @@ struct DeviceDirectory {
     lock: File,
 }
 
-/// A device of this machine.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Found {
-    pub dir: PathBuf,
-    /// Another process holds the device. Its token and messages are unknown then.
-    pub held: bool,
-    /// The device has a token.
-    pub known: bool,
-    /// Number of messages without an outcome.
-    pub unsent: u64,
-}
-
 /// The cluster that the user used last, kept for the next process.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Known {
@@ -100,17 +87,6 @@ pub struct Known {
     pub name: String,
     /// `host:port` of its servers.
     pub servers: Vec<String>,
-}
-
-#[derive(Debug, Serialize, Deserialize)]
-struct Identity {
-    device: String,
-    #[serde(default)]
-    cluster: Option<String>,
-    #[serde(default)]
-    generation: Option<u64>,
-    #[serde(flatten)]
-    tie: ClusterBinding,
 }
 
 impl Device {
@@ -146,85 +122,16 @@ impl Device {
             certificate: None,
             have: BTreeMap::new(),
             complete: false,
-            begun: None,
-            seen: false,
+            start: None,
+            positions_changed: false,
             elsewhere: BTreeMap::new(),
             recent: None,
-            tie: ClusterBinding::default(),
-            place: None,
+            binding: ClusterBinding::default(),
+            directory: None,
             delete_on_release: false,
-            left: None,
+            delete_error: None,
         };
         (device, Outbox::memory(id.is_none()))
-    }
-
-    /// Takes a free device of `user` below `state`: the first with unfinished messages, otherwise
-    /// the first, otherwise a new one. With `cluster` (a name or ID), only devices of that cluster.
-    ///
-    /// # Errors
-    /// The directories cannot be used, or every device is in use.
-    pub fn take(
-        state: &Path,
-        user: &str,
-        cluster: Option<&str>,
-    ) -> Result<(Self, Outbox), ClientError> {
-        Self::take_for(state, user, cluster, None)
-    }
-
-    /// Like [`Device::take`]. A `reader` gets the device that it had last time. Other processes
-    /// prefer a device without a reader.
-    ///
-    /// # Errors
-    /// The directories cannot be used, or every device is in use.
-    pub fn take_for(
-        state: &Path,
-        user: &str,
-        cluster: Option<&str>,
-        reader: Option<&str>,
-    ) -> Result<(Self, Outbox), ClientError> {
-        let devices = state.join(user).join("devices");
-        choose::take(&devices, cluster, reader).map_err(|why| ClientError::State(why.to_string()))
-    }
-
-    /// Opens a device that this process has locked.
-    fn open(candidate: Candidate) -> io::Result<(Self, Outbox)> {
-        let Candidate { place, identity, .. } = candidate;
-        let dir = place.dir.clone();
-        let id = identity.as_ref().and_then(|i| DeviceId::parse(&i.device));
-        let (have, complete) = files::read_have(&dir.join("have.json"))?;
-        let mut device = Self {
-            id: id.unwrap_or_else(random),
-            generation: identity.as_ref().and_then(|i| i.generation),
-            tie: identity.as_ref().map(|i| i.tie.clone()).unwrap_or_default(),
-            cluster: identity.and_then(|i| ClusterId::parse(&i.cluster?)),
-            token: files::read_token(&dir.join("token"))?,
-            key: Some(files::read_key(&dir.join("key"))?),
-            certificate: read(&dir.join("certificate"))?.and_then(files::parse_certificate),
-            have,
-            complete,
-            begun: None,
-            seen: false,
-            elsewhere: BTreeMap::new(),
-            recent: None,
-            place: Some(place),
-            delete_on_release: false,
-            left: None,
-        };
-        let outbox = dir.join("outbox");
-        if id.is_none() {
-            // Send numbers belong to a device ID. Without the ID nobody can tell which messages
-            // were sent.
-            device.token = None;
-            (device.have, device.complete) = (BTreeMap::new(), false);
-            let left = Outbox::left_in(&outbox)?;
-            Unsent::fail_all(&dir.join(UNSENT), left)?;
-            if outbox.exists() {
-                fs::rename(&outbox, dir.join("outbox.orphaned"))?;
-            }
-            device.save_identity()?;
-        }
-        let outbox = Outbox::open_of(&outbox, device.id)?;
-        Ok((device, outbox))
     }
 
     /// Saves the cluster that the device belongs to, and its generation.
@@ -232,7 +139,7 @@ impl Device {
     /// # Errors
     /// The file cannot be written.
     pub fn bind(&mut self, cluster: ClusterId, generation: u64, name: &str) -> io::Result<()> {
-        self.tie_to(cluster, name);
+        self.bind_to(cluster, name);
         self.cluster = Some(cluster);
         self.generation = Some(generation);
         if let Some(recent) = &self.recent {
@@ -256,14 +163,14 @@ impl Device {
         self.generation = None;
         self.set_token(None)?;
         self.save_have(BTreeMap::new())?;
-        self.tie = ClusterBinding::default();
+        self.binding = ClusterBinding::default();
         self.save_identity()
     }
 
     fn renew_key(&mut self) -> io::Result<()> {
         let key = DeviceKey::generate()?;
-        if let Some(place) = &self.place {
-            replace(&place.dir.join("key"), key.kept(), Durability::Synced)?;
+        if let Some(directory) = &self.directory {
+            replace(&directory.dir.join("key"), key.kept(), Durability::Synced)?;
         }
         self.key = Some(key);
         Ok(())
@@ -274,10 +181,10 @@ impl Device {
     /// # Errors
     /// The file cannot be written.
     pub fn set_token(&mut self, token: Option<Bytes>) -> io::Result<()> {
-        if let Some(place) = &self.place {
-            let file = place.dir.join("token");
+        if let Some(directory) = &self.directory {
+            let file = directory.dir.join("token");
             match &token {
-                Some(token) => replace(&file, &hex(token), Durability::Synced)?,
+                Some(token) => replace(&file, hex::encode(token).as_bytes(), Durability::Synced)?,
                 None if file.exists() => fs::remove_file(file)?,
                 None => {}
             }
@@ -290,23 +197,25 @@ impl Device {
     #[must_use]
     pub fn valid_certificate(&self) -> Option<&DeviceCertificate> {
         let key = self.key.as_ref().map(DeviceKey::public);
-        self.certificate.as_ref().filter(|said| {
-            Some(said.cluster) == self.cluster && said.device == self.id && Some(said.key) == key
+        self.certificate.as_ref().filter(|certificate| {
+            Some(certificate.cluster) == self.cluster
+                && certificate.device == self.id
+                && Some(certificate.key) == key
         })
     }
 
     /// File of the messages without a send number; `None` for an in-memory device.
     #[must_use]
     pub fn unsent_file(&self) -> Option<PathBuf> {
-        self.place.as_ref().map(|place| place.dir.join(UNSENT))
+        self.directory.as_ref().map(|directory| directory.dir.join(UNSENT))
     }
 
     /// Opens the cache of recent conversations. If this device has none, it copies the newest one
     /// of the user's other devices. `found_by` describes how the cluster is searched for.
     pub fn open_recent(&mut self, found_by: String) -> Option<Recent> {
-        let path = self.place.as_ref()?.dir.join(RECENT);
+        let path = self.directory.as_ref()?.dir.join(RECENT);
         if !path.exists() {
-            choose::copy_newest(&path);
+            files::copy_newest(&path);
         }
         let of = self.cluster.map(|cluster| (cluster, self.generation.unwrap_or(1)));
         self.recent = Some(Recent::open(&path, of, found_by));
@@ -318,8 +227,8 @@ impl Device {
     /// # Errors
     /// The file cannot be deleted.
     pub fn remove_recent(&self) -> io::Result<()> {
-        let Some(place) = &self.place else { return Ok(()) };
-        match fs::remove_file(place.dir.join(RECENT)) {
+        let Some(directory) = &self.directory else { return Ok(()) };
+        match fs::remove_file(directory.dir.join(RECENT)) {
             Err(why) if why.kind() != io::ErrorKind::NotFound => Err(why),
             _ => Ok(()),
         }
@@ -328,7 +237,7 @@ impl Device {
     /// Saves positions and recent conversations that changed since the last call. Errors are only
     /// logged.
     pub fn keep_up(&mut self) {
-        if self.seen
+        if self.positions_changed
             && let Err(error) = self.keep_seen()
         {
             tracing::warn!(event = "client.state", %error, "cannot save which messages were shown");
@@ -341,7 +250,7 @@ impl Device {
     /// True if the device outlives the process.
     #[must_use]
     pub const fn is_kept(&self) -> bool {
-        self.place.is_some()
+        self.directory.is_some()
     }
 
     /// Saves the certificate issued by the device's cluster.
@@ -349,10 +258,10 @@ impl Device {
     /// # Errors
     /// Currently none.
     pub fn set_certificate(&mut self, certificate: DeviceCertificate) -> io::Result<()> {
-        if let Some(place) = &self.place {
-            let said = ServerMsg::Certified { request: 0, certificate: certificate.clone() };
-            let file = place.dir.join("certificate");
-            if let Err(error) = replace(&file, &encode_server(&said), Durability::Written) {
+        if let Some(directory) = &self.directory {
+            let message = ServerMsg::Certified { request: 0, certificate: certificate.clone() };
+            let file = directory.dir.join("certificate");
+            if let Err(error) = replace(&file, &encode_server(&message), Durability::Written) {
                 // The next process requests a new one.
                 tracing::warn!(event = "client.state", %error, "cannot save the certificate");
             }
@@ -365,25 +274,26 @@ impl Device {
     ///
     /// # Errors
     /// The file cannot be written.
-    pub fn save_have(&mut self, have: BTreeMap<ConversationId, u64>) -> io::Result<()> {
-        if have.is_empty() {
-            (self.complete, self.begun) = (false, None);
+    pub fn save_have(&mut self, positions: BTreeMap<ConversationId, u64>) -> io::Result<()> {
+        if positions.is_empty() {
+            self.complete = false;
+            self.start = None;
         }
-        self.have = have;
+        self.have = positions;
         self.keep_seen()
     }
 
     /// Sets the start position of each conversation. Positions that the device already has take
     /// precedence.
-    pub fn begin_at(&mut self, places: BTreeMap<ConversationId, u64>) {
+    pub fn begin_at(&mut self, positions: BTreeMap<ConversationId, u64>) {
         if std::mem::replace(&mut self.complete, true) {
             return;
         }
-        for (id, seq) in places {
+        for (id, seq) in positions {
             self.have.entry(id).or_insert(seq);
         }
-        self.begun = Some(self.have.clone());
-        self.seen = true;
+        self.start = Some(self.have.clone());
+        self.positions_changed = true;
         self.keep_up();
     }
 
@@ -393,15 +303,15 @@ impl Device {
     /// # Errors
     /// The file cannot be written.
     pub fn forget_printed(&mut self) -> io::Result<()> {
-        self.complete = self.begun.is_some();
-        self.have = self.begun.clone().unwrap_or_default();
+        self.complete = self.start.is_some();
+        self.have = self.start.clone().unwrap_or_default();
         self.keep_seen()
     }
 
     /// Records that the user has read a conversation up to this sequence number on this device.
     pub fn see(&mut self, id: ConversationId, seq: u64) {
         let known = self.have.entry(id).or_default();
-        self.seen |= *known < seq;
+        self.positions_changed |= *known < seq;
         *known = (*known).max(seq);
     }
 
@@ -410,9 +320,9 @@ impl Device {
     /// # Errors
     /// The file cannot be written.
     pub fn keep_seen(&mut self) -> io::Result<()> {
-        self.seen = false;
-        let Some(place) = &self.place else { return Ok(()) };
-        files::write_have(&place.dir.join("have.json"), &self.have, self.complete)
+        self.positions_changed = false;
+        let Some(directory) = &self.directory else { return Ok(()) };
+        files::write_positions(&directory.dir.join("have.json"), &self.have, self.complete)
     }
 
     /// Positions at which this device continues, regardless of what the user has read elsewhere.
@@ -437,10 +347,10 @@ impl Device {
             recent.close();
         }
         // Hold the lock until the files are deleted.
-        if let Some(place) = self.place.take()
+        if let Some(directory) = self.directory.take()
             && self.delete_on_release
         {
-            self.left = fs::remove_dir_all(&place.dir).err();
+            self.delete_error = fs::remove_dir_all(&directory.dir).err();
         }
     }
 
@@ -457,30 +367,7 @@ impl Device {
     /// Why the directory could not be deleted, if that failed.
     #[must_use]
     pub const fn left(&self) -> Option<&io::Error> {
-        self.left.as_ref()
-    }
-
-    /// Deletes a device that no process holds.
-    ///
-    /// # Errors
-    /// The device is in use, or cannot be deleted.
-    pub fn remove(dir: &Path) -> Result<(), ClientError> {
-        let failed = |why: String| ClientError::State(format!("{}: {why}", dir.display()));
-        let found = Candidate::lock(dir).map_err(|why| failed(why.to_string()))?;
-        let found = found.ok_or_else(|| failed("in use by another process".to_owned()))?;
-        let (mut device, _) = Self::open(found).map_err(|why| failed(why.to_string()))?;
-        device.set_delete_on_release(true);
-        device.release();
-        device.left().map_or(Ok(()), |why| Err(failed(why.to_string())))
-    }
-
-    /// Lists the devices of `user` below `state` without taking any.
-    ///
-    /// # Errors
-    /// The directories cannot be read.
-    pub fn look(state: &Path, user: &str) -> Result<Vec<Found>, ClientError> {
-        choose::look(&state.join(user).join("devices"))
-            .map_err(|why| ClientError::State(why.to_string()))
+        self.delete_error.as_ref()
     }
 }
 
@@ -508,9 +395,9 @@ impl Known {
 }
 
 /// Keeps the greater sequence number of each conversation.
-fn merge(have: &mut BTreeMap<ConversationId, u64>, other: &BTreeMap<ConversationId, u64>) {
+fn merge(positions: &mut BTreeMap<ConversationId, u64>, other: &BTreeMap<ConversationId, u64>) {
     for (id, seq) in other {
-        let known = have.entry(*id).or_default();
+        let known = positions.entry(*id).or_default();
         *known = (*known).max(*seq);
     }
 }

@@ -5,16 +5,20 @@ use super::backoff::Backoff;
 use super::connecting::{LinkEvent, LinkState};
 use super::device::Known;
 use super::event_queue::EventQueue;
-use super::handle::{AnswerSender, ClientShared, OwnServer, PendingQuestion};
+use super::guest_access::lacks_certificate;
 use super::presence::PresenceRequests;
 use super::reachability::Reachability;
 use super::server_finder::{ServerFinder, address};
 use super::server_selector::ServerSelector;
 use super::session::{self, Identity, Output, Session, UnplacedMessages};
+use super::shared::{AnswerSender, ClientShared, OwnServer, PendingQuestion};
+use super::timer::until;
 use super::unsent::RoomOutcome;
 use super::{ClientConfig, ClientError, ClientEvent, Connection, Presence};
 use bytes::Bytes;
 use rustchat_chat::event::Outcome;
+use rustchat_chat::ids::Seq;
+use rustchat_chat::write::MarkerPair;
 use rustchat_net::connection::ConnError;
 use rustchat_net::dial::Conn;
 use rustchat_net::security::Security;
@@ -50,8 +54,7 @@ pub(super) struct Driver {
     shared: Arc<ClientShared>,
     session: Session,
     finder: ServerFinder,
-    /// State directory and user name, for remembering the cluster.
-    memory: Option<(PathBuf, String)>,
+    state_dir: Option<PathBuf>,
     link: LinkState,
     /// The key that the server must prove.
     security: Security,
@@ -84,7 +87,6 @@ impl Driver {
         events: EventQueue,
         questions: mpsc::Receiver<PendingQuestion>,
     ) -> Self {
-        let user = config.account.name.clone();
         let device = shared.device();
         let identity = Identity {
             account: config.account,
@@ -99,14 +101,14 @@ impl Driver {
         drop(device);
         Self {
             session: Session::new(identity)
-                .starting_at(shared.take_places())
-                .noting(shared.log_places.clone()),
+                .starting_at(shared.take_start_positions())
+                .recording_into(shared.log_entries.clone()),
             shared,
             security: finder.finding.security,
             authority: None,
             guest_pending: false,
             finder,
-            memory: config.state_dir.map(|dir| (dir, user)),
+            state_dir: config.state_dir,
             link: LinkState::Waiting(Instant::now()),
             events,
             questions,
@@ -149,7 +151,7 @@ impl Driver {
         // There may be new delivery markers to send.
         self.act()?;
         self.start_sync();
-        let read = self.events.has_room();
+        let read = self.events.has_capacity();
         if !read {
             self.session.on_reading_paused(self.now());
         }
@@ -165,8 +167,8 @@ impl Driver {
             () = shared.wake.notified() => {}
             Some(asked) = self.questions.recv() => self.on_asked(asked),
             () = self.events.moved() => {}
-            () = reconnect::until(wake) => {}
-            () = reconnect::until(sync_at), if self.syncing.is_none() => {}
+            () = until(wake) => {}
+            () = until(sync_at), if self.syncing.is_none() => {}
             result = synced(&mut self.syncing) => {
                 self.syncing = None;
                 return result.map_err(outbox_failed);
@@ -180,7 +182,7 @@ impl Driver {
     }
 
     /// Takes messages, markers and other requests from the shared state, and drops questions whose
-    /// answers are no longer wanted.
+    /// answers are no longer needed.
     fn absorb(&mut self) {
         let gone: Vec<u64> =
             self.replies.iter().filter(|(_, r)| r.is_closed()).map(|(id, _)| *id).collect();
@@ -194,10 +196,10 @@ impl Driver {
             self.sync_at.get_or_insert_with(|| Instant::now() + SYNC_AFTER);
             self.session.queue(now, fresh);
         }
-        for (id, (delivered, read)) in self.shared.take_marks() {
-            self.session.mark(now, id, delivered, read);
+        for (id, markers) in self.shared.take_marks() {
+            self.session.set_markers(now, id, markers);
         }
-        let PresenceRequests { settings, writing } = self.shared.take_presence_wishes();
+        let PresenceRequests { settings, writing } = self.shared.take_presence_requests();
         if let Some(settings) = settings {
             self.session.set_presence(settings);
         }
@@ -222,9 +224,13 @@ impl Driver {
             LinkEvent::Waited => self.retry_now(),
             LinkEvent::Found(Ok(found)) => self.on_found(found),
             LinkEvent::Found(Err(lost)) => self.on_no_leader(lost),
-            LinkEvent::Dialled { to, placed, conn: Ok(conn) } => self.on_dialled(to, placed, conn),
+            LinkEvent::Dialled { to, no_redirect, conn: Ok(conn) } => {
+                self.on_dialled(to, no_redirect, conn)
+            }
             LinkEvent::Dialled { to, conn: Err(why), .. } => self.on_not_dialled(to, &why),
-            LinkEvent::Visited { to, placed, relayed } => self.on_guest_answer(to, placed, relayed),
+            LinkEvent::Visited { to, no_redirect, relayed } => {
+                self.on_guest_answer(to, no_redirect, relayed)
+            }
             LinkEvent::Frame(Ok(Some(frame))) => self.on_frames(frame),
             LinkEvent::Frame(Ok(None)) => self.cut("the server closed the connection".into()),
             LinkEvent::Frame(Err(why)) => self.cut(why.to_string()),
@@ -234,8 +240,8 @@ impl Driver {
     }
 
     /// Checks the server's key before anything is sent.
-    fn on_dialled(&mut self, to: String, placed: bool, conn: Conn) {
-        self.reachability.connected(&to, placed);
+    fn on_dialled(&mut self, to: String, no_redirect: bool, conn: Conn) {
+        self.reachability.connected(&to, no_redirect);
         self.authority = conn.authority;
         // Redirects must lead to a server of the same cluster.
         self.security = self.security.expecting(conn.authority);
@@ -248,11 +254,11 @@ impl Driver {
                     false => self.session.on_fatal_error(error),
                 }
             }
-            _ if self.guest_pending => self.connect_as_guest(to, placed, conn),
+            _ if self.guest_pending => self.connect_as_guest(to, no_redirect, conn),
             _ => {
                 self.session.set_relay(None);
                 self.link = LinkState::Up(Box::new(conn));
-                self.session.on_connected(self.now(), to, placed);
+                self.session.on_connected(self.now(), to, no_redirect);
             }
         }
     }
@@ -281,7 +287,7 @@ impl Driver {
                     io::ErrorKind::TimedOut => self.selector.failed(),
                     // Closed right after the connection was accepted: the server is most likely
                     // full.
-                    kind => self.crowded(matches!(kind, UnexpectedEof | ConnectionReset)),
+                    kind => self.set_server_full(matches!(kind, UnexpectedEof | ConnectionReset)),
                 }
                 self.wait(None, format!("{to}: {why}"));
             }
@@ -346,7 +352,9 @@ impl Driver {
                 Output::Refused(number, why) => self.shared.outbox().refuse(number, why),
                 Output::Accepted(first, count) => self.shared.outbox().accept(first, count),
                 Output::Unplaced(outcomes) => {
-                    self.shared.outbox().place(|number| placed(&outcomes, number));
+                    self.shared
+                        .outbox()
+                        .record_room_outcomes(|number| room_outcome(&outcomes, number));
                 }
                 Output::Begins(at) => self.shared.device().begin_at(at),
                 Output::Settle(last) => {
@@ -358,7 +366,7 @@ impl Driver {
                     }
                     self.shared.settle(last, &self.session)?;
                     self.shared.moved.notify_waiters();
-                    if guest_access::lacks_certificate(&self.shared.device()) {
+                    if lacks_certificate(&self.shared.device()) {
                         self.session.certify(self.now());
                     }
                 }
@@ -368,8 +376,8 @@ impl Driver {
                 Output::Met { cluster, name } => {
                     self.finder.check_key(self.session.server(), cluster, &name, self.authority)?;
                 }
-                Output::Certificate(said) => {
-                    self.shared.device().set_certificate(said).map_err(state_failed)?;
+                Output::Certificate(certificate) => {
+                    self.shared.device().set_certificate(certificate).map_err(state_failed)?;
                 }
                 Output::Known(known) => self.remember(&known)?,
                 Output::Renew => self.selector.failed(),
@@ -380,7 +388,7 @@ impl Driver {
                 Output::ForgetHad => {
                     self.shared.device().save_have(BTreeMap::new()).map_err(state_failed)?;
                 }
-                Output::RenewKeeping => self.renew_keeping()?,
+                Output::RenewKeeping => self.replace_device()?,
                 Output::Reply(handle, result) => {
                     let reply = self.replies.remove(&handle);
                     if let Some(reply) = reply.and_then(|reply| reply.send(result)) {
@@ -393,7 +401,7 @@ impl Driver {
                 }
                 Output::Redirect(to) => self.dial(address(&to), true),
                 Output::Close { retry_ms, why } => self.wait(retry_ms, why),
-                Output::Crowded => self.crowded(true),
+                Output::Crowded => self.set_server_full(true),
                 Output::Failed(why) => return Err(why),
             }
         }
@@ -405,7 +413,7 @@ impl Driver {
         let now = self.now();
         let by_hand = self.shared.marks_by_hand.load(Ordering::Relaxed);
         for (id, seq) in self.events.deliver(|run| !by_hand && !self.session.is_own(run)) {
-            self.session.mark(now, id, seq, 0);
+            self.session.set_markers(now, id, MarkerPair { delivered: seq, read: Seq::ZERO });
         }
     }
 
@@ -414,10 +422,10 @@ impl Driver {
         self.link = LinkState::find(self.finder.clone());
     }
 
-    fn dial(&mut self, to: String, placed: bool) {
+    fn dial(&mut self, to: String, no_redirect: bool) {
         let connecting = Connection::Connecting { to: to.clone() };
         self.events.push(ClientEvent::Connection(connecting));
-        self.link = LinkState::dial(to, placed, self.finder.finding.from, self.security);
+        self.link = LinkState::dial(to, no_redirect, self.finder.finding.from, self.security);
     }
 
     /// Remembers a cluster, its key and its servers.
@@ -439,7 +447,7 @@ impl Driver {
         }
         self.finder.learned = known.servers.iter().map(address).collect();
         device.keep_servers(&self.finder.learned).map_err(state_failed)?;
-        let aside = device.is_aside();
+        let is_aside = device.is_aside();
         drop(device);
         if !self.guest_pending {
             self.selector.set_servers(&known.servers);
@@ -447,19 +455,19 @@ impl Driver {
         self.finder.bound = Some(known.cluster);
         self.finder.last = Some(known.cluster);
         self.finder.known_name.clone_from(&known.name);
-        if let Some((state, user)) = self.memory.as_ref().filter(|_| !aside) {
+        if !is_aside && let Some(state) = &self.state_dir {
             let known = Known {
                 cluster: known.cluster.to_string(),
                 name: known.name.clone(),
                 servers: self.finder.learned.clone(),
             };
-            known.keep(state, user);
+            known.keep(state, self.session.user_name());
         }
         Ok(())
     }
 
     /// Gives the device a new identity and renumbers the messages without an outcome.
-    fn renew_keeping(&mut self) -> Result<(), ClientError> {
+    fn replace_device(&mut self) -> Result<(), ClientError> {
         let mut device = self.shared.device();
         device.renew().map_err(state_failed)?;
         self.session.renewed_keeping(device.id, device.key.clone());
@@ -518,14 +526,14 @@ async fn close(conn: &mut Conn) -> Result<(), ConnError> {
 }
 
 /// The state of an accepted message, as the server reports it.
-fn placed(unplaced: &UnplacedMessages, number: u64) -> RoomOutcome {
+fn room_outcome(reported: &UnplacedMessages, number: u64) -> RoomOutcome {
     let has = |run: &&OutcomeRun| {
         (run.first_number..run.first_number + u64::from(run.count)).contains(&number)
     };
     // The ranges of refused messages come first, and may have others between them.
-    match unplaced.outcomes.iter().rfind(has).map(|run| run.outcome) {
+    match reported.outcomes.iter().rfind(has).map(|run| run.outcome) {
         Some(Outcome::Refused(refusal)) => RoomOutcome::Refused(refusal),
-        None if unplaced.is_complete => RoomOutcome::There,
+        None if reported.is_complete => RoomOutcome::Appended,
         _ => RoomOutcome::Unknown,
     }
 }

@@ -3,7 +3,7 @@
 
 use super::ClientEvent;
 use super::recent::Recent;
-use rustchat_chat::ids::ConversationId;
+use rustchat_chat::ids::{ConversationId, Seq};
 use rustchat_chat::limits;
 use rustchat_chat::message::Run;
 use std::collections::VecDeque;
@@ -16,7 +16,7 @@ struct HandedOver {
     at: u64,
     bytes: usize,
     /// Conversation and last sequence number, if delivery must be reported.
-    delivery: Option<(ConversationId, u64)>,
+    delivery: Option<(ConversationId, Seq)>,
 }
 
 /// Events not sent to the program yet, and messages sent but not taken.
@@ -63,14 +63,14 @@ impl EventQueue {
 
     /// False while the program is so far behind that the client must stop reading.
     #[must_use]
-    pub(super) fn has_room(&self) -> bool {
+    pub(super) fn has_capacity(&self) -> bool {
         self.waiting.len() < limits::CLIENT_EVENTS
             && self.waiting_bytes < limits::CLIENT_EVENT_BYTES
     }
 
     /// Sends as many events as fit. Returns the conversation and highest sequence number of the
     /// messages that the program has taken since the last call, if `counts` selects them.
-    pub(super) fn deliver(&mut self, counts: impl Fn(&Run) -> bool) -> Vec<(ConversationId, u64)> {
+    pub(super) fn deliver(&mut self, counts: impl Fn(&Run) -> bool) -> Vec<(ConversationId, Seq)> {
         let taken = self.taken();
         if self.sender.is_closed() {
             // The receiver is gone: discard all events and report nothing as delivered.
@@ -86,7 +86,7 @@ impl EventQueue {
             self.waiting_bytes -= bytes(&event);
             if let ClientEvent::Messages(run) = &event {
                 let new = self.handed > self.old;
-                let delivery = (new && counts(run)).then(|| (run.conversation, run.last_seq()));
+                let delivery = (new && counts(run)).then(|| (run.conversation, run.last()));
                 self.inside_bytes += bytes(&event);
                 self.in_channel.push_back(HandedOver {
                     at: self.handed,
@@ -100,14 +100,16 @@ impl EventQueue {
     }
 
     /// Returns the messages that were taken out of the channel since the last call.
-    fn taken(&mut self) -> Vec<(ConversationId, u64)> {
+    fn taken(&mut self) -> Vec<(ConversationId, Seq)> {
         let inside = (self.sender.max_capacity() - self.sender.capacity()) as u64;
         let taken = self.handed - inside;
         let closed = self.sender.is_closed();
         let mut messages = Vec::new();
         while let Some(run) = self.in_channel.pop_front_if(|run| closed || run.at <= taken) {
             self.inside_bytes -= run.bytes;
-            messages.extend(run.delivery.filter(|_| !closed));
+            if !closed {
+                messages.extend(run.delivery);
+            }
         }
         messages
     }

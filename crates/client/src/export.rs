@@ -1,7 +1,8 @@
 //! Exports a conversation as a timeline, together with the cluster's own events.
 
+use super::shared::OwnServer;
 use super::{Client, ClientError, FoundUser, SearchError, SearchPart, SearchQuery};
-use rustchat_chat::ids::ConversationId;
+use rustchat_chat::ids::{ConversationId, Seq};
 use rustchat_chat::limits;
 use rustchat_chat::message::Run;
 use rustchat_chat::refusal::Refusal;
@@ -25,7 +26,7 @@ const LOOK_BACK_MESSAGES: u64 = 256;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ExportRequest {
     /// `#ops`, or the name of the other user.
-    pub place: String,
+    pub conversation: String,
     pub own_name: String,
     /// Start time in milliseconds of UNIX time; 0 exports from the beginning.
     pub from_ms: u64,
@@ -53,31 +54,31 @@ pub enum ExportError {
 /// Writes the timeline, the oldest entries first.
 pub async fn export(
     client: &Client,
-    order: &ExportRequest,
+    request: &ExportRequest,
     out: &mut impl Write,
 ) -> Result<Exported, ExportError> {
-    let Scope { id, visible_from, other } = find(client, &order.place).await?;
+    let Scope { id, visible_from, other } = find(client, &request.conversation).await?;
     // Timestamps never decrease unless the other user belongs to another cluster.
     let is_ordered = other.as_ref().is_none_or(|other| !other.name.contains('@'));
-    let times = order.from_ms..order.to_ms;
-    let (events, silent) = events(client, order.from_ms).await;
+    let times = request.from_ms..request.to_ms;
+    let (events, silent) = events(client, request.from_ms).await;
     let mut events = events.into_iter().filter(|event| times.contains(&event.at_ms)).peekable();
-    let mut transcript = Transcript::new(order.format, &order.place);
-    out.write_all(transcript.head(order.from_ms, order.to_ms.min(now_ms())).as_bytes())?;
+    let mut transcript = Transcript::new(request.format, &request.conversation);
+    out.write_all(transcript.head(request.from_ms, request.to_ms.min(now_ms())).as_bytes())?;
     let mut exported = Exported { silent, ..Exported::default() };
-    let mut next = first(client, order).await?.max(visible_from);
+    let mut next = first(client, request).await?.max(visible_from);
     let mut is_over = false;
     while !is_over {
-        let page = client.history(id, next, next + limits::FETCH_MESSAGES - 1, false).await?;
-        let is_late = |run: &Run| is_ordered && !run.is_placeholder() && run.at_ms >= order.to_ms;
+        let page = client.history(id, next.0, next.0 + limits::FETCH_MESSAGES - 1, false).await?;
+        let is_late = |run: &Run| is_ordered && !run.is_placeholder() && run.at_ms >= request.to_ms;
         is_over = page.last().is_none_or(is_late);
-        next = page.last().map_or(next, |last| last.last_seq() + 1);
+        next = page.last().map_or(next, |last| last.last() + 1);
         for run in page.iter().filter(|run| !run.is_placeholder() && times.contains(&run.at_ms)) {
             while let Some(event) = events.next_if(|event| event.at_ms <= run.at_ms) {
                 out.write_all(transcript.event(&event).as_bytes())?;
                 exported.events += 1;
             }
-            let author = author(run, other.as_ref(), &order.own_name);
+            let author = author(run, other.as_ref(), &request.own_name);
             out.write_all(transcript.run(run, author).as_bytes())?;
             let changes = run.bodies.iter().filter(|body| body.is_change()).count() as u64;
             exported.messages += run.count() - changes;
@@ -94,12 +95,12 @@ pub async fn export(
 /// Like [`export`], into a new file. Deletes the file if the export fails.
 pub async fn export_to(
     client: &Client,
-    order: &ExportRequest,
+    request: &ExportRequest,
     file: &Path,
 ) -> Result<Exported, ExportError> {
     let named = |why: io::Error| io::Error::new(why.kind(), format!("{}: {why}", file.display()));
     let new = File::options().write(true).create_new(true).open(file).map_err(named)?;
-    let exported = export(client, order, &mut BufWriter::new(new)).await;
+    let exported = export(client, request, &mut BufWriter::new(new)).await;
     if exported.is_err() {
         // A partial file could be mistaken for a complete one.
         drop(fs::remove_file(file));
@@ -110,7 +111,7 @@ pub async fn export_to(
 struct Scope {
     id: ConversationId,
     /// Seq of the first message that the user may see.
-    visible_from: u64,
+    visible_from: Seq,
     /// The other user, in a direct conversation.
     other: Option<FoundUser>,
 }
@@ -121,28 +122,28 @@ async fn find(client: &Client, name: &str) -> Result<Scope, ClientError> {
     if let Some(title) = name.strip_prefix('#') {
         let rooms = client.rooms(title).await?;
         let room = rooms.into_iter().find(|room| room.title == title).ok_or(unknown)?;
-        let visible_from = room.room.map_or(1, |room| room.visible_from);
+        let visible_from = room.room.map_or(Seq::FIRST, |room| Seq(room.visible_from));
         return Ok(Scope { id: room.id, visible_from, other: None });
     }
     let other = client.lookup(name).await?;
     let id = other.conversation.ok_or(unknown)?;
-    Ok(Scope { id, visible_from: 1, other: Some(other) })
+    Ok(Scope { id, visible_from: Seq::FIRST, other: Some(other) })
 }
 
 /// The seq at which reading starts. Found by a search for the last message before the start time.
-async fn first(client: &Client, order: &ExportRequest) -> Result<u64, ClientError> {
-    if order.from_ms == 0 {
-        return Ok(1);
+async fn first(client: &Client, request: &ExportRequest) -> Result<Seq, ClientError> {
+    if request.from_ms == 0 {
+        return Ok(Seq::FIRST);
     }
-    let place = order.place.clone();
-    let before_ms = order.from_ms;
+    let place = request.conversation.clone();
+    let before_ms = request.from_ms;
     let last = SearchQuery { place, before_ms, limit: 1, ..SearchQuery::default() };
     let mut search = client.search(last).await?;
     while let Some(part) = search.next().await {
         match part {
             Ok(SearchPart::Found { runs, .. }) => {
                 if let Some(run) = runs.first() {
-                    return Ok(run.first_seq.saturating_sub(LOOK_BACK_MESSAGES).max(1));
+                    return Ok(run.first().saturating_sub(LOOK_BACK_MESSAGES).max(Seq::FIRST));
                 }
             }
             Err(SearchError::Client(error)) => return Err(error),
@@ -150,7 +151,7 @@ async fn first(client: &Client, order: &ExportRequest) -> Result<u64, ClientErro
             Ok(SearchPart::End { .. }) | Err(SearchError::Older) => break,
         }
     }
-    Ok(1)
+    Ok(Seq::FIRST)
 }
 
 fn author<'a>(run: &'a Run, other: Option<&'a FoundUser>, own_name: &'a str) -> &'a str {
@@ -166,13 +167,15 @@ fn author<'a>(run: &'a Run, other: Option<&'a FoundUser>, own_name: &'a str) -> 
 /// The cluster's events from this time on, the oldest first, and the servers that do not answer.
 /// There are none for a guest of another cluster, who cannot reach the servers.
 async fn events(client: &Client, from_ms: u64) -> (Vec<EventLine>, Vec<String>) {
-    let Some((server, security)) = client.served_by() else { return Default::default() };
-    let rows = ask_all(vec![server], EVENTS_TIMEOUT, Some(0), security).await;
+    let Some(OwnServer { address, security, .. }) = client.served_by() else {
+        return Default::default();
+    };
+    let rows = ask_all(vec![address], EVENTS_TIMEOUT, Some(0), security).await;
     let mut timeline = Timeline::of_whole_past();
     for row in &rows {
-        timeline.take(row);
+        timeline.add_events(row);
     }
-    read_back(&rows, &mut timeline, from_ms, (EVENTS_TIMEOUT, security)).await;
+    read_back(&rows, &mut timeline, from_ms, EVENTS_TIMEOUT, security).await;
     let answers = rows.iter().filter_map(NodeReport::fresh);
     let voters = answers.map(|status| status.voters).max();
     let silent = rows.iter().filter(|row| row.fresh().is_none()).map(NodeReport::name);

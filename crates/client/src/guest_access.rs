@@ -2,13 +2,14 @@
 //! server its device certificate. The server then relays an inner TLS connection, which only the
 //! home cluster can read.
 
+use super::device::Device;
 use super::key::DeviceKey;
 use super::server_finder::ServerFinder;
 use super::{ClientError, Via};
 use rustchat_chat::ids::ClusterId;
 use rustchat_chat::limits;
 use rustchat_chat::refusal::Refusal;
-use rustchat_net::connection::{ConnError, frames, whole};
+use rustchat_net::connection::{ConnError, frames, into_stream};
 use rustchat_net::dial::Conn;
 use rustchat_net::tls::{self, Fingerprint, KeyChanged};
 use rustchat_wire as wire;
@@ -17,7 +18,7 @@ use rustchat_wire::message::{
     ClientMsg, DeviceCertificate, Hello, Purpose, ServerAddress, ServerMsg, Welcome,
 };
 use std::io;
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 use tokio::time::timeout;
 
 /// Time limit for the other server's welcome, and for the TLS handshake with the home cluster.
@@ -80,39 +81,41 @@ impl From<io::Error> for GuestError {
 }
 
 /// Asks a server of another cluster to relay a connection to the home cluster. `conn` leads to a
-/// server whose key is trusted; `placed` means that a redirect led there.
+/// server whose key is trusted; `no_redirect` asks it to serve this client.
 ///
 /// # Errors
 /// See [`GuestError`].
 pub(super) async fn connect_home(
     to: String,
     mut conn: Conn,
-    placed: bool,
+    no_redirect: bool,
     pass: GuestPass,
     finder: ServerFinder,
 ) -> Result<HomeConnection, GuestError> {
     let key = conn.authority;
-    let met = send_hello(&mut conn, placed, &pass).await?;
-    finder.check_key(&to, met.cluster, &met.cluster_name, key).map_err(GuestError::Fatal)?;
-    if met.cluster == pass.home || met.former.contains(&pass.home) {
+    let welcome = send_hello(&mut conn, no_redirect, &pass).await?;
+    finder
+        .check_key(&to, welcome.cluster, &welcome.cluster_name, key)
+        .map_err(GuestError::Fatal)?;
+    if welcome.cluster == pass.home || welcome.former.contains(&pass.home) {
         return Err(GuestError::Lost("this is the home cluster".to_owned()));
     }
-    let signature = pass.own.sign_visit(met.cluster, &met.challenge, pass.home);
+    let signature = pass.own.sign_visit(welcome.cluster, &welcome.challenge, pass.home);
     let certificate = pass.certificate.clone();
     conn.writer.push(&encode_client(&ClientMsg::Visit { certificate, signature }));
     match next(&mut conn, RELAY_TIMEOUT).await? {
         ServerMsg::Visiting => {}
-        other => return Err(refused(other, &met.cluster_name, &pass)),
+        other => return Err(refused(other, &welcome.cluster_name, &pass)),
     }
-    let servers = met.servers.iter().map(ServerAddress::for_clients).collect();
-    let via = Via { cluster: met.cluster_name, seat: met.seat };
+    let servers = welcome.servers.iter().map(ServerAddress::for_clients).collect();
+    let via = Via { cluster: welcome.cluster_name, seat: welcome.seat };
     let conn = within(conn, &to, &pass).await?;
-    Ok(HomeConnection { conn, via, cluster: met.cluster, key, servers })
+    Ok(HomeConnection { conn, via, cluster: welcome.cluster, key, servers })
 }
 
 async fn send_hello(
     conn: &mut Conn,
-    placed: bool,
+    no_redirect: bool,
     pass: &GuestPass,
 ) -> Result<Welcome, GuestError> {
     conn.writer.push(&encode_client(&ClientMsg::Hello(Hello {
@@ -121,12 +124,12 @@ async fn send_hello(
         features: 0,
         purpose: Purpose::Visit,
         device: None,
-        placed,
+        placed: no_redirect,
         cluster: Some(pass.home),
         events_after: None,
     })));
     match next(conn, HANDSHAKE_TIMEOUT).await? {
-        ServerMsg::Welcome(met) => Ok(met),
+        ServerMsg::Welcome(welcome) => Ok(welcome),
         ServerMsg::Redirect(to) => Err(GuestError::Redirect(to)),
         other => Err(refused(other, "this cluster", pass)),
     }
@@ -163,7 +166,7 @@ fn refused(answer: ServerMsg, via: &str, pass: &GuestPass) -> GuestError {
 
 /// Opens the connection to the home cluster inside the one to the other cluster.
 async fn within(conn: Conn, to: &str, pass: &GuestPass) -> Result<Conn, GuestError> {
-    let outer = whole(conn.reader, conn.writer).await?;
+    let outer = into_stream(conn.reader, conn.writer).await?;
     let inner = timeout(HANDSHAKE_TIMEOUT, tls::connect_within(outer, pass.key)).await;
     let inner =
         inner.map_err(|_| GuestError::Lost("the home cluster does not answer".to_owned()))?;
@@ -177,4 +180,12 @@ async fn within(conn: Conn, to: &str, pass: &GuestPass) -> Result<Conn, GuestErr
     let authority = inner.authority();
     let (reader, writer) = frames(inner, limits::FRAME_SERVER)?;
     Ok(Conn { reader, writer, authority })
+}
+
+/// True if a persistent device has no certificate, or one that expires soon. Guests need one.
+pub(super) fn lacks_certificate(device: &Device) -> bool {
+    let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
+    let lasts = |until_ms| Duration::from_millis(until_ms) > now + limits::CERTIFICATE_RENEW;
+    device.is_kept()
+        && !device.valid_certificate().is_some_and(|certificate| lasts(certificate.until_ms))
 }

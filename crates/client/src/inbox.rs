@@ -1,7 +1,7 @@
 //! Turns received messages into one stream per conversation: ordered, without gaps or duplicates.
 //! Missing messages are fetched after a short wait. Those that retention has removed are skipped.
 
-use rustchat_chat::ids::ConversationId;
+use rustchat_chat::ids::{ConversationId, Seq, SeqRange};
 use rustchat_chat::limits;
 use rustchat_chat::message::Run;
 use std::collections::{BTreeMap, BTreeSet};
@@ -16,23 +16,21 @@ const RETRY_DELAY_MS: u64 = 500;
 /// Maximum number of concurrent fetches.
 const FETCHES: usize = 4;
 
-/// A range of missing messages; both sequence numbers are included.
+/// A range of missing messages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Missing {
     pub conversation: ConversationId,
-    pub from: u64,
-    pub to: u64,
+    pub seqs: SeqRange,
 }
 
 #[derive(Debug)]
 struct Stream {
     /// Sequence number of the next message to pass on.
-    next: u64,
+    next: Seq,
     /// Highest sequence number that is known to exist.
-    top: u64,
-    /// Messages held back because earlier ones are missing, by first sequence number. All above
-    /// `next`.
-    held: BTreeMap<u64, Run>,
+    top: Seq,
+    /// Messages that wait for missing earlier ones, by first sequence number. All above `next`.
+    early: BTreeMap<Seq, Run>,
     /// Since when messages are missing.
     since: u64,
     /// Set after a fetch that left a gap: the next one is due at `since`, without the usual delay.
@@ -44,23 +42,23 @@ struct Stream {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct StartSeqs {
     /// The first unread message.
-    pub unread: u64,
+    pub unread: Seq,
     /// The first message for a device that must miss nothing of a new conversation.
-    pub new: u64,
+    pub new: Seq,
     /// The first message that the user may see.
-    pub visible: u64,
+    pub visible: Seq,
 }
 
 impl Default for StartSeqs {
     fn default() -> Self {
-        Self { unread: 1, new: 1, visible: 1 }
+        Self { unread: Seq::FIRST, new: Seq::FIRST, visible: Seq::FIRST }
     }
 }
 
 impl StartSeqs {
     /// The start positions of a direct conversation that the user has read up to `read`.
     #[must_use]
-    pub(super) fn after(read: u64) -> Self {
+    pub(super) fn after(read: Seq) -> Self {
         Self { unread: read + 1, ..Self::default() }
     }
 }
@@ -80,9 +78,9 @@ pub struct StartPositions {
 pub(super) struct Inbox {
     streams: BTreeMap<ConversationId, Stream>,
     /// Where an earlier process stopped. Unread messages begin after these positions.
-    had: BTreeMap<ConversationId, u64>,
+    handled: BTreeMap<ConversationId, u64>,
     /// Exact positions at which to continue, if given.
-    places: Option<StartPositions>,
+    start: Option<StartPositions>,
     /// The positions are from another generation, so later messages may have been replaced.
     replaced: bool,
     /// Conversations with missing messages.
@@ -90,7 +88,7 @@ pub(super) struct Inbox {
     /// Set after the first login: a conversation that appears now is new and starts at its first
     /// message.
     live: bool,
-    held_bytes: usize,
+    early_bytes: usize,
     heard_at: u64,
     fetches: usize,
 }
@@ -98,51 +96,51 @@ pub(super) struct Inbox {
 impl Inbox {
     /// Creates an inbox for a device that already has the messages up to these positions.
     #[must_use]
-    pub(super) fn new(had: BTreeMap<ConversationId, u64>) -> Self {
-        Self { had, ..Self::default() }
+    pub(super) fn new(handled: BTreeMap<ConversationId, u64>) -> Self {
+        Self { handled, ..Self::default() }
     }
 
     /// Creates an inbox that continues where the device stopped.
     #[must_use]
-    pub(super) fn resuming(places: StartPositions) -> Self {
-        Self { places: Some(places), ..Self::default() }
+    pub(super) fn resuming(start: StartPositions) -> Self {
+        Self { start: Some(start), ..Self::default() }
     }
 
     /// True if messages of an earlier process were shown and the streams continue after them.
     #[must_use]
     pub(super) fn was_shown(&self) -> bool {
-        self.places.as_ref().is_some_and(|places| !places.complete && !places.at.is_empty())
+        self.start.as_ref().is_some_and(|start| !start.complete && !start.at.is_empty())
     }
 
     /// True if the program shows the latest messages, and loads earlier ones on demand. Other
     /// programs get all unread messages.
     #[must_use]
     pub(super) fn is_for_screen(&self) -> bool {
-        self.places.as_ref().is_some_and(|places| !places.complete)
+        self.start.as_ref().is_some_and(|start| !start.complete)
     }
 
     /// Returns the inbox for another generation of the cluster. A device with its own positions
     /// continues before the first message that may have been replaced.
     #[must_use]
     pub(super) fn begin_again(&self) -> Self {
-        let Some(places) = self.places.as_ref().filter(|places| places.complete) else {
-            let places = self.places.as_ref().map(|_| StartPositions::default());
-            return Self { places, ..Self::default() };
+        let Some(start) = self.start.as_ref().filter(|start| start.complete) else {
+            let start = self.start.as_ref().map(|_| StartPositions::default());
+            return Self { start, ..Self::default() };
         };
-        let mut at = places.at.clone();
+        let mut at = start.at.clone();
         at.extend(self.positions());
-        let places = Some(StartPositions { at, complete: true });
-        Self { places, replaced: true, ..Self::default() }
+        let start = Some(StartPositions { at, complete: true });
+        Self { start, replaced: true, ..Self::default() }
     }
 
     /// The last sequence number passed on, per conversation.
     #[must_use]
     pub(super) fn positions(&self) -> BTreeMap<ConversationId, u64> {
-        self.streams.iter().map(|(id, stream)| (*id, stream.next - 1)).collect()
+        self.streams.iter().map(|(id, stream)| (*id, (stream.next - 1).0)).collect()
     }
 
     /// Adds a conversation of the user. Its last message is `last`.
-    pub(super) fn known(&mut self, now: u64, id: ConversationId, begin: StartSeqs, last: u64) {
+    pub(super) fn known(&mut self, now: u64, id: ConversationId, begin: StartSeqs, last: Seq) {
         let stream = self.stream(now, id, begin);
         // Invisible messages never arrive: the user was not in the room then.
         stream.next = stream.next.max(begin.visible);
@@ -153,7 +151,7 @@ impl Inbox {
     /// Removes a room that the user has left.
     pub(super) fn forget(&mut self, id: ConversationId) {
         if let Some(stream) = self.streams.remove(&id) {
-            self.held_bytes -= stream.held.values().map(bytes).sum::<usize>();
+            self.early_bytes -= stream.early.values().map(bytes).sum::<usize>();
             self.fetches -= usize::from(stream.fetching);
         }
         self.gaps.remove(&id);
@@ -174,43 +172,43 @@ impl Inbox {
     /// Positions to report to the server: the last sequence number passed on, per conversation.
     /// Only those that the server cannot derive from the user's read markers.
     #[must_use]
-    pub(super) fn have(&self) -> Vec<(ConversationId, u64)> {
-        let rows = match &self.places {
+    pub(super) fn resume_positions(&self) -> Vec<(ConversationId, u64)> {
+        let rows = match &self.start {
             _ if self.live => self.positions(),
-            Some(places) if !self.replaced => places.at.clone(),
+            Some(start) if !self.replaced => start.at.clone(),
             _ => BTreeMap::new(),
         };
-        rows.into_iter().take(limits::CLIENT_HAVE).collect()
+        rows.into_iter().take(limits::RESUME_CONVERSATIONS).collect()
     }
 
     /// Adds received messages, and appends those that can be passed on now to `out`.
     pub(super) fn insert(&mut self, now: u64, run: Run, out: &mut Vec<Run>) {
         self.heard_at = now;
         let id = run.conversation;
-        let first = run.first_seq;
+        let first = run.first();
         let stream = self.stream(now, id, StartSeqs { unread: first, ..StartSeqs::default() });
-        stream.top = stream.top.max(run.last_seq());
+        stream.top = stream.top.max(run.last());
         if run.is_placeholder() {
-            stream.next = stream.next.max(run.last_seq().saturating_add(1));
+            stream.next = stream.next.max(run.last().next());
         }
         if first <= stream.next {
             emit(stream, run, out);
             let mut freed = 0;
-            while let Some(entry) = stream.held.first_entry()
+            while let Some(entry) = stream.early.first_entry()
                 && *entry.key() <= stream.next
             {
                 let run = entry.remove();
                 freed += bytes(&run);
                 emit(stream, run, out);
             }
-            self.held_bytes -= freed;
-        } else if self.held_bytes + bytes(&run) <= limits::CLIENT_HELD_BYTES
+            self.early_bytes -= freed;
+        } else if self.early_bytes + bytes(&run) <= limits::CLIENT_REORDER_BYTES
             && let Some(stream) = self.streams.get_mut(&id)
-            && stream.held.get(&first).is_none_or(|known| known.count() < run.count())
+            && stream.early.get(&first).is_none_or(|known| known.count() < run.count())
         {
-            self.held_bytes += bytes(&run);
-            if let Some(shorter) = stream.held.insert(first, run) {
-                self.held_bytes -= bytes(&shorter);
+            self.early_bytes += bytes(&run);
+            if let Some(shorter) = stream.early.insert(first, run) {
+                self.early_bytes -= bytes(&shorter);
             }
         }
         self.check(now, id);
@@ -229,7 +227,7 @@ impl Inbox {
 
     /// Sequence number of the next message to pass on in a conversation.
     #[must_use]
-    pub(super) fn next(&self, id: ConversationId) -> Option<u64> {
+    pub(super) fn next(&self, id: ConversationId) -> Option<Seq> {
         self.streams.get(&id).map(|s| s.next)
     }
 
@@ -241,9 +239,9 @@ impl Inbox {
             if self.fetches >= FETCHES || stream.fetching || now < due(stream, self.heard_at) {
                 continue;
             }
-            let before = stream.held.keys().next().map_or(stream.top, |first| first - 1);
+            let before = stream.early.keys().next().map_or(stream.top, |first| *first - 1);
             let to = before.min(stream.next + limits::FETCH_MESSAGES - 1);
-            missing.push(Missing { conversation: *id, from: stream.next, to });
+            missing.push(Missing { conversation: *id, seqs: SeqRange::new(stream.next, to) });
             stream.fetching = true;
             self.fetches += 1;
         }
@@ -262,29 +260,29 @@ impl Inbox {
 
     /// Bytes held back because earlier messages are missing.
     #[must_use]
-    pub(super) const fn held_bytes(&self) -> usize {
-        self.held_bytes
+    pub(super) const fn early_bytes(&self) -> usize {
+        self.early_bytes
     }
 
     fn stream(&mut self, now: u64, id: ConversationId, begin: StartSeqs) -> &mut Stream {
         let first = begin.unread;
-        let had = self.had.get(&id).map_or(0, |seq| seq.saturating_add(1));
-        let place = self.places.as_ref().and_then(|places| match places.at.get(&id) {
-            Some(seq) if self.replaced => Some(first.min(seq.saturating_add(1))),
-            Some(seq) => Some(seq.saturating_add(1)),
-            None => places.complete.then_some(begin.new),
+        let handled = self.handled.get(&id).map_or(Seq::ZERO, |seq| Seq(*seq).next());
+        let resumed_at = self.start.as_ref().and_then(|start| match start.at.get(&id) {
+            Some(seq) if self.replaced => Some(first.min(Seq(*seq).next())),
+            Some(seq) => Some(Seq(*seq).next()),
+            None => start.complete.then_some(begin.new),
         });
-        let next = match place {
+        let next = match resumed_at {
             Some(next) => next,
-            None if self.live => had.max(begin.new),
-            None => first.max(had),
+            None if self.live => handled.max(begin.new),
+            None => first.max(handled),
         };
         // A server may name any position.
-        let next = next.max(1);
+        let next = next.max(Seq::FIRST);
         self.streams.entry(id).or_insert_with(|| Stream {
             next,
             top: next - 1,
-            held: BTreeMap::new(),
+            early: BTreeMap::new(),
             since: now,
             eager: false,
             fetching: false,
@@ -306,7 +304,7 @@ impl Inbox {
 fn due(stream: &Stream, heard_at: u64) -> u64 {
     if stream.eager {
         stream.since
-    } else if stream.held.is_empty() {
+    } else if stream.early.is_empty() {
         stream.since.max(heard_at) + QUIET_MS
     } else {
         stream.since + GAP_MS
@@ -315,11 +313,11 @@ fn due(stream: &Stream, heard_at: u64) -> u64 {
 
 /// Passes on the new part of a run that starts at or before `next`.
 fn emit(stream: &mut Stream, mut run: Run, out: &mut Vec<Run>) {
-    let last = run.last_seq();
+    let last = run.last();
     if last < stream.next {
         return;
     }
-    let known = stream.next - run.first_seq;
+    let known = stream.next.since(run.first());
     if known > 0 {
         run.bodies.drain(..usize::try_from(known).unwrap_or(usize::MAX));
         run.first_seq += known;

@@ -6,6 +6,7 @@
 //! ```
 
 use bytes::{Buf, BufMut, Bytes};
+use rustchat_os::files::sync_directory;
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
@@ -76,7 +77,7 @@ pub(super) fn parse(mut bytes: Bytes) -> Records {
 pub(super) fn create(path: &Path, bytes: &[u8]) -> io::Result<File> {
     let file = write_new(path, bytes, true)?;
     if let Some(dir) = path.parent() {
-        File::open(dir)?.sync_all()?;
+        sync_directory(dir)?;
     }
     Ok(file)
 }

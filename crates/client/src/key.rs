@@ -16,7 +16,7 @@ use std::sync::Arc;
 pub struct DeviceKey {
     pair: Arc<Ed25519KeyPair>,
     /// The key pair in PKCS#8 form, as it is saved.
-    kept: Bytes,
+    pkcs8: Bytes,
 }
 
 impl fmt::Debug for DeviceKey {
@@ -31,22 +31,22 @@ impl DeviceKey {
     /// # Errors
     /// The system's random number generator fails.
     pub fn generate() -> io::Result<Self> {
-        let kept = Ed25519KeyPair::generate_pkcs8(&SystemRandom::new())
+        let pkcs8 = Ed25519KeyPair::generate_pkcs8(&SystemRandom::new())
             .map_err(|_| io::Error::other("cannot get random bytes for a key from the system"))?;
-        Self::read(kept.as_ref()).ok_or_else(|| io::Error::other("the key is damaged"))
+        Self::read(pkcs8.as_ref()).ok_or_else(|| io::Error::other("the key is damaged"))
     }
 
     /// Parses a saved key pair; `None` if it is invalid.
     #[must_use]
-    pub fn read(kept: &[u8]) -> Option<Self> {
-        let pair = Ed25519KeyPair::from_pkcs8(kept).ok()?;
-        Some(Self { pair: Arc::new(pair), kept: Bytes::copy_from_slice(kept) })
+    pub fn read(pkcs8: &[u8]) -> Option<Self> {
+        let pair = Ed25519KeyPair::from_pkcs8(pkcs8).ok()?;
+        Some(Self { pair: Arc::new(pair), pkcs8: Bytes::copy_from_slice(pkcs8) })
     }
 
     /// The key pair in PKCS#8 form, for saving.
     #[must_use]
     pub const fn kept(&self) -> &Bytes {
-        &self.kept
+        &self.pkcs8
     }
 
     #[must_use]

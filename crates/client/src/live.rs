@@ -6,9 +6,10 @@ use super::sends::Settled;
 use super::session::{Output, Phase, Session, UnplacedMessages};
 use super::{ClientError, ClientEvent, Connection};
 use rustchat_chat::event::Outcome;
-use rustchat_chat::ids::{Group, MessageId};
+use rustchat_chat::ids::{Group, LogIndex, MessageId, Seq};
 use rustchat_chat::message::Run;
 use rustchat_chat::refusal::Refusal;
+use rustchat_chat::write::MarkerPair;
 use rustchat_wire::message::{
     Ack, ConversationInfo, MarkEntry, OutcomeRun, Ready, RoomInfo, ServerMsg, WARNING,
 };
@@ -21,15 +22,16 @@ impl Session {
             }
             ServerMsg::Ready(ready) => self.on_ready(now, ready),
             ServerMsg::Push { runs, index } => {
+                let index = LogIndex(index);
                 self.index = self.index.max(index);
                 if self.inbox.is_for_screen() {
-                    self.log_places.on_push(&runs, index);
+                    self.log_entries.on_push(&runs, index);
                 }
                 self.on_runs(now, runs);
             }
             ServerMsg::Ack(ack) => self.on_ack(now, &ack),
             ServerMsg::Marked(marks) => marks.into_iter().for_each(|mark| self.on_marked(mark)),
-            ServerMsg::Presence(news) => self.on_presence(now, news),
+            ServerMsg::Presence(update) => self.presence.on_update(now, update),
             ServerMsg::Busy { retry_after_ms } => {
                 self.sends.busy(now, u64::from(retry_after_ms));
             }
@@ -70,20 +72,20 @@ impl Session {
         if last < self.sends.acked() && !self.on_lost_sends() {
             return;
         }
-        let again = self.news.is_some();
-        if let Some(known) = self.news.take() {
-            self.began = None;
+        let again = self.cluster_to_save.is_some();
+        if let Some(known) = self.cluster_to_save.take() {
+            self.restored = None;
             self.out.push_back(Output::ForgetHad);
             self.out.push_back(Output::Known(known));
         }
         self.redirects = 0;
         self.out.push_back(Output::Settle(last));
-        let outcomes = std::mem::take(&mut self.unplaced);
-        let unplaced = UnplacedMessages { outcomes, is_complete: true };
-        self.out.push_back(Output::Unplaced(unplaced));
+        let outcomes = std::mem::take(&mut self.room_outcomes);
+        self.out.push_back(Output::Unplaced(UnplacedMessages { outcomes, is_complete: true }));
         self.sends.ready(now, last, ready.window, ready.window_bytes);
-        let index = ready.cursor.positions.iter().filter(|p| p.group == 0).map(|p| p.index).max();
-        self.index = self.index.max(index.unwrap_or(0));
+        let index =
+            ready.cursor.positions.iter().filter(|p| p.group == 0).map(|p| p.log_index()).max();
+        self.index = self.index.max(index.unwrap_or_default());
         self.phase = Phase::Live;
         if !std::mem::replace(&mut self.was_live, true) || again {
             self.out.push_back(Output::Begins(self.inbox.positions()));
@@ -93,7 +95,7 @@ impl Session {
         self.marks.ready();
         self.event(ClientEvent::Connection(Connection::Ready {
             server: self.server.clone(),
-            seat: self.node_id,
+            seat: self.node_id.0,
             cluster: self.cluster_name.clone(),
             user: self.user,
             via: self.via.clone(),
@@ -103,7 +105,7 @@ impl Session {
     /// Handles a cluster that has lost messages of this device after acknowledging them. Returns
     /// true if the session can continue.
     fn on_lost_sends(&mut self) -> bool {
-        match self.began {
+        match self.restored {
             // Nothing explains the loss, so the outbox reports an error.
             None => true,
             Some(_) if self.was_live => {
@@ -128,42 +130,46 @@ impl Session {
             return self.on_room(now, info, &room);
         }
         let own = info.members.iter().find(|m| m.user == self.user);
-        let (delivered, read) = own.map_or((0, 0), |m| (m.delivered, m.read));
+        let markers = own.map_or_else(MarkerPair::default, |member| MarkerPair {
+            delivered: member.delivered_seq(),
+            read: member.read_seq(),
+        });
         let id = info.id;
-        let last = info.last_seq;
-        self.marks.learn(id, delivered, read);
+        let last = info.newest_seq();
+        self.marks.learn(id, markers);
         self.event(ClientEvent::Conversation(info));
-        self.inbox.known(now, id, StartSeqs::after(read), last);
+        self.inbox.known(now, id, StartSeqs::after(markers.read), last);
     }
 
     fn on_room(&mut self, now: u64, info: ConversationInfo, room: &RoomInfo) {
         let id = info.id;
-        let last = info.last_seq;
+        let last = info.newest_seq();
         self.event(ClientEvent::Conversation(info));
         if !room.role.is_present() {
             self.inbox.forget(id);
             self.marks.forget(id);
             return;
         }
-        self.marks.learn(id, room.read, room.read);
+        let read = Seq(room.read);
+        self.marks.learn(id, MarkerPair { delivered: read, read });
         // The server pushes only the last unread messages. The screen loads the others on demand.
-        let unread =
-            if self.inbox.is_for_screen() { room.pushed_from } else { room.read.saturating_add(1) };
-        let begin = StartSeqs { unread, new: room.since, visible: room.visible_from };
+        let unread = if self.inbox.is_for_screen() { Seq(room.pushed_from) } else { read.next() };
+        let begin = StartSeqs { unread, new: Seq(room.since), visible: Seq(room.visible_from) };
         self.inbox.known(now, id, begin, last);
     }
 
     fn on_marked(&mut self, mark: MarkEntry) {
         if mark.user == Some(self.user) {
-            self.marks.learn(mark.conversation, mark.delivered, mark.read);
+            let markers = MarkerPair { delivered: mark.delivered_seq(), read: mark.read_seq() };
+            self.marks.learn(mark.conversation, markers);
         }
         self.event(ClientEvent::Marked(mark));
     }
 
     fn on_ack(&mut self, now: u64, ack: &Ack) {
-        self.index = self.index.max(ack.index);
+        self.index = self.index.max(ack.log_index());
         if self.inbox.is_for_screen() {
-            self.log_places.on_ack(ack);
+            self.log_entries.on_ack(ack);
         }
         let acked = self.sends.acked();
         // Finds late refusals of accepted messages, and repeated outcomes. Includes messages that
@@ -173,8 +179,7 @@ impl Session {
         };
         let outcomes: Vec<OutcomeRun> = ack.outcomes.iter().filter(is_late).copied().collect();
         if outcomes.iter().any(|run| matches!(run.outcome, Outcome::Refused(_))) {
-            let unplaced = UnplacedMessages { outcomes, is_complete: false };
-            self.out.push_back(Output::Unplaced(unplaced));
+            self.out.push_back(Output::Unplaced(UnplacedMessages { outcomes, is_complete: false }));
         }
         let settled = self.sends.ack(now, ack);
         self.on_settled(now, settled);
@@ -243,8 +248,8 @@ impl Session {
                     if !run.sender_name.is_empty() {
                         // In a room of another cluster the outcome has no seq, so let the inbox
                         // fetch the message.
-                        let begin = StartSeqs { unread: run.first_seq, ..StartSeqs::default() };
-                        self.inbox.known(now, run.conversation, begin, run.last_seq());
+                        let begin = StartSeqs { unread: run.first(), ..StartSeqs::default() };
+                        self.inbox.known(now, run.conversation, begin, run.last());
                     }
                     continue;
                 }
@@ -259,7 +264,7 @@ impl Session {
         for run in runs {
             self.presence.on_run(now, &run);
             if self.is_own(&run) {
-                self.marks.wrote(run.conversation, run.first_seq, run.last_seq());
+                self.marks.wrote(run.conversation, run.seqs());
             }
             self.event(ClientEvent::Messages(run));
         }
@@ -275,7 +280,9 @@ impl Session {
                 self.inbox.fetched(now, id, self.inbox.next(id) != before);
             }
             Some(Reply::Left(id)) => self.inbox.forget(id),
-            Some(Reply::Certificate(said)) => self.out.push_back(Output::Certificate(said)),
+            Some(Reply::Certificate(certificate)) => {
+                self.out.push_back(Output::Certificate(certificate))
+            }
         }
     }
 }

@@ -16,7 +16,7 @@ use rustchat_wire::message::{
 const HELLO_MS: u64 = 3000;
 
 impl Session {
-    pub(super) fn send_hello(&mut self, now: u64, placed: bool) {
+    pub(super) fn send_hello(&mut self, now: u64, no_redirect: bool) {
         self.phase = Phase::Hello;
         self.deadline = now + HELLO_MS;
         let features = ROOMS | EDITS | ACCOUNTS | WARNINGS | self.presence.hello();
@@ -26,7 +26,7 @@ impl Session {
             features,
             purpose: Purpose::Chat,
             device: Some(self.identity.device),
-            placed,
+            placed: no_redirect,
             cluster: self.identity.cluster,
             events_after: None,
         })));
@@ -76,7 +76,7 @@ impl Session {
         self.cluster = welcome.cluster;
         self.cluster_name.clone_from(&welcome.cluster_name);
         self.generation = welcome.generation;
-        self.node_id = welcome.seat;
+        self.node_id = welcome.node_id();
         self.challenge = welcome.challenge;
         self.features = welcome.features;
         let known = Known {
@@ -85,9 +85,9 @@ impl Session {
             generation: welcome.generation,
             servers: welcome.servers,
         };
-        if self.began.is_some() {
+        if self.restored.is_some() {
             // Saved only after everything else that follows from the restore.
-            self.news = Some(known);
+            self.cluster_to_save = Some(known);
         } else {
             self.out.push_back(Output::Known(known));
         }
@@ -111,7 +111,10 @@ impl Session {
             name: account.name.clone(),
             password: if self.password_as_given { password.clone() } else { prepared(password) },
             key: self.identity.key.as_ref().map(DeviceKey::public),
-            invite: account.invite.clone().filter(|_| account.register).unwrap_or_default(),
+            invite: match &account.invite {
+                Some(invite) if account.register => invite.clone(),
+                _ => String::new(),
+            },
         };
         let message = match (&self.identity.token, &account.password) {
             (Some(token), _) => {

@@ -1,7 +1,8 @@
 //! The user's own delivery and read markers on their way to the server. The first change is sent at
 //! once. Later changes are merged into at most one frame every 200 ms.
 
-use rustchat_chat::ids::ConversationId;
+use rustchat_chat::ids::{ConversationId, Seq, SeqRange};
+use rustchat_chat::write::MarkerPair;
 use rustchat_wire::message::MarkEntry;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,16 +11,13 @@ const EVERY_MS: u64 = 200;
 /// Maximum number of markers in one frame.
 const FRAME_MARKS: usize = 1024;
 
-/// `(delivered, read)`.
-type Mark = (u64, u64);
-
 /// The user's own markers.
 #[derive(Debug, Default)]
 pub(super) struct Marks {
     /// Markers as the server knows them.
-    known: BTreeMap<ConversationId, Mark>,
+    known: BTreeMap<ConversationId, MarkerPair>,
     /// Markers to send, if they are ahead of `known`.
-    wanted: BTreeMap<ConversationId, Mark>,
+    pending: BTreeMap<ConversationId, MarkerPair>,
     /// Not sent yet on this connection.
     unsent: BTreeSet<ConversationId>,
     sent_at: Option<u64>,
@@ -27,46 +25,46 @@ pub(super) struct Marks {
 
 impl Marks {
     /// Records what the server knows.
-    pub(super) fn learn(&mut self, id: ConversationId, delivered: u64, read: u64) {
-        let known = merge(self.known.entry(id).or_default(), (delivered, read));
-        if self.wanted.get(&id).is_some_and(|w| w.0 <= known.0 && w.1 <= known.1) {
-            self.wanted.remove(&id);
+    pub(super) fn learn(&mut self, id: ConversationId, markers: MarkerPair) {
+        let known = advance(self.known.entry(id).or_default(), markers);
+        if self.pending.get(&id).is_some_and(|pending| covers(known, *pending)) {
+            self.pending.remove(&id);
             self.unsent.remove(&id);
         }
     }
 
     /// Moves the markers over the user's own messages, as the server does, but only if nothing
     /// before them is unread.
-    pub(super) fn wrote(&mut self, id: ConversationId, first_seq: u64, last_seq: u64) {
-        if self.known.get(&id).map_or(0, |k| k.1) + 1 >= first_seq {
-            self.learn(id, last_seq, last_seq);
+    pub(super) fn wrote(&mut self, id: ConversationId, seqs: SeqRange) {
+        if self.known.get(&id).map_or(Seq::ZERO, |known| known.read) + 1 >= seqs.from {
+            self.learn(id, MarkerPair { delivered: seqs.to, read: seqs.to });
         }
     }
 
     /// Removes a room that the user has left.
     pub(super) fn forget(&mut self, id: ConversationId) {
         self.known.remove(&id);
-        self.wanted.remove(&id);
+        self.pending.remove(&id);
         self.unsent.remove(&id);
     }
 
     /// Advances the user's markers, to be sent to the server.
-    pub(super) fn want(&mut self, id: ConversationId, delivered: u64, read: u64) {
+    pub(super) fn set(&mut self, id: ConversationId, markers: MarkerPair) {
         let known = self.known.get(&id).copied().unwrap_or_default();
-        let delivered = delivered.max(read);
-        if delivered <= known.0 && read <= known.1 {
+        let markers = MarkerPair { delivered: markers.delivered.max(markers.read), ..markers };
+        if covers(known, markers) {
             return;
         }
-        let wanted = self.wanted.entry(id).or_default();
-        let before = *wanted;
-        if merge(wanted, (delivered, read)) != before {
+        let pending = self.pending.entry(id).or_default();
+        let before = *pending;
+        if advance(pending, markers) != before {
             self.unsent.insert(id);
         }
     }
 
     /// Handles a new connection: everything that the server does not know is sent again.
     pub(super) fn ready(&mut self) {
-        self.unsent = self.wanted.keys().copied().collect();
+        self.unsent = self.pending.keys().copied().collect();
         self.sent_at = None;
     }
 
@@ -79,8 +77,8 @@ impl Marks {
         self.sent_at = Some(now);
         let entry = |id: &ConversationId| {
             self.unsent.remove(id);
-            let (delivered, read) = *self.wanted.get(id)?;
-            Some(MarkEntry { conversation: *id, user: None, delivered, read })
+            let MarkerPair { delivered, read } = *self.pending.get(id)?;
+            Some(MarkEntry { conversation: *id, user: None, delivered: delivered.0, read: read.0 })
         };
         Some(ids.iter().filter_map(entry).collect())
     }
@@ -99,9 +97,16 @@ impl Marks {
     }
 }
 
-fn merge(mark: &mut Mark, other: Mark) -> Mark {
-    *mark = (mark.0.max(other.0), mark.1.max(other.1));
-    *mark
+/// Moves each marker forward to that of `other`, and returns the result.
+pub(super) fn advance(markers: &mut MarkerPair, other: MarkerPair) -> MarkerPair {
+    markers.delivered = markers.delivered.max(other.delivered);
+    markers.read = markers.read.max(other.read);
+    *markers
+}
+
+/// True if no marker of `other` is ahead.
+fn covers(markers: MarkerPair, other: MarkerPair) -> bool {
+    other.delivered <= markers.delivered && other.read <= markers.read
 }
 
 #[cfg(test)]
@@ -110,6 +115,10 @@ mod tests {
 
     const C: ConversationId = ConversationId(1);
 
+    fn pair(delivered: u64, read: u64) -> MarkerPair {
+        MarkerPair { delivered: Seq(delivered), read: Seq(read) }
+    }
+
     fn sent(marks: &mut Marks, now: u64) -> Option<(u64, u64)> {
         marks.flush(now).map(|m| (m[0].delivered, m[0].read))
     }
@@ -117,10 +126,10 @@ mod tests {
     #[test]
     fn the_first_marker_is_sent_at_once_and_later_ones_are_batched() {
         let mut marks = Marks::default();
-        marks.want(C, 1, 0);
+        marks.set(C, pair(1, 0));
         assert_eq!(sent(&mut marks, 1000), Some((1, 0)));
-        marks.want(C, 2, 0);
-        marks.want(C, 3, 1);
+        marks.set(C, pair(2, 0));
+        marks.set(C, pair(3, 1));
         assert_eq!(sent(&mut marks, 1199), None);
         assert_eq!(marks.wake(), Some(1200));
         assert_eq!(sent(&mut marks, 1200), Some((3, 1)));
@@ -130,27 +139,27 @@ mod tests {
     #[test]
     fn unconfirmed_markers_are_sent_on_the_next_connection() {
         let mut marks = Marks::default();
-        marks.want(C, 5, 5);
+        marks.set(C, pair(5, 5));
         assert_eq!(sent(&mut marks, 0), Some((5, 5)));
         marks.ready();
         assert_eq!(sent(&mut marks, 10), Some((5, 5)));
-        marks.learn(C, 5, 5);
+        marks.learn(C, pair(5, 5));
         marks.ready();
         assert_eq!(sent(&mut marks, 20), None);
-        marks.want(C, 4, 4);
+        marks.set(C, pair(4, 4));
         assert_eq!(marks.wake(), None, "marks never go back");
     }
 
     #[test]
     fn own_messages_move_marks_only_over_what_is_read() {
         let mut marks = Marks::default();
-        marks.learn(C, 3, 2);
-        marks.wrote(C, 4, 4);
-        marks.want(C, 4, 0);
+        marks.learn(C, pair(3, 2));
+        marks.wrote(C, SeqRange::new(Seq(4), Seq(4)));
+        marks.set(C, pair(4, 0));
         assert_eq!(sent(&mut marks, 0), Some((4, 0)), "seq 3 is unread");
-        marks.learn(C, 4, 4);
-        marks.wrote(C, 5, 6);
-        marks.want(C, 6, 6);
+        marks.learn(C, pair(4, 4));
+        marks.wrote(C, SeqRange::new(Seq(5), Seq(6)));
+        marks.set(C, pair(6, 6));
         assert_eq!(marks.wake(), None);
     }
 }

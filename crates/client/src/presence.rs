@@ -1,6 +1,5 @@
 //! Tracks the presence of other users as the server reports it, and sends the user's own.
 
-use super::session::{Output, Phase, Session};
 use rustchat_chat::ids::{ConversationId, UserId};
 use rustchat_chat::limits;
 use rustchat_chat::message::Run;
@@ -49,7 +48,7 @@ pub(super) struct PresenceTracker {
     sent_settings: PresenceSettings,
     known: Presence,
     /// `known` has changed since the program got it.
-    is_news: bool,
+    changed: bool,
     /// When the users in `known.writing` are no longer shown there.
     until: BTreeMap<(ConversationId, UserId), u64>,
     /// Users whose message has just arrived, and until when reports that they are writing are
@@ -72,6 +71,29 @@ impl PresenceTracker {
         if self.settings.others { PRESENCE } else { 0 }
     }
 
+    pub(super) fn set(&mut self, settings: PresenceSettings) {
+        self.settings = settings;
+        if !settings.others {
+            self.forget();
+        }
+    }
+
+    /// Queues a report that the user is writing. Returns false if none is due.
+    pub(super) fn on_writing(&mut self, now: u64, conversation: ConversationId) -> bool {
+        let is_repeated =
+            self.reported.is_some_and(|(reported, until)| reported == conversation && now < until);
+        if !self.settings.visible || is_repeated {
+            return false;
+        }
+        self.reported = Some((conversation, now + ms(limits::WRITING_INTERVAL)));
+        self.writing = Some(conversation);
+        true
+    }
+
+    pub(super) fn take_change(&mut self) -> Option<Presence> {
+        std::mem::take(&mut self.changed).then(|| self.known.clone())
+    }
+
     pub(super) fn lost(&mut self) {
         self.writing = None;
         self.forget();
@@ -79,12 +101,12 @@ impl PresenceTracker {
 
     fn forget(&mut self) {
         self.until.clear();
-        self.is_news |= self.known != Presence::default();
+        self.changed |= self.known != Presence::default();
         self.known = Presence::default();
     }
 
     /// The messages that are due for a server with these feature bits.
-    fn pump(&mut self, features: u64) -> Vec<ClientMsg> {
+    pub(super) fn pump(&mut self, features: u64) -> Vec<ClientMsg> {
         let mut frames = Vec::new();
         if features & HAS_PRESENCE == 0 {
             return frames;
@@ -98,22 +120,22 @@ impl PresenceTracker {
         frames
     }
 
-    fn on_news(&mut self, now: u64, news: PresenceNews) {
+    pub(super) fn on_update(&mut self, now: u64, update: PresenceNews) {
         // An update may still arrive after the client has unsubscribed.
         if !self.settings.others {
             return;
         }
-        self.is_news = true;
+        self.changed = true;
         self.known.known = true;
-        for (user, online) in news.users {
+        for (user, online) in update.users {
             if online {
                 self.known.online.insert(user);
             } else {
                 self.known.online.remove(&user);
             }
         }
-        self.known.rooms.extend(news.rooms);
-        for writer in news.writing {
+        self.known.rooms.extend(update.rooms);
+        for writer in update.writing {
             if !self.wrote.iter().any(|(until, wrote)| now < *until && *wrote == writer) {
                 self.until.insert(writer, now + ms(limits::WRITING_TIME));
                 self.known.writing.insert(writer);
@@ -128,7 +150,7 @@ impl PresenceTracker {
         }
         let writer = (run.conversation, run.sender);
         self.until.remove(&writer);
-        self.is_news |= self.known.writing.remove(&writer);
+        self.changed |= self.known.writing.remove(&writer);
         while self.wrote.front().is_some_and(|(until, _)| *until <= now) {
             self.wrote.pop_front();
         }
@@ -146,52 +168,11 @@ impl PresenceTracker {
             }
             stays
         });
-        self.is_news |= writing.len() != before;
+        self.changed |= writing.len() != before;
     }
 
     /// When [`PresenceTracker::tick`] has something to do.
     pub(super) fn wake(&self) -> Option<u64> {
         self.until.values().min().copied()
-    }
-}
-
-impl Session {
-    pub fn set_presence(&mut self, settings: PresenceSettings) {
-        self.presence.settings = settings;
-        if !settings.others {
-            self.presence.forget();
-        }
-        self.send_presence();
-    }
-
-    /// Reports that the user is writing, if others may know it. May be called on every keystroke.
-    pub fn on_writing(&mut self, now: u64, conversation: ConversationId) {
-        let presence = &mut self.presence;
-        let is_repeated = presence
-            .reported
-            .is_some_and(|(reported, until)| reported == conversation && now < until);
-        if self.phase != Phase::Live || !presence.settings.visible || is_repeated {
-            return;
-        }
-        presence.reported = Some((conversation, now + ms(limits::WRITING_INTERVAL)));
-        presence.writing = Some(conversation);
-        self.send_presence();
-    }
-
-    /// Who is online and who is writing, if that has changed since the last call.
-    pub fn take_presence(&mut self) -> Option<Presence> {
-        std::mem::take(&mut self.presence.is_news).then(|| self.presence.known.clone())
-    }
-
-    pub(super) fn on_presence(&mut self, now: u64, news: PresenceNews) {
-        self.presence.on_news(now, news);
-    }
-
-    /// Sends what the server does not know yet.
-    pub(super) fn send_presence(&mut self) {
-        if self.phase == Phase::Live {
-            let frames = self.presence.pump(self.features);
-            self.out.extend(frames.into_iter().map(Output::Send));
-        }
     }
 }

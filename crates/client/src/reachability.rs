@@ -43,11 +43,11 @@ impl Reachability {
         self.referrer.take()
     }
 
-    /// Records that the server at `address` answers. `placed` means that the client asks to stay
-    /// there. A server that redirects it all the same is drained, and no use as a fallback.
-    pub(super) fn connected(&mut self, address: &str, placed: bool) {
+    /// Records that the server at `address` answers. `no_redirect` means that the client asks to
+    /// stay there. A server that redirects it all the same is drained, and no use as a fallback.
+    pub(super) fn connected(&mut self, address: &str, no_redirect: bool) {
         self.limited &= self.own.as_deref() == Some(address);
-        self.referrer = (!placed).then(|| address.to_owned());
+        self.referrer = (!no_redirect).then(|| address.to_owned());
     }
 
     /// True if reported addresses are not worth a try.

@@ -5,15 +5,17 @@
 use super::ClientEvent;
 use super::journal::{self, Journal};
 use bytes::{Buf, BufMut, Bytes};
-use rustchat_chat::ids::{ClusterId, ConversationId, MessageId, UserId};
+use parking_lot::Mutex;
+use rustchat_chat::ids::{ClusterId, ConversationId, MessageId, Seq, UserId};
 use rustchat_chat::message::{Body, KIND_DELETION, KIND_NOTE, Run};
 use rustchat_chat::write::RoomRole;
 use rustchat_wire::client::{decode_server, encode_server};
 use rustchat_wire::message::{ConversationInfo, MarkEntry, RoomInfo, ServerMsg};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io;
+use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::path::Path;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 /// Messages kept per conversation.
 const MESSAGES: u64 = 100;
@@ -58,6 +60,10 @@ struct RecentState {
 #[derive(Clone, Debug)]
 pub struct Recent(Arc<Mutex<RecentState>>);
 
+// As released: unlike the standard library's lock, that of `parking_lot` does not imply these.
+impl UnwindSafe for Recent {}
+impl RefUnwindSafe for Recent {}
+
 impl Recent {
     /// Opens the cache file of a device. The contents are discarded unless they belong to the
     /// generation `of` and the cluster is searched for in the same way (`found_by`).
@@ -86,32 +92,29 @@ impl Recent {
         }
         if known.of != of || known.found_by != found_by {
             known.forget();
-            (known.of, known.found_by) = (of, found_by);
+            known.of = of;
+            known.found_by = found_by;
         }
         Self(Arc::new(Mutex::new(known)))
-    }
-
-    fn lock(&self) -> MutexGuard<'_, RecentState> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Returns the cached data as events, and the last sequence number of each conversation.
     #[must_use]
     pub fn events(&self) -> (Vec<ClientEvent>, BTreeMap<ConversationId, u64>) {
-        let known = self.lock();
+        let known = self.0.lock();
         let mut events = Vec::new();
-        let mut places = BTreeMap::new();
+        let mut positions = BTreeMap::new();
         for (id, chat) in &known.chats {
             events.push(ClientEvent::Conversation(chat.info.clone()));
             events.extend(chat.runs.iter().cloned().map(ClientEvent::Messages));
-            places.extend(chat.runs.back().map(|run| (*id, run.last_seq())));
+            positions.extend(chat.runs.back().map(|run| (*id, run.last_seq())));
         }
-        (events, places)
+        (events, positions)
     }
 
     /// Records an event that was sent to the program.
     pub fn note(&self, event: &ClientEvent) {
-        let mut known = self.lock();
+        let mut known = self.0.lock();
         match event {
             ClientEvent::Conversation(info) => {
                 known.listed.insert(info.id);
@@ -131,21 +134,21 @@ impl Recent {
 
     /// Records a page of history.
     pub fn note_history(&self, runs: &[Run]) {
-        let mut known = self.lock();
+        let mut known = self.0.lock();
         // Newest first, because older runs are only accepted if they adjoin the known ones.
         runs.iter().rev().filter(|run| !run.is_placeholder()).for_each(|run| known.record_run(run));
     }
 
     /// Records the user's own markers, which the servers may not know yet.
     pub fn note_marks(&self, conversation: ConversationId, delivered: u64, read: u64) {
-        let mut known = self.lock();
+        let mut known = self.0.lock();
         let mark = MarkEntry { conversation, user: known.me, delivered, read };
         known.record_mark(mark);
     }
 
     /// Sets the cluster generation that the device belongs to.
     pub fn belongs_to(&self, of: Option<Generation>) {
-        let mut known = self.lock();
+        let mut known = self.0.lock();
         if known.of != of {
             known.of = of;
             known.stale = true;
@@ -154,18 +157,18 @@ impl Recent {
 
     /// Discards everything, because the device belongs to another cluster.
     pub fn forget(&self) {
-        self.lock().forget();
+        self.0.lock().forget();
     }
 
     /// Writes pending records and closes the file, because another process may take the device.
     pub fn close(&self) {
         self.flush();
-        self.lock().journal = None;
+        self.0.lock().journal = None;
     }
 
     /// Writes pending records without a sync, so a power failure may lose them.
     pub fn flush(&self) {
-        let mut known = self.lock();
+        let mut known = self.0.lock();
         if let Err(error) = known.flush() {
             tracing::debug!(event = "client.recent", %error, "cannot save the recent messages");
             // Rewrite the whole file once there is space again.
@@ -212,7 +215,7 @@ impl RecentState {
     fn record_mark(&mut self, mark: MarkEntry) {
         let chat = self.chats.get(&mark.conversation);
         let in_room = chat.is_some_and(|chat| chat.info.room.is_some());
-        let user = mark.user.filter(|_| !in_room || mark.user != self.me);
+        let user = if in_room && mark.user == self.me { None } else { mark.user };
         if in_room || user.is_some() {
             self.record(ServerMsg::Marked(vec![MarkEntry { user, ..mark }]));
         }
@@ -306,24 +309,24 @@ impl RecentState {
         if chat.info.room.is_none() {
             chat.info.last_seq = chat.info.last_seq.max(run.last_seq());
         }
-        let first = chat.runs.front().map_or(0, |run| run.first_seq);
-        let last = chat.runs.back().map_or(0, Run::last_seq);
+        let first = chat.runs.front().map_or(Seq::ZERO, Run::first);
+        let last = chat.runs.back().map_or(Seq::ZERO, Run::last);
         let count = |seqs: u64| usize::try_from(seqs).unwrap_or(usize::MAX);
-        if (run.first_seq..run.last_seq()).contains(&last) {
+        if (run.first()..run.last()).contains(&last) {
             // The beginning of the run is already known.
-            let known = last + 1 - run.first_seq;
+            let known = (last + 1).since(run.first());
             run.bodies.drain(..count(known));
             run.first_seq += known;
             run.first_number += known;
-        } else if run.first_seq < first && first <= run.last_seq() {
-            run.bodies.truncate(count(first - run.first_seq));
+        } else if run.first() < first && first <= run.last() {
+            run.bodies.truncate(count(first.since(run.first())));
         }
         let size = bytes(&run);
-        if run.last_seq() + 1 == first {
+        if run.last() + 1 == first {
             chat.runs.push_front(run);
-        } else if run.first_seq == last + 1 && last > 0 {
+        } else if run.first() == last + 1 && last > Seq::ZERO {
             chat.runs.push_back(run);
-        } else if run.last_seq() > last {
+        } else if run.last() > last {
             let old: usize = chat.runs.drain(..).map(|run| bytes(&run)).sum();
             self.bytes -= old;
             chat.runs.push_back(run);
@@ -337,9 +340,9 @@ impl RecentState {
             self.stale |= clear_deleted(chat);
             self.bytes = self.bytes + chat.runs.iter().map(bytes).sum::<usize>() - before;
         }
-        while let Some(last) = chat.runs.back().map(Run::last_seq)
+        while let Some(last) = chat.runs.back().map(Run::last)
             && let Some(oldest) = chat.runs.front()
-            && last - oldest.last_seq() >= MESSAGES
+            && last.since(oldest.last()) >= MESSAGES
         {
             self.bytes -= bytes(oldest);
             chat.runs.pop_front();

@@ -2,9 +2,9 @@
 //! The program's open questions are asked again on the next connection.
 
 use super::inbox::Missing;
-use super::{ClientError, FoundUser, SearchQuery};
+use super::{ClientError, SearchQuery};
 use rustchat_chat::command::RoomAction;
-use rustchat_chat::ids::{ConversationId, DeviceId, MessageId, UserId};
+use rustchat_chat::ids::{ConversationId, DeviceId, MessageId, Seq, SeqRange, UserId};
 use rustchat_chat::limits;
 use rustchat_chat::message::Run;
 use rustchat_chat::refusal::Refusal;
@@ -61,11 +61,10 @@ pub enum Question {
         /// Whether its changes follow it.
         with_changes: bool,
     },
-    /// Messages of a conversation; both sequence numbers are included.
+    /// Messages of a conversation.
     History {
         conversation: ConversationId,
-        from: u64,
-        to: u64,
+        seqs: SeqRange,
         /// Whether to use a quorum read.
         current: bool,
         /// Whether the later changes of these messages follow them.
@@ -73,6 +72,16 @@ pub enum Question {
     },
     /// Searches messages. Has several answers.
     Search(SearchQuery),
+}
+
+/// A user found by [`Client::lookup`](crate::Client::lookup).
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct FoundUser {
+    pub user: UserId,
+    /// The user's name in its folded form.
+    pub name: String,
+    /// The direct conversation with this user, if there is one.
+    pub conversation: Option<ConversationId>,
 }
 
 /// A change of the user's password.
@@ -164,7 +173,7 @@ struct OpenQuestion {
     /// Pages received so far.
     runs: Vec<Run>,
     /// Results received so far.
-    found: BTreeSet<(ConversationId, u64)>,
+    found: BTreeSet<(ConversationId, Seq)>,
     /// How often it may still be repeated for unavailable history.
     retries: u32,
 }
@@ -203,9 +212,9 @@ impl Requests {
 
     /// Requests messages that are missing in the inbox.
     pub(super) fn fetch(&mut self, missing: Missing) {
-        let Missing { conversation, from, to } = missing;
+        let Missing { conversation, seqs } = missing;
         let question =
-            Question::History { conversation, from, to, current: false, with_changes: false };
+            Question::History { conversation, seqs, current: false, with_changes: false };
         self.waiting.push_front((0, OpenQuestion::new(Asker::Inbox, question)));
     }
 
@@ -321,8 +330,8 @@ impl Requests {
     /// When [`Requests::pump`] has something to send.
     #[must_use]
     pub(super) fn wake(&self) -> Option<u64> {
-        let room = self.in_flight.len() < IN_FLIGHT;
-        let next = self.waiting.iter().map(|(at, _)| *at).min().filter(|_| room);
+        let can_send = self.in_flight.len() < IN_FLIGHT;
+        let next = if can_send { self.waiting.iter().map(|(at, _)| *at).min() } else { None };
         let lost = self.in_flight.values().map(|(at, _)| at + LOST_MS).min();
         next.into_iter().chain(lost).min()
     }
@@ -359,7 +368,7 @@ impl Requests {
                 let (_, asked) = self.in_flight.remove(&request)?;
                 reply(asked.asker, Ok(Answer::Done))
             }
-            ServerMsg::History { request, to, runs, .. } => self.page(request, to, runs),
+            ServerMsg::History { request, to, runs, .. } => self.page(request, Seq(to), runs),
             ServerMsg::Matches(matches) => self.matches(now, matches),
             ServerMsg::Searched { request, searched, more } => {
                 let (_, asked) = self.in_flight.remove(&request)?;
@@ -403,34 +412,34 @@ impl Requests {
         let found = &mut asked.found;
         runs.retain(|run| {
             let is_alone = run.bodies.len() == 1 && found.len() < limits::SEARCH_RESULTS;
-            is_alone && found.insert((run.conversation, run.first_seq))
+            is_alone && found.insert((run.conversation, run.first()))
         });
         let part = SearchPart::Found { runs, back_to_ms, searched };
         reply(asked.asker.clone(), Ok(Answer::Search(part)))
     }
 
     /// Handles a page of history. Requests the next page if there is one.
-    fn page(&mut self, request: u32, upto: u64, mut runs: Vec<Run>) -> Option<Reply> {
+    fn page(&mut self, request: u32, upto: Seq, mut runs: Vec<Run>) -> Option<Reply> {
         let (_, mut asked) = self.in_flight.remove(&request)?;
         if matches!(asked.question, Question::Message { .. }) {
             return reply(asked.asker, Ok(Answer::History(runs)));
         }
-        let Question::History { conversation, from, to, .. } = &mut asked.question else {
+        let Question::History { conversation, seqs, .. } = &mut asked.question else {
             return None;
         };
         if matches!(asked.asker, Asker::Inbox) {
             return Some(Reply::Gap(*conversation, runs));
         }
-        let more = upto < *to && upto >= *from && !runs.is_empty();
-        *from = upto.saturating_add(1);
+        let more = upto < seqs.to && upto >= seqs.from && !runs.is_empty();
+        seqs.from = upto.next();
         // Changes within the requested range come with the next pages.
-        runs.retain(|run| run.first_seq <= upto || run.first_seq > *to);
+        runs.retain(|run| run.first() <= upto || run.first() > seqs.to);
         asked.runs.append(&mut runs);
         if more {
             self.waiting.push_front((0, asked));
             return None;
         }
-        asked.runs.sort_by_key(|run| run.first_seq);
+        asked.runs.sort_by_key(Run::first);
         reply(asked.asker, Ok(Answer::History(asked.runs)))
     }
 }
@@ -468,11 +477,11 @@ fn frame(request: u32, question: &Question) -> ClientMsg {
         Question::Message { conversation, message, .. } => {
             ClientMsg::FetchMessage { request, conversation: *conversation, message: *message }
         }
-        Question::History { conversation, from, to, current, .. } => ClientMsg::Fetch(Fetch {
+        Question::History { conversation, seqs, current, .. } => ClientMsg::Fetch(Fetch {
             request,
             conversation: *conversation,
-            from: *from,
-            to: *to,
+            from: seqs.from.0,
+            to: seqs.to.0,
             current: *current,
         }),
         Question::Search(query) => ClientMsg::Search(Search {

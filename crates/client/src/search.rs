@@ -9,7 +9,7 @@ use rustchat_chat::{limits, units};
 /// The conditions that can be typed, without the colon.
 const KEYS: [&str; 4] = ["from", "in", "before", "after"];
 
-/// Empty texts and zeros set no condition.
+/// The conditions of a search. Empty texts and zeros set no condition.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SearchQuery {
     /// A matching text contains all of these. They may be parts of words and may have spaces; case,
@@ -60,7 +60,7 @@ impl SearchQuery {
     pub fn parse(text: &str, now_ms: u64, zone: &TimeZone) -> Result<Self, QueryError> {
         let mut query = Self::default();
         for (is_quoted, part) in parts(text) {
-            let condition = part.split_once([':', '：']).filter(|_| !is_quoted);
+            let condition = if is_quoted { None } else { part.split_once([':', '：']) };
             let known = condition.and_then(|(key, value)| {
                 let key = KEYS.into_iter().find(|known| known.eq_ignore_ascii_case(key))?;
                 Some((key, value))
@@ -146,7 +146,10 @@ pub fn point_in_time(text: &str, now_ms: u64, zone: &TimeZone) -> Option<u64> {
     } else if let Ok(local) = text.parse::<DateTime>() {
         local.to_zoned(zone.clone()).ok()?.timestamp()
     } else {
-        let time = text.parse::<Time>().ok().filter(|_| text.contains(':'))?;
+        if !text.contains(':') {
+            return None;
+        }
+        let time = text.parse::<Time>().ok()?;
         let now = Timestamp::from_millisecond(i64::try_from(now_ms).ok()?).ok()?;
         let today = now.to_zoned(zone.clone()).date().to_datetime(time);
         let at = today.to_zoned(zone.clone()).ok()?.timestamp();
@@ -207,7 +210,7 @@ mod tests {
 
     #[test]
     fn errors_say_what_to_type() {
-        for (text, said) in [
+        for (text, message) in [
             ("  ", "type what to look for, such as: disk full from:bob in:#ops after:2h"),
             ("\"\"", "type what to look for, such as: disk full from:bob in:#ops after:2h"),
             ("disk from: bob", "from: wants a name such as bob"),
@@ -219,7 +222,7 @@ mod tests {
             ("\u{301}", "no text can contain \u{301}"),
             ("word ".repeat(17).as_str(), "the search has too many words, or too long ones"),
         ] {
-            assert_eq!(parse(text).unwrap_err().to_string(), said, "{text}");
+            assert_eq!(parse(text).unwrap_err().to_string(), message, "{text}");
         }
     }
 
@@ -249,28 +252,28 @@ mod tests {
     #[test]
     fn every_query_is_read_as_it_was_written() {
         seeds(2_000, |rng| {
-            let mut wanted = SearchQuery::default();
+            let mut expected = SearchQuery::default();
             let mut conditions = Vec::new();
             if rng.random() {
-                wanted.author = "bob".to_owned();
+                expected.author = "bob".to_owned();
                 conditions.push("from:bob".to_owned());
             }
             if rng.random() {
-                wanted.place = "#ops".to_owned();
+                expected.place = "#ops".to_owned();
                 conditions.push("in:#ops".to_owned());
             }
             if rng.random() {
                 let hours = rng.random_range(20..40);
-                wanted.after_ms = NOW_MS - hours * HOUR_MS;
+                expected.after_ms = NOW_MS - hours * HOUR_MS;
                 conditions.push(format!("after:{hours}h"));
             }
             if rng.random() {
-                wanted.before_ms = NOW_MS - 14 * HOUR_MS;
+                expected.before_ms = NOW_MS - 14 * HOUR_MS;
                 conditions.push("before:2026-12-24".to_owned());
             }
             let count = rng.random_range(usize::from(conditions.is_empty())..5);
-            wanted.words = (0..count).map(|_| word(rng)).collect();
-            let words = wanted.words.iter().map(|word| match word.contains([' ', ':']) {
+            expected.words = (0..count).map(|_| word(rng)).collect();
+            let words = expected.words.iter().map(|word| match word.contains([' ', ':']) {
                 true => format!("\"{word}\""),
                 false => word.clone(),
             });
@@ -279,14 +282,13 @@ mod tests {
             order.extend(vec![false; conditions.len()]);
             order.shuffle(rng);
             let mut words = words.collect::<Vec<_>>();
-            let mut conditions = conditions;
             words.reverse();
             let typed = order.iter().map(|is_word| {
                 let next = if *is_word { words.pop() } else { conditions.pop() };
                 next.unwrap_or_default()
             });
             let typed = typed.collect::<Vec<_>>().join("  ");
-            assert_eq!(parse(&typed), Ok(wanted), "{typed}");
+            assert_eq!(parse(&typed), Ok(expected), "{typed}");
         });
     }
 }

@@ -2,7 +2,7 @@
 //! outbox.
 
 use super::outbox::Outbox;
-use super::unsent::{Lookup, RoomOutcome, Unsent};
+use super::unsent::{Lookup, ReadyMessage, RoomOutcome, Unsent};
 use super::waiting::{LocalId, Recipient, WaitingMessage, WaitingState, Withdrawal};
 use super::{ClientError, Outgoing};
 use rustchat_chat::command::Target;
@@ -72,12 +72,12 @@ impl SendQueue {
     }
 
     #[must_use]
-    pub(super) fn has_room(&self) -> bool {
+    pub(super) fn has_capacity(&self) -> bool {
         self.pending() < limits::OUTBOX_MESSAGES
             && self.outbox.bytes() + self.unsent.bytes() < limits::OUTBOX_BYTES
     }
 
-    /// True if [`SendQueue::append`] has room and the next number is known.
+    /// True if [`SendQueue::append`] has capacity and the next number is known.
     #[must_use]
     pub(super) fn can_append(&self) -> bool {
         self.outbox.has_room()
@@ -116,7 +116,7 @@ impl SendQueue {
     /// Adds messages. They are on disk when this returns.
     ///
     /// # Errors
-    /// There is no room, the disk write fails, or the device is released. No message was added
+    /// The queue is full, the disk write fails, or the device is released. No message was added
     /// then.
     pub(super) fn write(
         &mut self,
@@ -127,25 +127,25 @@ impl SendQueue {
         if self.closed {
             return Err(ClientError::Closed);
         }
-        if !self.has_room() {
+        if !self.has_capacity() {
             let text =
                 format!("{} messages are waiting already: the outbox is full", self.pending());
             return Err(ClientError::State(text));
         }
-        let now = self.is_open && !self.holds() && self.outbox.has_room();
-        let now = now && self.may_append(&bodies);
-        let target = match to {
-            Recipient::Known(target) if now => Some(*target),
-            _ => None,
+        let can_number_now =
+            self.is_open && !self.holds() && self.outbox.has_room() && self.may_append(&bodies);
+        let ids = if can_number_now && let Recipient::Known(target) = to {
+            let first = self.outbox.last() + 1;
+            let written = self.unsent.write(to, bodies.clone(), written_ms, Some(first));
+            let ids = written.map_err(not_written)?;
+            if let Err(error) = self.outbox.append(*target, bodies) {
+                tracing::warn!(event = "client.outbox", %error, "cannot write the outbox");
+                self.unsent.take_back(first..first + ids.len() as u64);
+            }
+            ids
+        } else {
+            self.unsent.write(to, bodies, written_ms, None).map_err(not_written)?
         };
-        let first = target.map(|_| self.outbox.last() + 1);
-        let ids = self.unsent.write(to, bodies.clone(), written_ms, first).map_err(not_written)?;
-        if let (Some(target), Some(first)) = (target, first)
-            && let Err(error) = self.outbox.append(target, bodies)
-        {
-            tracing::warn!(event = "client.outbox", %error, "cannot write the outbox");
-            self.unsent.take_back(first..first + ids.len() as u64);
-        }
         self.changed();
         Ok(ids)
     }
@@ -197,30 +197,30 @@ impl SendQueue {
     /// True if waiting messages could get numbers now.
     #[must_use]
     pub(super) fn is_due(&self) -> bool {
-        self.is_open && self.holds() && self.room() > 0 && !self.unsent.ready(1).is_empty()
+        self.is_open && self.holds() && self.free_window() > 0 && !self.unsent.ready(1).is_empty()
     }
 
     /// Number of messages that may still be given to the server. The others stay here, where they
     /// can be withdrawn.
-    fn room(&self) -> usize {
+    fn free_window(&self) -> usize {
         let window = u64::from(limits::WINDOW_MESSAGES);
-        let room = window.saturating_sub(self.outbox.pending());
-        if self.outbox.has_room() { usize::try_from(room).unwrap_or(NUMBERING_BATCH) } else { 0 }
+        let free = window.saturating_sub(self.outbox.pending());
+        if self.outbox.has_room() { usize::try_from(free).unwrap_or(NUMBERING_BATCH) } else { 0 }
     }
 
     fn assign_numbers(&mut self) -> io::Result<()> {
         if !self.has_edits {
             self.unsent.refuse_changes();
         }
-        let ready = self.unsent.ready(self.room().min(NUMBERING_BATCH));
+        let ready = self.unsent.ready(self.free_window().min(NUMBERING_BATCH));
         if ready.is_empty() {
             return Ok(());
         }
-        let ids: Vec<u64> = ready.iter().map(|message| message.0).collect();
+        let ids: Vec<u64> = ready.iter().map(|message| message.id).collect();
         let first = self.outbox.last() + 1;
         self.unsent.number(&ids, first)?;
         self.changed();
-        for (_, to, body) in ready {
+        for ReadyMessage { to, body, .. } in ready {
             if let Err(error) = self.outbox.append(to, vec![body]) {
                 let lacking = self.outbox.last() + 1..first + ids.len() as u64;
                 self.unsent.take_back(lacking);
@@ -243,9 +243,9 @@ impl SendQueue {
         self.changed();
     }
 
-    /// Records the final outcomes of accepted messages: see [`Unsent::place`].
-    pub(super) fn place(&mut self, result: impl Fn(u64) -> RoomOutcome) {
-        if self.unsent.place(result) {
+    /// Records the final outcomes of accepted messages: see [`Unsent::record_room_outcomes`].
+    pub(super) fn record_room_outcomes(&mut self, result: impl Fn(u64) -> RoomOutcome) {
+        if self.unsent.record_room_outcomes(result) {
             self.changed();
         }
     }
@@ -331,12 +331,12 @@ impl SendQueue {
         // Until a server has answered, the outbox may lack messages that have a number.
         let done = self.outbox.done();
         let last = self.outbox.last();
-        let told = |state| match state {
+        let is_in_outbox = |state| match state {
             WaitingState::Sent { number } => number <= last,
             WaitingState::Accepted { number } => (done + 1..=last).contains(&number),
             WaitingState::Held | WaitingState::Failed(_) => false,
         };
-        numbered.chain(self.unsent.all().filter(|m| !told(m.state)).cloned()).collect()
+        numbered.chain(self.unsent.all().filter(|m| !is_in_outbox(m.state)).cloned()).collect()
     }
 
     /// ID of the message that has, or had, this send number.

@@ -3,7 +3,7 @@
 
 use super::Outgoing;
 use rustchat_chat::event::Outcome;
-use rustchat_chat::ids::ConversationId;
+use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, UserId};
 use rustchat_chat::limits;
 use rustchat_chat::message::{Body, Run};
 use rustchat_chat::refusal::Refusal;
@@ -34,6 +34,21 @@ pub(super) enum Settled {
     Refused(u64, Refusal),
 }
 
+/// How much may be in flight.
+#[derive(Clone, Copy, Debug)]
+struct Window {
+    messages: u64,
+    bytes: usize,
+}
+
+/// A server's report that it lacks messages.
+#[derive(Clone, Copy, Debug)]
+struct Gap {
+    /// The send number that the server expects next.
+    expected: u64,
+    reported_at: u64,
+}
+
 /// The device's messages in group 0, the only group.
 #[derive(Debug)]
 pub(super) struct PendingSends {
@@ -46,13 +61,13 @@ pub(super) struct PendingSends {
     in_flight_bytes: usize,
     /// Outcomes that arrived before those of smaller numbers.
     early: BTreeMap<u64, OutcomeRun>,
-    /// `(messages, bytes)` that may be in flight; `None` while not connected.
-    window: Option<(u64, usize)>,
+    /// `None` while not connected.
+    window: Option<Window>,
     paused_until: u64,
     progress_at: u64,
     time_limit: u64,
-    /// The last reported gap, and when it was reported.
-    gap: Option<(u64, u64)>,
+    /// The last reported gap.
+    gap: Option<Gap>,
 }
 
 impl PendingSends {
@@ -123,7 +138,7 @@ impl PendingSends {
             self.early.clear();
             self.acked = last;
         }
-        self.window = Some((u64::from(window.max(1)), bytes as usize));
+        self.window = Some(Window { messages: u64::from(window.max(1)), bytes: bytes as usize });
         self.paused_until = 0;
         self.time_limit = RESEND_MS;
         self.gap = None;
@@ -160,7 +175,7 @@ impl PendingSends {
     }
 
     fn frame(&mut self, now: u64) -> Option<ClientMsg> {
-        let (messages, bytes) = self.window?;
+        let Window { messages, bytes } = self.window?;
         let mut runs: Vec<SendRun> = Vec::new();
         let mut count = 0;
         let mut size = 0;
@@ -210,9 +225,11 @@ impl PendingSends {
         }
         if let Some(next) = ack.expected
             && next > self.acked
-            && self.gap.is_none_or(|(n, at)| n != next || now >= at + SAME_GAP_MS)
+            && self
+                .gap
+                .is_none_or(|gap| gap.expected != next || now >= gap.reported_at + SAME_GAP_MS)
         {
-            self.gap = Some((next, now));
+            self.gap = Some(Gap { expected: next, reported_at: now });
             self.rewind(now);
         }
         settled
@@ -243,9 +260,9 @@ impl PendingSends {
         if first == 0 || end <= self.acked + 1 || first > self.last() {
             return;
         }
-        let room = self.early.len() < limits::WINDOW_MESSAGES as usize;
+        let has_capacity = self.early.len() < limits::WINDOW_MESSAGES as usize;
         let longer = self.early.get(&first).is_none_or(|known| known.count < outcome.count);
-        if longer && (room || first <= self.acked + 1) {
+        if longer && (has_capacity || first <= self.acked + 1) {
             self.early.insert(first, outcome);
         }
         while let Some(entry) = self.early.first_entry()
@@ -288,10 +305,10 @@ impl PendingSends {
                 conversation,
                 first_seq: first_seq + skip,
                 at_ms,
-                sender: rustchat_chat::ids::UserId::default(),
+                sender: UserId::default(),
                 sender_name: String::new(),
-                origin: rustchat_chat::ids::ClusterId::default(),
-                device: rustchat_chat::ids::DeviceId::default(),
+                origin: ClusterId::default(),
+                device: DeviceId::default(),
                 group: 0,
                 first_number,
                 bodies,

@@ -3,15 +3,16 @@
 
 mod cluster_match;
 mod servers;
+mod stand_in;
 #[cfg(test)]
 mod tests;
 
-pub(super) use cluster_match::{StandIn, to_choose_from};
+pub(super) use cluster_match::to_choose_from;
+pub use stand_in::StandIn;
 
 use super::device::{Known, Used};
 use super::security::Pins;
 use super::{ClientConfig, ClientError, Finding};
-use cluster_match::ClusterMatch;
 use rustchat_chat::ids::ClusterId;
 use rustchat_net::discovery::ask::{AnswerUse, ResponseTimeout, ask, broadcast_addresses};
 use rustchat_net::discovery::datagram::{Answer, Purpose};
@@ -65,14 +66,25 @@ pub(super) struct FoundServer {
     pub successor: bool,
 }
 
+/// Relation of an answering cluster to the one that the client wants.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum ClusterMatch {
+    /// The expected cluster.
+    Meant,
+    /// Another cluster with the name, the key or an address of the expected one.
+    Instead,
+    /// An unrelated cluster.
+    Other,
+}
+
 /// Why there is no server to connect to.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum FindError {
     /// There is no leader or no answer: retry.
     NoLeader(String),
-    /// A server of the wanted cluster answers, but the cluster has no leader: retry.
+    /// A server of the expected cluster answers, but the cluster has no leader: retry.
     Leaderless(ClusterState),
-    /// The wanted cluster does not answer, but another one does in its place: retry.
+    /// The expected cluster does not answer, but another one does in its place: retry.
     Instead(Box<StandIn>),
     /// The user must choose.
     Choose(ClientError),
@@ -204,7 +216,7 @@ impl ServerFinder {
         // A key given by the user overrides a pin that matches only by name, but not a pin for the
         // same cluster ID.
         let compared = given.is_some() && given == key && self.pins.of(cluster).is_none();
-        let expected = self.pins.instead_of(cluster, name, key).filter(|_| !compared);
+        let expected = if compared { None } else { self.pins.instead_of(cluster, name, key) };
         match (expected, key) {
             (None, _) => Ok(()),
             (Some(expected), Some(found)) => {

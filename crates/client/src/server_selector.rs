@@ -4,6 +4,7 @@
 //! and searches. A client that was never connected alternates from the start, because the leader
 //! that others report may be unreachable for it.
 
+use rustchat_chat::ids::NodeId;
 use rustchat_wire::message::ServerAddress;
 
 /// For this long after the loss the client only tries known servers, in milliseconds; later every
@@ -11,7 +12,7 @@ use rustchat_wire::message::ServerAddress;
 const NO_SEARCH_MS: u64 = 2500;
 /// If servers are full, the client does not search for up to this long, in milliseconds: the
 /// servers are busy enough, and the answer is known.
-const CROWDED_MS: u64 = 20_000;
+const FULL_MS: u64 = 20_000;
 /// Number of attempts that avoid the leader, which is busy enough.
 const ATTEMPTS_WITHOUT_LEADER: u32 = 2;
 
@@ -19,22 +20,22 @@ const ATTEMPTS_WITHOUT_LEADER: u32 = 2;
 #[derive(Debug, Default)]
 pub(super) struct ServerSelector {
     servers: Vec<ServerAddress>,
-    leader: Option<u32>,
+    leader: Option<NodeId>,
     /// Node ID of the server that serves the client or did so last; before that, of the first one
     /// found.
-    node_id: u32,
+    node_id: NodeId,
     /// Until this time the client only tries known servers, in milliseconds. `None` while connected
     /// and before the first search.
-    alone: Option<u64>,
+    no_search_until: Option<u64>,
     /// Time of the last loss, or of the first search result, in milliseconds.
     since: u64,
     /// A server was full since then.
-    crowded: bool,
+    saw_full_server: bool,
     tries: u32,
     /// The next attempt is a search.
-    ask: bool,
+    search_next: bool,
     /// The server tried now comes from a search.
-    asked: bool,
+    from_search: bool,
     /// The client was connected since the last loss.
     served: bool,
 }
@@ -46,72 +47,83 @@ impl ServerSelector {
     }
 
     /// Sets the leader's node ID, as reported by a server.
-    pub(super) const fn led_by(&mut self, leader: Option<u32>) {
+    pub(super) const fn led_by(&mut self, leader: Option<NodeId>) {
         self.leader = leader;
     }
 
     /// Records that messages flow from this server.
-    pub(super) const fn served_by(&mut self, node_id: u32) {
-        (self.node_id, self.alone, self.served, self.ask) = (node_id, None, true, false);
+    pub(super) const fn served_by(&mut self, node_id: NodeId) {
+        self.node_id = node_id;
+        self.no_search_until = None;
+        self.served = true;
+        self.search_next = false;
     }
 
     /// Records the result of a search. The leader is tried now.
-    pub(super) fn found(&mut self, now: u64, leader: u32, servers: &[ServerAddress]) {
+    pub(super) fn found(&mut self, now: u64, leader: NodeId, servers: &[ServerAddress]) {
         if !servers.is_empty() {
             self.set_servers(servers);
         }
         self.led_by(Some(leader));
-        self.asked = true;
-        if self.alone.is_none() {
-            (self.node_id, self.alone, self.since) = (leader, Some(now), now);
+        self.from_search = true;
+        if self.no_search_until.is_none() {
+            self.node_id = leader;
+            self.no_search_until = Some(now);
+            self.since = now;
         }
     }
 
     /// Records that the connection was lost, or that another attempt failed.
     pub(super) const fn lost(&mut self, now: u64) {
         if self.served {
-            (self.alone, self.tries, self.served) = (Some(now + NO_SEARCH_MS), 0, false);
-            (self.since, self.crowded) = (now, false);
+            self.no_search_until = Some(now + NO_SEARCH_MS);
+            self.tries = 0;
+            self.served = false;
+            self.since = now;
+            self.saw_full_server = false;
         }
     }
 
     /// Records that a server is full. The client does not search for a while.
-    pub(super) fn crowded(&mut self, now: u64) {
-        self.crowded = true;
-        let longest = self.since.saturating_add(CROWDED_MS);
-        if let Some(alone) = self.alone.as_mut().filter(|_| now < longest) {
-            *alone = (now + NO_SEARCH_MS).clamp(*alone, longest.max(*alone));
-            self.ask = false;
+    pub(super) fn on_server_full(&mut self, now: u64) {
+        self.saw_full_server = true;
+        let longest = self.since.saturating_add(FULL_MS);
+        if now < longest
+            && let Some(until) = &mut self.no_search_until
+        {
+            *until = (now + NO_SEARCH_MS).clamp(*until, longest.max(*until));
+            self.search_next = false;
         }
     }
 
     /// Records that a server was reachable but of no use. The next attempt is a search, unless a
     /// search led to this server.
     pub(super) const fn failed(&mut self) {
-        self.ask = !self.asked;
+        self.search_next = !self.from_search;
     }
 
     /// Returns the server to try now; `None` means search. `random` is any number.
     pub(super) fn choose(&mut self, now: u64, random: u32) -> Option<&ServerAddress> {
-        let alone = self.alone?;
-        let then = now >= alone && !self.ask;
-        if std::mem::replace(&mut self.ask, then) {
+        let no_search_until = self.no_search_until?;
+        let then = now >= no_search_until && !self.search_next;
+        if std::mem::replace(&mut self.search_next, then) {
             return None;
         }
-        self.asked = false;
+        self.from_search = false;
         self.tries = self.tries.saturating_add(1);
         let node_id = self.node_id;
-        let avoided = self.leader.filter(|_| self.tries <= ATTEMPTS_WITHOUT_LEADER);
+        let avoided = if self.tries <= ATTEMPTS_WITHOUT_LEADER { self.leader } else { None };
         // If other servers are full, the lost one may be back and have free capacity.
-        let back = self.crowded && now >= self.since.saturating_add(NO_SEARCH_MS);
+        let back = self.saw_full_server && now >= self.since.saturating_add(NO_SEARCH_MS);
         let gone = (!back).then_some(node_id);
-        let others = || self.servers.iter().filter(move |server| Some(server.seat) != gone);
-        let mut able: Vec<_> = others().filter(|server| Some(server.seat) != avoided).collect();
-        if able.is_empty() {
-            able = others().collect();
+        let others = || self.servers.iter().filter(move |server| Some(server.node_id()) != gone);
+        let mut candidates: Vec<_> =
+            others().filter(|server| Some(server.node_id()) != avoided).collect();
+        if candidates.is_empty() {
+            candidates = others().collect();
         }
-        let at = usize::try_from(random).ok()?.checked_rem(able.len())?;
-        able.get(at).copied()
+        let at = usize::try_from(random).ok()?.checked_rem(candidates.len())?;
+        candidates.get(at).copied()
     }
 }
 
@@ -126,15 +138,16 @@ mod tests {
             .collect();
         let mut next = ServerSelector::default();
         next.set_servers(&all);
-        next.led_by(leader);
-        next.served_by(2);
+        next.led_by(leader.map(NodeId));
+        next.served_by(NodeId(2));
         next
     }
 
     fn chosen_nodes(next: &mut ServerSelector, now: u64) -> BTreeSet<u32> {
         let tries = next.tries;
         let node_id = |random| {
-            (next.tries, next.ask) = (tries, false);
+            next.tries = tries;
+            next.search_next = false;
             next.choose(now, random).map(|server| server.seat)
         };
         (0..50).filter_map(node_id).collect()
@@ -159,16 +172,16 @@ mod tests {
         let mut fresh = ServerSelector::default();
         assert_eq!(fresh.choose(5, 0), None, "it knows nobody");
         let all = next(3, None).servers;
-        fresh.found(10, 2, &all);
+        fresh.found(10, NodeId(2), &all);
         // The leader does not even accept the connection.
         fresh.failed();
         let turns: Vec<_> = (0..4).map(|n| fresh.choose(20, n).map(|server| server.seat)).collect();
         assert_eq!(turns, [Some(1), None, Some(1), None]);
-        fresh.found(30, 2, &[]);
+        fresh.found(30, NodeId(2), &[]);
         assert_eq!(fresh.choose(40, 1).map(|server| server.seat), Some(3));
         fresh.failed();
         assert_eq!(fresh.choose(50, 1), None, "where it went on its own, it asks");
-        fresh.served_by(3);
+        fresh.served_by(NodeId(3));
         assert_eq!(fresh.choose(60, 0), None, "it has a server");
     }
 
@@ -176,9 +189,9 @@ mod tests {
     fn busy_servers_do_not_trigger_discovery() {
         let mut full = next(3, Some(1));
         full.lost(1000);
-        full.crowded(1000);
+        full.on_server_full(1000);
         assert_eq!(chosen_nodes(&mut full, 2000), BTreeSet::from([3]));
-        full.crowded(2000);
+        full.on_server_full(2000);
         full.tries = ATTEMPTS_WITHOUT_LEADER;
         assert_eq!(
             chosen_nodes(&mut full, 1000 + NO_SEARCH_MS),
@@ -186,13 +199,13 @@ mod tests {
             "2 may be back"
         );
         let mut now = 2000;
-        while now < 1000 + CROWDED_MS {
+        while now < 1000 + FULL_MS {
             assert!(full.choose(now, 0).is_some(), "at {now}");
-            full.crowded(now);
+            full.on_server_full(now);
             now += 2000;
         }
         let later = now + NO_SEARCH_MS;
-        full.crowded(later);
+        full.on_server_full(later);
         let turns: Vec<_> = (0..4).map(|_| full.choose(later, 0).is_some()).collect();
         assert_eq!(turns, [true, false, true, false], "it may be somebody else's port by now");
     }
@@ -209,7 +222,7 @@ mod tests {
         all.lost(0);
         assert_eq!(chosen_nodes(&mut all, 0), BTreeSet::from([1, 3]));
         let mut none = ServerSelector::default();
-        none.served_by(1);
+        none.served_by(NodeId(1));
         none.lost(0);
         assert_eq!(none.choose(0, 7), None);
     }

@@ -3,22 +3,26 @@
 //! and conversations have no gaps.
 
 mod output;
+mod presence;
 
 pub use output::{Known, Output, UnplacedMessages};
 
 use super::inbox::{Inbox, StartPositions};
 use super::keepalive::{Keepalive, KeepaliveAction};
 use super::key::DeviceKey;
-use super::log_places::LogPlaces;
+use super::log_entries::LogEntries;
 use super::marks::Marks;
 use super::presence::PresenceTracker;
 use super::requests::{Question, Requests};
 use super::sends::PendingSends;
 use super::{Account, ClientError, ClientEvent, Outgoing, Via};
 use bytes::Bytes;
-use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, Position, UserId};
+use rustchat_chat::ids::{
+    ClusterId, ConversationId, DeviceId, LogIndex, NodeId, Position, Seq, UserId,
+};
 use rustchat_chat::limits;
 use rustchat_chat::message::Run;
+use rustchat_chat::write::MarkerPair;
 use rustchat_wire::message::{
     CERTIFIES, Challenge, ClientMsg, ClusterState, Cursor, HAS_EDITS, OutcomeRun, ServerAddress,
     ServerMsg,
@@ -66,7 +70,7 @@ pub struct Session {
     pub(super) deadline: u64,
     /// `host:port`.
     pub(super) server: String,
-    pub(super) node_id: u32,
+    pub(super) node_id: NodeId,
     pub(super) cluster: ClusterId,
     pub(super) cluster_name: String,
     pub(super) generation: u64,
@@ -78,13 +82,13 @@ pub struct Session {
     pub(super) via: Option<Via>,
     /// Set if the cluster is no longer the one that the device knew: true after a restore from a
     /// backup, false after a recovery. Cleared once messages flow.
-    pub(super) began: Option<bool>,
+    pub(super) restored: Option<bool>,
     /// The cluster to remember once messages flow.
-    pub(super) news: Option<Known>,
+    pub(super) cluster_to_save: Option<Known>,
     pub(super) user: UserId,
     /// Highest log index seen in this `cluster` and `generation`.
-    pub(super) index: u64,
-    pub(super) log_places: LogPlaces,
+    pub(super) index: LogIndex,
+    pub(super) log_entries: LogEntries,
     pub(super) redirects: u32,
     /// Registration was refused because the name is taken.
     pub(super) name_was_taken: bool,
@@ -94,11 +98,11 @@ pub struct Session {
     pub(super) was_live: bool,
     pub(super) sends: PendingSends,
     /// Outcomes of messages for rooms of other clusters, received before `Ready`.
-    pub(super) unplaced: Vec<OutcomeRun>,
+    pub(super) room_outcomes: Vec<OutcomeRun>,
     /// Messages are waiting that have no send number yet.
     holds: bool,
     /// The server knows a leader.
-    led: bool,
+    has_leader: bool,
     pub(super) inbox: Inbox,
     pub(super) marks: Marks,
     pub(super) requests: Requests,
@@ -116,30 +120,30 @@ impl Session {
     pub fn new(identity: Identity) -> Self {
         Self {
             sends: PendingSends::new(identity.done),
-            unplaced: Vec::new(),
+            room_outcomes: Vec::new(),
             inbox: Inbox::new(identity.had.clone()),
             identity,
             phase: Phase::Down,
             deadline: 0,
             server: String::new(),
-            node_id: 0,
+            node_id: NodeId::ZERO,
             cluster: ClusterId::default(),
             cluster_name: String::new(),
             generation: 0,
             challenge: Challenge::default(),
             features: 0,
             via: None,
-            began: None,
-            news: None,
+            restored: None,
+            cluster_to_save: None,
             user: UserId::default(),
-            index: 0,
-            log_places: LogPlaces::default(),
+            index: LogIndex::ZERO,
+            log_entries: LogEntries::default(),
             redirects: 0,
             name_was_taken: false,
             password_as_given: false,
             was_live: false,
             holds: false,
-            led: false,
+            has_leader: false,
             marks: Marks::default(),
             requests: Requests::default(),
             presence: PresenceTracker::default(),
@@ -153,17 +157,17 @@ impl Session {
     /// Messages continue at these positions instead of at the user's read markers. Only valid at
     /// the start.
     #[must_use]
-    pub fn starting_at(mut self, places: Option<StartPositions>) -> Self {
-        if let Some(places) = places {
-            self.inbox = Inbox::resuming(places);
+    pub fn starting_at(mut self, positions: Option<StartPositions>) -> Self {
+        if let Some(positions) = positions {
+            self.inbox = Inbox::resuming(positions);
         }
         self
     }
 
-    /// Notes the log indices of messages in `places`.
+    /// Records the log indices of messages in `entries`.
     #[must_use]
-    pub(super) fn noting(mut self, places: LogPlaces) -> Self {
-        self.log_places = places;
+    pub(super) fn recording_into(mut self, entries: LogEntries) -> Self {
+        self.log_entries = entries;
         self
     }
 
@@ -182,7 +186,7 @@ impl Session {
     /// device, where they can be withdrawn.
     #[must_use]
     pub fn takes_messages(&self) -> bool {
-        self.is_live() && self.led
+        self.is_live() && self.has_leader
     }
 
     /// True if the server has said that the cluster accepts edits, deletions and reactions.
@@ -232,7 +236,7 @@ impl Session {
     /// Bytes of messages held back because earlier ones are missing.
     #[must_use]
     pub const fn held_bytes(&self) -> usize {
-        self.inbox.held_bytes()
+        self.inbox.early_bytes()
     }
 
     /// Sets the other cluster that relays the next connection; `None` for a direct one.
@@ -248,13 +252,13 @@ impl Session {
         }
     }
 
-    /// Starts the protocol on a new connection to `server` (`host:port`). `placed` means that a
-    /// redirect led there.
-    pub fn on_connected(&mut self, now: u64, server: String, placed: bool) {
+    /// Starts the protocol on a new connection to `server` (`host:port`). With `no_redirect` the
+    /// client asks to stay there, for example because a redirect led there.
+    pub fn on_connected(&mut self, now: u64, server: String, no_redirect: bool) {
         self.server = server;
-        self.redirects = if placed { self.redirects + 1 } else { 0 };
+        self.redirects = if no_redirect { self.redirects + 1 } else { 0 };
         self.keepalive = Keepalive::new(now);
-        self.send_hello(now, placed);
+        self.send_hello(now, no_redirect);
     }
 
     /// Handles the loss of the connection.
@@ -281,14 +285,18 @@ impl Session {
         self.pump(now);
     }
 
-    /// Drops a question whose answer is no longer wanted.
+    /// Drops a question whose answer is no longer needed.
     pub fn forget(&mut self, handle: u64) {
         self.out.extend(self.requests.forget(handle).map(Output::Send));
     }
 
     /// Advances the user's own delivery and read markers.
     pub fn mark(&mut self, now: u64, id: ConversationId, delivered: u64, read: u64) {
-        self.marks.want(id, delivered, read);
+        self.set_markers(now, id, MarkerPair { delivered: Seq(delivered), read: Seq(read) });
+    }
+
+    pub(super) fn set_markers(&mut self, now: u64, id: ConversationId, markers: MarkerPair) {
+        self.marks.set(id, markers);
         self.pump(now);
     }
 
@@ -397,7 +405,7 @@ impl Session {
             (Phase::Hello, message) => self.on_greeting(now, message),
             (Phase::Login, message) => self.on_login_message(now, message),
             // Ignored until the conversations are known, because they define where messages begin.
-            (Phase::Resuming, ServerMsg::Ack(ack)) => self.unplaced.extend(ack.outcomes),
+            (Phase::Resuming, ServerMsg::Ack(ack)) => self.room_outcomes.extend(ack.outcomes),
             (Phase::Resuming, ServerMsg::Push { .. }) => {}
             (_, message) => {
                 self.on_live_message(now, message);
@@ -417,21 +425,21 @@ impl Session {
     /// Forgets all positions after a recovery (new generation) or a restore (new cluster): other
     /// messages may now have the same sequence numbers.
     pub(super) fn begin_again(&mut self, restored: bool, began_ms: u64) {
-        self.index = 0;
-        self.log_places.clear();
+        self.index = LogIndex::ZERO;
+        self.log_entries.clear();
         self.inbox = self.inbox.begin_again();
         self.marks = Marks::default();
-        self.began = Some(restored);
+        self.restored = Some(restored);
         self.out.push_back(Output::Began { restored, began_ms });
     }
 
     /// Requests everything that this device lacks.
     pub(super) fn resume(&mut self) {
         self.phase = Phase::Resuming;
-        self.unplaced.clear();
-        let have = self.inbox.have();
+        self.room_outcomes.clear();
+        let have = self.inbox.resume_positions();
         let cursor = if self.was_live || !have.is_empty() {
-            let positions = vec![Position { group: 0, index: self.index }];
+            let positions = vec![Position::new(0, self.index)];
             Cursor { cluster: self.cluster, generation: self.generation, positions }
         } else {
             Cursor::default()
@@ -446,7 +454,7 @@ impl Session {
     }
 
     pub(super) fn on_cluster(&mut self, state: ClusterState) {
-        self.led = state.leader.is_some() || state.voters == 0;
+        self.has_leader = state.leader.is_some() || state.voters == 0;
         self.event(ClientEvent::Cluster(state));
     }
 
@@ -474,7 +482,8 @@ impl Session {
         self.identity.token = None;
         self.identity.cluster = None;
         self.identity.generation = None;
-        (self.began, self.news) = (None, None);
+        self.restored = None;
+        self.cluster_to_save = None;
         self.sends = PendingSends::new(0);
         self.inbox = Inbox::new(BTreeMap::new());
         self.marks = Marks::default();

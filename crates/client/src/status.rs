@@ -8,12 +8,22 @@ use rustchat_net::discovery::ask::{
 };
 use rustchat_net::discovery::datagram::{Answer, Purpose as Why};
 use rustchat_net::security::Security;
-pub use rustchat_net::status::{StatusError, status, status_and_events};
 use rustchat_net::survey;
-use rustchat_report::Row;
 use rustchat_wire::message::ServerAddress;
 use std::collections::BTreeSet;
 use std::time::Duration;
+
+pub use rustchat_chat::shards::{Slot, Slots};
+pub use rustchat_net::connection::ConnError;
+pub use rustchat_net::status::{StatusError, status, status_and_events};
+pub use rustchat_report::{FailureCause, Row};
+pub use rustchat_wire::WireError;
+pub use rustchat_wire::code::{Cause, Code, EventKind, LinkConnection, LinkTrust, Role};
+pub use rustchat_wire::shard_status::{HolderView, ShardStatus};
+pub use rustchat_wire::space_status::SpaceStatus;
+pub use rustchat_wire::status::{
+    Elections, Event, LastLeader, LinkView, Load, MemberView, PeerView, Status,
+};
 
 /// Asks one server. The row contains its status, or the error.
 pub async fn ask(
@@ -62,8 +72,8 @@ pub async fn discover(
         (true, None) => AnswerUse::Keep,
         (true, Some(_)) => AnswerUse::Take,
     };
-    let Ok(places) = broadcast_addresses(port) else { return Ok(Vec::new()) };
-    let answers = discovery::ask(&places, Why::Client, ResponseTimeout::default(), judge).await;
+    let Ok(targets) = broadcast_addresses(port) else { return Ok(Vec::new()) };
+    let answers = discovery::ask(&targets, Why::Client, ResponseTimeout::default(), judge).await;
     // Without a network, no cluster can answer.
     let answers = answers.unwrap_or_default();
     let clusters: BTreeSet<_> = answers.iter().map(|answer| answer.cluster).collect();

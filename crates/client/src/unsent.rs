@@ -29,7 +29,7 @@ pub(super) enum RoomOutcome {
     /// Nothing new is known.
     Unknown,
     /// It was appended to the room.
-    There,
+    Appended,
     /// It was refused there.
     Refused(Refusal),
 }
@@ -43,6 +43,13 @@ pub(super) struct Lookup {
     pub previous: Option<Target>,
     /// ID of the last message that was written before.
     upto: u64,
+}
+
+/// A message that can get its send number, because its target is known.
+pub(super) struct ReadyMessage {
+    pub id: u64,
+    pub to: Target,
+    pub body: Body,
 }
 
 /// The written messages of a device.
@@ -266,18 +273,20 @@ impl Unsent {
         Ok(ids)
     }
 
-    /// Returns up to `room` held messages with a known target, in the order in which they were
+    /// Returns up to `limit` held messages with a known target, in the order in which they were
     /// written. Stops at the first message whose name is still being looked up.
     #[must_use]
-    pub(super) fn ready(&self, room: usize) -> Vec<(u64, Target, Body)> {
+    pub(super) fn ready(&self, limit: usize) -> Vec<ReadyMessage> {
         let held = self.held.iter().filter_map(|id| self.messages.get(id));
         let passable = |m: &&WaitingMessage| match &m.to {
             Recipient::Known(_) => true,
             Recipient::Named(name) => self.target(m).is_some() || !self.away.contains(name),
         };
         held.filter(passable)
-            .map_while(|m| Some((m.id.0, self.target(m)?, m.body.clone())))
-            .take(room)
+            .map_while(|m| {
+                Some(ReadyMessage { id: m.id.0, to: self.target(m)?, body: m.body.clone() })
+            })
+            .take(limit)
             .collect()
     }
 
@@ -329,7 +338,7 @@ impl Unsent {
         self.known.remove(name);
     }
 
-    /// Lets messages to this name follow the room if it is renamed, until another room has the name.
+    /// Lets messages to this name follow the room if it is renamed, until another room takes it.
     pub(super) fn follow(&mut self, name: &str, room: Target) {
         self.known.entry(name.to_owned()).or_insert((room, 0));
         self.followed = Some((name.to_owned(), room));
@@ -390,25 +399,26 @@ impl Unsent {
 
     /// Records the outcomes of accepted messages, by their send numbers. Returns true if any is
     /// new.
-    pub(super) fn place(&mut self, result: impl Fn(u64) -> RoomOutcome) -> bool {
-        let news = self.accepted.iter().map(|(id, number)| (*id, result(*number)));
-        let news: Vec<_> = news.filter(|(_, placed)| *placed != RoomOutcome::Unknown).collect();
-        if news.is_empty() {
+    pub(super) fn record_room_outcomes(&mut self, result: impl Fn(u64) -> RoomOutcome) -> bool {
+        let outcomes = self.accepted.iter().map(|(id, number)| (*id, result(*number)));
+        let outcomes: Vec<_> =
+            outcomes.filter(|(_, outcome)| *outcome != RoomOutcome::Unknown).collect();
+        if outcomes.is_empty() {
             return false;
         }
         // If this write fails, the next process finds out again.
         drop(self.append(false, |out| {
-            for (id, placed) in &news {
-                match placed {
+            for (id, outcome) in &outcomes {
+                match outcome {
                     RoomOutcome::Refused(why) => put_state(out, *id, WaitingState::Failed(*why)),
-                    RoomOutcome::There | RoomOutcome::Unknown => put_gone(out, *id),
+                    RoomOutcome::Appended | RoomOutcome::Unknown => put_gone(out, *id),
                 }
             }
         }));
-        for (id, placed) in news {
-            match placed {
+        for (id, outcome) in outcomes {
+            match outcome {
                 RoomOutcome::Refused(why) => self.set(id, WaitingState::Failed(why)),
-                RoomOutcome::There | RoomOutcome::Unknown => drop(self.remove(id)),
+                RoomOutcome::Appended | RoomOutcome::Unknown => drop(self.remove(id)),
             }
         }
         true
@@ -509,8 +519,7 @@ impl Unsent {
                 self.set(id, WaitingState::Sent { number: number - done + now_done });
             }
         }
-        let held = |m: &&WaitingMessage| !matches!(m.state, WaitingState::Sent { .. });
-        self.rewrite(held)
+        self.rewrite(|message| !matches!(message.state, WaitingState::Sent { .. }))
     }
 
     /// Saves all messages again after [`Unsent::renumber`].
@@ -548,11 +557,11 @@ impl Unsent {
         }
     }
 
-    fn rewrite(&mut self, kept: impl Fn(&&WaitingMessage) -> bool) -> io::Result<()> {
+    fn rewrite(&mut self, include: impl Fn(&&WaitingMessage) -> bool) -> io::Result<()> {
         if let Some(journal) = &mut self.journal {
             let mut out = Vec::new();
             put_start(&mut out, self.last);
-            self.messages.values().filter(kept).for_each(|m| put_message(&mut out, m));
+            self.messages.values().filter(include).for_each(|m| put_message(&mut out, m));
             journal.replace(&out)?;
         }
         self.stale = false;

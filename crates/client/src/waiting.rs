@@ -49,6 +49,21 @@ pub struct WaitingMessage {
     pub state: WaitingState,
 }
 
+#[cfg(feature = "testing")]
+#[doc(hidden)]
+impl WaitingMessage {
+    #[must_use]
+    pub const fn new(
+        id: LocalId,
+        to: Recipient,
+        body: Body,
+        written_ms: u64,
+        state: WaitingState,
+    ) -> Self {
+        Self { id, to, body, written_ms, state }
+    }
+}
+
 /// The progress of a waiting message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]

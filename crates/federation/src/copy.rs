@@ -45,14 +45,14 @@ async fn pump(
 ) -> io::Result<()> {
     let late = || io::Error::from(io::ErrorKind::TimedOut);
     // On the heap, so that the buffer does not enlarge the task's future.
-    let mut step = vec![0; limits::COPY_BUFFER];
+    let mut buffer = vec![0; limits::COPY_BUFFER];
     loop {
-        let count = timeout(silence, from.read(&mut step)).await.map_err(|_| late())??;
+        let count = timeout(silence, from.read(&mut buffer)).await.map_err(|_| late())??;
         if count == 0 {
             return timeout(HALF_CLOSE_TIMEOUT, to.shutdown()).await.map_err(|_| late())?;
         }
         let given = async {
-            to.write_all(&step[..count]).await?;
+            to.write_all(&buffer[..count]).await?;
             to.flush().await
         };
         timeout(stuck, given).await.map_err(|_| late())??;
@@ -75,12 +75,13 @@ mod tests {
         let (mut device, guest) = pair().await;
         let (home, mut server) = pair().await;
         let carried = tokio::spawn(copy_both(guest.into(), home.into()));
-        let asked: Vec<u8> = (0..200_000_u32).map(|n| n.to_le_bytes()[0]).collect();
-        let mut heard = vec![0; asked.len()];
-        let (said, read) = tokio::join!(device.write_all(&asked), server.read_exact(&mut heard));
-        said.unwrap();
+        let sent: Vec<u8> = (0..200_000_u32).map(|n| n.to_le_bytes()[0]).collect();
+        let mut received = vec![0; sent.len()];
+        let (written, read) =
+            tokio::join!(device.write_all(&sent), server.read_exact(&mut received));
+        written.unwrap();
         read.unwrap();
-        assert_eq!(heard, asked);
+        assert_eq!(received, sent);
         server.write_all(b"good bye").await.unwrap();
         drop(server);
         let mut last = Vec::new();

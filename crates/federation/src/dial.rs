@@ -87,8 +87,17 @@ pub(super) async fn authenticate(
     let signed = link::signed(welcome.cluster, &welcome.challenge, me.cluster);
     let signature = Bytes::copy_from_slice(&keys.hint.sign(&signed));
     let LocalIdentity { cluster, name, generation, node_id, features } = me;
-    let versions = (link::VERSION, link::VERSION);
-    let hello = LinkHello { versions, features, cluster, name, generation, node_id, signature };
+
+    let hello = LinkHello {
+        min_version: link::VERSION,
+        max_version: link::VERSION,
+        features,
+        cluster,
+        name,
+        generation,
+        node_id,
+        signature,
+    };
     match connection.ask(&LinkAsk::Hello(hello), limits::LINK_CONNECT).await? {
         LinkAnswer::Hello { features, .. } => Ok(LinkConnection { features, ..connection }),
         other => Err(unexpected_answer(&other)),

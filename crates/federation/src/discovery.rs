@@ -32,7 +32,7 @@ pub struct LocalView {
 pub struct Probe {
     pub address: String,
     /// The cluster that must be there; `None`: any cluster.
-    pub whose: Option<(ClusterId, Fingerprint)>,
+    pub expected: Option<(ClusterId, Fingerprint)>,
     /// There is no connection to that cluster now.
     pub urgent: bool,
 }
@@ -81,43 +81,43 @@ impl ClusterDiscovery {
     /// The addresses to check now: configured ones, and those of trusted clusters that cannot be
     /// reached, have been silent for a while or have not announced their servers. No other address
     /// is ever connected to.
-    pub fn probes(&mut self, known: &LocalView, now: Instant) -> Vec<Probe> {
-        let mut wanted: Vec<Probe> = Vec::new();
-        for link in known.links.iter().filter(|link| link.is_open()) {
-            let urgent = known.down.contains(&link.number);
-            let is_well = !urgent
-                && !is_older(known, link, limits::ANNOUNCEMENT_REFRESH)
+    pub fn probes(&mut self, view: &LocalView, now: Instant) -> Vec<Probe> {
+        let mut probes: Vec<Probe> = Vec::new();
+        for link in view.links.iter().filter(|link| link.is_open()) {
+            let urgent = view.down.contains(&link.number);
+            let is_current = !urgent
+                && !is_older(view, link, limits::ANNOUNCEMENT_REFRESH)
                 // Learn its other servers while the known one still answers.
                 && self.others.contains_key(&link.cluster);
-            if is_well {
+            if is_current {
                 continue;
             }
-            let whose = Some((link.cluster, Fingerprint::from(link.key)));
+            let expected = Some((link.cluster, Fingerprint::from(link.key)));
             let others = self.others.get(&link.cluster).into_iter().flatten();
             // The other servers are checked only if the known one is gone.
             let gone = self.is_unreachable(&link.address);
             let others = others.filter(|address| gone && **address != link.address);
             let all = std::iter::once(&link.address).filter(|a| !a.is_empty()).chain(others);
-            wanted.extend(all.map(|address| Probe { address: address.clone(), whose, urgent }));
+            probes.extend(all.map(|address| Probe { address: address.clone(), expected, urgent }));
         }
         let configured = self.configured.iter();
-        wanted.extend(configured.map(|address| Probe {
+        probes.extend(configured.map(|address| Probe {
             address: address.clone(),
-            whose: None,
+            expected: None,
             urgent: false,
         }));
-        let kept: BTreeSet<&String> = wanted.iter().map(|probe| &probe.address).collect();
-        self.probed.retain(|address, _| kept.contains(address));
-        wanted.retain(|probe| self.is_due(probe, now));
+        let addresses: BTreeSet<&String> = probes.iter().map(|probe| &probe.address).collect();
+        self.probed.retain(|address, _| addresses.contains(address));
+        probes.retain(|probe| self.is_due(probe, now));
         let mut asked = BTreeSet::new();
-        wanted.retain(|probe| asked.insert(probe.address.clone()));
-        if !wanted.is_empty() {
-            let at = self.turn % wanted.len();
-            wanted.rotate_left(at);
+        probes.retain(|probe| asked.insert(probe.address.clone()));
+        if !probes.is_empty() {
+            let at = self.turn % probes.len();
+            probes.rotate_left(at);
         }
-        wanted.truncate(limits::PROBES_AT_ONCE);
-        self.turn = self.turn.wrapping_add(wanted.len());
-        wanted
+        probes.truncate(limits::PROBES_AT_ONCE);
+        self.turn = self.turn.wrapping_add(probes.len());
+        probes
     }
 
     /// Records the result of a check.
@@ -140,21 +140,21 @@ impl ClusterDiscovery {
     /// The commands to propose after a round that discovered these clusters.
     pub fn on_round(
         &mut self,
-        mut known: LocalView,
+        mut view: LocalView,
         announcements: Vec<Announcement>,
         now: Instant,
     ) -> Vec<Command> {
         let mut commands = Vec::new();
         let mut untrusted = 0;
         for mut announcement in announcements {
-            if known.ids.contains(&announcement.cluster.cluster)
-                || announcement.cluster.key == known.key
+            if view.ids.contains(&announcement.cluster.cluster)
+                || announcement.cluster.key == view.key
             {
                 continue;
             }
             let id = announcement.cluster.cluster;
-            let at = known.links.iter().position(|link| link.cluster == id);
-            let row = at.and_then(|at| known.links.get(at));
+            let at = view.links.iter().position(|link| link.cluster == id);
+            let row = at.and_then(|at| view.links.get(at));
             if row.is_some_and(|row| row.key != announcement.cluster.key) {
                 // Another cluster uses the same ID.
                 continue;
@@ -166,26 +166,26 @@ impl ClusterDiscovery {
                 others.truncate(limits::LINK_SERVERS);
                 self.others.insert(id, others);
             }
-            if !self.should_log(&known, row, &mut announcement) {
+            if !self.should_log(&view, row, &mut announcement) {
                 continue;
             }
             untrusted += usize::from(!is_open);
-            let room = row.is_some() || known.links.len() < limits::LINKS;
-            if !room || (!is_open && untrusted > limits::ANNOUNCEMENTS_PER_ROUND) {
+            let has_capacity = row.is_some() || view.links.len() < limits::LINKS;
+            if !has_capacity || (!is_open && untrusted > limits::ANNOUNCEMENTS_PER_ROUND) {
                 continue;
             }
-            update_view(&mut known, at, &announcement.cluster);
+            update_view(&mut view, at, &announcement.cluster);
             commands.push(Command::ObserveCluster(announcement.cluster));
         }
         let trusted: BTreeSet<_> =
-            known.links.iter().filter(|l| l.is_open()).map(|l| l.cluster).collect();
+            view.links.iter().filter(|l| l.is_open()).map(|l| l.cluster).collect();
         self.others.retain(|cluster, _| trusted.contains(cluster));
         if self.trust_new {
-            commands.extend(trust_new(&mut known));
+            commands.extend(trust_new(&mut view));
         }
         // A new leader may not have heard from all clusters yet.
         if now.saturating_duration_since(self.begun) >= limits::ANNOUNCEMENT_REFRESH {
-            commands.extend(forget(&known));
+            commands.extend(forget(&view));
         }
         commands
     }
@@ -194,7 +194,7 @@ impl ClusterDiscovery {
     /// address, unless that is unreachable.
     fn should_log(
         &self,
-        known: &LocalView,
+        view: &LocalView,
         row: Option<&Link>,
         announcement: &mut Announcement,
     ) -> bool {
@@ -206,24 +206,24 @@ impl ClusterDiscovery {
         }
         observed.address != row.address
             || observed.name != row.name
-            || is_older(known, row, limits::ANNOUNCEMENT_REFRESH)
+            || is_older(view, row, limits::ANNOUNCEMENT_REFRESH)
     }
 }
 
-fn is_older(known: &LocalView, link: &Link, age: Duration) -> bool {
-    u128::from(known.now_ms.saturating_sub(link.heard_ms)) >= age.as_millis()
+fn is_older(view: &LocalView, link: &Link, age: Duration) -> bool {
+    u128::from(view.now_ms.saturating_sub(link.heard_ms)) >= age.as_millis()
 }
 
 /// Updates the local view as applying the command will update the state.
-fn update_view(known: &mut LocalView, at: Option<usize>, observed: &ObserveCluster) {
-    let heard_ms = known.now_ms;
-    if let Some(row) = at.and_then(|at| known.links.get_mut(at)) {
+fn update_view(view: &mut LocalView, at: Option<usize>, observed: &ObserveCluster) {
+    let heard_ms = view.now_ms;
+    if let Some(row) = at.and_then(|at| view.links.get_mut(at)) {
         row.address.clone_from(&observed.address);
         row.name.clone_from(&observed.name);
         row.heard_ms = heard_ms;
         return;
     }
-    known.links.push(Link {
+    view.links.push(Link {
         cluster: observed.cluster,
         name: observed.name.clone(),
         key: observed.key,
@@ -235,20 +235,20 @@ fn update_view(known: &mut LocalView, at: Option<usize>, observed: &ObserveClust
 
 /// Trusts every new cluster, under its own name, unless that is taken. Skips a cluster whose key is
 /// already known under another ID: an administrator must decide about it.
-fn trust_new(known: &mut LocalView) -> Vec<Command> {
+fn trust_new(view: &mut LocalView) -> Vec<Command> {
     let mut commands = Vec::new();
-    for at in 0..known.links.len() {
-        let Some(link) = known.links.get(at).filter(|link| link.trust == Trust::Seen) else {
+    for at in 0..view.links.len() {
+        let Some(link) = view.links.get(at).filter(|link| link.trust == Trust::Seen) else {
             continue;
         };
-        let mut others = known.links.iter().filter(|other| other.cluster != link.cluster);
+        let mut others = view.links.iter().filter(|other| other.cluster != link.cluster);
         let taken = others.any(|other| other.alias == link.name || other.key == link.key);
-        if taken || link.name == known.name || !Link::is_alias(&link.name) {
+        if taken || link.name == view.name || !Link::is_alias(&link.name) {
             continue;
         }
         let Link { cluster, key, name, .. } = link.clone();
         commands.push(Command::Trust(TrustCluster { cluster, key, alias: name.clone() }));
-        if let Some(link) = known.links.get_mut(at) {
+        if let Some(link) = view.links.get_mut(at) {
             link.trust = Trust::Trusted;
             link.alias = name;
         }
@@ -257,11 +257,11 @@ fn trust_new(known: &mut LocalView) -> Vec<Command> {
 }
 
 /// Forgets clusters that were only discovered and have been silent for long.
-fn forget(known: &LocalView) -> impl Iterator<Item = Command> {
-    let silent = known
+fn forget(view: &LocalView) -> impl Iterator<Item = Command> {
+    let silent = view
         .links
         .iter()
-        .filter(|link| link.trust == Trust::Seen && is_older(known, link, limits::LINK_FORGET));
+        .filter(|link| link.trust == Trust::Seen && is_older(view, link, limits::LINK_FORGET));
     silent.map(|l| Command::Forget { cluster: l.cluster, heard_ms: l.heard_ms })
 }
 

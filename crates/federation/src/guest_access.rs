@@ -12,7 +12,7 @@ use rustchat_chat::limits;
 use rustchat_chat::link::Link;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::text::printable;
-use rustchat_net::connection::{ConnError, whole};
+use rustchat_net::connection::{ConnError, into_stream};
 use rustchat_net::tls::{Fingerprint, Hint, Stream};
 use rustchat_wire::link::{LinkAnswer, LinkAsk, LinkReason};
 use rustchat_wire::message::{Challenge, DeviceCertificate, ServerAddress, ServerMsg};
@@ -84,24 +84,32 @@ pub struct GuestCredentials<'a> {
 /// See [`GuestError`].
 pub fn verify_guest(
     local: &dyn LocalCluster,
-    shown: GuestCredentials<'_>,
+    credentials: GuestCredentials<'_>,
     challenge: &Challenge,
     now: SystemTime,
 ) -> Result<Link, GuestError> {
-    let said = shown.certificate;
+    let certificate = credentials.certificate;
     let me = local.identity().ok_or(GuestError::NotLinked)?;
-    let link = local.link(said.cluster).filter(|link| link.is_trusted() && link.owns(said.user));
+    let link = local
+        .link(certificate.cluster)
+        .filter(|link| link.is_trusted() && link.owns(certificate.user));
     let link = link.ok_or(GuestError::NotLinked)?;
-    let key = Hint::verify(&proof::certificate(said), said.seat, &said.signature, now);
+    let key = Hint::verify(
+        &proof::certificate(certificate),
+        certificate.node_id(),
+        &certificate.signature,
+        now,
+    );
     if key != Some(link.key.into()) {
         return Err(GuestError::Unproven("the certificate is not signed by that cluster"));
     }
     let since = now.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
-    if since >= Duration::from_millis(said.until_ms) {
+    if since >= Duration::from_millis(certificate.until_ms) {
         return Err(GuestError::Expired);
     }
-    let text = proof::visit(me.cluster, challenge, said.cluster);
-    let own = UnparsedPublicKey::new(&ED25519, said.key).verify(&text, shown.signature);
+    let text = proof::visit(me.cluster, challenge, certificate.cluster);
+    let own =
+        UnparsedPublicKey::new(&ED25519, certificate.key).verify(&text, credentials.signature);
     own.map(|()| link).map_err(|_| GuestError::Unproven("it does not have the certificate's key"))
 }
 
@@ -129,13 +137,13 @@ pub async fn connect_home(
     let mut connection = connect_cluster(local, statuses, link).await.map_err(refused)?;
     let servers = connection.welcome.servers.iter().take(limits::LINK_SERVERS);
     let servers = servers.map(ServerAddress::for_clients).collect();
-    statuses.note(link.number, |now| now.servers = servers);
+    statuses.update(link.number, |status| status.servers = servers);
     match connection.ask(&LinkAsk::Relay(user), limits::LINK_ANSWER).await.map_err(refused)? {
         LinkAnswer::Relayed => {}
         other => return Err(refused(dial::unexpected_answer(&other))),
     }
     let conn = connection.into_conn();
-    whole(conn.reader, conn.writer).await.map_err(|error: ConnError| home_unreachable(&error))
+    into_stream(conn.reader, conn.writer).await.map_err(|error: ConnError| home_unreachable(&error))
 }
 
 /// Connects to the address in the link's row, or else to another known server of that cluster,

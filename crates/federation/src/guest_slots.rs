@@ -1,11 +1,12 @@
 //! Limits how many guests are relayed between this cluster and another one, per cluster and per
 //! user.
 
+use parking_lot::Mutex;
 use rustchat_chat::ids::UserId;
 use rustchat_chat::limits;
 use rustchat_chat::link::LinkNumber;
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 type SlotCounts = BTreeMap<LinkNumber, BTreeMap<UserId, usize>>;
 
@@ -24,14 +25,10 @@ pub struct GuestSlot {
 }
 
 impl GuestSlots {
-    fn lock(&self) -> MutexGuard<'_, SlotCounts> {
-        self.taken.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Takes a slot for a device of this user; `None` if there is none.
     #[must_use]
     pub fn acquire(&self, link: LinkNumber, user: UserId) -> Option<GuestSlot> {
-        let mut taken = self.lock();
+        let mut taken = self.taken.lock();
         let users = taken.entry(link).or_default();
         let own = users.get(&user).copied().unwrap_or_default();
         let all: usize = users.values().sum();
@@ -46,13 +43,13 @@ impl GuestSlots {
     /// Number of guests of another cluster.
     #[cfg(test)]
     pub fn count(&self, link: LinkNumber) -> usize {
-        self.lock().get(&link).map_or(0, |users| users.values().sum())
+        self.taken.lock().get(&link).map_or(0, |users| users.values().sum())
     }
 }
 
 impl Drop for GuestSlot {
     fn drop(&mut self) {
-        let mut taken = self.guests.lock();
+        let mut taken = self.guests.taken.lock();
         let Some(users) = taken.get_mut(&self.link) else { return };
         match users.get_mut(&self.user) {
             Some(own) if *own > 1 => *own -= 1,
@@ -76,25 +73,25 @@ mod tests {
     #[test]
     fn slots_are_limited_per_user_and_per_cluster() {
         let guests = GuestSlots::default();
-        let mut nodes = Vec::new();
+        let mut slots = Vec::new();
         for _ in 0..limits::GUESTS_PER_USER {
-            nodes.push(guests.acquire(1, user(1)).expect("there is room for one user"));
+            slots.push(guests.acquire(1, user(1)).expect("one user gets a slot"));
         }
         assert!(guests.acquire(1, user(1)).is_none());
         let mut next = 2;
         while let Some(slot) = guests.acquire(1, user(next)) {
-            nodes.push(slot);
+            slots.push(slot);
             next += 1;
         }
         assert_eq!(
-            (nodes.len(), guests.count(1)),
+            (slots.len(), guests.count(1)),
             (limits::GUESTS_PER_LINK, limits::GUESTS_PER_LINK)
         );
-        assert!(guests.acquire(2, user(1)).is_some(), "another cluster has places of its own");
-        nodes.pop();
+        assert!(guests.acquire(2, user(1)).is_some(), "another cluster has slots of its own");
+        slots.pop();
         assert!(guests.acquire(1, user(9_999)).is_some());
-        nodes.clear();
+        slots.clear();
         assert_eq!(guests.count(1), 0);
-        assert!(guests.lock().is_empty(), "nobody is remembered who has gone");
+        assert!(guests.taken.lock().is_empty(), "nobody is remembered who has gone");
     }
 }

@@ -1,8 +1,9 @@
 //! This node's current view of its links, for administrators.
 
+use parking_lot::Mutex;
 use rustchat_chat::link::LinkNumber;
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 /// The state of the connection to another cluster.
@@ -18,6 +19,14 @@ pub enum ConnectionState {
     Down(String),
 }
 
+/// The other cluster's last pull from this node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Pulled {
+    /// Position of the last export that it has imported.
+    pub position: u64,
+    pub at: Instant,
+}
+
 /// One link, as this node sees it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LinkStatus {
@@ -26,10 +35,9 @@ pub struct LinkStatus {
     /// How long the last answer took.
     pub round_trip: Option<Duration>,
     /// Position of the other cluster's last export, as it last reported.
-    pub theirs: Option<u64>,
-    /// Position up to which the other cluster has pulled from here, and when it reported that to
-    /// this node.
-    pub taken: Option<(u64, Instant)>,
+    pub remote_position: Option<u64>,
+    /// How far the other cluster has pulled from here.
+    pub pulled: Option<Pulled>,
     /// `host:port` of its servers, as reported when a guest was last relayed; at most
     /// [`rustchat_chat::limits::LINK_SERVERS`].
     pub servers: Vec<String>,
@@ -44,14 +52,12 @@ pub struct LinkStatuses {
 }
 
 impl LinkStatuses {
-    pub fn note(&self, link: LinkNumber, change: impl FnOnce(&mut LinkStatus)) {
-        let mut inner = self.inner.lock().unwrap_or_else(PoisonError::into_inner);
-        change(inner.entry(link).or_default());
+    pub fn update(&self, link: LinkNumber, change: impl FnOnce(&mut LinkStatus)) {
+        change(self.inner.lock().entry(link).or_default());
     }
 
     #[must_use]
     pub fn of(&self, link: LinkNumber) -> LinkStatus {
-        let inner = self.inner.lock().unwrap_or_else(PoisonError::into_inner);
-        inner.get(&link).cloned().unwrap_or_default()
+        self.inner.lock().get(&link).cloned().unwrap_or_default()
     }
 }

@@ -3,7 +3,7 @@
 use async_trait::async_trait;
 use bytes::Bytes;
 use rustchat_chat::command::Command;
-use rustchat_chat::ids::{ClusterId, UserId};
+use rustchat_chat::ids::{ClusterId, NodeId, UserId};
 use rustchat_chat::link::{Link, LinkNumber};
 use rustchat_chat::name::UserName;
 use rustchat_net::tls::NodeKeys;
@@ -17,8 +17,7 @@ pub struct LocalIdentity {
     pub cluster: ClusterId,
     pub name: String,
     pub generation: u64,
-    /// This node's ID.
-    pub node_id: u32,
+    pub node_id: NodeId,
     /// The features that all nodes of this cluster support, see [`Link::features`].
     pub features: u64,
 }

@@ -20,14 +20,14 @@ pub async fn run(local: &dyn LocalCluster, statuses: &LinkStatuses, cluster: Clu
     while let Some(link) = trusted(local, cluster) {
         let known = statuses.of(link.number).connection;
         if matches!(known, ConnectionState::Idle | ConnectionState::Up) {
-            statuses.note(link.number, |now| now.connection = ConnectionState::Connecting);
+            statuses.update(link.number, |status| status.connection = ConnectionState::Connecting);
         }
         let ended = session(local, statuses, &link, &mut pause).await;
-        statuses.note(link.number, |now| {
+        statuses.update(link.number, |status| {
             if let Err(LinkConnectionError::Protocol(_)) = &ended {
-                now.broken += 1;
+                status.broken += 1;
             }
-            now.connection = ended
+            status.connection = ended
                 .as_ref()
                 .err()
                 .map_or(ConnectionState::Idle, |why| ConnectionState::Down(why.to_string()));
@@ -64,13 +64,13 @@ async fn session(
         return Ok(());
     }
     let mut connection = dial::authenticate(local, connection).await?;
-    statuses.note(link.number, |now| {
-        now.connection = ConnectionState::Up;
-        now.round_trip = Some(connection.round_trip);
+    statuses.update(link.number, |status| {
+        status.connection = ConnectionState::Up;
+        status.round_trip = Some(connection.round_trip);
     });
     let mut next_presence = Some(Instant::now());
-    while let Some(link) = trusted(local, link.cluster).filter(|_| announced == own_features()) {
-        if !identity_changes(local, &link, &connection).is_empty() {
+    while let Some(link) = trusted(local, link.cluster) {
+        if announced != own_features() || !identity_changes(local, &link, &connection).is_empty() {
             break;
         }
         serve::record_features(local, &link, connection.features);
@@ -82,15 +82,16 @@ async fn session(
                 return Err(LinkConnectionError::Protocol(text.to_owned()));
             }
             *pause = limits::LINK_RETRY;
-            statuses.note(link.number, |now| now.theirs = Some(exports.last));
+            statuses.update(link.number, |status| status.remote_position = Some(exports.last));
         }
         match pull_protocol::on_answer(&link, answer) {
             PullStep::Ask => {}
             PullStep::Propose(command) => commit(local, &link, &[*command]).await,
             PullStep::Wait(wait, why) => {
-                statuses.note(link.number, |now| now.connection = ConnectionState::Down(why));
+                statuses
+                    .update(link.number, |status| status.connection = ConnectionState::Down(why));
                 sleep(wait).await;
-                statuses.note(link.number, |now| now.connection = ConnectionState::Up);
+                statuses.update(link.number, |status| status.connection = ConnectionState::Up);
             }
             PullStep::Protocol(why) => return Err(LinkConnectionError::Protocol(why)),
         }
@@ -123,12 +124,12 @@ async fn commit(local: &dyn LocalCluster, asked: &Link, commands: &[Command]) {
         return sleep(limits::LINK_RETRY).await;
     }
     let mut changed = local.changed();
-    let shows = async {
+    let settled = async {
         while !pull_protocol::is_settled(asked, local.link(asked.cluster).as_ref()) {
             if changed.changed().await.is_err() {
                 return;
             }
         }
     };
-    drop(timeout(limits::LINK_COMMIT, shows).await);
+    drop(timeout(limits::LINK_COMMIT, settled).await);
 }

@@ -47,7 +47,7 @@ pub(crate) fn before_pull(
 
 /// The next request, from the link's committed import position.
 #[must_use]
-pub fn ask(link: &Link) -> LinkAsk {
+pub(crate) fn ask(link: &Link) -> LinkAsk {
     LinkAsk::Pull(Pull {
         generation: link.imported.generation,
         position: link.imported.position,

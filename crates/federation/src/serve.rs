@@ -1,7 +1,7 @@
 //! Answers another cluster: authenticates it, sends it exports, and resolves user names. At most
 //! one page is held in memory for it, and nothing that it supplied is ever signed.
 
-use super::link_statuses::LinkStatuses;
+use super::link_statuses::{LinkStatuses, Pulled};
 use super::local_cluster::{LocalCluster, LocalIdentity};
 use rustchat_chat::command::Command;
 use rustchat_chat::ids::UserId;
@@ -64,7 +64,7 @@ fn authenticate(
     hello: &LinkHello,
     challenge: &Challenge,
 ) -> Result<(Link, u64), LinkAnswer> {
-    if hello.versions.0 > link::VERSION || hello.versions.1 < link::VERSION {
+    if hello.min_version > link::VERSION || hello.max_version < link::VERSION {
         let text = format!("this cluster supports version {} of the link protocol", link::VERSION);
         return Err(refused(LinkReason::Version, text));
     }
@@ -89,7 +89,8 @@ fn authenticate(
 pub async fn run(
     local: &dyn LocalCluster,
     statuses: &LinkStatuses,
-    (reader, writer): (&mut Reader, &mut Writer),
+    reader: &mut Reader,
+    writer: &mut Writer,
     challenge: &Challenge,
     on_authenticated: impl FnOnce(),
 ) -> Result<SessionEnd, ConnError> {
@@ -122,7 +123,8 @@ pub async fn run(
             Ok(LinkAsk::Pull(_)) if announced != own_features() => return Ok(SessionEnd::Over),
             Ok(LinkAsk::Pull(pull)) => {
                 record_features(local, &link, features);
-                statuses.note(link.number, |now| now.taken = Some((pull.position, Instant::now())));
+                let pulled = Pulled { position: pull.position, at: Instant::now() };
+                statuses.update(link.number, |status| status.pulled = Some(pulled));
                 let answer = exports(local, link, &pull).await;
                 only_known(answer, features)
             }
@@ -225,7 +227,7 @@ async fn exports(local: &dyn LocalCluster, mut link: Link, pull: &Pull) -> LinkA
         }
     }
     let wait = Duration::from_millis(u64::from(pull.wait_ms)).min(limits::LINK_WAIT_MAX);
-    let come = async {
+    let exported = async {
         while link.exported.position == pull.position {
             if changed.changed().await.is_err() {
                 return;
@@ -233,7 +235,7 @@ async fn exports(local: &dyn LocalCluster, mut link: Link, pull: &Pull) -> LinkA
             link = local.link(link.cluster).unwrap_or_else(|| link.clone());
         }
     };
-    drop(timeout(wait, come).await);
+    drop(timeout(wait, exported).await);
     let head = Exports {
         generation,
         first: pull.position + 1,
@@ -302,11 +304,11 @@ fn collect(
     for (first, value) in values {
         let (before, decoded) = stored::decode_exports(value.clone()).ok()?;
         let mut hash = before;
-        for (export, place) in decoded.into_iter().zip(*first..=last) {
-            if place == position + 1 {
+        for (export, export_position) in decoded.into_iter().zip(*first..=last) {
+            if export_position == position + 1 {
                 at = Some(hash);
             }
-            if place > position {
+            if export_position > position {
                 items.push(export);
             } else {
                 hash = chain_hash(&hash, &export);
@@ -346,6 +348,7 @@ fn refused(reason: LinkReason, text: impl Into<String>) -> LinkAnswer {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use rustchat_chat::ids::LogIndex;
     use rustchat_chat::scripts::seeds;
     use rustchat_chat::write::Write;
     use rustchat_wire::random;
@@ -378,7 +381,7 @@ mod tests {
         seeds(20, |rng| {
             let items: Vec<Export> = (0..6_000).map(|_| random::export(rng)).collect();
             let write = Write::Exports { link: 1, first: 1, before: [0; 32], items: items.clone() };
-            let mut rows = stored::rows(1, &write).into_iter();
+            let mut rows = stored::rows(LogIndex(1), &write).into_iter();
             let value = rows.find(|row| row.table == Table::Exports).unwrap().value;
             let mut sent = Vec::new();
             while sent.len() < items.len() {

@@ -3,7 +3,7 @@
 
 use super::dial::{self, Conn};
 use super::security::Security;
-use crate::connection::{ConnError, whole};
+use crate::connection::{ConnError, into_stream};
 use crate::tls::{Fingerprint, Stream};
 use bytes::Bytes;
 use http_body_util::{BodyExt, Full};
@@ -69,7 +69,7 @@ impl Greeted {
     pub async fn log_in(mut self, login: &ClientMsg) -> Result<Connection, LoginError> {
         match exchange(&mut self.conn, login, LOGIN_TIMEOUT).await? {
             ServerMsg::Done { .. } => {
-                Ok(Connection::over(whole(self.conn.reader, self.conn.writer).await?).await?)
+                Ok(Connection::over(into_stream(self.conn.reader, self.conn.writer).await?).await?)
             }
             other => Err(error_of(other)),
         }

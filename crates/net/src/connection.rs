@@ -65,7 +65,7 @@ pub fn frames(stream: impl Into<Stream>, limit: usize) -> io::Result<(Reader, Wr
 ///
 /// # Errors
 /// [`ConnError::Early`] if the peer has already sent more.
-pub async fn whole(reader: Reader, mut writer: Writer) -> Result<Stream, ConnError> {
+pub async fn into_stream(reader: Reader, mut writer: Writer) -> Result<Stream, ConnError> {
     writer.flush_all().await?;
     if !reader.decoder.is_empty() {
         return Err(ConnError::Early);
@@ -78,26 +78,26 @@ pub async fn whole(reader: Reader, mut writer: Writer) -> Result<Stream, ConnErr
 pub struct FrameReader<R> {
     inner: R,
     decoder: Decoder,
-    pace: Option<MinimumRate>,
+    rate: Option<MinimumRate>,
 }
 
 impl<R: AsyncRead + Unpin> FrameReader<R> {
     /// Reads payloads of at most `limit` bytes from `inner`.
     pub fn new(inner: R, limit: usize) -> Self {
-        Self { inner, decoder: Decoder::new(limit), pace: None }
+        Self { inner, decoder: Decoder::new(limit), rate: None }
     }
 
     /// Limits the time for receiving a frame (`limits::FRAME_TIME`, more for long frames). When it
     /// runs out, [`FrameReader::next`] fails with `TimedOut`.
     pub fn require_minimum_rate(&mut self) {
-        self.pace = Some(MinimumRate::default());
+        self.rate = Some(MinimumRate::default());
     }
 
     /// Extends the deadline by a period in which this side did not read, since the sender did not
     /// cause that delay.
     pub fn extend_deadline(&mut self, unread: Duration) {
-        if let Some(pace) = &mut self.pace {
-            pace.extend_deadline(unread);
+        if let Some(rate) = &mut self.rate {
+            rate.extend_deadline(unread);
         }
     }
 
@@ -133,21 +133,25 @@ impl<R: AsyncRead + Unpin> FrameReader<R> {
     /// Returns a payload that has already arrived, without waiting.
     pub fn buffered(&mut self) -> Result<Option<Bytes>, ConnError> {
         let payload = self.decoder.next().map_err(ConnError::of_frame)?;
-        if let Some(pace) = self.pace.as_mut().filter(|_| payload.is_some()) {
-            pace.on_frame(!self.decoder.is_empty());
+        if payload.is_some()
+            && let Some(rate) = &mut self.rate
+        {
+            rate.on_frame(!self.decoder.is_empty());
         }
         Ok(payload)
     }
 
     async fn read_in_time(&mut self) -> io::Result<usize> {
-        let end = self.pace.and_then(|pace| pace.deadline(self.decoder.promised()));
+        let end = self.rate.and_then(|rate| rate.deadline(self.decoder.announced_length()));
         let count = match end {
             None => self.read_some().await?,
             // Polls the read before the timer, so that bytes that have arrived still count.
             Some(end) => timeout_at(end.into(), self.read_some()).await??,
         };
-        if let Some(pace) = self.pace.as_mut().filter(|_| count > 0) {
-            pace.on_bytes(Instant::now());
+        if count > 0
+            && let Some(rate) = &mut self.rate
+        {
+            rate.on_bytes(Instant::now());
         }
         Ok(count)
     }
@@ -156,11 +160,11 @@ impl<R: AsyncRead + Unpin> FrameReader<R> {
     async fn read_some(&mut self) -> io::Result<usize> {
         let Self { inner, decoder, .. } = self;
         poll_fn(|cx| {
-            let mut space = [const { MaybeUninit::uninit() }; limits::READ_STEP];
-            let mut space = ReadBuf::uninit(&mut space);
-            Pin::new(&mut *inner).poll_read(cx, &mut space).map_ok(|()| {
-                decoder.feed(space.filled());
-                space.filled().len()
+            let mut buffer = [const { MaybeUninit::uninit() }; limits::READ_STEP];
+            let mut buffer = ReadBuf::uninit(&mut buffer);
+            Pin::new(&mut *inner).poll_read(cx, &mut buffer).map_ok(|()| {
+                decoder.feed(buffer.filled());
+                buffer.filled().len()
             })
         })
         .await

@@ -58,7 +58,7 @@ pub async fn dial_from(
     time_limit: Duration,
     security: Security,
 ) -> io::Result<Conn> {
-    dial_again(from, address, (DNS_TIMEOUT, time_limit), security).await
+    dial_with_timeouts(from, address, DNS_TIMEOUT, time_limit, security).await
 }
 
 /// Like [`dial_from`], with separate time limits for the DNS lookup and the connection. For callers
@@ -66,13 +66,14 @@ pub async fn dial_from(
 ///
 /// # Errors
 /// See [`dial_from`].
-pub async fn dial_again(
+pub async fn dial_with_timeouts(
     from: Option<IpAddr>,
     address: &str,
-    (look_up, time_limit): (Duration, Duration),
+    dns_time_limit: Duration,
+    time_limit: Duration,
     security: Security,
 ) -> io::Result<Conn> {
-    let mut addresses = dns::addresses(address, look_up).await?;
+    let mut addresses = dns::addresses(address, dns_time_limit).await?;
     addresses.retain(|to| from.is_none_or(|from| to.is_ipv4() == from.is_ipv4()));
     let connect = async {
         let stream = connect_any(from, addresses).await?;

@@ -1,12 +1,19 @@
-//! DNS lookups of server names. A lookup that exceeds its time limit continues in the background,
-//! and the next attempt uses its answer. While the name servers are slow or unreachable, the last
-//! known addresses are used.
+//! DNS lookups of server names, and the cache of their answers. A lookup runs in the background
+//! without a timeout, and the next attempt uses its answer. While the name servers are slow or
+//! unreachable, the last known addresses are used.
+//!
+//! A client waits for a lookup up to a time limit ([`addresses`]). A server never waits, and keeps
+//! the addresses of the other servers in a file ([`Resolver`]).
 
 use dns_lookup::{AddrInfoHints, LookupError, LookupErrorKind, SockType, getaddrinfo};
-use std::collections::BTreeMap;
-use std::io::{self, ErrorKind};
+use parking_lot::Mutex;
+use rustchat_chat::limits::{PEER_LOOKUP_INTERVAL, PEER_LOOKUP_SLOW};
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs::File;
+use std::io::{self, ErrorKind, Read as _};
 use std::net::{IpAddr, SocketAddr};
-use std::sync::{LazyLock, Mutex, PoisonError};
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, LazyLock};
 use std::time::{Duration, Instant};
 use tokio::sync::watch;
 use tokio::time::timeout;
@@ -15,8 +22,13 @@ use tokio::time::timeout;
 const REFRESH_TIMEOUT: Duration = Duration::from_millis(300);
 /// Poll interval of [`check`].
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
-/// Maximum number of cached names. A client knows the servers of one or a few clusters.
-const NAMES: usize = 64;
+/// Maximum number of names that a client caches. It knows the servers of one or a few clusters.
+const CLIENT_NAMES: usize = 64;
+/// Maximum number of bytes read from the file: more than all servers of a cluster need.
+const MAX_FILE_BYTES: u64 = 64 * 1024;
+
+/// Shared by all clients of the process. It logs nothing, because its callers get the errors.
+static CLIENT_CACHE: LazyLock<Arc<Cache>> = LazyLock::new(Arc::default);
 
 /// Why a name has no address.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -53,33 +65,15 @@ impl From<NoAddress> for io::Error {
 
 impl From<LookupError> for NoAddress {
     fn from(error: LookupError) -> Self {
-        match error.kind() {
-            LookupErrorKind::NoName | LookupErrorKind::NoData => Self::Unknown,
-            _ => Self::Unavailable,
-        }
+        no_address(error.kind())
     }
 }
 
-type Resolved = Result<Vec<IpAddr>, NoAddress>;
-
-/// Cache entry of a name.
-#[derive(Default)]
-struct CacheEntry {
-    /// Addresses from the last successful lookup.
-    found: Vec<IpAddr>,
-    /// The lookup in progress.
-    running: Option<watch::Receiver<Option<Resolved>>>,
-}
-
-static NAMES_SEEN: LazyLock<Mutex<BTreeMap<String, CacheEntry>>> = LazyLock::new(Mutex::default);
-
-/// Runs `change` on the cache entry of `host`.
-fn with<T>(host: &str, change: impl FnOnce(&mut CacheEntry) -> T) -> T {
-    let mut names = NAMES_SEEN.lock().unwrap_or_else(PoisonError::into_inner);
-    if names.len() >= NAMES && !names.contains_key(host) {
-        names.retain(|_, name| name.running.is_some());
+fn no_address(kind: LookupErrorKind) -> NoAddress {
+    match kind {
+        LookupErrorKind::NoName | LookupErrorKind::NoData => NoAddress::Unknown,
+        _ => NoAddress::Unavailable,
     }
-    change(names.entry(host.to_owned()).or_default())
 }
 
 /// Splits `host:port` and removes the brackets around an IPv6 address.
@@ -100,16 +94,16 @@ pub async fn addresses(server: &str, time_limit: Duration) -> io::Result<Vec<Soc
     if let Ok(ip) = host.parse() {
         return Ok(with_port(vec![ip]));
     }
-    let (before, mut running) = look_up(host)?;
-    let time_limit = if before.is_empty() { time_limit } else { time_limit.min(REFRESH_TIMEOUT) };
-    let answer = match timeout(time_limit, running.wait_for(Option::is_some)).await {
+    let (cached, mut pending) = CLIENT_CACHE.refresh(host, ask_system)?;
+    let time_limit = if cached.is_empty() { time_limit } else { time_limit.min(REFRESH_TIMEOUT) };
+    let answer = match timeout(time_limit, pending.wait_for(Option::is_some)).await {
         Ok(Ok(answer)) => answer.clone().unwrap_or(Err(NoAddress::Unavailable)),
         Ok(Err(_)) => Err(NoAddress::Unavailable),
         Err(_) => Err(NoAddress::Slow),
     };
     match answer {
-        Err(NoAddress::Slow | NoAddress::Unavailable) if !before.is_empty() => {
-            Ok(with_port(before))
+        Err(NoAddress::Slow | NoAddress::Unavailable) if !cached.is_empty() => {
+            Ok(with_port(cached))
         }
         answer => Ok(with_port(answer?)),
     }
@@ -123,10 +117,11 @@ pub fn check(host: &str, time_limit: Duration) -> Result<(), NoAddress> {
     if host.parse::<IpAddr>().is_ok() {
         return Ok(());
     }
-    let (_, running) = look_up(host).map_err(|_| NoAddress::Unavailable)?;
+    let (_, pending) =
+        CLIENT_CACHE.refresh(host, ask_system).map_err(|_| NoAddress::Unavailable)?;
     let deadline = Instant::now() + time_limit;
     loop {
-        if let Some(answer) = &*running.borrow() {
+        if let Some(answer) = &*pending.borrow() {
             return answer.clone().map(drop);
         }
         if Instant::now() >= deadline {
@@ -136,33 +131,209 @@ pub fn check(host: &str, time_limit: Duration) -> Result<(), NoAddress> {
     }
 }
 
-/// Returns the cached addresses and the running lookup, which is started if necessary. The lookup
-/// has its own thread, so that a program can exit without waiting for it.
-fn look_up(host: &str) -> io::Result<(Vec<IpAddr>, watch::Receiver<Option<Resolved>>)> {
-    with(host, |name| {
-        if let Some(running) = &name.running {
-            return Ok((name.found.clone(), running.clone()));
-        }
-        let (done, running) = watch::channel(None);
-        let own = host.to_owned();
-        std::thread::Builder::new().name("look-up".to_owned()).spawn(move || {
-            let answer = ask_system(&own);
-            with(&own, |name| {
-                name.running = None;
-                match &answer {
-                    Ok(found) => name.found.clone_from(found),
-                    Err(NoAddress::Unknown) => name.found.clear(),
-                    Err(_) => {}
-                }
-            });
-            done.send_replace(Some(answer));
-        })?;
-        name.running = Some(running.clone());
-        Ok((name.found.clone(), running))
-    })
+/// A server's cache of the other servers' addresses; cheap to clone.
+#[doc(hidden)]
+#[derive(Clone, Debug)]
+pub struct Resolver {
+    cache: Arc<Cache>,
 }
 
-fn ask_system(host: &str) -> Resolved {
+impl Resolver {
+    /// Starts with the addresses in `file`. A damaged or unreadable file counts as empty.
+    #[must_use]
+    pub fn new(file: Option<PathBuf>) -> Self {
+        let saved = file.as_deref().map(read_file).unwrap_or_default();
+        let hosts = saved.into_iter().map(|(host, addresses)| {
+            (host, HostEntry { addresses: addresses.into_iter().collect(), ..HostEntry::default() })
+        });
+        let hosts = Mutex::new(hosts.collect());
+        Self { cache: Arc::new(Cache { hosts, file: file.map(Mutex::new), logs_problems: true }) }
+    }
+
+    /// The last known addresses of a host, sorted. Starts another lookup if it is due, but never
+    /// waits for it. They outlast an answer "no such name", which resolvers also give without a
+    /// network.
+    #[must_use]
+    pub fn addresses(&self, host: &str) -> Vec<IpAddr> {
+        self.addresses_by(host, ask_system)
+    }
+
+    fn addresses_by(
+        &self,
+        host: &str,
+        ask: impl FnOnce(&str) -> SystemAnswer + Send + 'static,
+    ) -> Vec<IpAddr> {
+        if let Ok(address) = host.parse() {
+            return vec![address];
+        }
+        let mut hosts = self.cache.hosts.lock();
+        let entry = hosts.entry(host.to_owned()).or_default();
+        if let Some(lookup) = &entry.running {
+            entry.warn_if_slow(host, lookup.begun.elapsed());
+        } else if entry.ended.is_none_or(|at| at.elapsed() >= PEER_LOOKUP_INTERVAL) {
+            // If no thread can be started, the next call tries again.
+            entry.running = self.cache.start_lookup(host, ask).ok();
+        }
+        entry.sorted_addresses().into_iter().collect()
+    }
+}
+
+type SystemAnswer = Result<Vec<IpAddr>, LookupError>;
+/// Holds `None` until the lookup has ended.
+type PendingAnswer = watch::Receiver<Option<Result<Vec<IpAddr>, NoAddress>>>;
+/// The content of a server's file.
+type SavedAddresses = BTreeMap<String, BTreeSet<IpAddr>>;
+
+#[derive(Debug, Default)]
+struct Cache {
+    hosts: Mutex<BTreeMap<String, HostEntry>>,
+    /// Locked while the file is written.
+    file: Option<Mutex<PathBuf>>,
+    logs_problems: bool,
+}
+
+#[derive(Debug, Default)]
+struct HostEntry {
+    /// From the last successful lookup, in the system's order of preference.
+    addresses: Vec<IpAddr>,
+    /// A name server has answered since then that the name does not exist.
+    is_unknown: bool,
+    running: Option<Lookup>,
+    /// When the last lookup ended.
+    ended: Option<Instant>,
+    /// The problem that was logged. It is logged again only after a quick lookup.
+    logged: Option<LookupProblem>,
+}
+
+#[derive(Clone, Debug)]
+struct Lookup {
+    begun: Instant,
+    answer: PendingAnswer,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum LookupProblem {
+    Slow,
+    Failed,
+}
+
+impl Cache {
+    /// Returns the addresses that a client may fall back on, and the answer of the running lookup,
+    /// which is started if necessary.
+    fn refresh(
+        self: &Arc<Self>,
+        host: &str,
+        ask: impl FnOnce(&str) -> SystemAnswer + Send + 'static,
+    ) -> io::Result<(Vec<IpAddr>, PendingAnswer)> {
+        let mut hosts = self.hosts.lock();
+        if hosts.len() >= CLIENT_NAMES && !hosts.contains_key(host) {
+            hosts.retain(|_, entry| entry.running.is_some());
+        }
+        let entry = hosts.entry(host.to_owned()).or_default();
+        let lookup = match &entry.running {
+            Some(lookup) => lookup,
+            None => entry.running.insert(self.start_lookup(host, ask)?),
+        };
+        let cached = if entry.is_unknown { Vec::new() } else { entry.addresses.clone() };
+        Ok((cached, lookup.answer.clone()))
+    }
+
+    /// The lookup has its own thread, so that neither the end of the program nor other blocking
+    /// work waits for it. The caller holds the lock of `hosts` until it has stored the result.
+    fn start_lookup(
+        self: &Arc<Self>,
+        host: &str,
+        ask: impl FnOnce(&str) -> SystemAnswer + Send + 'static,
+    ) -> io::Result<Lookup> {
+        let (sender, answer) = watch::channel(None);
+        let cache = Arc::clone(self);
+        let host = host.to_owned();
+        std::thread::Builder::new().name("look-up".to_owned()).spawn(move || {
+            sender.send_replace(Some(cache.finish_lookup(&host, ask(&host))));
+        })?;
+        Ok(Lookup { begun: Instant::now(), answer })
+    }
+
+    fn finish_lookup(&self, host: &str, answer: SystemAnswer) -> Result<Vec<IpAddr>, NoAddress> {
+        let mut hosts = self.hosts.lock();
+        let entry = hosts.entry(host.to_owned()).or_default();
+        let took = entry.running.take().map_or(Duration::ZERO, |lookup| lookup.begun.elapsed());
+        entry.ended = Some(Instant::now());
+        let found = match answer {
+            Ok(found) => found,
+            Err(error) => {
+                let why = no_address(error.kind());
+                entry.is_unknown |= why == NoAddress::Unknown;
+                if self.logs_problems {
+                    entry.warn_of_failure(host, &error.into());
+                }
+                return Err(why);
+            }
+        };
+        if took < PEER_LOOKUP_SLOW {
+            entry.logged = None;
+        }
+        let before = entry.sorted_addresses();
+        entry.addresses.clone_from(&found);
+        entry.is_unknown = false;
+        let is_changed = entry.sorted_addresses() != before;
+        drop(hosts);
+        if is_changed {
+            self.save();
+        }
+        if found.is_empty() { Err(NoAddress::Unknown) } else { Ok(found) }
+    }
+
+    fn save(&self) {
+        let Some(file) = self.file.as_ref().map(Mutex::lock) else { return };
+        let known: SavedAddresses = self
+            .hosts
+            .lock()
+            .iter()
+            .filter(|(_, entry)| !entry.addresses.is_empty())
+            .map(|(host, entry)| (host.clone(), entry.sorted_addresses()))
+            .collect();
+        if let Err(error) = write_file(&file, &known) {
+            tracing::debug!(%error, file = %file.display(), "cannot save the resolved addresses");
+        }
+    }
+}
+
+impl HostEntry {
+    fn sorted_addresses(&self) -> BTreeSet<IpAddr> {
+        self.addresses.iter().copied().collect()
+    }
+
+    fn warn_if_slow(&mut self, host: &str, passed: Duration) {
+        if passed < PEER_LOOKUP_SLOW || self.logged.is_some() {
+            return;
+        }
+        self.logged = Some(LookupProblem::Slow);
+        let meanwhile = match self.addresses.is_empty() {
+            true => "no server there can be reached before it is found",
+            false => "the address found last is used meanwhile",
+        };
+        let seconds = passed.as_secs();
+        tracing::warn!(
+            host,
+            "looking up {host} is slow, it has taken {seconds} s so far: {meanwhile}; check the \
+             name servers of this machine (/etc/resolv.conf)"
+        );
+    }
+
+    fn warn_of_failure(&mut self, host: &str, error: &io::Error) {
+        if self.logged.replace(LookupProblem::Failed) != Some(LookupProblem::Failed) {
+            tracing::warn!(
+                host,
+                %error,
+                "{host} cannot be looked up: check the name in nodes.conf, and the name servers \
+                 of this machine"
+            );
+        }
+    }
+}
+
+fn ask_system(host: &str) -> SystemAnswer {
     let hints = AddrInfoHints { socktype: SockType::Stream.into(), ..AddrInfoHints::default() };
     let mut found = Vec::new();
     for entry in getaddrinfo(Some(host), None, Some(hints))?.flatten() {
@@ -170,38 +341,127 @@ fn ask_system(host: &str) -> Resolved {
             found.push(entry.sockaddr.ip());
         }
     }
-    if found.is_empty() { Err(NoAddress::Unknown) } else { Ok(found) }
+    Ok(found)
+}
+
+fn read_file(file: &Path) -> SavedAddresses {
+    let mut text = String::new();
+    let read =
+        File::open(file).and_then(|open| open.take(MAX_FILE_BYTES).read_to_string(&mut text));
+    read.ok().and_then(|_| serde_json::from_str(&text).ok()).unwrap_or_default()
+}
+
+fn write_file(file: &Path, known: &SavedAddresses) -> io::Result<()> {
+    rustchat_os::files::replace(
+        file,
+        &serde_json::to_vec_pretty(known)?,
+        rustchat_os::files::PRIVATE,
+    )
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use std::sync::mpsc;
 
-    const SOON: Duration = Duration::from_secs(20);
+    const DEADLINE: Duration = Duration::from_secs(20);
+    const HOST: &str = "chat1.lab";
+
+    fn ip(last: u8) -> IpAddr {
+        IpAddr::from([127, 0, 0, last])
+    }
+
+    fn until(what: &str, mut is_done: impl FnMut() -> bool) {
+        let deadline = Instant::now() + DEADLINE;
+        while !is_done() {
+            assert!(Instant::now() < deadline, "{what}");
+            std::thread::yield_now();
+        }
+    }
+
+    fn until_lookup_ends(cache: &Cache) {
+        until("the lookup does not end", || cache.hosts.lock()[HOST].running.is_none());
+    }
 
     #[tokio::test]
     async fn addresses_need_no_look_up_and_names_are_found() {
         let found = addresses("[::1]:7101", Duration::ZERO).await.unwrap();
         assert_eq!(found, ["[::1]:7101".parse().unwrap()]);
-        let found = addresses("localhost:7101", SOON).await.unwrap();
+        let found = addresses("localhost:7101", DEADLINE).await.unwrap();
         assert!(found.iter().all(|at| at.ip().is_loopback() && at.port() == 7101), "{found:?}");
-        assert!(addresses("localhost", SOON).await.is_err());
+        assert!(addresses("localhost", DEADLINE).await.is_err());
     }
 
     #[tokio::test]
     async fn a_slow_answer_is_used_by_the_next_try() {
-        let (done, running) = watch::channel(None);
-        let host = "slow.invalid";
-        with(host, |name| name.running = Some(running));
+        let pretend_lookup = |addresses| {
+            let (sender, answer) = watch::channel(None);
+            let running = Some(Lookup { begun: Instant::now(), answer });
+            let entry = HostEntry { addresses, running, ..HostEntry::default() };
+            CLIENT_CACHE.hosts.lock().insert("slow.invalid".to_owned(), entry);
+            sender
+        };
+        let sender = pretend_lookup(Vec::new());
         let error = addresses("slow.invalid:1", Duration::from_millis(1)).await.unwrap_err();
         assert_eq!(NoAddress::of(&error), Some(NoAddress::Slow));
-        let ip = IpAddr::from([127, 0, 0, 9]);
-        done.send_replace(Some(Ok(vec![ip])));
+        sender.send_replace(Some(Ok(vec![ip(9)])));
         let found = addresses("slow.invalid:1", Duration::from_millis(1)).await.unwrap();
-        assert_eq!(found, [SocketAddr::from((ip, 1))]);
+        assert_eq!(found, [SocketAddr::from((ip(9), 1))]);
         // The known addresses are used while the next lookup is slow.
-        let (_never, running) = watch::channel(None);
-        with(host, |name| (name.found, name.running) = (vec![ip], Some(running)));
-        assert_eq!(addresses("slow.invalid:1", SOON).await.unwrap(), found);
+        let _never = pretend_lookup(vec![ip(9)]);
+        assert_eq!(addresses("slow.invalid:1", DEADLINE).await.unwrap(), found);
+    }
+
+    #[test]
+    fn a_late_answer_is_used_and_nobody_waits_for_it() {
+        let resolver = Resolver::new(None);
+        assert_eq!(resolver.addresses("127.0.0.9"), [ip(9)]);
+        let (sender, receiver) = mpsc::sync_channel(1);
+        let slow = move |_: &str| Ok(receiver.recv().unwrap_or_default());
+        assert!(resolver.addresses_by(HOST, slow).is_empty());
+        for _ in 0..100 {
+            let again = |_: &str| panic!("a second lookup beside the first");
+            assert!(resolver.addresses_by(HOST, again).is_empty());
+        }
+        sender.send(vec![ip(1)]).unwrap();
+        until_lookup_ends(&resolver.cache);
+        assert_eq!(resolver.addresses_by(HOST, |_| panic!("so soon")), [ip(1)]);
+    }
+
+    #[test]
+    fn resolved_addresses_survive_restarts_and_dns_failures() {
+        let dir = tempfile::tempdir().unwrap();
+        let file = dir.path().join("addresses");
+        let resolver = Resolver::new(Some(file.clone()));
+        resolver.addresses_by(HOST, |_| Ok(vec![ip(2), ip(1)]));
+        until_lookup_ends(&resolver.cache);
+        until("nothing is written", || !read_file(&file).is_empty());
+        let resolver = Resolver::new(Some(file.clone()));
+        let fails = |_: &str| Err(io::Error::other("no name server answers").into());
+        assert_eq!(resolver.addresses_by(HOST, fails), [ip(1), ip(2)]);
+        until_lookup_ends(&resolver.cache);
+        assert_eq!(resolver.addresses_by(HOST, |_| panic!("so soon")), [ip(1), ip(2)]);
+        for damage in ["", "{", "[1, 2]", "{\"chat1.lab\": [\"nonsense\"]}", "\u{0}\u{1}"] {
+            std::fs::write(&file, damage).unwrap();
+            assert!(Resolver::new(Some(file.clone())).cache.hosts.lock().is_empty(), "{damage:?}");
+        }
+    }
+
+    #[test]
+    fn a_server_keeps_the_addresses_of_an_unknown_name_and_a_client_does_not() {
+        let is_no_name = |error: &LookupError| matches!(error.kind(), LookupErrorKind::NoName);
+        // The number of `EAI_NONAME` differs between systems.
+        let no_name = (-16..16).map(LookupError::new).find(is_no_name).unwrap();
+        let resolver = Resolver::new(None);
+        let cache = &resolver.cache;
+        cache.finish_lookup(HOST, Ok(vec![ip(1)])).unwrap();
+        assert_eq!(cache.finish_lookup(HOST, Err(no_name)), Err(NoAddress::Unknown));
+        let unavailable = |_: &str| Err(io::Error::other("no name server answers").into());
+        assert_eq!(resolver.addresses_by(HOST, unavailable), [ip(1)]);
+        until_lookup_ends(cache);
+        let found_again = |_: &str| Ok(vec![ip(1)]);
+        assert_eq!(cache.refresh(HOST, found_again).unwrap().0, [] as [IpAddr; 0]);
+        until_lookup_ends(cache);
+        assert_eq!(cache.refresh(HOST, found_again).unwrap().0, [ip(1)]);
     }
 }

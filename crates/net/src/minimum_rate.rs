@@ -6,33 +6,46 @@ use std::time::{Duration, Instant};
 /// The times of the incomplete frame.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct MinimumRate {
-    /// Arrival of its first byte and of its latest one.
-    begun: Option<(Instant, Instant)>,
+    /// `None` between two frames.
+    arrival: Option<Arrival>,
+}
+
+/// When the first byte of a frame arrived, and when its latest one did.
+#[derive(Clone, Copy, Debug)]
+struct Arrival {
+    first: Instant,
+    last: Instant,
 }
 
 impl MinimumRate {
     /// Call this when bytes have arrived.
     pub(super) fn on_bytes(&mut self, now: Instant) {
-        let first = self.begun.map_or(now, |(first, _)| first);
-        self.begun = Some((first, now));
+        let first = self.arrival.map_or(now, |arrival| arrival.first);
+        self.arrival = Some(Arrival { first, last: now });
     }
 
     /// Call this when a frame is complete. `more` is true if bytes of the next frame arrived with
     /// its last ones.
     pub(super) fn on_frame(&mut self, more: bool) {
-        self.begun = self.begun.filter(|_| more).map(|(_, last)| (last, last));
+        self.arrival = match self.arrival {
+            Some(Arrival { last, .. }) if more => Some(Arrival { first: last, last }),
+            _ => None,
+        };
     }
 
     /// Extends the deadline by a period in which this side did not read.
     pub(super) fn extend_deadline(&mut self, unread: Duration) {
-        self.begun = self.begun.map(|(first, last)| (first + unread, last + unread));
+        if let Some(arrival) = &mut self.arrival {
+            arrival.first += unread;
+            arrival.last += unread;
+        }
     }
 
     /// The deadline of the frame if no more bytes arrive; `None` between two frames. `length` is
     /// the announced length of the frame in bytes, once it is known.
     #[must_use]
     pub(super) fn deadline(&self, length: Option<usize>) -> Option<Instant> {
-        let (first, last) = self.begun?;
+        let Arrival { first, last } = self.arrival?;
         if length.is_some_and(|length| length > limits::FRAME_LONG) {
             return Some((first + limits::FRAME_TIME_LONG).min(last + limits::FRAME_TIME));
         }
@@ -49,41 +62,41 @@ mod tests {
 
     #[test]
     fn bytes_that_drip_give_a_short_frame_no_more_time() {
-        let mut pace = MinimumRate::default();
+        let mut rate = MinimumRate::default();
         let start = Instant::now();
-        assert_eq!(pace.deadline(None), None);
+        assert_eq!(rate.deadline(None), None);
         for n in 0..20 {
-            pace.on_bytes(start + STEP * n);
-            assert_eq!(pace.deadline(None), Some(start + FRAME_TIME));
-            assert_eq!(pace.deadline(Some(FRAME_LONG)), Some(start + FRAME_TIME));
+            rate.on_bytes(start + STEP * n);
+            assert_eq!(rate.deadline(None), Some(start + FRAME_TIME));
+            assert_eq!(rate.deadline(Some(FRAME_LONG)), Some(start + FRAME_TIME));
         }
     }
 
     #[test]
     fn a_long_frame_has_more_time_while_its_bytes_keep_coming() {
-        let mut pace = MinimumRate::default();
+        let mut rate = MinimumRate::default();
         let start = Instant::now();
-        pace.on_bytes(start);
+        rate.on_bytes(start);
         let long = Some(FRAME_LONG + 1);
-        assert_eq!(pace.deadline(long), Some(start + FRAME_TIME));
-        pace.on_bytes(start + FRAME_TIME / 2);
-        assert_eq!(pace.deadline(long), Some(start + FRAME_TIME / 2 + FRAME_TIME));
-        pace.on_bytes(start + FRAME_TIME_LONG - STEP);
-        assert_eq!(pace.deadline(long), Some(start + FRAME_TIME_LONG));
+        assert_eq!(rate.deadline(long), Some(start + FRAME_TIME));
+        rate.on_bytes(start + FRAME_TIME / 2);
+        assert_eq!(rate.deadline(long), Some(start + FRAME_TIME / 2 + FRAME_TIME));
+        rate.on_bytes(start + FRAME_TIME_LONG - STEP);
+        assert_eq!(rate.deadline(long), Some(start + FRAME_TIME_LONG));
     }
 
     #[test]
     fn the_next_frame_begins_with_its_own_first_byte() {
-        let mut pace = MinimumRate::default();
+        let mut rate = MinimumRate::default();
         let start = Instant::now();
-        pace.on_bytes(start);
-        pace.on_bytes(start + STEP);
-        pace.on_frame(true);
-        pace.on_frame(true);
-        assert_eq!(pace.deadline(None), Some(start + STEP + FRAME_TIME));
-        pace.extend_deadline(STEP * 5);
-        assert_eq!(pace.deadline(None), Some(start + STEP * 6 + FRAME_TIME));
-        pace.on_frame(false);
-        assert_eq!(pace.deadline(None), None);
+        rate.on_bytes(start);
+        rate.on_bytes(start + STEP);
+        rate.on_frame(true);
+        rate.on_frame(true);
+        assert_eq!(rate.deadline(None), Some(start + STEP + FRAME_TIME));
+        rate.extend_deadline(STEP * 5);
+        assert_eq!(rate.deadline(None), Some(start + STEP * 6 + FRAME_TIME));
+        rate.on_frame(false);
+        assert_eq!(rate.deadline(None), None);
     }
 }

@@ -3,6 +3,7 @@
 use super::security::Security;
 use super::status::status_and_details;
 use futures::future::join_all;
+use rustchat_chat::ids::NodeId;
 use rustchat_report::NodeReport;
 use rustchat_report::timeline::Timeline;
 use rustchat_wire::status::Status;
@@ -25,7 +26,7 @@ pub async fn ask(
     match answer {
         Ok((status, details)) => NodeReport {
             addr,
-            seat: Some(status.seat),
+            node_id: Some(status.node_id()),
             skew_ms: skew(&status, took),
             status: Some(Box::new(status)),
             details,
@@ -55,7 +56,8 @@ pub async fn read_back(
     rows: &[NodeReport],
     timeline: &mut Timeline,
     from_ms: u64,
-    (time_limit, security): (Duration, Security),
+    time_limit: Duration,
+    security: Security,
 ) {
     let from_ms = from_ms.saturating_sub(SKEW_MS);
     for row in rows {
@@ -65,7 +67,7 @@ pub async fn read_back(
         let mut after = from_ms.saturating_mul(1000).max(1);
         while after < first {
             let page = ask(row.addr.clone(), time_limit, Some(after), security).await;
-            timeline.take(&page);
+            timeline.add_events(&page);
             let last = page.fresh().and_then(|status| status.events.last()).map(|event| event.id);
             match last.filter(|last| *last > after) {
                 Some(last) => after = last,
@@ -86,24 +88,24 @@ pub async fn ask_all(
     let named: BTreeSet<String> = targets.into_iter().collect();
     let asked = named.into_iter().map(|addr| ask(addr, timeout, events_after, security));
     let mut rows = join_all(asked).await;
-    let told: BTreeSet<(u32, String)> = rows
+    let members: BTreeSet<(NodeId, String)> = rows
         .iter()
         .filter_map(NodeReport::fresh)
         .flat_map(|status| &status.servers)
-        .map(|server| (server.seat, server.for_clients()))
+        .map(|server| (server.node_id(), server.for_clients()))
         .collect();
     for row in &mut rows {
-        let same = |told: &&(u32, String)| told.1 == row.addr;
-        row.seat = row.seat.or_else(|| told.iter().find(same).map(|told| told.0));
+        let member = members.iter().find(|(_, addr)| *addr == row.addr);
+        row.node_id = row.node_id.or(member.map(|(node_id, _)| *node_id));
     }
-    let node_ids: BTreeSet<u32> = rows.iter().filter_map(|row| row.seat).collect();
-    let others = told.into_iter().filter(|(node_id, _)| !node_ids.contains(node_id));
+    let node_ids: BTreeSet<NodeId> = rows.iter().filter_map(|row| row.node_id).collect();
+    let others = members.into_iter().filter(|(node_id, _)| !node_ids.contains(node_id));
     let others = others.map(|(node_id, addr)| async move {
-        NodeReport { seat: Some(node_id), ..ask(addr, timeout, events_after, security).await }
+        NodeReport { node_id: Some(node_id), ..ask(addr, timeout, events_after, security).await }
     });
     rows.extend(join_all(others).await);
     rows.sort_by(|a, b| {
-        (a.seat.is_none(), a.seat, &a.addr).cmp(&(b.seat.is_none(), b.seat, &b.addr))
+        (a.node_id.is_none(), a.node_id, &a.addr).cmp(&(b.node_id.is_none(), b.node_id, &b.addr))
     });
     rows
 }

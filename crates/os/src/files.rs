@@ -1,8 +1,8 @@
 //! Files that a crash leaves either as they were or whole.
 
-use std::fs::{File, Permissions};
+use std::fs::File;
 use std::io::{self, Write};
-use std::os::unix::fs::PermissionsExt;
+use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
 
 /// The mode of a file for its owner alone.
@@ -22,12 +22,10 @@ pub fn replace(path: &Path, content: &[u8], mode: u32) -> io::Result<()> {
         Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
         _ => {}
     }
-    let mut draft = tempfile::Builder::new()
-        .prefix(name)
-        .rand_bytes(0)
-        .suffix(".tmp")
-        .permissions(Permissions::from_mode(mode))
-        .tempfile_in(directory)?;
+    // Opened here, because tempfile would hide the error's number, by which callers tell its cause.
+    let create = |path: &Path| File::options().write(true).create_new(true).mode(mode).open(path);
+    let mut builder = tempfile::Builder::new();
+    let mut draft = builder.prefix(name).rand_bytes(0).suffix(".tmp").make_in(directory, create)?;
     draft.as_file_mut().write_all(content)?;
     draft.as_file().sync_all()?;
     draft.persist(path)?;
@@ -47,6 +45,7 @@ fn directory_of(path: &Path) -> &Path {
 mod tests {
     use super::*;
     use std::fs;
+    use std::os::unix::fs::PermissionsExt;
 
     #[test]
     fn a_file_is_replaced_and_what_a_crash_left_is_removed() {
@@ -61,10 +60,13 @@ mod tests {
     }
 
     #[test]
-    fn a_failure_keeps_its_kind_and_leaves_nothing() {
+    fn a_failure_keeps_its_cause_and_leaves_nothing() {
         let directory = tempfile::tempdir().unwrap();
         let missing = replace(&directory.path().join("missing/file"), b"", PRIVATE);
-        assert_eq!(missing.unwrap_err().kind(), io::ErrorKind::NotFound);
+        assert_eq!(
+            missing.unwrap_err().raw_os_error(),
+            Some(rustix::io::Errno::NOENT.raw_os_error())
+        );
         let taken = directory.path().join("taken");
         fs::create_dir(&taken).unwrap();
         assert_eq!(replace(&taken, b"", PRIVATE).unwrap_err().kind(), io::ErrorKind::IsADirectory);

@@ -1,9 +1,10 @@
 //! The servers' addresses according to the membership, `nodes.conf` and the servers themselves, and
 //! warnings for the administrator where these differ. Pure.
 
-use super::NodeConfig;
-use super::context::node_id_of;
-use rustchat_wire::message::{ServerAddress, place};
+use super::config::NodeConfig;
+use super::raft_id::node_id_of;
+use rustchat_chat::ids::NodeId;
+use rustchat_wire::message::{ServerAddress, host_port};
 use rustchat_wire::raft::Member;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -21,9 +22,9 @@ pub(super) fn peer_addresses<'a>(
     };
     let members: BTreeMap<&u64, &Member> = members.collect();
     let mut all: Vec<NodeConfig> = Vec::new();
-    for place in members.into_iter().rev().map(node).chain(configured.iter().cloned()) {
-        if place.node_id > 0 && !place.host.is_empty() && !all.contains(&place) {
-            all.push(place);
+    for address in members.into_iter().rev().map(node).chain(configured.iter().cloned()) {
+        if address.node_id > NodeId::ZERO && !address.host.is_empty() && !all.contains(&address) {
+            all.push(address);
         }
     }
     all
@@ -32,24 +33,26 @@ pub(super) fn peer_addresses<'a>(
 /// Warnings by node ID: the membership has another address than the server itself announces or
 /// `nodes.conf` has. `announced` holds what connected servers announce.
 pub(super) fn address_differences<'a>(
-    own: u32,
+    own: NodeId,
     members: impl Iterator<Item = (&'a u64, &'a Member)>,
     configured: &[NodeConfig],
-    announced: &BTreeMap<u32, ServerAddress>,
-) -> BTreeMap<u32, String> {
+    announced: &BTreeMap<NodeId, ServerAddress>,
+) -> BTreeMap<NodeId, String> {
     // The newest member with each node ID.
-    let members: BTreeMap<u32, &Member> =
+    let members: BTreeMap<NodeId, &Member> =
         members.map(|(id, node)| (node_id_of(*id), node)).collect();
-    let known = members.into_iter().filter(|(node_id, node)| *node_id > 0 && !node.host.is_empty());
-    let difference = |(node_id, node): (u32, &Member)| {
-        let recorded = place(&node.host, node.peer);
+    let known = members
+        .into_iter()
+        .filter(|(node_id, node)| *node_id > NodeId::ZERO && !node.host.is_empty());
+    let difference = |(node_id, node): (NodeId, &Member)| {
+        let recorded = host_port(&node.host, node.peer);
         let correct = |host: &str| format!("`rustchat member address {node_id} {host}`");
         let claimed =
             announced.get(&node_id).filter(|claimed| node_id != own && !claimed.host.is_empty());
         if let Some(claimed) =
             claimed.filter(|claimed| (&claimed.host, claimed.peer) != (&node.host, node.peer))
         {
-            let now = place(&claimed.host, claimed.peer);
+            let now = host_port(&claimed.host, claimed.peer);
             return Some((
                 node_id,
                 format!(
@@ -63,17 +66,17 @@ pub(super) fn address_differences<'a>(
         if (&file.host, file.peer) == (&node.host, node.peer) {
             return None;
         }
-        let there = place(&file.host, file.peer);
+        let in_file = host_port(&file.host, file.peer);
         let text = if node_id == own {
             format!(
-                "this server is at {there} in its nodes.conf, but the cluster's membership has \
+                "this server is at {in_file} in its nodes.conf, but the cluster's membership has \
                  {recorded}: if it has moved, run {}",
                 correct(&file.host)
             )
         } else {
             format!(
                 "server {node_id} is at {recorded} in the cluster's membership, which is used, but \
-                 at {there} in nodes.conf: correct that file, or, if it is right, run {}",
+                 at {in_file} in nodes.conf: correct that file, or, if it is right, run {}",
                 correct(&file.host)
             )
         };
@@ -83,10 +86,13 @@ pub(super) fn address_differences<'a>(
 }
 
 /// Logs each warning once.
-pub(super) fn log_differences(logged: &mut BTreeSet<String>, differences: BTreeMap<u32, String>) {
+pub(super) fn log_differences(
+    logged: &mut BTreeSet<String>,
+    differences: BTreeMap<NodeId, String>,
+) {
     for (node_id, text) in differences {
         if !logged.contains(&text) {
-            tracing::warn!(seat = node_id, "{text}");
+            tracing::warn!(seat = node_id.0, "{text}");
             logged.insert(text);
         }
     }
@@ -102,35 +108,41 @@ mod tests {
         (id, member)
     }
 
-    fn node(node_id: u32, host: &str) -> NodeConfig {
+    fn node(node_id: NodeId, host: &str) -> NodeConfig {
         NodeConfig { node_id, host: host.into(), peer: 7201, client: 0 }
     }
 
     #[test]
     fn addresses_of_the_newest_member_come_first_and_nodes_conf_last() {
         let members = BTreeMap::from([member(2, "old"), member(1002, "new"), member(1, "one")]);
-        let all =
-            peer_addresses(members.iter(), &[node(1, "one"), node(2, "file"), node(3, "three")]);
-        let hosts = |wanted| -> Vec<_> {
-            all.iter().filter(|s| s.node_id == wanted).map(|s| s.host.as_str()).collect()
+        let all = peer_addresses(
+            members.iter(),
+            &[node(NodeId(1), "one"), node(NodeId(2), "file"), node(NodeId(3), "three")],
+        );
+        let hosts = |node_id| -> Vec<_> {
+            all.iter().filter(|s| s.node_id == node_id).map(|s| s.host.as_str()).collect()
         };
-        assert_eq!(hosts(2), ["new", "old", "file"]);
-        assert_eq!((hosts(1), hosts(3)), (vec!["one"], vec!["three"]));
+        assert_eq!(hosts(NodeId(2)), ["new", "old", "file"]);
+        assert_eq!((hosts(NodeId(1)), hosts(NodeId(3))), (vec!["one"], vec!["three"]));
     }
 
     #[test]
     fn an_address_warning_names_the_command_that_fixes_it() {
         let members = BTreeMap::from([member(1, "a"), member(2, "b"), member(3, "c")]);
-        let file = [node(1, "a"), node(2, "b2"), node(3, "c2")];
+        let file = [node(NodeId(1), "a"), node(NodeId(2), "b2"), node(NodeId(3), "c2")];
         let warnings = |own, announced| address_differences(own, members.iter(), &file, &announced);
         let none = BTreeMap::new;
-        let node_ids = |warnings: BTreeMap<u32, String>| warnings.into_keys().collect::<Vec<_>>();
-        assert_eq!(node_ids(warnings(1, none())), [2, 3]);
-        assert!(warnings(1, none())[&2].contains("correct that file"));
-        assert!(warnings(2, none())[&2].contains("this server is at b2:7201 in its nodes.conf"));
+        let node_ids =
+            |warnings: BTreeMap<NodeId, String>| warnings.into_keys().collect::<Vec<_>>();
+        assert_eq!(node_ids(warnings(NodeId(1), none())), [2, 3].map(NodeId));
+        assert!(warnings(NodeId(1), none())[&NodeId(2)].contains("correct that file"));
+        assert!(
+            warnings(NodeId(2), none())[&NodeId(2)]
+                .contains("this server is at b2:7201 in its nodes.conf")
+        );
         let claimed = ServerAddress { seat: 3, host: "c3".into(), peer: 7201, client: 0 };
-        let found = warnings(1, BTreeMap::from([(3, claimed)]));
-        assert!(found[&3].contains("announces the address c3:7201"), "{found:?}");
-        assert!(found[&3].contains("`rustchat member address 3 c3`"), "{found:?}");
+        let found = warnings(NodeId(1), BTreeMap::from([(NodeId(3), claimed)]));
+        assert!(found[&NodeId(3)].contains("announces the address c3:7201"), "{found:?}");
+        assert!(found[&NodeId(3)].contains("`rustchat member address 3 c3`"), "{found:?}");
     }
 }

@@ -1,18 +1,19 @@
 //! Batches queued items into log entries. A follower forwards the same queue to the leader. No
 //! timer delays a batch: it gets whatever is queued when the next entry can be written.
 
-use super::context::{Leader, NodeContext};
+use super::conditions::Conditions;
+use super::consensus::{Consensus, Leader};
+use super::errors::SubmitError;
 use super::peers::{CallError, Mesh};
-use super::timing::Measurement;
-use super::type_config::LogData;
-use super::{SubmitError, type_config::TypeConfig};
+use super::stop::StopSignal;
+use super::timing::Timing;
+use super::type_config::{LogData, ProposalResponder};
 use bytes::Bytes;
-use openraft::raft::responder::Responder;
+use rustchat_chat::ids::NodeId;
 use rustchat_chat::limits;
-use rustchat_store::disk::DiskRoom;
+use rustchat_store::disk::DiskSpace;
 use rustchat_wire::peer::MessageKind;
-use rustchat_wire::raft::{Batch, Forward, decode_taken};
-use std::marker::PhantomData;
+use rustchat_wire::raft::{Batch, Forward, ForwardedItem, decode_forward_answer};
 use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
@@ -27,28 +28,28 @@ const MAX_IN_FLIGHT: u32 = limits::ENTRIES_IN_FLIGHT as u32;
 struct Proposal {
     item: Bytes,
     messages: usize,
-    _room: OwnedSemaphorePermit,
+    _permit: OwnedSemaphorePermit,
 }
 
 /// The sending end of the queue in front of the log; cheap to clone.
 #[derive(Clone)]
 pub(super) struct Proposals {
     queue: mpsc::Sender<Proposal>,
-    room: Arc<Semaphore>,
+    free_bytes: Arc<Semaphore>,
 }
 
 /// The receiving end of the queue.
 pub(super) struct Queue {
     queue: mpsc::Receiver<Proposal>,
     /// A proposal that did not fit into the last entry.
-    held: Option<Proposal>,
+    leftover: Option<Proposal>,
 }
 
 /// A queue for at most `limits::PROPOSALS` items and `limits::PROPOSAL_BYTES` bytes.
 pub(super) fn queue() -> (Proposals, Queue) {
     let (send, receive) = mpsc::channel(limits::PROPOSALS);
-    let room = Arc::new(Semaphore::new(limits::PROPOSAL_BYTES));
-    (Proposals { queue: send, room }, Queue { queue: receive, held: None })
+    let free_bytes = Arc::new(Semaphore::new(limits::PROPOSAL_BYTES));
+    (Proposals { queue: send, free_bytes }, Queue { queue: receive, leftover: None })
 }
 
 /// An item's share of the queue's byte limit, in permits.
@@ -76,7 +77,8 @@ impl EntryBuilder {
         if messages > limits::ENTRY_MESSAGES || bytes > limits::ENTRY_BYTES {
             return Some(next);
         }
-        (self.messages, self.bytes) = (messages, bytes);
+        self.messages = messages;
+        self.bytes = bytes;
         self.items.push(next);
         None
     }
@@ -88,25 +90,25 @@ impl Proposals {
     /// # Errors
     /// [`SubmitError::Busy`] or [`SubmitError::Stopped`].
     pub(super) fn submit(&self, item: Bytes, messages: usize) -> Result<(), SubmitError> {
-        let room = Arc::clone(&self.room).try_acquire_many_owned(cost(&item));
-        let room = room.map_err(|_| SubmitError::Busy)?;
-        self.queue.try_send(Proposal { item, messages, _room: room }).map_err(|e| match e {
+        let permit = Arc::clone(&self.free_bytes).try_acquire_many_owned(cost(&item));
+        let permit = permit.map_err(|_| SubmitError::Busy)?;
+        self.queue.try_send(Proposal { item, messages, _permit: permit }).map_err(|e| match e {
             mpsc::error::TrySendError::Full(_) => SubmitError::Busy,
             mpsc::error::TrySendError::Closed(_) => SubmitError::Stopped,
         })
     }
 
-    /// Queues a forwarded item as soon as there is room; false when the node has stopped.
+    /// Queues a forwarded item as soon as there is space; false when the node has stopped.
     pub(super) async fn wait_and_submit(&self, item: Bytes, messages: usize) -> bool {
-        let room = Arc::clone(&self.room).acquire_many_owned(cost(&item)).await;
-        let Ok(room) = room else { return false };
-        self.queue.send(Proposal { item, messages, _room: room }).await.is_ok()
+        let permit = Arc::clone(&self.free_bytes).acquire_many_owned(cost(&item)).await;
+        let Ok(permit) = permit else { return false };
+        self.queue.send(Proposal { item, messages, _permit: permit }).await.is_ok()
     }
 }
 
 impl Queue {
     async fn first(&mut self) -> Option<Proposal> {
-        match self.held.take() {
+        match self.leftover.take() {
             Some(proposal) => Some(proposal),
             None => self.queue.recv().await,
         }
@@ -121,10 +123,10 @@ impl Queue {
 
     /// Adds queued proposals as long as they fit.
     fn add(&mut self, batch: &mut EntryBuilder) {
-        while self.held.is_none()
+        while self.leftover.is_none()
             && let Ok(next) = self.queue.try_recv()
         {
-            self.held = batch.push(next);
+            self.leftover = batch.push(next);
         }
     }
 
@@ -135,13 +137,13 @@ impl Queue {
         let mut idle = pin!(in_flight.acquire_many(MAX_IN_FLIGHT));
         loop {
             self.add(&mut batch);
-            if batch.messages >= limits::SMALL_ENTRY_MESSAGES || self.held.is_some() {
+            if batch.messages >= limits::SMALL_ENTRY_MESSAGES || self.leftover.is_some() {
                 return batch.items;
             }
             tokio::select! {
                 _ = &mut idle => return batch.items,
                 next = self.queue.recv() => match next {
-                    Some(next) => self.held = batch.push(next),
+                    Some(next) => self.leftover = batch.push(next),
                     None => return batch.items,
                 }
             }
@@ -150,29 +152,35 @@ impl Queue {
 }
 
 /// Batches or forwards queued items for as long as the node runs.
-pub(super) async fn run(ctx: Arc<NodeContext>, mut queue: Queue) {
+pub(super) async fn run(
+    mut queue: Queue,
+    consensus: Arc<Consensus>,
+    conditions: Arc<Conditions>,
+    commits: Timing,
+    stop: StopSignal,
+) {
     let in_flight = Arc::new(Semaphore::new(limits::ENTRIES_IN_FLIGHT));
     let mut at_ms = 0;
     while let Some(first) = queue.first().await {
-        if ctx.stop.reason().is_some() {
+        if stop.reason().is_some() {
             // Queued items are lost; their submitters retry.
             return;
         }
-        match ctx.leader() {
+        match consensus.leader() {
             // Dropped, because the disks are full. The submitters retry.
-            Leader::ThisNode if ctx.conditions.room() == DiskRoom::Spent => {
+            Leader::ThisNode if conditions.disk_space() == DiskSpace::Spent => {
                 drop(queue.gather(first))
             }
             Leader::ThisNode => {
                 let batch = queue.fill(first, &in_flight).await;
                 let Ok(permit) = Arc::clone(&in_flight).acquire_owned().await else { return };
-                at_ms = next_time(&ctx, at_ms);
+                at_ms = next_time(&consensus, &conditions, at_ms);
                 let items = batch.into_iter().map(|p| p.item).collect();
                 let data = LogData(Batch { at_ms, items }.encode());
-                let Some(raft) = ctx.raft() else { continue };
+                let Some(raft) = consensus.raft() else { continue };
                 if raft
                     .write(data)
-                    .responder(ProposalResponder::new(permit, ctx.commits.begin()))
+                    .responder(ProposalResponder::new(permit, commits.begin()))
                     .await
                     .is_err()
                 {
@@ -180,12 +188,12 @@ pub(super) async fn run(ctx: Arc<NodeContext>, mut queue: Queue) {
                 }
             }
             Leader::Electing => {
-                queue.held = Some(first);
-                wait_for_own_entry(&ctx).await;
+                queue.leftover = Some(first);
+                wait_for_own_entry(&consensus).await;
             }
             Leader::Other(node_id) => {
                 let batch = queue.gather(first);
-                forward(&ctx, node_id, batch).await;
+                forward(&consensus, node_id, batch).await;
             }
             // Dropped: the submitters retry.
             Leader::None => drop(queue.gather(first)),
@@ -195,20 +203,25 @@ pub(super) async fn run(ctx: Arc<NodeContext>, mut queue: Queue) {
 
 /// Sends one message at a time. This keeps the items in order, and batches grow while the leader is
 /// slow.
-async fn forward(ctx: &NodeContext, node_id: u32, batch: Vec<Proposal>) {
-    let Some(mesh) = ctx.mesh() else { return };
-    let item = |p: Proposal| (p.item, u32::try_from(p.messages).unwrap_or(u32::MAX));
+async fn forward(consensus: &Consensus, node_id: NodeId, batch: Vec<Proposal>) {
+    let Some(mesh) = consensus.mesh() else { return };
+    let item = |p: Proposal| ForwardedItem {
+        bytes: p.item,
+        messages: u32::try_from(p.messages).unwrap_or(u32::MAX),
+    };
     let payload = Forward { items: batch.into_iter().map(item).collect() }.encode();
     let ask = || forwarded(mesh.clone(), node_id, payload.clone());
-    if let Err(error) = retry_while_leading(|| ctx.leader() == Leader::Other(node_id), ask).await {
-        tracing::debug!(seat = node_id, %error, "the leader may not have received some items");
+    if let Err(error) =
+        retry_while_leading(|| consensus.leader() == Leader::Other(node_id), ask).await
+    {
+        tracing::debug!(seat = node_id.0, %error, "the leader may not have received some items");
     }
 }
 
 /// Returns whether the leader accepted the items. An unreadable answer counts as a lost one.
-async fn forwarded(mesh: Mesh, node_id: u32, payload: Bytes) -> Result<bool, CallError> {
+async fn forwarded(mesh: Mesh, node_id: NodeId, payload: Bytes) -> Result<bool, CallError> {
     let answer = mesh.call(node_id, MessageKind::Forward, payload, FORWARD_TIME).await?;
-    decode_taken(answer).map_err(|_| CallError::Lost)
+    decode_forward_answer(answer).map_err(|_| CallError::Lost)
 }
 
 /// Retries until the items are accepted, for as long as that server leads. This server may learn
@@ -229,33 +242,14 @@ async fn retry_while_leading<F: Future<Output = Result<bool, CallError>>>(
 }
 
 /// The time for the next entry, later than that of every earlier entry.
-fn next_time(ctx: &NodeContext, last_ms: u64) -> u64 {
-    let before = last_ms.max(ctx.applied.facts().time_ms);
-    ctx.conditions.time(ctx).now_ms().max(before.saturating_add(1))
+fn next_time(consensus: &Consensus, conditions: &Conditions, last_ms: u64) -> u64 {
+    let before = last_ms.max(consensus.applied.facts().time_ms);
+    conditions.time().now_ms().max(before.saturating_add(1))
 }
 
-async fn wait_for_own_entry(ctx: &NodeContext) {
-    let next = ctx.applied.last().map_or(0, |id| id.index + 1);
-    let applied = ctx.applied.wait(next);
+async fn wait_for_own_entry(consensus: &Consensus) {
+    let applied = consensus.applied.wait(consensus.applied.next_index());
     drop(tokio::time::timeout(Duration::from_millis(50), applied).await);
-}
-
-/// Discards the result, because submitters watch what is applied. It is dropped when the entry is
-/// applied or has failed, which releases the in-flight permit and records the commit time.
-pub(super) struct ProposalResponder<T> {
-    _permit: OwnedSemaphorePermit,
-    _running: Measurement,
-    result: PhantomData<fn(T)>,
-}
-
-impl<T> ProposalResponder<T> {
-    fn new(permit: OwnedSemaphorePermit, running: Measurement) -> Self {
-        Self { _permit: permit, _running: running, result: PhantomData }
-    }
-}
-
-impl<T: Send + 'static> Responder<TypeConfig, T> for ProposalResponder<T> {
-    fn on_complete(self, _: T) {}
 }
 
 #[cfg(test)]
@@ -271,8 +265,8 @@ mod tests {
         }
         let first = queue.queue.try_recv().unwrap();
         assert_eq!(queue.gather(first).len(), limits::ENTRY_MESSAGES / 100);
-        assert!(queue.held.is_some(), "what did not fit is kept for the next one");
-        let first = queue.held.take().unwrap();
+        assert!(queue.leftover.is_some(), "what did not fit is kept for the next one");
+        let first = queue.leftover.take().unwrap();
         assert_eq!(queue.gather(first).len(), 5);
     }
 

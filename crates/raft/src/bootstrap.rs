@@ -1,22 +1,11 @@
 //! Decides when a cluster is founded, and with which members. Pure.
 
-use super::{NodeConfig, RaftConfig};
+use super::config::{Founders, NodeConfig, RaftConfig};
 use bytes::Bytes;
+use rustchat_chat::ids::NodeId;
 use rustchat_wire::peer::PeerHello;
 use rustchat_wire::raft::{Member, Membership};
 use std::collections::BTreeMap;
-
-/// Who may found the cluster when this node has no data.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Founders {
-    /// A majority of `nodes.conf`, if it names no `cluster_id`.
-    #[default]
-    Majority,
-    /// Only all servers of `nodes.conf` together, which proves that none of them has data.
-    All,
-    /// Nobody: this server once had data of the cluster, so the cluster exists.
-    Nobody,
-}
 
 /// A hash of what all servers must agree on before the cluster is founded.
 pub(super) fn digest(config: &RaftConfig) -> Bytes {
@@ -26,9 +15,10 @@ pub(super) fn digest(config: &RaftConfig) -> Bytes {
         hasher.update(part);
     };
     add(config.cluster_name.as_bytes());
-    let nodes: BTreeMap<u32, &NodeConfig> = config.nodes.iter().map(|s| (s.node_id, s)).collect();
+    let nodes: BTreeMap<NodeId, &NodeConfig> =
+        config.nodes.iter().map(|s| (s.node_id, s)).collect();
     for node in nodes.values() {
-        add(&node.node_id.to_be_bytes());
+        add(&node.node_id.0.to_be_bytes());
         add(node.host.as_bytes());
         add(&node.peer.to_be_bytes());
         add(&node.client.to_be_bytes());
@@ -44,9 +34,9 @@ pub(super) fn digest(config: &RaftConfig) -> Bytes {
 /// Whether a node without data may write the first membership: enough servers of `nodes.conf` are
 /// connected, and all connected servers have no data and the same `nodes.conf`. Several nodes that
 /// do so write the same membership.
-pub(super) fn may_found(config: &RaftConfig, peers: &BTreeMap<u32, PeerHello>) -> bool {
+pub(super) fn may_found(config: &RaftConfig, peers: &BTreeMap<NodeId, PeerHello>) -> bool {
     let ours = digest(config);
-    let configured = |node_id: &u32| config.nodes.iter().any(|s| s.node_id == *node_id);
+    let configured = |node_id: &NodeId| config.nodes.iter().any(|s| s.node_id == *node_id);
     let same =
         |hello: &PeerHello| hello.pristine && !hello.rejoin && hello.membership_digest == ours;
     let live = 1 + peers.keys().filter(|node_id| configured(node_id)).count();
@@ -67,15 +57,16 @@ pub(super) fn may_look_for_founders(config: &RaftConfig) -> bool {
 /// The first membership. Incarnations are left out, so that every founder writes the same.
 pub(super) fn first_membership(config: &RaftConfig) -> Membership {
     let member = |node: &NodeConfig| Member {
-        raft_id: node.node_id.into(),
+        raft_id: node.node_id.0.into(),
         node_id: node.node_id,
         host: node.host.clone(),
         peer: node.peer,
         client: node.client,
         incarnation: None,
-        held: false,
+        manual_promotion: false,
     };
-    let nodes: BTreeMap<u32, &NodeConfig> = config.nodes.iter().map(|s| (s.node_id, s)).collect();
+    let nodes: BTreeMap<NodeId, &NodeConfig> =
+        config.nodes.iter().map(|s| (s.node_id, s)).collect();
     let members: Vec<Member> = nodes.into_values().map(member).collect();
     Membership { configs: vec![members.iter().map(|m| m.raft_id).collect()], members }
 }
@@ -90,8 +81,8 @@ mod tests {
         RaftConfig {
             cluster_name: "west".into(),
             cluster: None,
-            node_id: 1,
-            nodes: (1..=n).map(node).collect(),
+            node_id: NodeId(1),
+            nodes: (1..=n).map(NodeId).map(node).collect(),
             listen: ([127, 0, 0, 1], 7200).into(),
             peers: None,
             incarnation: [1; 16],
@@ -106,15 +97,15 @@ mod tests {
         }
     }
 
-    fn peers(config: &RaftConfig, node_ids: &[u32]) -> BTreeMap<u32, PeerHello> {
-        let hello = |node_id: &u32| PeerHello {
+    fn peers(config: &RaftConfig, node_ids: &[u32]) -> BTreeMap<NodeId, PeerHello> {
+        let hello = |node_id: &NodeId| PeerHello {
             node_id: *node_id,
-            raft_id: u64::from(*node_id),
+            raft_id: node_id.0.into(),
             membership_digest: digest(config),
             pristine: true,
             ..PeerHello::default()
         };
-        node_ids.iter().map(|node_id| (*node_id, hello(node_id))).collect()
+        node_ids.iter().copied().map(NodeId).map(|node_id| (node_id, hello(&node_id))).collect()
     }
 
     #[test]
@@ -126,10 +117,10 @@ mod tests {
         assert!(!may_found(&four, &peers(&four, &[2])), "two of four");
         assert!(may_found(&config(1), &BTreeMap::new()), "one of one");
         let mut mixed = peers(&five, &[2, 3, 4]);
-        mixed.get_mut(&4).unwrap().pristine = false;
+        mixed.get_mut(&NodeId(4)).unwrap().pristine = false;
         assert!(!may_found(&five, &mixed), "one has data");
         mixed = peers(&five, &[2, 3, 4]);
-        mixed.get_mut(&4).unwrap().membership_digest = digest(&config(4));
+        mixed.get_mut(&NodeId(4)).unwrap().membership_digest = digest(&config(4));
         assert!(!may_found(&five, &mixed), "another nodes.conf");
         let founded = RaftConfig { cluster: Some(Default::default()), ..config(5) };
         assert!(!may_found(&founded, &peers(&founded, &[2, 3])), "the cluster exists");
@@ -146,8 +137,8 @@ mod tests {
         // exists.
         let named = RaftConfig { cluster: Some(Default::default()), ..all };
         assert!(may_found(&named, &peers(&named, &[2, 3])) && may_look_for_founders(&named));
-        let told = RaftConfig { founders: Founders::Majority, ..named };
-        assert!(!may_look_for_founders(&told));
+        let by_majority = RaftConfig { founders: Founders::Majority, ..named };
+        assert!(!may_look_for_founders(&by_majority));
         let knows = RaftConfig { founders: Founders::Nobody, ..config(3) };
         assert!(!may_found(&knows, &peers(&knows, &[2, 3])));
         let others = config(3);
@@ -159,7 +150,8 @@ mod tests {
 
     #[test]
     fn every_founder_writes_the_same_membership() {
-        let other = RaftConfig { node_id: 3, raft_id: 3, incarnation: [3; 16], ..config(3) };
+        let other =
+            RaftConfig { node_id: NodeId(3), raft_id: 3, incarnation: [3; 16], ..config(3) };
         assert_eq!(first_membership(&config(3)), first_membership(&other));
         assert_eq!(digest(&config(3)), digest(&other));
         assert_ne!(digest(&config(3)), digest(&config(5)));

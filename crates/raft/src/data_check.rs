@@ -1,11 +1,13 @@
 //! The check of a node that was started with `--rejoin` although it has data: it takes no part
 //! until another server has confirmed that the data belongs to the cluster.
 
-use super::context::NodeContext;
+use super::consensus::Consensus;
+use super::errors::StopReason;
 use super::recovery;
-use super::types::StopReason;
-use rustchat_chat::ids::ClusterId;
-use rustchat_store::StoreError;
+use super::stop::StopSignal;
+use super::type_config::index_after;
+use rustchat_chat::ids::{ClusterId, NodeId};
+use rustchat_store::{Store, StoreError};
 use rustchat_wire::peer::{PeerHello, REJOIN_HINT};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -31,14 +33,18 @@ enum DataOwner {
 ///
 /// # Errors
 /// The store failed.
-pub(super) async fn wait(ctx: &NodeContext) -> Result<(), StoreError> {
-    let Some(mesh) = ctx.mesh() else { return Ok(()) };
-    let own = ctx.store.identity().cluster;
-    let others = ctx.config.nodes.len() - 1;
+pub(super) async fn wait(
+    consensus: &Consensus,
+    store: &dyn Store,
+    stop: &StopSignal,
+) -> Result<(), StoreError> {
+    let Some(mesh) = consensus.mesh() else { return Ok(()) };
+    let own = store.identity().cluster;
+    let others = consensus.config.nodes.len() - 1;
     if others == 0 {
         return Ok(());
     }
-    let alone = is_majority(ctx).await?;
+    let alone = is_majority(store, consensus.raft_id()).await?;
     let late = tokio::time::sleep(REACHABLE_QUORUM_WAIT);
     let mut late = std::pin::pin!(late);
     let mut peers = mesh.peers();
@@ -50,7 +56,7 @@ pub(super) async fn wait(ctx: &NodeContext) -> Result<(), StoreError> {
                     "the other servers belong to cluster {theirs}, but the data here does not: \
                      {REJOIN_HINT}"
                 );
-                ctx.stop.stop(StopReason::Refused(text));
+                stop.stop(StopReason::Refused(text));
                 return std::future::pending().await;
             }
             DataOwner::Ours => break,
@@ -63,14 +69,14 @@ pub(super) async fn wait(ctx: &NodeContext) -> Result<(), StoreError> {
             () = &mut late, if !late.is_elapsed() => {}
         }
     }
-    if let (Some(own), Some(named)) = (own, ctx.config.cluster)
+    if let (Some(own), Some(named)) = (own, consensus.config.cluster)
         && own != named
     {
         let text = format!(
             "the data here and on the other servers belongs to cluster {own}: correct \
              `cluster_id` in nodes.conf, which says {named}"
         );
-        ctx.stop.stop(StopReason::NotOurs(text));
+        stop.stop(StopReason::NotOurs(text));
         return std::future::pending().await;
     }
     tracing::info!("--rejoin: the data here belongs to the cluster and is kept");
@@ -80,7 +86,7 @@ pub(super) async fn wait(ctx: &NodeContext) -> Result<(), StoreError> {
 fn data_owner(
     own: Option<ClusterId>,
     others: usize,
-    peers: &BTreeMap<u32, PeerHello>,
+    peers: &BTreeMap<NodeId, PeerHello>,
 ) -> DataOwner {
     // A server without data knows nothing about the cluster.
     let with_data = || peers.values().filter(|hello| !hello.pristine && !hello.rejoin);
@@ -96,15 +102,12 @@ fn data_owner(
 }
 
 /// Whether this node is the only voter, and so can elect itself.
-async fn is_majority(ctx: &NodeContext) -> Result<bool, StoreError> {
-    let store = &ctx.store;
-    let bounds = ctx.store.bounds();
-    let first = bounds.purged.map_or(0, |id| id.index + 1);
-    let last = bounds.last;
-    let entries = store.read(first, last.map_or(0, |id| id.index + 1)).await?;
+async fn is_majority(store: &dyn Store, raft_id: u64) -> Result<bool, StoreError> {
+    let bounds = store.bounds();
+    let entries = store.read(index_after(bounds.purged), index_after(bounds.last)).await?;
     let voters = recovery::membership(entries.iter(), &store.checkpoint())?.configs;
     let voters: BTreeSet<u64> = voters.into_iter().flatten().collect();
-    Ok(voters == BTreeSet::from([ctx.raft_id()]))
+    Ok(voters == BTreeSet::from([raft_id]))
 }
 
 #[cfg(test)]
@@ -116,8 +119,9 @@ mod tests {
         let old = ClusterId([1; 16]);
         let new = ClusterId([2; 16]);
         let hello = |cluster, pristine| PeerHello { cluster, pristine, ..PeerHello::default() };
-        let judged =
-            |all: &[PeerHello]| data_owner(Some(old), 2, &(1..).zip(all.iter().cloned()).collect());
+        let judged = |all: &[PeerHello]| {
+            data_owner(Some(old), 2, &(1..).map(NodeId).zip(all.iter().cloned()).collect())
+        };
         let doubts = hello(None, false);
         let empty = hello(None, true);
         assert_eq!(judged(&[]), DataOwner::Unknown);

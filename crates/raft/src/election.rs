@@ -86,14 +86,15 @@ impl Elections {
         // A candidate that has just got this node's vote needs a moment to be heard as leader. A
         // campaign in that moment would depose it.
         let alone = view.live.len() == 1;
-        let just_voted = view.voted.filter(|_| view.voted != self.voted && !alone);
+        let just_voted = view.voted != self.voted && !alone;
         self.voted = view.voted;
         if !allowed || view.led {
-            (self.next, self.rounds) = (None, 0);
+            self.next = None;
+            self.rounds = 0;
             return steps;
         }
         let again = RETRY + RETRY.mul_f64(chance);
-        if let Some((_, candidate)) = just_voted {
+        if just_voted && let Some((_, candidate)) = view.voted {
             self.rounds += u32::from(candidate == view.me);
             let lost = self.rounds.saturating_sub(1).min(MAX_DOUBLINGS);
             self.next = Some(now + again * (1 << lost));

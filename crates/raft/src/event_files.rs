@@ -1,8 +1,10 @@
 //! The history on disk: one line of JSON per event, appended by a separate thread. Nothing depends
 //! on it, so events that cannot be written or read are skipped.
 
-use super::types::{Cause, EventKind, NodeEvent};
+use super::node_status::NodeEvent;
+use rustchat_chat::ids::NodeId;
 use rustchat_chat::limits;
+use rustchat_wire::code::{Cause, EventKind};
 use serde::{Deserialize, Serialize};
 use std::fs::{self, File};
 use std::io::{self, Read as _, Write as _};
@@ -39,7 +41,7 @@ struct EventLine {
     at_ms: u64,
     term: u64,
     kind: String,
-    peer: Option<u32>,
+    peer: Option<NodeId>,
     granted: Option<bool>,
     cause: Option<String>,
     took_ms: Option<u64>,
@@ -204,14 +206,18 @@ mod tests {
     use super::*;
 
     fn event(id: u64, at_ms: u64) -> NodeEvent {
-        let text = "x".repeat(1000);
-        let term = 1;
-        let kind = EventKind::Elected;
-        let peer = None;
-        let granted = None;
-        let cause = None;
-        let took = None;
-        NodeEvent { id, at_ms, term, kind, peer, granted, cause, took, text, same_leader: false }
+        NodeEvent {
+            id,
+            at_ms,
+            term: 1,
+            kind: EventKind::Elected,
+            peer: None,
+            granted: None,
+            cause: None,
+            took: None,
+            text: "x".repeat(1000),
+            same_leader: false,
+        }
     }
 
     #[tokio::test]

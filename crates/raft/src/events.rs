@@ -3,18 +3,20 @@
 //! that outlive the process.
 
 use super::event_files::EventFiles;
-use super::types::{Cause, EventKind, NodeEvent};
+use super::node_status::NodeEvent;
+use parking_lot::Mutex;
+use rustchat_chat::ids::NodeId;
 use rustchat_chat::limits;
 use rustchat_os::clock::now_ms;
+use rustchat_wire::code::{Cause, EventKind};
 use rustchat_wire::raft::{AskVote, VoteAnswer};
 use std::collections::{BTreeMap, VecDeque};
 use std::path::Path;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 #[derive(Debug, Default)]
 pub(super) struct Events {
-    kept: Mutex<EventLog>,
+    log: Mutex<EventLog>,
     files: Option<EventFiles>,
 }
 
@@ -56,7 +58,7 @@ impl EventBuilder {
     }
 
     /// Sets the node ID of the other server.
-    pub(super) const fn peer(mut self, node_id: u32) -> Self {
+    pub(super) const fn peer(mut self, node_id: NodeId) -> Self {
         self.event.peer = Some(node_id);
         self
     }
@@ -97,25 +99,25 @@ impl Events {
     /// Loads the history in `dir` and continues it there. Without `dir` it stays in memory only.
     pub(super) fn new(dir: Option<&Path>) -> Self {
         let Some(dir) = dir else { return Self::default() };
-        let mut kept = EventLog::default();
+        let mut log = EventLog::default();
         for event in EventFiles::read(dir, now_ms()) {
-            kept.last_id = kept.last_id.max(event.id);
-            kept.push(event);
+            log.last_id = log.last_id.max(event.id);
+            log.push(event);
         }
-        Self { kept: Mutex::new(kept), files: EventFiles::open(dir) }
+        Self { log: Mutex::new(log), files: EventFiles::open(dir) }
     }
 
-    /// Records an event that happens now. Drops the oldest one if there is no room.
-    pub(super) fn note(&self, note: EventBuilder) {
-        self.add(&mut self.kept(), note);
+    /// Records an event that happens now. Drops the oldest one if there are too many.
+    pub(super) fn record(&self, builder: EventBuilder) {
+        self.add(&mut self.log.lock(), builder);
     }
 
-    fn add(&self, kept: &mut EventLog, note: EventBuilder) {
-        let event = kept.dated(note);
+    fn add(&self, log: &mut EventLog, builder: EventBuilder) {
+        let event = log.dated(builder);
         if let Some(files) = &self.files {
             files.write(&event);
         }
-        kept.push(event);
+        log.push(event);
     }
 
     /// Waits until all recorded events are written to disk, up to a timeout.
@@ -128,11 +130,11 @@ impl Events {
     /// Records that this node campaigns for `term`: once per term until there is a leader, with the
     /// first cause that is reported.
     pub(super) fn campaign(&self, term: u64, cause: Cause, text: &str) {
-        let mut kept = self.kept();
-        if kept.campaign.is_none_or(|(last, _)| last < term) {
-            kept.campaign = Some((term, cause));
+        let mut log = self.log.lock();
+        if log.campaign.is_none_or(|(last, _)| last < term) {
+            log.campaign = Some((term, cause));
             self.add(
-                &mut kept,
+                &mut log,
                 EventBuilder::new(term, EventKind::Timeout).cause(Some(cause)).text(text),
             );
         }
@@ -140,39 +142,39 @@ impl Events {
 
     /// Why this node campaigned for `term`; `None` if it did not.
     pub(super) fn campaigned(&self, term: u64) -> Option<Cause> {
-        self.kept().campaign.filter(|(last, _)| *last == term).map(|(_, cause)| cause)
+        self.log.lock().campaign.filter(|(last, _)| *last == term).map(|(_, cause)| cause)
     }
 
     /// Ends the campaign, because there is a leader. The next campaign is a new event, whatever its
     /// term.
     pub(super) fn end_campaign(&self) {
-        self.kept().campaign = None;
+        self.log.lock().campaign = None;
     }
 
     /// Counts an election, once per term: this node asks for votes, or has won as the only voter.
     pub(super) fn asks_for_votes(&self, term: u64) {
-        let mut kept = self.kept();
-        if kept.asked < term {
-            kept.asked = term;
-            let cause = kept.campaign.filter(|(last, _)| *last == term).map(|(_, cause)| cause);
-            *kept.started.entry(cause.unwrap_or(Cause::Timeout)).or_default() += 1;
+        let mut log = self.log.lock();
+        if log.asked < term {
+            log.asked = term;
+            let cause = log.campaign.filter(|(last, _)| *last == term).map(|(_, cause)| cause);
+            *log.started.entry(cause.unwrap_or(Cause::Timeout)).or_default() += 1;
         }
     }
 
     /// Counts a pre-vote that was refused to this node.
     pub(super) fn refused(&self, cause: Cause) {
-        *self.kept().refused.entry(cause).or_default() += 1;
+        *self.log.lock().refused.entry(cause).or_default() += 1;
     }
 
     /// Elections started and pre-votes refused, by cause.
     pub(super) fn counts(&self) -> (BTreeMap<Cause, u64>, BTreeMap<Cause, u64>) {
-        let kept = self.kept();
-        (kept.started.clone(), kept.refused.clone())
+        let log = self.log.lock();
+        (log.started.clone(), log.refused.clone())
     }
 
     /// All events, oldest first.
     pub(super) fn all(&self) -> Vec<NodeEvent> {
-        let mut all: Vec<_> = self.kept().rings.iter().flatten().cloned().collect();
+        let mut all: Vec<_> = self.log.lock().rings.iter().flatten().cloned().collect();
         all.sort_by_key(|event| event.id);
         all
     }
@@ -188,20 +190,17 @@ impl Events {
         all.truncate(limits::EVENTS_PAGE);
         all
     }
-
-    fn kept(&self) -> MutexGuard<'_, EventLog> {
-        self.kept.lock().unwrap_or_else(PoisonError::into_inner)
-    }
 }
 
 impl EventLog {
-    fn dated(&mut self, note: EventBuilder) -> NodeEvent {
+    fn dated(&mut self, builder: EventBuilder) -> NodeEvent {
         let at_ms = now_ms();
         // Taken from the clock, so that IDs rise across restarts; this allows a thousand per
         // millisecond.
         self.last_id = (at_ms * 1000).max(self.last_id + 1);
-        let event = NodeEvent { id: self.last_id, at_ms, ..note.event };
+        let event = NodeEvent { id: self.last_id, at_ms, ..builder.event };
         let NodeEvent { term, kind, peer, cause, took, text, .. } = &event;
+        let peer = peer.map(|node_id| node_id.0);
         let cause = cause.map(Cause::code);
         let took_s = took.map(|took| took.as_secs_f64());
         if kind.is_detail() {
@@ -253,15 +252,16 @@ pub(super) const fn refusal_text(refusal: Option<Cause>) -> &'static str {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use rustchat_chat::ids::LogIndex;
     use rustchat_wire::record::{LogId, Vote};
 
     #[test]
     fn the_ring_is_bounded_and_keeps_the_newest() {
         let events = Events::default();
-        events.note(EventBuilder::new(0, EventKind::Elected));
+        events.record(EventBuilder::new(0, EventKind::Elected));
         let last = 2 * limits::EVENTS as u64;
         for term in 1..=last {
-            events.note(EventBuilder::new(term, EventKind::PreVoted));
+            events.record(EventBuilder::new(term, EventKind::PreVoted));
         }
         let all = events.all();
         assert_eq!(all.len(), limits::EVENTS + 1);
@@ -274,18 +274,18 @@ mod tests {
     fn events_are_returned_in_pages_and_the_newest_by_default() {
         let events = Events::default();
         for term in 0..3 * limits::EVENTS_PAGE as u64 / 2 {
-            events.note(EventBuilder::new(term, EventKind::Timeout));
+            events.record(EventBuilder::new(term, EventKind::Timeout));
         }
         let all = events.all();
         let newest = events.after(0);
         assert_eq!(newest, all[all.len() - limits::EVENTS_PAGE..]);
-        let mut told = events.after(1);
-        while let Some(last) = events.after(told[told.len() - 1].id).last() {
-            let page = events.after(told[told.len() - 1].id);
+        let mut paged = events.after(1);
+        while let Some(last) = events.after(paged[paged.len() - 1].id).last() {
+            let page = events.after(paged[paged.len() - 1].id);
             assert_eq!(page.last(), Some(last));
-            told.extend(page);
+            paged.extend(page);
         }
-        assert_eq!(told, all);
+        assert_eq!(paged, all);
     }
 
     #[tokio::test]
@@ -293,17 +293,19 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let events = Events::new(Some(dir.path()));
         for kind in EventKind::ALL {
-            let note =
-                EventBuilder::new(7, kind).peer(2).granted(true).cause(Some(Cause::Transfer));
-            let note = note.took(Some(Duration::from_millis(1600))).same_leader();
-            events.note(note.text("it \"said\"\nso"));
+            let builder = EventBuilder::new(7, kind)
+                .peer(NodeId(2))
+                .granted(true)
+                .cause(Some(Cause::Transfer));
+            let builder = builder.took(Some(Duration::from_millis(1600))).same_leader();
+            events.record(builder.text("it \"said\"\nso"));
         }
         events.written().await;
         let before = events.all();
         drop(events);
         let events = Events::new(Some(dir.path()));
         assert_eq!(events.all(), before);
-        events.note(EventBuilder::new(8, EventKind::Started));
+        events.record(EventBuilder::new(8, EventKind::Started));
         assert!(events.all().last().unwrap().id > before.last().unwrap().id);
     }
 
@@ -329,7 +331,7 @@ mod tests {
     #[test]
     fn a_refusal_says_why() {
         let vote = |term, node, committed| Vote { term, node, committed };
-        let id = |index| Some(LogId { term: 1, index });
+        let id = |index| Some(LogId { term: 1, index: LogIndex(index) });
         let ask = AskVote { vote: vote(3, 1, false), last: id(5), transfer: false };
         let answer = |vote, last| VoteAnswer { vote, granted: false, last };
         let cases = [

@@ -3,9 +3,11 @@
 //! versions can therefore work together during an upgrade, and one of them can go back to its old
 //! version until then.
 
-use super::Machine;
 use super::batching::Proposals;
-use super::context::{Leader, NodeContext, node_id_of};
+use super::consensus::{Consensus, Leader};
+use super::machine::Machine;
+use super::peer_checks::PeerChecks;
+use super::raft_id::node_id_of;
 use bytes::Bytes;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -38,12 +40,12 @@ pub(super) struct CommonFormat {
 
 impl CommonFormat {
     /// `None` while the node has no membership or no connections.
-    pub(super) fn of(ctx: &NodeContext) -> Option<Self> {
-        let membership = ctx.membership()?;
-        let peers = ctx.mesh()?.peers();
+    pub(super) fn of(consensus: &Consensus) -> Option<Self> {
+        let membership = consensus.membership()?;
+        let peers = consensus.mesh()?.peers();
         let peers = peers.borrow();
-        let mut common = Self { format: ctx.config.format, all_connected: true };
-        for (id, _) in membership.nodes().filter(|(id, _)| **id != ctx.raft_id()) {
+        let mut common = Self { format: consensus.config.format, all_connected: true };
+        for (id, _) in membership.nodes().filter(|(id, _)| **id != consensus.raft_id()) {
             match peers.get(&node_id_of(*id)).filter(|hello| hello.raft_id == *id) {
                 // Version 0.1.0 reports no format.
                 Some(hello) => common.format = common.format.min(hello.format.max(1)),
@@ -55,41 +57,47 @@ impl CommonFormat {
 }
 
 /// The format that the state is about to be raised to: all members are connected and know it.
-pub(super) fn upcoming(ctx: &NodeContext) -> Option<u32> {
-    let current = ctx.applied.facts().format;
-    if current >= ctx.config.format {
+pub(super) fn upcoming(consensus: &Consensus) -> Option<u32> {
+    let current = consensus.applied.facts().format;
+    if current >= consensus.config.format {
         return None;
     }
-    let common = CommonFormat::of(ctx)?;
+    let common = CommonFormat::of(consensus)?;
     (common.all_connected && common.format > current).then_some(common.format)
 }
 
 /// Runs until the state has the highest format that this program knows.
-pub(super) async fn raise(ctx: Arc<NodeContext>, items: FormatItems, submit: Proposals) {
+pub(super) async fn raise(
+    consensus: Arc<Consensus>,
+    peer_checks: Arc<PeerChecks>,
+    items: FormatItems,
+    submit: Proposals,
+) {
     // The term in which the format was proposed.
     let mut proposed_in = None;
     loop {
         tokio::time::sleep(POLL_INTERVAL).await;
-        let facts = ctx.applied.facts();
-        let term = ctx.applied.last().map(|id| id.term);
-        if facts.format >= ctx.config.format {
-            ctx.set_next_format(0);
+        let facts = consensus.applied.facts();
+        let term = consensus.applied.last().map(|id| id.term);
+        if facts.format >= consensus.config.format {
+            peer_checks.set_next_format(0);
             return;
         }
-        let leads = ctx.leader() == Leader::ThisNode && facts.identity.is_some();
-        let (true, Some(format)) = (leads, upcoming(&ctx)) else {
+        let leads = consensus.leader() == Leader::ThisNode && facts.identity.is_some();
+        let to_propose = if leads { upcoming(&consensus) } else { None };
+        let Some(format) = to_propose else {
             // The proposal is lost if a later term has begun without it.
             if proposed_in.is_none() || term > proposed_in {
-                ctx.set_next_format(0);
+                peer_checks.set_next_format(0);
                 proposed_in = None;
             }
             continue;
         };
-        if ctx.needed_format() < format {
+        if peer_checks.needed_format() < format {
             // From now on, servers that do not know the format are refused. The next round checks
             // the members again, since one may have just been admitted.
-            ctx.set_next_format(format);
-            if let Some(mesh) = ctx.mesh() {
+            peer_checks.set_next_format(format);
+            if let Some(mesh) = consensus.mesh() {
                 mesh.recheck();
             }
         } else if items.get(format).is_some_and(|item| submit.submit(item, 1).is_ok()) {

@@ -1,14 +1,15 @@
 //! Proposes the first entries of a new cluster, which give it its ID and its format, and saves the
 //! ID once it is known.
 
-use super::Machine;
 use super::batching::Proposals;
-use super::context::{Leader, NodeContext};
+use super::consensus::{Consensus, Leader};
+use super::errors::StopReason;
 use super::format::{CommonFormat, FormatItems};
-use super::types::StopReason;
+use super::machine::Machine;
+use super::stop::StopSignal;
 use bytes::Bytes;
 use rustchat_chat::ids::ClusterId;
-use rustchat_store::Identity;
+use rustchat_store::{Identity, Store};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -32,21 +33,28 @@ impl Founding {
     }
 
     /// Proposes the items once this node leads a cluster without an ID. Ends when the ID is known.
-    pub(super) async fn run(self, ctx: Arc<NodeContext>, submit: Proposals) {
+    pub(super) async fn run(
+        self,
+        consensus: Arc<Consensus>,
+        store: Arc<dyn Store>,
+        stop: StopSignal,
+        submit: Proposals,
+    ) {
         let started = Instant::now();
         let mut proposed_in = None;
         loop {
             // Read before the identity: a leader that has applied an entry of its own term has
             // applied all earlier ones, so a cluster that exists is never founded again.
-            let term = ctx.applied.last().map(|id| id.term);
-            if let Some((cluster, generation)) = ctx.applied.facts().identity {
-                return adopt(&ctx, cluster, generation).await;
+            let term = consensus.applied.last().map(|id| id.term);
+            if let Some((cluster, generation)) = consensus.applied.facts().identity {
+                return adopt(&consensus, &*store, &stop, cluster, generation).await;
             }
-            let is_current = term == ctx.store.vote().map(|vote| vote.term);
-            let is_due = ctx.leader() == Leader::ThisNode && is_current && proposed_in != term;
+            let is_current = term == store.vote().map(|vote| vote.term);
+            let is_due =
+                consensus.leader() == Leader::ThisNode && is_current && proposed_in != term;
             if is_due
-                && let Some(common) = CommonFormat::of(&ctx)
-                && (knows_all_members(&ctx, common) || started.elapsed() >= FOUNDERS_WAIT)
+                && let Some(common) = CommonFormat::of(&consensus)
+                && (knows_all_members(&consensus, common) || started.elapsed() >= FOUNDERS_WAIT)
                 // If the queue is full, the items are proposed again in the next round.
                 && self.items(common.format).all(|item| submit.submit(item, 1).is_ok())
             {
@@ -63,33 +71,39 @@ impl Founding {
 }
 
 /// Whether all members are connected, and the log has recorded their data directories.
-fn knows_all_members(ctx: &NodeContext, common: CommonFormat) -> bool {
-    let Some(membership) = ctx.membership() else { return false };
+fn knows_all_members(consensus: &Consensus, common: CommonFormat) -> bool {
+    let Some(membership) = consensus.membership() else { return false };
     common.all_connected && membership.nodes().all(|(_, node)| node.incarnation.is_some())
 }
 
 /// Saves the cluster's ID, and rechecks the connected servers against it. A node that belongs to
 /// another cluster stops.
-async fn adopt(ctx: &NodeContext, cluster: ClusterId, generation: u64) {
-    let stored = ctx.store.identity();
-    let expected = stored.cluster.or(ctx.config.cluster).unwrap_or(cluster);
+async fn adopt(
+    consensus: &Consensus,
+    store: &dyn Store,
+    stop: &StopSignal,
+    cluster: ClusterId,
+    generation: u64,
+) {
+    let stored = store.identity();
+    let expected = stored.cluster.or(consensus.config.cluster).unwrap_or(cluster);
     if expected != cluster {
         let text = format!(
             "the other servers belong to cluster {cluster}, but this server to {expected}: \
              compare `cluster_id` in nodes.conf, and the data directories"
         );
-        ctx.stop.stop(StopReason::NotOurs(text));
+        stop.stop(StopReason::NotOurs(text));
         return;
     }
-    if let Some(mesh) = ctx.mesh() {
+    if let Some(mesh) = consensus.mesh() {
         mesh.recheck();
     }
     // The applied state may still be in an earlier generation than the one that a recovery began.
     let generation = generation.max(stored.generation);
     let identity = Identity { cluster: Some(cluster), generation, ..stored };
     if stored != identity
-        && let Err(error) = ctx.store.save_identity(identity).await
+        && let Err(error) = store.save_identity(identity).await
     {
-        drop(ctx.stop.stop_for_store(error));
+        drop(stop.stop_for_store(error));
     }
 }

@@ -1,13 +1,14 @@
 //! Builds this node's hello, and decides which servers it refuses: those whose data directory was
 //! emptied, copied or rolled back. Also decides when live connections are checked again.
 
-use super::addresses;
-use super::bootstrap;
-use super::context::{Leader, NodeContext, node_id_of};
+use super::consensus::Leader;
+use super::context::NodeContext;
+use super::errors::StopReason;
 use super::peers::{Accept, HelloStage, MakeHello};
-use super::types::StopReason;
+use super::raft_id::node_id_of;
+use super::{addresses, bootstrap};
 use openraft::async_runtime::watch::WatchReceiver as _;
-use rustchat_chat::ids::ClusterId;
+use rustchat_chat::ids::{ClusterId, LogIndex};
 use rustchat_store::Store;
 use rustchat_wire as wire;
 use rustchat_wire::peer::{HelloRefusal, PRESENCE, PeerHello, REJOIN_HINT, REQUESTS};
@@ -26,11 +27,11 @@ pub(super) fn pristine(store: &dyn Store) -> bool {
 /// Returns the function that makes the hello for a node ID.
 pub(super) fn hello(ctx: &Arc<NodeContext>) -> MakeHello {
     let ctx = Arc::clone(ctx);
-    let digest = bootstrap::digest(&ctx.config);
+    let digest = bootstrap::digest(ctx.config());
     Arc::new(move |to_node_id| {
-        let config = &ctx.config;
+        let config = ctx.config();
         let (cluster, generation) = generation(&ctx);
-        let address = ctx.own_address().unwrap_or_default();
+        let address = ctx.config().own_address().unwrap_or_default();
         PeerHello {
             min: wire::PEER_VERSION,
             max: wire::PEER_VERSION,
@@ -38,17 +39,17 @@ pub(super) fn hello(ctx: &Arc<NodeContext>) -> MakeHello {
             format: config.format,
             // A node whose data is in doubt sends no cluster ID, since the data may belong to
             // another cluster. The others then check only the rest of the hello.
-            cluster: cluster.filter(|_| !ctx.is_doubted()),
+            cluster: if ctx.consensus.is_doubted() { None } else { cluster },
             generation,
             node_id: config.node_id,
-            raft_id: ctx.raft_id(),
+            raft_id: ctx.consensus.raft_id(),
             incarnation: config.incarnation,
             membership_digest: digest.clone(),
             pristine: pristine(ctx.store.as_ref()),
             cluster_name: config.cluster_name.clone(),
             to_node_id,
-            acknowledged: ctx.acknowledged_by(to_node_id),
-            rejoin: ctx.asks_admission(),
+            acknowledged: ctx.peer_checks.acknowledged_by(to_node_id),
+            rejoin: ctx.consensus.asks_admission(),
             refusal: None,
             address,
         }
@@ -58,11 +59,11 @@ pub(super) fn hello(ctx: &Arc<NodeContext>) -> MakeHello {
 /// The cluster's ID and generation; 0 if no generation is known.
 fn generation(ctx: &NodeContext) -> (Option<ClusterId>, u64) {
     let stored = ctx.store.identity();
-    match ctx.applied.facts().identity {
+    match ctx.consensus.applied.facts().identity {
         // The saved generation may be ahead of the applied state: after a recovery, and while the
         // log of a recovered cluster is replayed from the beginning.
         Some((cluster, generation)) => (Some(cluster), generation.max(stored.generation)),
-        None => (stored.cluster.or(ctx.config.cluster), stored.generation),
+        None => (stored.cluster.or(ctx.config().cluster), stored.generation),
     }
 }
 
@@ -88,7 +89,7 @@ pub(super) fn accept(ctx: &Arc<NodeContext>) -> Accept {
 /// Checks that the other server knows the format of the state. Otherwise its state would diverge
 /// from that of the cluster.
 fn knows_format(ctx: &NodeContext, theirs: &PeerHello) -> Result<(), HelloRefusal> {
-    let needed = ctx.needed_format();
+    let needed = ctx.peer_checks.needed_format();
     if theirs.format.max(1) >= needed {
         return Ok(());
     }
@@ -130,11 +131,12 @@ fn check_generation(ctx: &NodeContext, theirs: &PeerHello) -> Result<(), HelloRe
 
 /// Checks the other server's data directory against the membership in the log.
 fn is_member(ctx: &NodeContext, theirs: &PeerHello) -> Result<(), HelloRefusal> {
-    let Some(membership) = ctx.membership() else { return Ok(()) };
+    let Some(membership) = ctx.consensus.membership() else { return Ok(()) };
     let node_id = theirs.node_id;
     if let Some(member) = membership.get_node(&theirs.raft_id) {
         // Until the membership records an incarnation, the first one that was seen is expected.
-        return match member.incarnation.or_else(|| ctx.seen_peers(theirs.raft_id)) {
+        return match member.incarnation.or_else(|| ctx.peer_checks.seen_incarnation(theirs.raft_id))
+        {
             Some(known) if known != theirs.incarnation => Err(HelloRefusal::stale_data(format!(
                 "the data directory of server {node_id} is not the one that it joined the cluster \
                  with: {REJOIN_HINT}"
@@ -143,7 +145,7 @@ fn is_member(ctx: &NodeContext, theirs: &PeerHello) -> Result<(), HelloRefusal> 
         };
     }
     // An uncommitted membership may still be undone, and no server should stop because of it.
-    if !ctx.membership_is_committed() {
+    if !ctx.consensus.membership_is_committed() {
         return Ok(());
     }
     let newer = |(id, _): (&u64, _)| node_id_of(*id) == node_id && *id > theirs.raft_id;
@@ -153,7 +155,9 @@ fn is_member(ctx: &NodeContext, theirs: &PeerHello) -> Result<(), HelloRefusal> 
         )));
     }
     // Only the leader refuses here: followers may not know of a newly added member yet.
-    if ctx.leader() == Leader::ThisNode && Instant::now() >= ctx.removed_peer_deadline() {
+    if ctx.consensus.leader() == Leader::ThisNode
+        && Instant::now() >= ctx.peer_checks.removed_peer_deadline()
+    {
         return Err(HelloRefusal::stale_data(format!(
             "server {node_id} is no longer a member; to add it again, {REJOIN_HINT}"
         )));
@@ -165,15 +169,16 @@ fn is_member(ctx: &NodeContext, theirs: &PeerHello) -> Result<(), HelloRefusal> 
 /// the servers that connect, for as long as the node runs. `Founding::run` rechecks
 /// them once the cluster's ID is known.
 pub(super) async fn review(ctx: Arc<NodeContext>) {
-    let Some(mesh) = ctx.mesh() else { return };
-    let Some(raft) = ctx.wait_for_raft().await else { return };
+    let Some(mesh) = ctx.consensus.mesh() else { return };
+    let Some(raft) = ctx.consensus.wait_for_raft().await else { return };
     let mut peers = mesh.peers();
     let mut metrics = raft.server_metrics();
     let mut before = None;
     let mut judged = true;
     let mut forget = None;
-    let own = ctx.config.node_id;
-    let others = || ctx.nodes().into_iter().filter(|node| node.node_id != own).collect::<Vec<_>>();
+    let own = ctx.config().node_id;
+    let others =
+        || ctx.consensus.nodes().into_iter().filter(|node| node.node_id != own).collect::<Vec<_>>();
     let mut known = others();
     let mut logged = BTreeSet::new();
     loop {
@@ -181,12 +186,12 @@ pub(super) async fn review(ctx: Arc<NodeContext>) {
         // acknowledged nothing, and may come back with another data directory.
         let membership = *metrics.borrow_watched().membership_config.log_id();
         if membership.is_some() {
-            ctx.note_peers(peers.borrow_and_update().values());
-            addresses::log_differences(&mut logged, ctx.address_warnings());
+            ctx.peer_checks.record_peers(peers.borrow_and_update().values());
+            addresses::log_differences(&mut logged, ctx.consensus.address_warnings());
         }
         if membership != before {
             before = membership;
-            ctx.note_membership();
+            ctx.peer_checks.record_membership();
             judged = false;
             // Removed servers stay in the list for a while, so that they learn of their removal
             // when they connect.
@@ -197,10 +202,11 @@ pub(super) async fn review(ctx: Arc<NodeContext>) {
             forget = Some(Instant::now() + REMOVED_NOTICE_TIME);
             mesh.recheck();
         }
+        let removed_deadline = ctx.peer_checks.removed_peer_deadline();
         tokio::select! {
             changed = peers.changed() => if changed.is_err() { return },
             changed = metrics.changed() => if changed.is_err() { return },
-            () = tokio::time::sleep_until(ctx.removed_peer_deadline().into()), if !judged => {
+            () = tokio::time::sleep_until(removed_deadline.into()), if !judged => {
                 judged = true;
                 mesh.recheck();
             }
@@ -217,11 +223,11 @@ pub(super) async fn review(ctx: Arc<NodeContext>) {
 
 /// Refuses if the other server remembers that this node acknowledged more entries than it has.
 fn lost_entries(ctx: &NodeContext, theirs: &PeerHello) -> Result<(), HelloRefusal> {
-    let last = ctx.store.bounds().last.map_or(0, |id| id.index);
-    if theirs.acknowledged <= last || ctx.asks_admission() {
+    let last = ctx.store.bounds().last.map_or(LogIndex::ZERO, |id| id.index);
+    if theirs.acknowledged <= last || ctx.consensus.asks_admission() {
         return Ok(());
     }
-    if !ctx.store.holds() {
+    if !ctx.store.owns_data() {
         // Another process may own the data by now, and have acknowledged those entries.
         return Err("another process may have taken over this server's data".into());
     }

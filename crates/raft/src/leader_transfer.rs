@@ -1,13 +1,17 @@
 //! Leadership transfer: a leader that leaves makes a follower that has its log the next leader, so
 //! that nobody waits for a lease to expire.
 
-use super::context::{NodeContext, Raft, node_id_of};
+use super::consensus::{Leader, Raft};
+use super::context::NodeContext;
 use super::events::EventBuilder;
-use super::types::EventKind;
+use super::raft_id::node_id_of;
 use openraft::ServerState;
 use openraft::async_runtime::watch::WatchReceiver as _;
+use rustchat_store::disk::DiskSpace;
+use rustchat_wire::code::EventKind;
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::{Instant, timeout_at};
 
@@ -16,11 +20,15 @@ const TRANSFER_TIMEOUT: Duration = Duration::from_secs(2);
 /// Deadline for one follower to get the end of the log and to be elected. After it the next one is
 /// tried.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(1);
+/// How often a leader checks its free disk space.
+const DISK_POLL_INTERVAL: Duration = Duration::from_millis(500);
+/// Delay before a leader retries a failed leadership transfer.
+const RETRY_INTERVAL: Duration = Duration::from_secs(10);
 
 /// Transfers leadership to the best connected voter, or to the next one if that fails. Does nothing
 /// if this node does not lead.
 pub(super) async fn transfer_leadership(ctx: &NodeContext) {
-    let Some(raft) = ctx.raft() else { return };
+    let Some(raft) = ctx.consensus.raft() else { return };
     let until = Instant::now() + TRANSFER_TIMEOUT;
     let mut asked = BTreeSet::new();
     while let Some(to) = next_leader(ctx, raft, &asked) {
@@ -28,6 +36,28 @@ pub(super) async fn transfer_leadership(ctx: &NodeContext) {
         let turn = until.min(Instant::now() + ATTEMPT_TIMEOUT);
         if transfer_until(ctx, raft, to, turn).await || turn == until {
             return;
+        }
+    }
+}
+
+/// Moves leadership away from this server when its disk is nearly full, if another server has
+/// space.
+pub(super) async fn transfer_when_full(ctx: Arc<NodeContext>) {
+    loop {
+        tokio::time::sleep(DISK_POLL_INTERVAL).await;
+        if ctx.conditions.own_disk_space() == DiskSpace::Enough
+            || ctx.consensus.leader() != Leader::ThisNode
+        {
+            continue;
+        }
+        let Some(raft) = ctx.consensus.raft() else { continue };
+        let successor = next_leader(&ctx, raft, &BTreeSet::new());
+        let successor = successor
+            .filter(|id| ctx.conditions.disk_space_of(node_id_of(*id)) == DiskSpace::Enough);
+        let Some(to) = successor else { continue };
+        tracing::warn!(to = node_id_of(to).0, "the disk is nearly full: transferring leadership");
+        if !transfer_to(&ctx, raft, to).await {
+            tokio::time::sleep(RETRY_INTERVAL).await;
         }
     }
 }
@@ -40,9 +70,9 @@ pub(super) async fn transfer_to(ctx: &NodeContext, raft: &Raft, to: u64) -> bool
 async fn transfer_until(ctx: &NodeContext, raft: &Raft, to: u64, until: Instant) -> bool {
     let term = raft.metrics().borrow_watched().current_term;
     let text = format!("this server hands leadership over to server {}", node_id_of(to));
-    let note = EventBuilder::new(term, EventKind::Transfer).peer(node_id_of(to)).text(text);
-    ctx.events.note(note);
-    ctx.note_transfer(term);
+    let event = EventBuilder::new(term, EventKind::Transfer).peer(node_id_of(to)).text(text);
+    ctx.events.record(event);
+    ctx.consensus.elections.record_transfer(term);
     if raft.trigger().transfer_leader(to).await.is_err() {
         // openraft has ended.
         return true;
@@ -58,15 +88,15 @@ pub(super) fn next_leader(ctx: &NodeContext, raft: &Raft, asked: &BTreeSet<u64>)
     if metrics.state != ServerState::Leader {
         return None;
     }
-    let live = ctx.live();
+    let live = ctx.consensus.live();
     let voters: BTreeSet<u64> = metrics.membership_config.voter_ids().collect();
     let matched = metrics.replication.iter().flatten();
     matched
-        .filter(|(id, _)| **id != ctx.raft_id() && !asked.contains(id))
+        .filter(|(id, _)| **id != ctx.consensus.raft_id() && !asked.contains(id))
         .filter(|(id, _)| live.contains(id) && voters.contains(id))
         .max_by_key(|(id, at)| {
-            let room = ctx.conditions.room_of(node_id_of(**id));
-            (Reverse(room), at.map(|at| at.index))
+            let disk_space = ctx.conditions.disk_space_of(node_id_of(**id));
+            (Reverse(disk_space), at.map(|at| at.index))
         })
         .map(|(id, _)| *id)
 }

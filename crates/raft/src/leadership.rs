@@ -2,8 +2,9 @@
 //! often the leader changed. Pure: every status and the time are passed in.
 
 use super::events::EventBuilder;
-use super::types::{Cause, ElectionCounts, EventKind, LostLeader};
-use super::{NodeStatus, Role};
+use super::node_status::{ElectionCounts, LostLeader, NodeStatus, Role};
+use rustchat_chat::ids::NodeId;
+use rustchat_wire::code::{Cause, EventKind};
 use std::collections::VecDeque;
 use std::time::{Duration, Instant};
 
@@ -25,11 +26,18 @@ pub(super) struct LeaderFacts {
     pub campaigned: Option<Cause>,
 }
 
+/// A leader and its term.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct Tenure {
+    node_id: NodeId,
+    term: u64,
+}
+
 /// Tracks changes of the leader.
 #[derive(Debug, Default)]
 pub(super) struct LeaderHistory {
-    /// The last leader and its term.
-    leader: Option<(u32, u64)>,
+    /// The last leader.
+    leader: Option<Tenure>,
     since: Option<Instant>,
     total: Duration,
     changes: u64,
@@ -42,39 +50,39 @@ pub(super) struct LeaderHistory {
 }
 
 impl LeaderHistory {
-    /// Notes that the leadership of this term is being transferred, so that its end is reported as
-    /// a transfer.
-    pub(super) const fn note_transfer(&mut self, term: u64) {
+    /// Records that the leadership of this term is being transferred, so that its end is reported
+    /// as a transfer.
+    pub(super) const fn record_transfer(&mut self, term: u64) {
         self.transferred_term = Some(term);
     }
 
     /// Processes a new status. Returns the events to record and the statistics.
     pub(super) fn on_status(
         &mut self,
-        own: u32,
+        own: NodeId,
         status: &NodeStatus,
         facts: LeaderFacts,
         now: Instant,
     ) -> (Vec<EventBuilder>, ElectionCounts) {
-        let mut notes = Vec::new();
+        let mut events = Vec::new();
         let leads = status.role == Role::Leader;
         if self.led && !leads {
             let term = status.term;
             let text = "this server no longer leads";
             let cause = self.why_stepped_down(status);
-            notes.push(
+            events.push(
                 EventBuilder::new(term, EventKind::SteppedDown).cause(Some(cause)).text(text),
             );
         }
         // A leader without a majority does not count.
         let current = status.leader.filter(|node_id| *node_id != own || status.leads_with_quorum);
-        let known = current.map(|node_id| (node_id, status.term));
+        let known = current.map(|node_id| Tenure { node_id, term: status.term });
         match (self.leader, known) {
             (before, Some(new)) if before != known || self.since.is_some() => {
-                self.leader_found(own, before, new, facts, now, &mut notes);
+                self.leader_found(own, before, new, facts, now, &mut events);
             }
             (Some(before), None) if self.since.is_none() => {
-                self.leader_lost(own, before, status, facts, now, &mut notes);
+                self.leader_lost(own, before, status, facts, now, &mut events);
             }
             (None, None) if self.since.is_none() => self.since = Some(now),
             _ => {}
@@ -83,25 +91,26 @@ impl LeaderHistory {
         while self.recent.front().is_some_and(|at| now.duration_since(*at) > RECENT) {
             self.recent.pop_front();
         }
-        (notes, self.counts(now))
+        (events, self.counts(now))
     }
 
     fn leader_found(
         &mut self,
-        own: u32,
-        before: Option<(u32, u64)>,
-        (node_id, term): (u32, u64),
+        own: NodeId,
+        before: Option<Tenure>,
+        tenure: Tenure,
         facts: LeaderFacts,
         now: Instant,
-        notes: &mut Vec<EventBuilder>,
+        events: &mut Vec<EventBuilder>,
     ) {
+        let Tenure { node_id, term } = tenure;
         let without = self.since.take().map(|since| now.duration_since(since));
         self.total += without.unwrap_or_default();
-        self.leader = Some((node_id, term));
-        if before == Some((node_id, term)) {
+        self.leader = Some(tenure);
+        if before == Some(tenure) {
             // The same leader is heard again.
             let text = format!("server {node_id} leads again");
-            notes.push(
+            events.push(
                 EventBuilder::new(term, EventKind::NewLeader)
                     .peer(node_id)
                     .took(without)
@@ -110,17 +119,24 @@ impl LeaderHistory {
             );
             return;
         }
-        if let Some((old, old_term)) = before.filter(|_| without.is_none()) {
-            let cause = Cause::NewerTerm;
-            let cause =
-                if self.transferred_term == Some(old_term) { Cause::Transfer } else { cause };
+        if without.is_none()
+            && let Some(old) = before
+        {
+            let cause = if self.transferred_term == Some(old.term) {
+                Cause::Transfer
+            } else {
+                Cause::NewerTerm
+            };
             let lost_at_ms = facts.now_ms;
-            self.lost = Some(LostLeader { node_id: old, term: old_term, lost_at_ms, cause });
+            self.lost =
+                Some(LostLeader { node_id: old.node_id, term: old.term, lost_at_ms, cause });
         }
         if before.is_some() {
             self.changes += 1;
             // A requested transfer is no sign of trouble with disks or network.
-            let lost = self.lost.filter(|lost| before == Some((lost.node_id, lost.term)));
+            let lost = self
+                .lost
+                .filter(|lost| before == Some(Tenure { node_id: lost.node_id, term: lost.term }));
             if lost.is_none_or(|lost| lost.cause != Cause::Transfer) {
                 self.recent.push_back(now);
                 if self.recent.len() > MAX_RECENT_CHANGES {
@@ -128,27 +144,28 @@ impl LeaderHistory {
                 }
             }
         }
-        let note = if node_id == own {
+        let event = if node_id == own {
             self.won += 1;
-            let note = EventBuilder::new(term, EventKind::Elected).cause(facts.campaigned);
-            note.text("this server leads")
+            let event = EventBuilder::new(term, EventKind::Elected).cause(facts.campaigned);
+            event.text("this server leads")
         } else {
             EventBuilder::new(term, EventKind::NewLeader)
                 .peer(node_id)
                 .text(format!("server {node_id} leads"))
         };
-        notes.push(note.took(without));
+        events.push(event.took(without));
     }
 
     fn leader_lost(
         &mut self,
-        own: u32,
-        (node_id, term): (u32, u64),
+        own: NodeId,
+        tenure: Tenure,
         status: &NodeStatus,
         facts: LeaderFacts,
         now: Instant,
-        notes: &mut Vec<EventBuilder>,
+        events: &mut Vec<EventBuilder>,
     ) {
+        let Tenure { node_id, term } = tenure;
         let silence = if node_id == own {
             status.quorum_ack_age_ms.map(Duration::from_millis)
         } else {
@@ -157,7 +174,7 @@ impl LeaderHistory {
         let silence = silence.unwrap_or_default();
         self.since = Some(now.checked_sub(silence).unwrap_or(now));
         let cause = match self.transferred_term {
-            Some(handed) if handed == term => Cause::Transfer,
+            Some(transferred) if transferred == term => Cause::Transfer,
             _ if node_id == own => self.why_stepped_down(status),
             _ => facts.why,
         };
@@ -169,15 +186,17 @@ impl LeaderHistory {
         } else {
             format!("no message from server {node_id} for {ago} ms")
         };
-        let note = EventBuilder::new(status.term, EventKind::LostLeader).peer(node_id);
-        notes.push(note.cause(Some(cause)).text(text));
+        let event = EventBuilder::new(status.term, EventKind::LostLeader).peer(node_id);
+        events.push(event.cause(Some(cause)).text(text));
     }
 
     /// Why this node lost leadership.
     fn why_stepped_down(&self, status: &NodeStatus) -> Cause {
         match (self.leader, self.transferred_term) {
-            (Some((_, term)), Some(handed)) if handed == term => Cause::Transfer,
-            (Some((_, term)), _) if status.term > term => Cause::NewerTerm,
+            (Some(Tenure { term, .. }), Some(transferred)) if transferred == term => {
+                Cause::Transfer
+            }
+            (Some(Tenure { term, .. }), _) if status.term > term => Cause::NewerTerm,
             _ => Cause::QuorumAckLost,
         }
     }
@@ -200,9 +219,9 @@ impl LeaderHistory {
 mod tests {
     use super::*;
 
-    const OWN: u32 = 2;
+    const OWN: NodeId = NodeId(2);
 
-    fn follows(leader: Option<u32>, term: u64) -> NodeStatus {
+    fn follows(leader: Option<NodeId>, term: u64) -> NodeStatus {
         NodeStatus { role: Role::Follower, leader, term, ..NodeStatus::default() }
     }
 
@@ -225,18 +244,18 @@ mod tests {
         let mut history = LeaderHistory::default();
         let begin = Instant::now();
         let at = |ms| begin + Duration::from_millis(ms);
-        history.on_status(OWN, &follows(Some(1), 4), facts(0), at(0));
-        let (notes, counts) = history.on_status(OWN, &follows(None, 4), facts(1500), at(2000));
+        history.on_status(OWN, &follows(Some(NodeId(1)), 4), facts(0), at(0));
+        let (events, counts) = history.on_status(OWN, &follows(None, 4), facts(1500), at(2000));
         let lost = counts.last_leader.unwrap();
-        assert_eq!((lost.node_id, lost.term, lost.cause), (1, 4, Cause::ConnectionLost));
+        assert_eq!((lost.node_id, lost.term, lost.cause), (NodeId(1), 4, Cause::ConnectionLost));
         assert_eq!(lost.lost_at_ms, 98_500);
         assert_eq!(counts.leaderless, Some(Duration::from_millis(1500)));
-        assert_eq!(notes.len(), 1);
-        let (notes, counts) = history.on_status(OWN, &leads(5), facts(0), at(2100));
+        assert_eq!(events.len(), 1);
+        let (events, counts) = history.on_status(OWN, &leads(5), facts(0), at(2100));
         assert_eq!((counts.won, counts.changes, counts.changes_15m), (1, 1, 1));
         assert_eq!(counts.leaderless, None);
         assert_eq!(counts.leaderless_total, Duration::from_millis(1600));
-        assert!(format!("{notes:?}").contains("took: Some(1.6s)"), "{notes:?}");
+        assert!(format!("{events:?}").contains("took: Some(1.6s)"), "{events:?}");
         let (_, counts) = history.on_status(OWN, &leads(5), facts(0), at(16 * 60 * 1000));
         assert_eq!((counts.changes, counts.changes_15m), (1, 0), "it was long ago");
     }
@@ -246,19 +265,19 @@ mod tests {
         let mut history = LeaderHistory::default();
         let now = Instant::now();
         history.on_status(OWN, &leads(5), facts(0), now);
-        history.note_transfer(5);
-        let (notes, counts) = history.on_status(OWN, &follows(Some(3), 6), facts(0), now);
-        assert!(format!("{notes:?}").contains("Transfer"), "{notes:?}");
+        history.record_transfer(5);
+        let (events, counts) = history.on_status(OWN, &follows(Some(NodeId(3)), 6), facts(0), now);
+        assert!(format!("{events:?}").contains("Transfer"), "{events:?}");
         assert_eq!(counts.last_leader.map(|lost| lost.cause), Some(Cause::Transfer));
         assert_eq!(counts.leaderless_total, Duration::ZERO);
         assert_eq!((counts.changes, counts.changes_15m), (1, 0), "nor does the cluster flap");
         // The same, with a moment without a leader in between.
-        history.note_transfer(6);
+        history.record_transfer(6);
         history.on_status(OWN, &follows(None, 6), facts(0), now);
         let (_, counts) = history.on_status(OWN, &leads(7), facts(0), now);
         assert_eq!((counts.changes, counts.changes_15m), (2, 0));
         history.on_status(OWN, &follows(None, 7), facts(0), now);
-        let (_, counts) = history.on_status(OWN, &follows(Some(1), 8), facts(0), now);
+        let (_, counts) = history.on_status(OWN, &follows(Some(NodeId(1)), 8), facts(0), now);
         assert_eq!((counts.changes, counts.changes_15m), (3, 1), "this change was no transfer");
     }
 
@@ -270,8 +289,8 @@ mod tests {
         let alone = NodeStatus { leads_with_quorum: false, ..leads(5) };
         let (_, counts) = history.on_status(OWN, &alone, facts(0), now);
         assert_eq!(counts.last_leader.map(|lost| lost.cause), Some(Cause::QuorumAckLost));
-        let (notes, counts) = history.on_status(OWN, &leads(5), facts(0), now);
+        let (events, counts) = history.on_status(OWN, &leads(5), facts(0), now);
         assert_eq!((counts.leaderless, counts.changes), (None, 0), "the same leader again");
-        assert!(format!("{notes:?}").contains("same_leader: true"), "{notes:?}");
+        assert!(format!("{events:?}").contains("same_leader: true"), "{events:?}");
     }
 }

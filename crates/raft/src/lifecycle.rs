@@ -1,19 +1,25 @@
 //! The life cycle of a node: it waits until its cluster is founded or admits it, runs openraft, and
 //! stops when it cannot continue.
 
-use super::bootstrap::{self, Founders};
-use super::context::{LEASE, NodeContext, Raft};
+use super::config::{Founders, RaftConfig};
+use super::consensus::{Consensus, LEASE, Raft};
+use super::context::NodeContext;
 use super::election::{ElectionStep, ElectionView, Elections};
-use super::handshake;
+use super::errors::{StartError, StopReason};
+use super::events::Events;
 use super::log_storage::LogStorage;
 use super::network::Network;
 use super::peers::{Handler, Mesh, MeshConfig};
 use super::state_machine::StateMachine;
-use super::types::{StartError, StopReason};
+use super::stop::StopSignal;
+use super::timing::Timing;
+use super::{bootstrap, handshake};
 use bytes::Bytes;
 use openraft::async_runtime::watch::WatchReceiver as _;
 use openraft::{Config, ServerState, SnapshotPolicy, StepDownPolicy};
-use rustchat_store::{Identity, StoreError};
+use rustchat_chat::ids::{LogIndex, NodeId};
+use rustchat_net::dns::Resolver;
+use rustchat_store::{Identity, Store, StoreError};
 use rustchat_wire::peer::MessageKind;
 use rustchat_wire::raft::{self, AdmitAnswer, Member, Payload};
 use rustchat_wire::record::{LogEntry, LogId};
@@ -63,21 +69,22 @@ fn settings(name: &str) -> Config {
 /// The address cannot be listened on.
 pub(super) fn connect(
     ctx: &Arc<NodeContext>,
+    resolver: Resolver,
     handler: &Arc<dyn Handler>,
     token: CancellationToken,
 ) -> Result<Mesh, StartError> {
     let config = MeshConfig {
-        node_id: ctx.config.node_id,
-        nodes: ctx.config.nodes.clone(),
-        listen: ctx.config.listen,
-        names: ctx.names.clone(),
-        peers: ctx.config.peers.clone(),
+        node_id: ctx.config().node_id,
+        nodes: ctx.config().nodes.clone(),
+        listen: ctx.config().listen,
+        resolver,
+        peers: ctx.config().peers.clone(),
     };
     let hello = handshake::hello(ctx);
     let accept = handshake::accept(ctx);
     let mesh = Mesh::start(config, hello, accept, Arc::clone(handler), token);
     let mesh = mesh.map_err(StartError::Listen)?;
-    ctx.set_mesh(Some(mesh.clone()));
+    ctx.consensus.set_mesh(Some(mesh.clone()));
     Ok(mesh)
 }
 
@@ -86,12 +93,16 @@ pub(super) fn connect(
 ///
 /// # Errors
 /// The store failed.
-pub(super) async fn join_cluster(ctx: &NodeContext, contacted: &Notify) -> Result<(), StoreError> {
-    let config = &ctx.config;
-    if !handshake::pristine(ctx.store.as_ref()) || !bootstrap::may_look_for_founders(config) {
+pub(super) async fn join_cluster(
+    consensus: &Consensus,
+    store: &dyn Store,
+    contacted: &Notify,
+) -> Result<(), StoreError> {
+    let config = &consensus.config;
+    if !handshake::pristine(store) || !bootstrap::may_look_for_founders(config) {
         return Ok(());
     }
-    let Some(mesh) = ctx.mesh() else { return Ok(()) };
+    let Some(mesh) = consensus.mesh() else { return Ok(()) };
     match config.founders {
         Founders::Majority => {}
         Founders::All => {
@@ -105,14 +116,11 @@ pub(super) async fn join_cluster(ctx: &NodeContext, contacted: &Notify) -> Resul
     }
     let mut peers = mesh.peers();
     loop {
-        let (found, exists) = {
-            let peers = peers.borrow_and_update();
-            (bootstrap::may_found(config, &peers), peers.values().any(|hello| !hello.pristine))
-        };
-        if found {
-            return found_cluster(ctx).await;
+        let hellos = peers.borrow_and_update().clone();
+        if bootstrap::may_found(config, &hellos) {
+            return found_cluster(config, store).await;
         }
-        if exists {
+        if hellos.values().any(|hello| !hello.pristine) {
             return Ok(());
         }
         tokio::select! {
@@ -123,13 +131,13 @@ pub(super) async fn join_cluster(ctx: &NodeContext, contacted: &Notify) -> Resul
 }
 
 /// Writes the first membership, which is the same for every founder.
-async fn found_cluster(ctx: &NodeContext) -> Result<(), StoreError> {
+async fn found_cluster(config: &RaftConfig, store: &dyn Store) -> Result<(), StoreError> {
     tracing::info!("enough servers in nodes.conf are connected: the cluster is founded");
-    let payload = Payload::Membership(bootstrap::first_membership(&ctx.config)).encode();
-    let entry = LogEntry { id: LogId { term: 0, index: 0 }, payload };
+    let payload = Payload::Membership(bootstrap::first_membership(config)).encode();
+    let entry = LogEntry { id: LogId { term: 0, index: LogIndex::ZERO }, payload };
     let (reply_tx, reply_rx) = oneshot::channel();
     let on_durable = Box::new(move |result| drop(reply_tx.send(result)));
-    ctx.store.append(vec![entry], on_durable).await?;
+    store.append(vec![entry], on_durable).await?;
     reply_rx.await.unwrap_or_else(|_| Err(StoreError::Io(std::io::Error::other("no answer"))))
 }
 
@@ -137,9 +145,12 @@ async fn found_cluster(ctx: &NodeContext) -> Result<(), StoreError> {
 ///
 /// # Errors
 /// The store failed.
-pub(super) async fn request_admission(ctx: &NodeContext) -> Result<(), StoreError> {
-    let Some(mesh) = ctx.mesh() else { return Ok(()) };
-    let config = &ctx.config;
+pub(super) async fn request_admission(
+    consensus: &Consensus,
+    store: &dyn Store,
+) -> Result<(), StoreError> {
+    let Some(mesh) = consensus.mesh() else { return Ok(()) };
+    let config = &consensus.config;
     let own = config.nodes.iter().find(|node| node.node_id == config.node_id);
     let Some(own) = own else { return Ok(()) };
     let request = raft::encode_admit(&Member {
@@ -149,7 +160,7 @@ pub(super) async fn request_admission(ctx: &NodeContext) -> Result<(), StoreErro
         peer: own.peer,
         client: own.client,
         incarnation: Some(config.incarnation),
-        held: false,
+        manual_promotion: false,
     });
     let mut peers = mesh.peers();
     loop {
@@ -159,13 +170,13 @@ pub(super) async fn request_admission(ctx: &NodeContext) -> Result<(), StoreErro
                 let cluster = hello.cluster;
                 let generation = hello.generation;
                 tracing::info!(id, generation, "admitted");
-                let stored = ctx.store.identity();
+                let stored = store.identity();
                 // Saved at once, because the state passes through earlier generations while it is
                 // replayed.
                 let cluster = stored.cluster.or(cluster);
                 let identity = Identity { raft_id: id, cluster, generation, ..stored };
-                ctx.store.save_identity(identity).await?;
-                ctx.admit(id);
+                store.save_identity(identity).await?;
+                consensus.admit(id);
                 return Ok(());
             }
         }
@@ -173,7 +184,7 @@ pub(super) async fn request_admission(ctx: &NodeContext) -> Result<(), StoreErro
     }
 }
 
-async fn ask_admission(mesh: &Mesh, node_id: u32, request: &Bytes) -> Option<u64> {
+async fn ask_admission(mesh: &Mesh, node_id: NodeId, request: &Bytes) -> Option<u64> {
     let ask = |node_id| mesh.call(node_id, MessageKind::Admit, request.clone(), ADMIT_TIME);
     let mut answer = AdmitAnswer::decode(ask(node_id).await.ok()?).ok()?;
     if let AdmitAnswer::Leader(leader) = answer {
@@ -183,7 +194,7 @@ async fn ask_admission(mesh: &Mesh, node_id: u32, request: &Bytes) -> Option<u64
         AdmitAnswer::Admitted(id) => Some(id),
         AdmitAnswer::Leader(_) => None,
         AdmitAnswer::NotNow(why) => {
-            tracing::info!(seat = node_id, why, "not admitted yet");
+            tracing::info!(seat = node_id.0, why, "not admitted yet");
             None
         }
     }
@@ -196,32 +207,33 @@ async fn ask_admission(mesh: &Mesh, node_id: u32, request: &Bytes) -> Option<u64
 pub(super) async fn start_raft(
     ctx: &Arc<NodeContext>,
     machine: StateMachine,
+    syncs: Timing,
 ) -> Result<(), String> {
-    let settings = settings(&ctx.config.cluster_name).validate().map_err(|e| e.to_string())?;
+    let settings = settings(&ctx.config().cluster_name).validate().map_err(|e| e.to_string())?;
     let store = Arc::clone(&ctx.store);
     let log_size = Arc::clone(&ctx.log_size);
-    let log = LogStorage::new(store, log_size, ctx.stop.clone(), ctx.syncs.clone());
+    let log = LogStorage::new(store, log_size, ctx.stop.clone(), syncs);
     let network = Network::new(Arc::clone(ctx));
-    let raft = Raft::new(ctx.raft_id(), Arc::new(settings), network, log, machine).await;
-    ctx.set_raft(raft.map_err(|e| e.to_string())?);
+    let raft = Raft::new(ctx.consensus.raft_id(), Arc::new(settings), network, log, machine).await;
+    ctx.consensus.set_raft(raft.map_err(|e| e.to_string())?);
     Ok(())
 }
 
 /// Campaigns when a majority is connected and nobody leads, for as long as the node runs.
-pub(super) async fn campaign(ctx: Arc<NodeContext>) {
-    let Some(mesh) = ctx.mesh() else { return };
-    let Some(raft) = ctx.wait_for_raft().await else { return };
+pub(super) async fn campaign(consensus: Arc<Consensus>, events: Arc<Events>) {
+    let Some(mesh) = consensus.mesh() else { return };
+    let Some(raft) = consensus.wait_for_raft().await else { return };
     let mut peers = mesh.peers();
     let mut elections = Elections::default();
     loop {
-        let view = view(&ctx, raft);
+        let view = view(&consensus, raft);
         for step in elections.on_view(&view, Instant::now(), rand::random()) {
             match step {
                 ElectionStep::Allow(allowed) => raft.runtime_config().elect(allowed),
                 ElectionStep::Elect => {
                     let term = raft.metrics().borrow_watched().current_term;
                     let text = "there is no leader, and a majority is connected";
-                    ctx.events.campaign(term + 1, ctx.why_no_leader(), text);
+                    events.campaign(term + 1, consensus.why_no_leader(), text);
                     if raft.trigger().elect(true).await.is_err() {
                         return;
                     }
@@ -244,29 +256,30 @@ pub(super) async fn campaign(ctx: Arc<NodeContext>) {
 }
 
 /// A drained node lets the others lead, unless nobody has led for `DRAINED_ELECTION_WAIT`.
-fn defers_elections(ctx: &NodeContext) -> bool {
-    ctx.draining() && ctx.leader_silence().is_some_and(|age| age < DRAINED_ELECTION_WAIT)
+fn defers_elections(consensus: &Consensus) -> bool {
+    consensus.elections.draining()
+        && consensus.elections.leader_silence().is_some_and(|age| age < DRAINED_ELECTION_WAIT)
 }
 
-fn view(ctx: &NodeContext, raft: &Raft) -> ElectionView {
+fn view(consensus: &Consensus, raft: &Raft) -> ElectionView {
     let metrics = raft.metrics();
     let metrics = metrics.borrow_watched();
-    let other = metrics.current_leader.is_some_and(|id| id != ctx.raft_id());
-    let heard = other && ctx.leader_silence().is_some_and(|age| age < LEASE);
+    let other = metrics.current_leader.is_some_and(|id| id != consensus.raft_id());
+    let heard = other && consensus.elections.leader_silence().is_some_and(|age| age < LEASE);
     let leads = metrics.state == ServerState::Leader;
     let vote = (!metrics.vote.is_committed()).then(|| metrics.vote.leader_id());
     ElectionView {
-        me: ctx.raft_id(),
+        me: consensus.raft_id(),
         configs: metrics.membership_config.get_joint_config().clone(),
-        live: ctx.live(),
+        live: consensus.live(),
         led: heard || leads,
-        drained: !leads && defers_elections(ctx),
+        drained: !leads && defers_elections(consensus),
         voted: vote.map(|id| (id.term, id.voted_for)),
     }
 }
 
 /// Stops the node when another server refuses its data directory as stale.
-pub(super) async fn watch_refusals(ctx: Arc<NodeContext>, mesh: Mesh) {
+pub(super) async fn watch_refusals(mesh: Mesh, stop: StopSignal) {
     let mut refusals = mesh.refusals();
     loop {
         let stale = refusals.borrow_and_update().iter().find_map(|(node_id, refusal)| {
@@ -274,7 +287,7 @@ pub(super) async fn watch_refusals(ctx: Arc<NodeContext>, mesh: Mesh) {
             ours.then(|| format!("server {node_id} refuses this server: {}", refusal.reason))
         });
         if let Some(text) = stale {
-            ctx.stop.stop(StopReason::Refused(text));
+            stop.stop(StopReason::Refused(text));
             return;
         }
         if refusals.changed().await.is_err() {
@@ -284,24 +297,24 @@ pub(super) async fn watch_refusals(ctx: Arc<NodeContext>, mesh: Mesh) {
 }
 
 /// Stops the node when openraft has ended on its own.
-pub(super) async fn watch_raft(ctx: Arc<NodeContext>) {
-    let Some(raft) = ctx.wait_for_raft().await else { return };
+pub(super) async fn watch_raft(consensus: Arc<Consensus>, stop: StopSignal) {
+    let Some(raft) = consensus.wait_for_raft().await else { return };
     let mut metrics = raft.metrics();
     loop {
         let ended = metrics.borrow_watched().running_state.clone().err();
         if let Some(error) = ended {
-            ctx.stop.stop(StopReason::Raft(format!("Raft has stopped: {error}")));
+            stop.stop(StopReason::Raft(format!("Raft has stopped: {error}")));
             return;
         }
         if metrics.changed().await.is_err() {
-            ctx.stop.stop(StopReason::Raft("Raft has stopped".into()));
+            stop.stop(StopReason::Raft("Raft has stopped".into()));
             return;
         }
     }
 }
 
 /// Stops the node when its store reports that it cannot continue.
-pub(super) async fn watch_store(ctx: Arc<NodeContext>) {
-    let error = ctx.store.failed().await;
-    drop(ctx.stop.stop_for_store(error));
+pub(super) async fn watch_store(store: Arc<dyn Store>, stop: StopSignal) {
+    let error = store.failed().await;
+    drop(stop.stop_for_store(error));
 }

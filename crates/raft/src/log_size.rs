@@ -1,9 +1,10 @@
 //! Tracks the size of the log: when the next snapshot is due, and how much of the log may be purged
 //! after it.
 
+use parking_lot::Mutex;
+use rustchat_chat::ids::LogIndex;
 use rustchat_wire::record::LogBounds;
 use std::collections::VecDeque;
-use std::sync::{Mutex, PoisonError};
 
 /// Log positions remembered per threshold of bytes.
 const SAMPLES: u64 = 64;
@@ -23,28 +24,36 @@ struct LogSizeInner {
     /// `total` when the last snapshot was begun.
     snapshot: u64,
     /// The entries up to this index are to be purged, however short the log is.
-    unwanted: u64,
+    discard_upto: LogIndex,
     /// The entries after this index must not be purged.
-    kept_after: Option<u64>,
-    /// (index, `total` after it), oldest first: up to `SAMPLES` per threshold of bytes.
-    samples: VecDeque<(u64, u64)>,
+    keep_after: Option<LogIndex>,
+    /// Oldest first: up to `SAMPLES` per threshold of bytes.
+    samples: VecDeque<Sample>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Sample {
+    index: LogIndex,
+    /// [`LogSizeInner::total`] after that entry.
+    total: u64,
 }
 
 impl LogSize {
-    /// A snapshot is due every `threshold` bytes. The log already holds `held` bytes within
+    /// A snapshot is due every `threshold` bytes. The log already holds `bytes` within
     /// `bounds`, which are assumed to be spread evenly over its entries.
-    pub(super) fn new(threshold: u64, held: u64, bounds: LogBounds) -> Self {
-        let first = bounds.purged.map_or(0, |id| id.index);
-        let entries = bounds.last.map_or(0, |id| id.index).saturating_sub(first);
+    pub(super) fn new(threshold: u64, bytes: u64, bounds: LogBounds) -> Self {
+        let first = bounds.purged.map_or(LogIndex::ZERO, |id| id.index);
+        let entries = bounds.last.map_or(LogIndex::ZERO, |id| id.index).since(first);
         let share = |of: u64, step: u64| of / SAMPLES * step + of % SAMPLES * step / SAMPLES;
-        let samples = (1..=SAMPLES).map(|step| (first + share(entries, step), share(held, step)));
+        let samples = (1..=SAMPLES)
+            .map(|step| Sample { index: first + share(entries, step), total: share(bytes, step) });
         let samples = if entries == 0 { VecDeque::new() } else { samples.collect() };
-        let inner = LogSizeInner { total: held, samples, ..LogSizeInner::default() };
+        let inner = LogSizeInner { total: bytes, samples, ..LogSizeInner::default() };
         Self { threshold: threshold.max(1), inner: Mutex::new(inner) }
     }
 
-    fn lock(&self) -> std::sync::MutexGuard<'_, LogSizeInner> {
-        self.inner.lock().unwrap_or_else(PoisonError::into_inner)
+    fn lock(&self) -> parking_lot::MutexGuard<'_, LogSizeInner> {
+        self.inner.lock()
     }
 
     /// Approximate bytes since the last snapshot.
@@ -54,24 +63,25 @@ impl LogSize {
     }
 
     /// Counts an entry of `bytes` that was appended at `index`.
-    pub(super) fn appended(&self, index: u64, bytes: usize) {
+    pub(super) fn appended(&self, index: LogIndex, bytes: usize) {
         let mut inner = self.lock();
         inner.total += bytes as u64;
         let total = inner.total;
-        let due = inner.samples.back().is_none_or(|(_, at)| total - at >= self.threshold / SAMPLES);
+        let due =
+            inner.samples.back().is_none_or(|last| total - last.total >= self.threshold / SAMPLES);
         if due {
-            inner.samples.push_back((index, total));
+            inner.samples.push_back(Sample { index, total });
         }
         let first = total.saturating_sub(2 * self.threshold);
-        while inner.samples.front().is_some_and(|(_, at)| *at < first) {
+        while inner.samples.front().is_some_and(|sample| sample.total < first) {
             inner.samples.pop_front();
         }
     }
 
     /// Forgets the entries from `from` on, which were truncated.
-    pub(super) fn truncated(&self, from: u64) {
+    pub(super) fn truncated(&self, from: LogIndex) {
         let mut inner = self.lock();
-        while inner.samples.back().is_some_and(|(index, _)| *index >= from) {
+        while inner.samples.back().is_some_and(|sample| sample.index >= from) {
             inner.samples.pop_back();
         }
     }
@@ -83,23 +93,23 @@ impl LogSize {
     }
 
     /// Asks for the entries up to `index` to be purged.
-    pub(super) fn discard(&self, index: u64) {
+    pub(super) fn discard(&self, index: LogIndex) {
         let mut inner = self.lock();
-        inner.unwanted = inner.unwanted.max(index);
+        inner.discard_upto = inner.discard_upto.max(index);
     }
 
     /// The highest index given to [`LogSize::discard`].
-    pub(super) fn unwanted(&self) -> u64 {
-        self.lock().unwanted
+    pub(super) fn discard_upto(&self) -> LogIndex {
+        self.lock().discard_upto
     }
 
-    pub(super) fn keep_after(&self, index: Option<u64>) {
-        self.lock().kept_after = index;
+    pub(super) fn keep_after(&self, index: Option<LogIndex>) {
+        self.lock().keep_after = index;
     }
 
     /// The last index that may be purged.
-    pub(super) fn purge_limit(&self) -> u64 {
-        self.lock().kept_after.unwrap_or(u64::MAX)
+    pub(super) fn purge_limit(&self) -> LogIndex {
+        self.lock().keep_after.unwrap_or(LogIndex::MAX)
     }
 
     /// Restarts the count, because a snapshot was begun.
@@ -109,10 +119,10 @@ impl LogSize {
     }
 
     /// The last remembered index that is followed by at least `bytes` of log.
-    pub(super) fn index_with_tail(&self, bytes: u64) -> Option<u64> {
+    pub(super) fn index_with_tail(&self, bytes: u64) -> Option<LogIndex> {
         let inner = self.lock();
-        let enough = |(_, at): &&(u64, u64)| inner.total - at >= bytes;
-        inner.samples.iter().rev().find(enough).map(|(index, _)| *index)
+        let enough = |sample: &&Sample| inner.total - sample.total >= bytes;
+        inner.samples.iter().rev().find(enough).map(|sample| sample.index)
     }
 
     /// Bytes of log to keep after a snapshot: half the threshold.
@@ -135,14 +145,14 @@ mod tests {
     fn a_snapshot_is_due_after_the_threshold_and_half_of_it_stays() {
         let log_size = LogSize::new(6400, 0, LogBounds::default());
         for index in 1..=63 {
-            log_size.appended(index, 100);
+            log_size.appended(LogIndex(index), 100);
             assert!(!log_size.due(), "after {index}");
         }
-        log_size.appended(64, 100);
+        log_size.appended(LogIndex(64), 100);
         assert!(log_size.due());
         log_size.snapshot_begun();
         assert!(!log_size.due());
-        assert_eq!(log_size.index_with_tail(log_size.tail()), Some(32));
+        assert_eq!(log_size.index_with_tail(log_size.tail()), Some(LogIndex(32)));
         assert_eq!(log_size.index_with_tail(u64::MAX), None);
     }
 
@@ -150,20 +160,20 @@ mod tests {
     fn tracking_is_bounded_and_follows_a_truncation() {
         let log_size = LogSize::new(640, 0, LogBounds::default());
         for index in 1..=10_000 {
-            log_size.appended(index, 10);
+            log_size.appended(LogIndex(index), 10);
         }
         assert!(log_size.lock().samples.len() as u64 <= 2 * SAMPLES + 1);
-        log_size.truncated(9_990);
-        assert!(log_size.index_with_tail(0) < Some(9_990));
+        log_size.truncated(LogIndex(9_990));
+        assert!(log_size.index_with_tail(0) < Some(LogIndex(9_990)));
     }
 
     #[test]
     fn entries_from_before_the_start_can_be_purged() {
-        let at = |index| Some(LogId { term: 1, index });
+        let at = |index| Some(LogId { term: 1, index: LogIndex(index) });
         let bounds = LogBounds { purged: at(100), last: at(740) };
         let log_size = LogSize::new(1000, 1000, bounds);
         assert!(log_size.due());
-        assert_eq!(log_size.index_with_tail(log_size.tail()), Some(420));
-        assert_eq!(log_size.index_with_tail(0), Some(740));
+        assert_eq!(log_size.index_with_tail(log_size.tail()), Some(LogIndex(420)));
+        assert_eq!(log_size.index_with_tail(0), Some(LogIndex(740)));
     }
 }

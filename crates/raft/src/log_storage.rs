@@ -1,4 +1,4 @@
-//! openraft's log on top of a [`Store`].
+//! openraft's log on top of a [`LogStore`].
 //!
 //! When the store becomes unavailable, openraft must be able to transfer leadership before it sees
 //! an error. So further entries are kept in memory and can be read, which brings them to the
@@ -10,15 +10,17 @@ use super::timing::Timing;
 use super::type_config::{self, RaftEntry, RaftLogId, RaftVote, TypeConfig};
 use openraft::storage::{IOFlushed, RaftLogStorage};
 use openraft::{LogState, OptionalSend, RaftLogReader};
+use parking_lot::Mutex;
+use rustchat_chat::ids::LogIndex;
 use rustchat_chat::limits;
 use rustchat_store::format::undecodable_entry;
-use rustchat_store::{OnDurable, Store, StoreError};
+use rustchat_store::{LogStore, OnDurable, StoreError};
 use rustchat_wire::raft::{Entry, Payload};
 use rustchat_wire::record::LogEntry;
 use std::fmt::Debug;
 use std::io;
 use std::ops::{Bound, RangeBounds};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 /// Bytes of encoded entries that are read for one message to a follower; a single entry may be
 /// larger. It is small because several messages are in flight, each with a deadline.
@@ -29,7 +31,7 @@ const READ_ENTRIES: u64 = 32;
 /// The log; cheap to clone.
 #[derive(Clone)]
 pub(super) struct LogStorage {
-    store: Arc<dyn Store>,
+    store: Arc<dyn LogStore>,
     log_size: Arc<LogSize>,
     stop: StopSignal,
     syncs: Timing,
@@ -41,7 +43,7 @@ pub(super) struct LogStorage {
 impl LogStorage {
     /// `log_size` counts the log's bytes; `syncs` times how long entries take to become durable.
     pub(super) fn new(
-        store: Arc<dyn Store>,
+        store: Arc<dyn LogStore>,
         log_size: Arc<LogSize>,
         stop: StopSignal,
         syncs: Timing,
@@ -50,14 +52,19 @@ impl LogStorage {
     }
 
     /// Reads entries from `from` to `to` (exclusive), or until they add up to `max_bytes`.
-    async fn read(&self, from: u64, to: u64, max_bytes: usize) -> io::Result<Vec<RaftEntry>> {
+    async fn read(
+        &self,
+        from: LogIndex,
+        to: LogIndex,
+        max_bytes: usize,
+    ) -> io::Result<Vec<RaftEntry>> {
         let mut entries = Vec::new();
         let mut bytes = 0;
         let mut at = from;
         while at < to && bytes < max_bytes {
             let page = to.min(at.saturating_add(READ_ENTRIES));
             let found = self.page(at, page).await?;
-            let complete = found.len() as u64 == page - at;
+            let complete = found.len() as u64 == page.since(at);
             for entry in found {
                 if bytes >= max_bytes {
                     break;
@@ -74,16 +81,19 @@ impl LogStorage {
     }
 
     /// The entries of `from..to` that exist.
-    async fn page(&self, from: u64, to: u64) -> io::Result<Vec<LogEntry>> {
+    async fn page(&self, from: LogIndex, to: LogIndex) -> io::Result<Vec<LogEntry>> {
         let mut found = match self.store.read(from, to).await {
             Ok(found) => found,
             Err(error) => return Err(self.stop.stop_for_store_and_wait(error).await),
         };
         let next = found.last().map_or(from, |entry| entry.id.index + 1);
         if next < to {
-            let unstored = self.unstored.lock().unwrap_or_else(PoisonError::into_inner);
+            let unstored = self.unstored.lock();
             let follow = unstored.iter().skip_while(|entry| entry.id.index < next);
-            let follow = (next..to).zip(follow).take_while(|(at, entry)| entry.id.index == *at);
+            let follow = next
+                .through(to.previous())
+                .zip(follow)
+                .take_while(|(at, entry)| entry.id.index == *at);
             found.extend(follow.map(|(_, entry)| entry.clone()));
         }
         Ok(found)
@@ -92,14 +102,14 @@ impl LogStorage {
     /// Appends entries to the store, or keeps them in memory if it is unavailable.
     async fn store(&self, entries: Vec<LogEntry>, on_durable: OnDurable) -> io::Result<()> {
         if self.stop.check_store().is_err() {
-            self.unstored.lock().unwrap_or_else(PoisonError::into_inner).extend(entries);
+            self.unstored.lock().extend(entries);
             return Ok(());
         }
-        let kept = entries.clone();
+        let copy = entries.clone();
         match self.store.append(entries, on_durable).await {
             Err(error @ StoreError::Unavailable(_)) => {
                 drop(self.stop.stop_for_store(error));
-                self.unstored.lock().unwrap_or_else(PoisonError::into_inner).extend(kept);
+                self.unstored.lock().extend(copy);
                 Ok(())
             }
             result => result.map_err(|e| self.stop.stop_for_store(e)),
@@ -131,18 +141,18 @@ impl RaftLogReader<TypeConfig> for LogStorage {
         range: RB,
     ) -> Result<Vec<RaftEntry>, io::Error> {
         let from = match range.start_bound() {
-            Bound::Included(at) => *at,
-            Bound::Excluded(at) => at.saturating_add(1),
-            Bound::Unbounded => 0,
+            Bound::Included(at) => LogIndex(*at),
+            Bound::Excluded(at) => LogIndex(*at).next(),
+            Bound::Unbounded => LogIndex::ZERO,
         };
         let end = || {
-            let unstored = self.unstored.lock().unwrap_or_else(PoisonError::into_inner);
+            let unstored = self.unstored.lock();
             let last = unstored.last().map(|entry| entry.id).or(self.store.bounds().last);
-            last.map_or(0, |id| id.index + 1)
+            type_config::index_after(last)
         };
         let to = match range.end_bound() {
-            Bound::Included(at) => at.saturating_add(1),
-            Bound::Excluded(at) => *at,
+            Bound::Included(at) => LogIndex(*at).next(),
+            Bound::Excluded(at) => LogIndex(*at),
             Bound::Unbounded => end(),
         };
         self.read(from, to, usize::MAX).await
@@ -153,7 +163,7 @@ impl RaftLogReader<TypeConfig> for LogStorage {
         start: u64,
         end: u64,
     ) -> Result<Vec<RaftEntry>, io::Error> {
-        self.read(start, end, READ_BYTES).await
+        self.read(LogIndex(start), LogIndex(end), READ_BYTES).await
     }
 
     async fn read_vote(&mut self) -> Result<Option<RaftVote>, io::Error> {
@@ -227,7 +237,7 @@ impl RaftLogStorage<TypeConfig> for LogStorage {
 
     async fn truncate_after(&mut self, last: Option<RaftLogId>) -> Result<(), io::Error> {
         self.stop.check_store()?;
-        let from = last.map_or(0, |id| id.index + 1);
+        let from = type_config::index_after(last.as_ref().map(type_config::plain_id));
         self.log_size.truncated(from);
         self.store.truncate(from).await.map_err(|e| self.stop.stop_for_store(e))
     }
@@ -243,23 +253,27 @@ impl RaftLogStorage<TypeConfig> for LogStorage {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::types::StopReason;
+    use crate::StopReason;
     use futures::FutureExt;
     use openraft::type_config::TypeConfigExt;
+    use rustchat_chat::ids::NodeId;
     use rustchat_store::memory::Memory;
     use rustchat_wire::record::{LogId, Vote};
 
     fn entry(index: u64) -> RaftEntry {
-        type_config::entry(Entry { id: LogId { term: 1, index }, payload: Payload::Blank })
+        type_config::entry(Entry {
+            id: LogId { term: 1, index: LogIndex(index) },
+            payload: Payload::Blank,
+        })
     }
 
     #[tokio::test]
     async fn entries_that_an_unavailable_store_missed_are_readable_but_not_durable() {
-        let store = Arc::new(Memory::new(1));
+        let store = Arc::new(Memory::new(NodeId(1)));
         let stop = StopSignal::new();
         let log_size = Arc::new(LogSize::new(1 << 20, 0, store.bounds()));
         let mut log = LogStorage::new(
-            Arc::clone(&store) as Arc<dyn Store>,
+            Arc::clone(&store) as Arc<dyn LogStore>,
             log_size,
             stop.clone(),
             Timing::new("of_a_test"),
@@ -267,10 +281,10 @@ mod tests {
         log.append([entry(0)], IOFlushed::noop()).await.unwrap();
         store.set_unavailable(true);
         for index in 1..4 {
-            let (tell, told) = TypeConfig::oneshot();
-            log.append([entry(index)], IOFlushed::signal(tell)).await.unwrap();
-            let told = told.now_or_never();
-            assert!(!matches!(told, Some(Ok(_))), "openraft hears nothing of entry {index}");
+            let (sender, flushed) = TypeConfig::oneshot();
+            log.append([entry(index)], IOFlushed::signal(sender)).await.unwrap();
+            let flushed = flushed.now_or_never();
+            assert!(!matches!(flushed, Some(Ok(_))), "openraft hears nothing of entry {index}");
         }
         assert!(matches!(stop.reason(), Some(StopReason::Unavailable(_))));
         let read = log.limited_get_log_entries(0, 4).await.unwrap();
@@ -286,7 +300,7 @@ mod tests {
         let vote = type_config::vote(Vote { term: 2, node: 2, committed: false });
         assert!(log.save_vote(&vote).await.is_err() && log.truncate_after(None).await.is_err());
         log.append([entry(4)], IOFlushed::noop()).await.unwrap();
-        assert_eq!(store.bounds().last, Some(LogId { term: 1, index: 0 }));
+        assert_eq!(store.bounds().last, Some(LogId { term: 1, index: LogIndex(0) }));
         assert_eq!((store.committed(), store.vote(), store.bounds().purged), (None, None, None));
     }
 }

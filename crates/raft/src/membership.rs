@@ -3,69 +3,35 @@
 //! node, and promotes that learner in place of its predecessor once it has caught up. Changes that
 //! administrators order run in the same task.
 
-use super::context::{Leader, NodeContext, Raft, node_id_of};
+use super::consensus::{Leader, Raft};
+use super::context::NodeContext;
+use super::membership_change::{CHANGE_TIME, MAX_LAG};
+use super::membership_requests::{MembershipRequest, MembershipRequests};
 use super::orders;
+use super::raft_id::{first_raft_id, node_id_of};
 use futures::FutureExt as _;
 use openraft::ChangeMembers;
 use openraft::async_runtime::watch::WatchReceiver as _;
-use rustchat_chat::limits;
+use rustchat_chat::ids::LogIndex;
 use rustchat_os::clock::now_ms;
-use rustchat_wire::raft::{AdmitAnswer, Member, OrderAnswer, Ordered};
+use rustchat_wire::raft::{AdmitAnswer, Member};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::{mpsc, oneshot};
+use tokio::sync::mpsc;
 
 /// How often the leader checks the membership.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
-/// Deadline of a change. The change may still be committed later.
-pub(super) const CHANGE_TIME: Duration = Duration::from_secs(5);
-/// A learner that lacks at most this many entries has caught up.
-pub(super) const MAX_LAG: u64 = 64;
-
-/// Requests membership changes; cheap to clone.
-#[derive(Clone)]
-pub(super) struct MembershipRequests {
-    ask: mpsc::Sender<MembershipRequest>,
-}
-
-/// A request, and the channel for its answer.
-enum MembershipRequest {
-    Admit(Member, oneshot::Sender<AdmitAnswer>),
-    Order(Ordered, oneshot::Sender<OrderAnswer>),
-}
 
 /// The task that handles the requests.
 pub(super) struct MembershipTask {
     ctx: Arc<NodeContext>,
-    asked: mpsc::Receiver<MembershipRequest>,
+    queue: mpsc::Receiver<MembershipRequest>,
 }
 
 pub(super) fn membership_task(ctx: Arc<NodeContext>) -> (MembershipRequests, MembershipTask) {
-    let (ask, asked) = mpsc::channel(limits::NODES);
-    (MembershipRequests { ask }, MembershipTask { ctx, asked })
-}
-
-impl MembershipRequests {
-    /// Asks for the admission of a server.
-    pub(super) async fn ask(&self, member: Member) -> AdmitAnswer {
-        let (reply_tx, reply_rx) = oneshot::channel();
-        let busy = || AdmitAnswer::NotNow("the leader is busy".into());
-        if self.ask.try_send(MembershipRequest::Admit(member, reply_tx)).is_err() {
-            return busy();
-        }
-        reply_rx.await.unwrap_or_else(|_| busy())
-    }
-
-    /// Carries out an administrator's order, if this server leads.
-    pub(super) async fn order(&self, ordered: Ordered) -> OrderAnswer {
-        let (reply_tx, reply_rx) = oneshot::channel();
-        let busy = || OrderAnswer::NotNow("the leader is busy".into());
-        if self.ask.try_send(MembershipRequest::Order(ordered, reply_tx)).is_err() {
-            return busy();
-        }
-        reply_rx.await.unwrap_or_else(|_| OrderAnswer::Unknown("this server has stopped".into()))
-    }
+    let (requests, queue) = MembershipRequests::channel();
+    (requests, MembershipTask { ctx, queue })
 }
 
 impl MembershipTask {
@@ -75,9 +41,9 @@ impl MembershipTask {
         tick.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
         loop {
             tokio::select! {
-                asked = self.asked.recv() => {
+                request = self.queue.recv() => {
                     // A requester that no longer waits for its answer asks again.
-                    match asked {
+                    match request {
                         None => return,
                         Some(MembershipRequest::Admit(member, reply_tx)) => {
                             drop(reply_tx.send(self.admit(member).await));
@@ -93,20 +59,22 @@ impl MembershipTask {
     }
 
     async fn admit(&self, member: Member) -> AdmitAnswer {
-        match self.ctx.leader() {
+        match self.ctx.consensus.leader() {
             Leader::ThisNode => {}
             Leader::Other(node_id) => return AdmitAnswer::Leader(node_id),
             Leader::Electing | Leader::None => {
                 return AdmitAnswer::NotNow("there is no leader".into());
             }
         }
-        let (Some(raft), Some(membership)) = (self.ctx.raft(), self.ctx.membership()) else {
+        let (Some(raft), Some(membership)) =
+            (self.ctx.consensus.raft(), self.ctx.consensus.membership())
+        else {
             return AdmitAnswer::NotNow("this server is not running yet".into());
         };
         let members: BTreeMap<u64, Member> =
             membership.nodes().map(|(id, node)| (*id, node.clone())).collect();
         let node_id = member.node_id;
-        let configured = self.ctx.config.nodes.iter().any(|other| other.node_id == node_id);
+        let configured = self.ctx.config().nodes.iter().any(|other| other.node_id == node_id);
         if !configured && !members.keys().any(|id| node_id_of(*id) == node_id) {
             return AdmitAnswer::NotNow(format!(
                 "server {node_id} is neither in nodes.conf nor a member: run `rustchat member add`"
@@ -115,19 +83,19 @@ impl MembershipTask {
         let node = Member { raft_id: 0, ..member.clone() };
         let (id, change) = match next_id(&members, &member, now_ms()) {
             NextId::Existing(id) => return AdmitAnswer::Admitted(id),
-            NextId::New { id, held } => {
-                let node = Member { held, ..node };
+            NextId::New { id, manual_promotion } => {
+                let node = Member { manual_promotion, ..node };
                 (id, raft.add_learner(id, node, false).boxed())
             }
             NextId::Reserved(id) => {
-                let nodes = BTreeMap::from([(id, Member { held: true, ..node })]);
+                let nodes = BTreeMap::from([(id, Member { manual_promotion: true, ..node })]);
                 (id, raft.change_membership(ChangeMembers::SetNodes(nodes), true).boxed())
             }
         };
         match tokio::time::timeout(CHANGE_TIME, change).await {
             Ok(Ok(_)) => AdmitAnswer::Admitted(id),
             Ok(Err(error)) => {
-                tracing::debug!(%error, seat = node_id, "server {node_id} was not admitted");
+                tracing::debug!(%error, seat = node_id.0, "server {node_id} was not admitted");
                 AdmitAnswer::NotNow("the membership cannot change at this moment".into())
             }
             Err(_) => AdmitAnswer::NotNow("the membership change was not committed in time".into()),
@@ -135,10 +103,10 @@ impl MembershipTask {
     }
 
     async fn maintain(&self) {
-        if self.ctx.leader() != Leader::ThisNode {
+        if self.ctx.consensus.leader() != Leader::ThisNode {
             return;
         }
-        let Some(raft) = self.ctx.raft() else { return };
+        let Some(raft) = self.ctx.consensus.raft() else { return };
         let Some((change, retain)) = self.due(raft) else { return };
         tracing::debug!(%change, "changing the membership");
         let changed = raft.change_membership(change, retain);
@@ -167,7 +135,7 @@ impl MembershipTask {
             .nodes()
             // A member that an administrator added gets its incarnation when its server is
             // admitted.
-            .filter(|(_, node)| node.incarnation.is_none() && !node.held)
+            .filter(|(_, node)| node.incarnation.is_none() && !node.manual_promotion)
             .filter_map(|(id, node)| {
                 let incarnation = Some(self.incarnation(*id)?);
                 Some((*id, Member { incarnation, ..node.clone() }))
@@ -176,10 +144,10 @@ impl MembershipTask {
         if !unknown.is_empty() {
             return Some((ChangeMembers::SetNodes(unknown), true));
         }
-        let last = metrics.last_log_index.unwrap_or_default();
+        let last = LogIndex(metrics.last_log_index.unwrap_or_default());
         let matched = metrics.replication.as_ref()?;
         let ready = |id: &u64| {
-            let index = matched.get(id).copied().flatten().map(|id| id.index);
+            let index = matched.get(id).copied().flatten().map(|id| LogIndex(id.index));
             index.is_some_and(|index| index + MAX_LAG >= last)
         };
         let learners = || membership.nodes().filter(|(id, _)| !voters.contains(id));
@@ -187,16 +155,16 @@ impl MembershipTask {
         if !replaced.is_empty() {
             return Some((ChangeMembers::RemoveNodes(replaced), true));
         }
-        let learners = learners().filter(|(_, node)| !node.held).map(|(id, _)| *id);
+        let learners = learners().filter(|(_, node)| !node.manual_promotion).map(|(id, _)| *id);
         let voters = promoted(voters, learners.filter(ready))?;
         Some((ChangeMembers::ReplaceAllVoters(voters), false))
     }
 
     fn incarnation(&self, id: u64) -> Option<[u8; 16]> {
-        if id == self.ctx.raft_id() {
-            return Some(self.ctx.config.incarnation);
+        if id == self.ctx.consensus.raft_id() {
+            return Some(self.ctx.config().incarnation);
         }
-        let mesh = self.ctx.mesh()?;
+        let mesh = self.ctx.consensus.mesh()?;
         let peers = mesh.peers();
         let peers = peers.borrow();
         let hello = peers.get(&node_id_of(id))?;
@@ -211,9 +179,9 @@ enum NextId {
     Existing(u64),
     /// An administrator added this member, and no server has used it yet.
     Reserved(u64),
-    /// The next unused Raft ID of this node. `held`: it stays a learner until an administrator
-    /// promotes it.
-    New { id: u64, held: bool },
+    /// The next unused Raft ID of this node. `manual_promotion`: it stays a learner until an
+    /// administrator promotes it.
+    New { id: u64, manual_promotion: bool },
 }
 
 fn next_id(members: &BTreeMap<u64, Member>, new: &Member, now_ms: u64) -> NextId {
@@ -223,22 +191,14 @@ fn next_id(members: &BTreeMap<u64, Member>, new: &Member, now_ms: u64) -> NextId
         return NextId::Existing(*id);
     }
     match with_node_id().max_by_key(|(id, _)| **id) {
-        Some((id, node)) if node.held && node.incarnation.is_none() => NextId::Reserved(*id),
-        Some((id, node)) => NextId::New { id: id + 1000, held: node.held },
+        Some((id, node)) if node.manual_promotion && node.incarnation.is_none() => {
+            NextId::Reserved(*id)
+        }
+        Some((id, node)) => NextId::New { id: id + 1000, manual_promotion: node.manual_promotion },
         None => {
-            let id = u64::from(new.node_id) + 1000 * generation(members, now_ms);
-            NextId::New { id, held: false }
+            NextId::New { id: first_raft_id(new.node_id, members, now_ms), manual_promotion: false }
         }
     }
-}
-
-/// The factor g of a Raft ID (node ID + 1000 · g) for a node ID without members. It may have had
-/// some, and Raft IDs must never be reused, but the log does not remember removed members. So g is
-/// the UNIX time in milliseconds, which `--rejoin`, counting up by one, never reaches. It is also
-/// higher than the g of every member.
-pub(super) fn generation(members: &BTreeMap<u64, Member>, now_ms: u64) -> u64 {
-    let newest = members.keys().map(|id| id / 1000).max().unwrap_or(0);
-    now_ms.max(newest + 1)
 }
 
 /// The voters after the first learner in `ready` that may vote has replaced its predecessors.
@@ -259,6 +219,7 @@ fn replaced(voters: &BTreeSet<u64>, learners: &BTreeSet<u64>) -> BTreeSet<u64> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use rustchat_chat::ids::NodeId;
 
     const NOW: u64 = 1_800_000_000_000;
 
@@ -273,8 +234,8 @@ mod tests {
     #[test]
     fn a_replacement_server_gets_the_next_raft_id_and_keeps_it() {
         let members = BTreeMap::from([member(1, 1), member(2, 2), member(1002, 3)]);
-        let next = |node_id, incarnation| next_id(&members, &member(node_id, incarnation).1, NOW);
-        let new = |id| NextId::New { id, held: false };
+        let next = |raft_id, incarnation| next_id(&members, &member(raft_id, incarnation).1, NOW);
+        let new = |id| NextId::New { id, manual_promotion: false };
         assert_eq!(next(1, 9), new(1001));
         assert_eq!(next(2, 9), new(2002));
         assert_eq!(next(2, 3), NextId::Existing(1002));
@@ -286,12 +247,16 @@ mod tests {
 
     #[test]
     fn a_reserved_membership_goes_only_to_its_server() {
-        let held =
-            |incarnation| Member { node_id: 4, held: true, incarnation, ..Member::default() };
+        let added = |incarnation| Member {
+            node_id: NodeId(4),
+            manual_promotion: true,
+            incarnation,
+            ..Member::default()
+        };
         let next = |old: Member| next_id(&[(7004, old)].into(), &member(4, 9).1, NOW);
-        assert_eq!(next(held(None)), NextId::Reserved(7004));
-        assert_eq!(next(held(Some([9; 16]))), NextId::Existing(7004));
-        assert_eq!(next(held(Some([8; 16]))), NextId::New { id: 8004, held: true });
+        assert_eq!(next(added(None)), NextId::Reserved(7004));
+        assert_eq!(next(added(Some([9; 16]))), NextId::Existing(7004));
+        assert_eq!(next(added(Some([8; 16]))), NextId::New { id: 8004, manual_promotion: true });
     }
 
     #[test]

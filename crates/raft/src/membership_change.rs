@@ -1,21 +1,28 @@
 //! Carries out the membership changes that an administrator orders, and words the answers.
 
-use super::context::{Raft, node_id_of};
-use super::membership::CHANGE_TIME;
+use super::consensus::Raft;
+use super::raft_id::node_id_of;
 use super::type_config::TypeConfig;
 use openraft::ChangeMembers;
 use openraft::async_runtime::watch::WatchReceiver as _;
 use openraft::errors::{ClientWriteError, RaftError};
-use rustchat_wire::message::place;
+use rustchat_chat::ids::NodeId;
+use rustchat_wire::message::host_port;
 use rustchat_wire::raft::{Member, OrderAnswer};
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+/// Deadline of a change. The change may still be committed later.
+pub(super) const CHANGE_TIME: Duration = Duration::from_secs(5);
+/// A learner that lacks at most this many entries has caught up.
+pub(super) const MAX_LAG: u64 = 64;
 
 type ChangeError = RaftError<TypeConfig, ClientWriteError<TypeConfig>>;
 
-/// Adds a learner. It does not vote until an administrator promotes it (`held`).
+/// Adds a learner. It does not vote until an administrator promotes it (`manual_promotion`).
 pub(super) async fn add(raft: &Raft, id: u64, member: Member) -> OrderAnswer {
     let node_id = member.node_id;
-    let node = Member { raft_id: 0, incarnation: None, held: true, ..member };
+    let node = Member { raft_id: 0, incarnation: None, manual_promotion: true, ..member };
     let text = format!(
         "server {node_id} is a learner: start it with --rejoin, then run \
          `rustchat member promote {node_id}`"
@@ -26,7 +33,7 @@ pub(super) async fn add(raft: &Raft, id: u64, member: Member) -> OrderAnswer {
 /// The answer after a change of address.
 pub(super) fn address_text(member: &Member, is_unchanged: bool) -> String {
     let node_id = member.node_id;
-    let address = place(&member.host, member.peer);
+    let address = host_port(&member.host, member.peer);
     if is_unchanged {
         format!("server {node_id} is at {address}, as before: nothing was changed")
     } else {
@@ -52,7 +59,7 @@ pub(super) async fn promote(
     voters: BTreeSet<u64>,
     text: String,
 ) -> OrderAnswer {
-    let node = node.map(|node| Member { held: false, ..node.clone() });
+    let node = node.map(|node| Member { manual_promotion: false, ..node.clone() });
     let nodes = node.into_iter().map(|node| (id, node)).collect();
     let set = raft.change_membership(ChangeMembers::SetNodes(nodes), true);
     let set = committed(set, String::new()).await;
@@ -61,7 +68,7 @@ pub(super) async fn promote(
     }
     let change = raft.change_membership(ChangeMembers::ReplaceAllVoters(voters), false);
     match committed(change, text).await {
-        // The learner is no longer held, so this leader or the next one may still promote it.
+        // The learner no longer waits for an administrator, so a leader may still promote it.
         OrderAnswer::NotNow(why) => OrderAnswer::Unknown(why),
         answer => answer,
     }
@@ -70,7 +77,7 @@ pub(super) async fn promote(
 /// Removes the members with these Raft IDs.
 pub(super) async fn remove(
     raft: &Raft,
-    node_id: u32,
+    node_id: NodeId,
     ids: Vec<u64>,
     voters: BTreeSet<u64>,
 ) -> OrderAnswer {

@@ -1,13 +1,13 @@
 //! Sends openraft's requests to the other servers over the mesh.
 
-use super::context::{NodeContext, node_id_of};
+use super::context::NodeContext;
 use super::events::{EventBuilder, refusal_cause, refusal_text};
 use super::peers::CallError;
 use super::pipeline::{AppendResults, pipeline};
+use super::raft_id::node_id_of;
 use super::snapshot_transfer;
 use super::state_machine::{Snapshot, SnapshotData};
 use super::type_config::{self, RaftVote, TypeConfig, plain_id, plain_vote};
-use super::types::{Cause, EventKind};
 use bytes::Bytes;
 use futures::Stream;
 use openraft::OptionalSend;
@@ -20,7 +20,9 @@ use openraft::raft::{
     AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, TransferLeaderError,
     TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
 };
+use rustchat_chat::ids::NodeId;
 use rustchat_wire::WireError;
+use rustchat_wire::code::{Cause, EventKind};
 use rustchat_wire::peer::MessageKind;
 use rustchat_wire::raft::{
     Append, AppendAnswer, AskVote, Member, Transfer, TransferAnswer, VoteAnswer,
@@ -65,7 +67,7 @@ impl RaftNetworkFactory<TypeConfig> for Network {
 pub(super) struct Peer {
     ctx: Arc<NodeContext>,
     target: u64,
-    node_id: u32,
+    node_id: NodeId,
     /// The kind of its append messages: `Append` or `Heartbeat`.
     kind: MessageKind,
 }
@@ -78,7 +80,9 @@ impl Peer {
         payload: Bytes,
         deadline: Duration,
     ) -> Result<Bytes, RPCError<TypeConfig>> {
-        let Some(mesh) = self.ctx.mesh() else { return Err(unreachable("not connected")) };
+        let Some(mesh) = self.ctx.consensus.mesh() else {
+            return Err(unreachable("not connected"));
+        };
         // The server with this node ID may have another Raft ID by now.
         let same = mesh.peers().borrow().get(&self.node_id).map(|h| h.raft_id == self.target);
         if same != Some(true) {
@@ -92,7 +96,7 @@ impl Peer {
             CallError::Lost => RPCError::Network(NetworkError::new(&error)),
             CallError::Timeout => RPCError::Timeout(Timeout {
                 action,
-                id: self.ctx.raft_id(),
+                id: self.ctx.consensus.raft_id(),
                 target: self.target,
                 timeout: deadline,
             }),
@@ -135,11 +139,8 @@ impl Peer {
         option: &RPCOption,
     ) -> Result<VoteResponse<TypeConfig>, RPCError<TypeConfig>> {
         let pre = kind == MessageKind::PreVote;
-        let (asked, answered) = if pre {
-            (EventKind::PreVoteRequested, EventKind::PreVoteAnswered)
-        } else {
-            (EventKind::VoteRequested, EventKind::VoteAnswered)
-        };
+        let asked = if pre { EventKind::PreVoteRequested } else { EventKind::VoteRequested };
+        let answered = if pre { EventKind::PreVoteAnswered } else { EventKind::VoteAnswered };
         let ask = AskVote {
             vote: plain_vote(&request.vote),
             last: request.last_log_id.as_ref().map(plain_id),
@@ -147,26 +148,31 @@ impl Peer {
         };
         let events = &self.ctx.events;
         let term = ask.vote.term;
-        let _round = pre.then(|| self.ctx.pre_vote());
-        events.campaign(term, self.ctx.why_no_leader(), "no message from the leader in time");
+        let _round = pre.then(|| self.ctx.consensus.elections.pre_vote());
+        events.campaign(
+            term,
+            self.ctx.consensus.why_no_leader(),
+            "no message from the leader in time",
+        );
         if !pre {
             events.asks_for_votes(term);
-            self.ctx.note_vote(self.ctx.raft_id());
+            self.ctx.consensus.elections.record_vote(self.ctx.consensus.raft_id());
         }
-        events.note(EventBuilder::new(term, asked).peer(self.node_id));
+        events.record(EventBuilder::new(term, asked).peer(self.node_id));
         let begin = Instant::now();
         let answer = self.call(kind, RPCTypes::Vote, ask.encode(), option.hard_ttl()).await;
         let answer = answer.and_then(|bytes| VoteAnswer::decode(bytes).map_err(malformed));
-        let note = EventBuilder::new(term, answered).peer(self.node_id).took(Some(begin.elapsed()));
-        let (refusal, note) = match &answer {
+        let event =
+            EventBuilder::new(term, answered).peer(self.node_id).took(Some(begin.elapsed()));
+        let (refusal, event) = match &answer {
             Ok(answer) => {
                 let refusal = refusal_cause(&ask, answer);
-                (refusal, note.granted(answer.granted).text(refusal_text(refusal)))
+                (refusal, event.granted(answer.granted).text(refusal_text(refusal)))
             }
-            Err(error) => (Some(Cause::NotAnswered), note.text(error.to_string())),
+            Err(error) => (Some(Cause::NotAnswered), event.text(error.to_string())),
         };
-        events.note(note.cause(refusal));
-        if let Some(refusal) = refusal.filter(|_| pre) {
+        events.record(event.cause(refusal));
+        if pre && let Some(refusal) = refusal {
             events.refused(refusal);
         }
         let answer = answer?;
@@ -242,10 +248,10 @@ impl RaftNetworkV2<TypeConfig> for Peer {
         tokio::select! {
             sent = send => sent.map(SnapshotResponse::new).map_err(|why| {
                 // No warning while the server is down, because the transfer is retried constantly.
-                if self.ctx.live().contains(&self.target) {
-                    tracing::warn!(seat = self.node_id, %why, "sending a snapshot failed");
+                if self.ctx.consensus.live().contains(&self.target) {
+                    tracing::warn!(seat = self.node_id.0, %why, "sending a snapshot failed");
                 } else {
-                    tracing::debug!(seat = self.node_id, %why, "sending a snapshot failed");
+                    tracing::debug!(seat = self.node_id.0, %why, "sending a snapshot failed");
                 }
                 StreamingError::Unreachable(Unreachable::from_string(why))
             }),

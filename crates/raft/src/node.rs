@@ -1,28 +1,41 @@
 //! The handle to a Raft node, for the rest of the server.
 
+mod peer_messages;
+
 use super::batching::{self, Proposals};
-use super::context::{Leader, NodeContext};
+use super::config::RaftConfig;
+use super::consensus::Leader;
+use super::context::NodeContext;
+use super::errors::{ReadError, StartError, StopReason, SubmitError};
 use super::events::EventBuilder;
-use super::format::FormatItems;
+use super::format::{self, FormatItems};
 use super::founding::Founding;
 use super::inbound::Inbound;
-use super::log_size::LogSize;
-use super::membership::MembershipRequests;
+use super::machine::Machine;
+use super::membership_requests::MembershipRequests;
+use super::node_status::{NodeEvent, NodeStatus};
 use super::peers::{Handler, Mesh};
+use super::presence::PresenceInbox;
 use super::quorum_read::{self, QuorumReader};
+use super::raft_id::node_id_of;
+use super::requests::RequestInbox;
+use super::snapshot_source::SnapshotSource;
 use super::state_machine::{SnapshotData, StateMachine};
 use super::stop::StopSignal;
-use super::types::{EventKind, NodeEvent, StartError, StopReason};
-use super::{Machine, NodeStatus, RaftConfig, ReadError, SubmitError, TimingSummary};
+use super::timing::{Timing, TimingSummary};
 use super::{
-    compaction, conditions, data_check, format, handshake, leader_transfer, lifecycle, liveness,
-    membership, orders, status,
+    compaction, data_check, handshake, leader_transfer, lifecycle, liveness, membership, orders,
+    status,
 };
 use bytes::Bytes;
-use rustchat_store::Store;
-use rustchat_store::disk::DiskRoom;
+use rustchat_chat::ids::{LogIndex, NodeId};
+use rustchat_net::dns::Resolver;
+use rustchat_store::disk::DiskSpace;
+use rustchat_store::{Store, StoreError};
+use rustchat_wire::code::EventKind;
 use rustchat_wire::raft::{OrderAnswer, Ordered};
 use rustchat_wire::record::{Checkpoint, Row};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{Notify, watch};
@@ -40,6 +53,12 @@ pub(super) struct NodeInner {
     proposals: Proposals,
     reader: QuorumReader,
     admissions: MembershipRequests,
+    presence: PresenceInbox,
+    requests: RequestInbox,
+    /// How long entries take to become durable here.
+    syncs: Timing,
+    /// How long this leader's entries take from the queue until they are applied.
+    commits: Timing,
     status: watch::Receiver<NodeStatus>,
     beats: watch::Receiver<u64>,
     tasks: TaskTracker,
@@ -51,6 +70,7 @@ struct NodeParts {
     machine: StateMachine,
     founding: Founding,
     formats: FormatItems,
+    resolver: Resolver,
     handler: Arc<dyn Handler>,
     contacted: Arc<Notify>,
     mesh: Mesh,
@@ -81,45 +101,75 @@ impl Node {
         let formats = FormatItems::new(machine.as_ref(), config.format);
         let founding = Founding::new(machine.as_ref(), formats.clone());
         let machine = StateMachine::new(machine, Arc::clone(&store), stop.clone());
-        let log_size = LogSize::new(config.snapshot_log_bytes, store.log_bytes(), store.bounds());
-        let ctx = NodeContext::new(config, store, stop, machine.applied(), Arc::new(log_size));
-        let ctx = Arc::new(ctx);
+        let resolver = Resolver::new(config.dir.as_ref().map(|dir| dir.join("addresses")));
+        let ctx = Arc::new(NodeContext::new(config, store, stop, machine.applied()));
         let token = token.child_token();
         let term = ctx.store.vote().map_or(0, |vote| vote.term);
-        ctx.events.note(EventBuilder::new(term, EventKind::Started).text("the server starts"));
+        ctx.events.record(EventBuilder::new(term, EventKind::Started).text("the server starts"));
 
         let (proposals, queue) = batching::queue();
-        let (reader, rounds) = quorum_read::reader(Arc::clone(&ctx));
-        let (admissions, upkeep) = membership::membership_task(Arc::clone(&ctx));
+        let (reader, read_rounds) = quorum_read::reader(Arc::clone(&ctx.consensus));
+        let (admissions, membership_task) = membership::membership_task(Arc::clone(&ctx));
+        let presence = PresenceInbox::default();
+        let requests = RequestInbox::default();
         let contacted = Arc::new(Notify::new());
-        let handler: Arc<dyn Handler> = Arc::new(Inbound::new(
-            Arc::clone(&ctx),
-            proposals.clone(),
-            reader.clone(),
-            admissions.clone(),
-            Arc::clone(&contacted),
-        ));
+        let handler: Arc<dyn Handler> = Arc::new(Inbound {
+            ctx: Arc::clone(&ctx),
+            proposals: proposals.clone(),
+            reader: reader.clone(),
+            admissions: admissions.clone(),
+            presence: presence.clone(),
+            requests: requests.clone(),
+            receiver: Default::default(),
+            peer_waiting: Arc::clone(&contacted),
+        });
         let mesh_token = token.child_token();
-        let mesh = lifecycle::connect(&ctx, &handler, mesh_token.clone())?;
-        let (say, status) = watch::channel(status::current(&ctx));
-        let (beat, beats) = watch::channel(0);
-        let tasks = TaskTracker::new();
-        let inner = NodeInner { ctx, proposals, reader, admissions, status, beats, tasks, token };
-        let node = Self { inner: Arc::new(inner) };
-        let inner = &node.inner;
-        inner.spawn(batching::run(Arc::clone(&inner.ctx), queue));
-        inner.spawn(rounds.run());
-        inner.spawn(upkeep.run());
-        inner.spawn(status::run(Arc::clone(&inner.ctx), say));
-        inner.spawn(liveness::run(Arc::clone(&inner.ctx), beat));
-        inner.spawn(compaction::run(Arc::clone(&inner.ctx)));
-        inner.spawn(conditions::transfer_when_full(Arc::clone(&inner.ctx)));
-        inner.spawn(lifecycle::watch_raft(Arc::clone(&inner.ctx)));
-        inner.spawn(lifecycle::watch_store(Arc::clone(&inner.ctx)));
-        let parts = NodeParts { machine, founding, formats, handler, contacted, mesh, mesh_token };
-        inner.tasks.spawn(Arc::clone(inner).run_to_end(parts));
+        let mesh = lifecycle::connect(&ctx, resolver.clone(), &handler, mesh_token.clone())?;
+        let (status_sender, status) = watch::channel(status::current(&ctx));
+        let (beat_sender, beats) = watch::channel(0);
+        let inner = Arc::new(NodeInner {
+            ctx,
+            proposals,
+            reader,
+            admissions,
+            presence,
+            requests,
+            syncs: Timing::new("rustchat_storage_fsync_duration_seconds"),
+            commits: Timing::new("rustchat_raft_commit_duration_seconds"),
+            status,
+            beats,
+            tasks: TaskTracker::new(),
+            token,
+        });
+        let NodeContext { consensus, store, stop, conditions, log_size, .. } = &*inner.ctx;
+        inner.spawn(batching::run(
+            queue,
+            Arc::clone(consensus),
+            Arc::clone(conditions),
+            inner.commits.clone(),
+            stop.clone(),
+        ));
+        inner.spawn(read_rounds.run());
+        inner.spawn(membership_task.run());
+        inner.spawn(status::run(Arc::clone(&inner.ctx), status_sender));
+        inner.spawn(liveness::run(Arc::clone(consensus), beat_sender));
+        inner.spawn(compaction::run(Arc::clone(consensus), Arc::clone(log_size)));
+        inner.spawn(leader_transfer::transfer_when_full(Arc::clone(&inner.ctx)));
+        inner.spawn(lifecycle::watch_raft(Arc::clone(consensus), stop.clone()));
+        inner.spawn(lifecycle::watch_store(Arc::clone(store), stop.clone()));
+        let parts = NodeParts {
+            machine,
+            founding,
+            formats,
+            resolver,
+            handler,
+            contacted,
+            mesh,
+            mesh_token,
+        };
+        inner.tasks.spawn(Arc::clone(&inner).run_to_end(parts));
         inner.tasks.close();
-        Ok(node)
+        Ok(Self { inner })
     }
 
     /// Submits an item with `messages` messages (at least 1) for the log, without confirmation. The
@@ -132,7 +182,7 @@ impl Node {
         if self.inner.ctx.stop.reason().is_some() {
             return Err(SubmitError::Stopped);
         }
-        if self.inner.ctx.leader() == Leader::None {
+        if self.inner.ctx.consensus.leader() == Leader::None {
             return Err(SubmitError::NoLeader);
         }
         self.inner.proposals.submit(item, messages)
@@ -142,14 +192,14 @@ impl Node {
     /// log with this one.
     #[must_use]
     pub fn now_ms(&self) -> u64 {
-        self.inner.ctx.conditions.time(&self.inner.ctx).now_ms()
+        self.inner.ctx.conditions.time().now_ms()
     }
 
     /// What may be written to the log: new messages only while a majority of the servers has enough
     /// disk space.
     #[must_use]
-    pub fn room(&self) -> DiskRoom {
-        self.inner.ctx.conditions.room()
+    pub fn disk_space(&self) -> DiskSpace {
+        self.inner.ctx.conditions.disk_space()
     }
 
     /// Does a quorum read (ReadIndex): returns the log index that a reader must see, once this node
@@ -157,20 +207,20 @@ impl Node {
     ///
     /// # Errors
     /// No majority answered in time, or the node has stopped.
-    pub async fn read_barrier(&self) -> Result<u64, ReadError> {
+    pub async fn read_barrier(&self) -> Result<LogIndex, ReadError> {
         self.inner.reader.barrier().await
     }
 
     /// Waits until this node has applied `index`; false if that takes longer than `deadline`.
-    pub async fn wait_applied(&self, index: u64, deadline: Duration) -> bool {
-        let applied = self.inner.ctx.applied.wait(index);
+    pub async fn wait_applied(&self, index: LogIndex, deadline: Duration) -> bool {
+        let applied = self.inner.ctx.consensus.applied.wait(index);
         tokio::time::timeout(deadline, applied).await.unwrap_or(false)
     }
 
     /// A consistent copy of the current state, and its position; entries are still applied
     /// meanwhile. `None` before the node runs and after it has stopped.
     pub async fn state(&self) -> Option<(Checkpoint, Vec<Row>)> {
-        let snapshot = self.inner.ctx.raft()?.get_snapshot().await.ok()??;
+        let snapshot = self.inner.ctx.consensus.raft()?.get_snapshot().await.ok()??;
         match snapshot.snapshot {
             SnapshotData::Received(checkpoint, rows) => Some((checkpoint, rows)),
             SnapshotData::Local(machine) => {
@@ -183,16 +233,16 @@ impl Node {
     /// Whether all members are connected and know a higher format, so that the state is soon raised
     /// to it.
     pub fn format_rises_soon(&self) -> bool {
-        format::upcoming(&self.inner.ctx).is_some()
+        format::upcoming(&self.inner.ctx.consensus).is_some()
     }
 
     /// Waits for at most `limit` while the format is about to be raised.
     pub async fn wait_for_format(&self, limit: Duration) {
-        let ctx = &self.inner.ctx;
+        let applied = &self.inner.ctx.consensus.applied;
         let raised = async {
             loop {
-                let next = ctx.applied.last().map_or(0, |id| id.index + 1);
-                if !self.format_rises_soon() || !ctx.applied.wait(next).await {
+                let next = applied.next_index();
+                if !self.format_rises_soon() || !applied.wait(next).await {
                     return;
                 }
             }
@@ -201,12 +251,47 @@ impl Node {
     }
 
     /// Purges the log up to an applied entry soon, because it has text that must not be kept.
-    pub fn discard_log(&self, upto: u64) {
+    pub fn discard_log(&self, upto: LogIndex) {
         self.inner.ctx.log_size.discard(upto);
     }
 
+    /// Keeps the entries after `index` from being purged, until the next call. `None` lifts the
+    /// limit.
+    pub fn keep_log_after(&self, index: Option<LogIndex>) {
+        self.inner.ctx.log_size.keep_after(index);
+    }
+
+    /// Later calls have no effect. Until the first one, the node sends no snapshot of a sharded
+    /// history.
+    pub fn set_snapshot_source(&self, source: Box<dyn SnapshotSource>) {
+        drop(self.inner.ctx.snapshot_source.set(source));
+    }
+
+    /// Transfers leadership to a voter that has history which this node cannot send. Unlike an
+    /// order, this needs no committed entry of this term: committing one may need the member that
+    /// waits for the snapshot.
+    pub async fn yield_to(&self, node_id: NodeId) {
+        let ctx = &self.inner.ctx;
+        let to = ctx.consensus.live().into_iter().find(|id| node_id_of(*id) == node_id);
+        if let Some((raft, to)) = ctx.consensus.raft().zip(to) {
+            leader_transfer::transfer_to(ctx, raft, to).await;
+        }
+    }
+
+    /// This node's Raft ID. It changes when the node is admitted with a new data directory.
+    #[must_use]
+    pub fn raft_id(&self) -> u64 {
+        self.inner.ctx.consensus.raft_id()
+    }
+
+    /// Raft IDs of this node and of the connected servers.
+    #[must_use]
+    pub fn live(&self) -> BTreeSet<u64> {
+        self.inner.ctx.consensus.live()
+    }
+
     /// Stops the node, because a write to its store has failed.
-    pub fn stop_for_store(&self, error: rustchat_store::StoreError) {
+    pub fn stop_for_store(&self, error: StoreError) {
         drop(self.inner.ctx.stop.stop_for_store(error));
     }
 
@@ -220,13 +305,13 @@ impl Node {
     /// it on demand, not with every change of the status.
     #[must_use]
     pub fn syncs(&self) -> TimingSummary {
-        self.inner.ctx.syncs.summary()
+        self.inner.syncs.summary()
     }
 
     /// How long this leader's entries took until they were applied; see [`Node::syncs`].
     #[must_use]
     pub fn commits(&self) -> TimingSummary {
-        self.inner.ctx.commits.summary()
+        self.inner.commits.summary()
     }
 
     /// A number that rises about every `limits::LIVENESS_INTERVAL`, with or without a leader, for
@@ -250,15 +335,15 @@ impl Node {
 
     /// Records an administrator's action, or a change in a disk's condition, in the events and the
     /// log.
-    pub fn note(&self, kind: EventKind, well: bool, text: impl Into<String>) {
+    pub fn record_event(&self, kind: EventKind, succeeded: bool, text: impl Into<String>) {
         let term = self.status().borrow().term;
-        self.inner.ctx.events.note(EventBuilder::new(term, kind).granted(well).text(text));
+        self.inner.ctx.events.record(EventBuilder::new(term, kind).granted(succeeded).text(text));
     }
 
     /// Whether `nodes.conf` names the cluster's ID.
     #[must_use]
     pub fn knows_cluster_id(&self) -> bool {
-        self.inner.ctx.config.cluster.is_some()
+        self.inner.ctx.config().cluster.is_some()
     }
 
     /// Carries out an administrator's order, here or on the responsible server. Takes up to 20 s.
@@ -318,22 +403,22 @@ impl NodeInner {
         }
         if let Some(reason) = stop.reason() {
             let term = self.ctx.store.vote().map_or(0, |vote| vote.term);
-            let note = EventBuilder::new(term, EventKind::Stopping).text(reason.to_string());
-            self.ctx.events.note(note);
+            let event = EventBuilder::new(term, EventKind::Stopping).text(reason.to_string());
+            self.ctx.events.record(event);
         }
         if matches!(stop.reason(), Some(StopReason::Unavailable(_))) {
             self.token.run_until_cancelled(leader_transfer::transfer_leadership(&self.ctx)).await;
         }
         stop.end();
-        if let Some(raft) = self.ctx.raft() {
+        if let Some(raft) = self.ctx.consensus.raft() {
             // An error means that it has ended already.
             drop(raft.shutdown().await);
         }
         self.token.cancel();
-        if let Some(mesh) = self.ctx.mesh() {
+        if let Some(mesh) = self.ctx.consensus.mesh() {
             mesh.ended().await;
         }
-        self.ctx.set_mesh(None);
+        self.ctx.consensus.set_mesh(None);
         self.ctx.events.written().await;
         // openraft does not wait for its last write, but the store may be reopened after this.
         write_finished.await;
@@ -341,47 +426,72 @@ impl NodeInner {
 
     /// Runs until the node is stopped. Returns earlier only if the node cannot start.
     async fn run(&self, parts: NodeParts) {
-        let NodeParts { machine, founding, formats, handler, contacted, mesh, mesh_token } = parts;
+        let NodeParts {
+            machine,
+            founding,
+            formats,
+            resolver,
+            handler,
+            contacted,
+            mesh,
+            mesh_token,
+        } = parts;
         let ctx = &self.ctx;
-        self.spawn(lifecycle::watch_refusals(Arc::clone(ctx), mesh.clone()));
-        let belongs = if ctx.config.rejoin {
-            self.rejoin(&handler, mesh, mesh_token).await
-        } else if ctx.config.doubted {
-            data_check::wait(ctx).await.map_err(|e| drop(ctx.stop.stop_for_store(e)))
-        } else {
-            lifecycle::join_cluster(ctx, &contacted)
+        let NodeContext { consensus, store, stop, events, peer_checks, .. } = &**ctx;
+        self.spawn(lifecycle::watch_refusals(mesh.clone(), stop.clone()));
+        let belongs = if ctx.config().rejoin {
+            self.rejoin(resolver, &handler, mesh, mesh_token).await
+        } else if ctx.config().doubted {
+            data_check::wait(consensus, &**store, stop)
                 .await
-                .map_err(|e| drop(ctx.stop.stop_for_store(e)))
+                .map_err(|e| drop(stop.stop_for_store(e)))
+        } else {
+            lifecycle::join_cluster(consensus, &**store, &contacted)
+                .await
+                .map_err(|e| drop(stop.stop_for_store(e)))
         };
         if belongs.is_err() {
             return;
         }
-        if let Err(error) = lifecycle::start_raft(ctx, machine).await {
-            ctx.stop.stop(StopReason::Raft(error));
+        if let Err(error) = lifecycle::start_raft(ctx, machine, self.syncs.clone()).await {
+            stop.stop(StopReason::Raft(error));
             return;
         }
         self.spawn(handshake::review(Arc::clone(ctx)));
-        self.spawn(lifecycle::campaign(Arc::clone(ctx)));
-        self.spawn(founding.run(Arc::clone(ctx), self.proposals.clone()));
-        self.spawn(format::raise(Arc::clone(ctx), formats, self.proposals.clone()));
+        self.spawn(lifecycle::campaign(Arc::clone(consensus), Arc::clone(events)));
+        self.spawn(founding.run(
+            Arc::clone(consensus),
+            Arc::clone(store),
+            stop.clone(),
+            self.proposals.clone(),
+        ));
+        self.spawn(format::raise(
+            Arc::clone(consensus),
+            Arc::clone(peer_checks),
+            formats,
+            self.proposals.clone(),
+        ));
         std::future::pending::<()>().await;
     }
 
     /// Gets a Raft ID, then reconnects under it. After a failure, the stop signal has the reason.
     async fn rejoin(
         &self,
+        resolver: Resolver,
         handler: &Arc<dyn Handler>,
         mesh: Mesh,
         mesh_token: CancellationToken,
     ) -> Result<(), ()> {
         let ctx = &self.ctx;
-        lifecycle::request_admission(ctx).await.map_err(|e| drop(ctx.stop.stop_for_store(e)))?;
+        lifecycle::request_admission(&ctx.consensus, &*ctx.store)
+            .await
+            .map_err(|e| drop(ctx.stop.stop_for_store(e)))?;
         mesh_token.cancel();
-        ctx.set_mesh(None);
+        ctx.consensus.set_mesh(None);
         mesh.ended().await;
-        let mesh = lifecycle::connect(ctx, handler, self.token.child_token())
+        let mesh = lifecycle::connect(ctx, resolver, handler, self.token.child_token())
             .map_err(|e| ctx.stop.stop(StopReason::Raft(e.to_string())))?;
-        self.spawn(lifecycle::watch_refusals(Arc::clone(ctx), mesh));
+        self.spawn(lifecycle::watch_refusals(mesh, ctx.stop.clone()));
         Ok(())
     }
 }

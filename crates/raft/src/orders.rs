@@ -2,16 +2,20 @@
 //! reports success only once it is committed. Changes of the membership run in the task of
 //! [`super::membership`], one at a time.
 
-use super::context::{Leader, NodeContext, Raft, node_id_of};
+use super::consensus::{Leader, Raft};
+use super::context::NodeContext;
 use super::events::EventBuilder;
-use super::membership::{CHANGE_TIME, MAX_LAG, MembershipRequests, generation};
-use super::types::EventKind;
-use super::{leader_transfer, membership_change};
+use super::leader_transfer;
+use super::membership_change::{self, CHANGE_TIME, MAX_LAG};
+use super::membership_requests::MembershipRequests;
+use super::raft_id::{first_raft_id, node_id_of};
 use openraft::async_runtime::watch::WatchReceiver as _;
+use rustchat_chat::ids::{LogIndex, NodeId};
 use rustchat_chat::limits;
 use rustchat_os::clock::now_ms;
-use rustchat_store::disk::DiskRoom;
-use rustchat_wire::message::place;
+use rustchat_store::disk::DiskSpace;
+use rustchat_wire::code::EventKind;
+use rustchat_wire::message::host_port;
 use rustchat_wire::peer::MessageKind;
 use rustchat_wire::raft::{Member, Order, OrderAnswer, Ordered};
 use std::collections::{BTreeMap, BTreeSet};
@@ -33,15 +37,15 @@ pub(super) async fn route(
     ordered: Ordered,
 ) -> OrderAnswer {
     if let Order::Drain(node_id, on) = ordered.order {
-        return if node_id == ctx.config.node_id {
+        return if node_id == ctx.config().node_id {
             drain(ctx, on, ordered.dry_run).await
         } else {
             ask(ctx, node_id, &ordered).await
         };
     }
-    let mut at = ctx.config.node_id;
+    let mut at = ctx.config().node_id;
     for _ in 0..MAX_REDIRECTS {
-        let answer = if at == ctx.config.node_id {
+        let answer = if at == ctx.config().node_id {
             admissions.order(ordered.clone()).await
         } else {
             ask(ctx, at, &ordered).await
@@ -54,9 +58,9 @@ pub(super) async fn route(
     OrderAnswer::NotNow("the leader keeps changing: try again".into())
 }
 
-async fn ask(ctx: &NodeContext, node_id: u32, ordered: &Ordered) -> OrderAnswer {
+async fn ask(ctx: &NodeContext, node_id: NodeId, ordered: &Ordered) -> OrderAnswer {
     use super::peers::CallError as E;
-    let Some(mesh) = ctx.mesh() else {
+    let Some(mesh) = ctx.consensus.mesh() else {
         return OrderAnswer::NotNow("this server is not running yet".into());
     };
     let unknown = || OrderAnswer::Unknown(format!("server {node_id} did not answer in time"));
@@ -72,7 +76,7 @@ async fn ask(ctx: &NodeContext, node_id: u32, ordered: &Ordered) -> OrderAnswer 
 /// Drains this node, or ends the drain. A drained node accepts no clients and does not lead. The
 /// server's sessions see it in the status.
 pub(super) async fn drain(ctx: &NodeContext, on: bool, dry_run: bool) -> OrderAnswer {
-    let node_id = ctx.config.node_id;
+    let node_id = ctx.config().node_id;
     let view = match MembershipView::of(ctx) {
         Some(view) => view,
         None => return OrderAnswer::NotNow("this server has not started yet".into()),
@@ -92,11 +96,11 @@ pub(super) async fn drain(ctx: &NodeContext, on: bool, dry_run: bool) -> OrderAn
     if dry_run {
         return OrderAnswer::Done(format!("server {node_id} would be {what}"));
     }
-    let is_changed = ctx.set_draining(on);
+    let is_changed = ctx.consensus.elections.set_draining(on);
     if is_changed {
         let term = ctx.store.vote().map_or(0, |vote| vote.term);
         let text = format!("this server is {what}");
-        ctx.events.note(EventBuilder::new(term, EventKind::Drain).granted(on).text(text));
+        ctx.events.record(EventBuilder::new(term, EventKind::Drain).granted(on).text(text));
     }
     if on {
         leader_transfer::transfer_leadership(ctx).await;
@@ -118,7 +122,7 @@ pub(super) async fn execute(ctx: &NodeContext, ordered: Ordered) -> OrderAnswer 
         }
         Leader::None => return OrderAnswer::NotNow("there is no leader".into()),
     }
-    let (Some(raft), Some(view)) = (ctx.raft(), MembershipView::of(ctx)) else {
+    let (Some(raft), Some(view)) = (ctx.consensus.raft(), MembershipView::of(ctx)) else {
         return OrderAnswer::NotNow("this server has not started yet".into());
     };
     let dry = |text: String| OrderAnswer::Done(format!("dry run, nothing was changed: {text}"));
@@ -156,8 +160,8 @@ pub(super) async fn execute(ctx: &NodeContext, ordered: Ordered) -> OrderAnswer 
                 match transferred(ctx, raft, None).await {
                     Ok((node_id, _)) => OrderAnswer::Leader(node_id),
                     // Leadership came back, so the order starts again.
-                    Err(_) if matches!(ctx.leader(), Leader::ThisNode) => {
-                        OrderAnswer::Leader(ctx.config.node_id)
+                    Err(_) if matches!(ctx.consensus.leader(), Leader::ThisNode) => {
+                        OrderAnswer::Leader(ctx.config().node_id)
                     }
                     Err(answer) => answer,
                 }
@@ -179,7 +183,7 @@ pub(super) async fn execute(ctx: &NodeContext, ordered: Ordered) -> OrderAnswer 
 async fn settled_leader(ctx: &NodeContext) -> Leader {
     let until = Instant::now() + NEW_LEADER_WAIT;
     loop {
-        match ctx.leader() {
+        match ctx.consensus.leader() {
             Leader::Electing if Instant::now() < until => tokio::time::sleep(POLL_INTERVAL).await,
             leader => return leader,
         }
@@ -199,7 +203,7 @@ async fn transferred(
     ctx: &NodeContext,
     raft: &Raft,
     to: Option<u64>,
-) -> Result<(u32, u64), OrderAnswer> {
+) -> Result<(NodeId, u64), OrderAnswer> {
     let before = raft.metrics().borrow_watched().current_term;
     let given = match to {
         Some(to) => leader_transfer::transfer_to(ctx, raft, to).await,
@@ -213,7 +217,7 @@ async fn transferred(
             let leader = {
                 let metrics = raft.metrics();
                 let metrics = metrics.borrow_watched();
-                metrics.current_leader.filter(|_| metrics.current_term > before)
+                if metrics.current_term > before { metrics.current_leader } else { None }
             };
             match leader {
                 Some(id) => return (id, raft.metrics().borrow_watched().current_term),
@@ -222,7 +226,7 @@ async fn transferred(
         }
     });
     match waited.await {
-        Ok((id, term)) if to.is_none_or(|to| to == id) && id != ctx.raft_id() => {
+        Ok((id, term)) if to.is_none_or(|to| to == id) && id != ctx.consensus.raft_id() => {
             Ok((node_id_of(id), term))
         }
         Ok((id, term)) => {
@@ -240,30 +244,32 @@ struct MembershipView {
     voters: BTreeSet<u64>,
     members: BTreeMap<u64, Member>,
     live: BTreeSet<u64>,
-    last: u64,
-    matched: BTreeMap<u64, u64>,
+    last: LogIndex,
+    matched: BTreeMap<u64, LogIndex>,
     /// Members whose disks are nearly full.
     full: BTreeSet<u64>,
 }
 
 impl MembershipView {
     fn of(ctx: &NodeContext) -> Option<Self> {
-        let metrics = ctx.metrics()?;
+        let metrics = ctx.consensus.metrics()?;
         let membership = &metrics.membership_config;
         let matched = metrics.replication.iter().flatten();
-        let full = |id: &u64| ctx.conditions.room_of(node_id_of(*id)) != DiskRoom::Enough;
+        let full = |id: &u64| ctx.conditions.disk_space_of(node_id_of(*id)) != DiskSpace::Enough;
         Some(Self {
             full: membership.nodes().map(|(id, _)| *id).filter(full).collect(),
-            own: ctx.raft_id(),
+            own: ctx.consensus.raft_id(),
             voters: membership.voter_ids().collect(),
             members: membership.nodes().map(|(id, node)| (*id, node.clone())).collect(),
-            live: ctx.live(),
-            last: metrics.last_log_index.unwrap_or_default(),
-            matched: matched.filter_map(|(id, at)| Some((*id, at.as_ref()?.index))).collect(),
+            live: ctx.consensus.live(),
+            last: LogIndex(metrics.last_log_index.unwrap_or_default()),
+            matched: matched
+                .filter_map(|(id, at)| Some((*id, LogIndex(at.as_ref()?.index))))
+                .collect(),
         })
     }
 
-    fn raft_ids_of(&self, node_id: u32) -> Vec<u64> {
+    fn raft_ids_of(&self, node_id: NodeId) -> Vec<u64> {
         self.members.keys().copied().filter(|id| node_id_of(*id) == node_id).collect()
     }
 
@@ -278,23 +284,23 @@ impl MembershipView {
     /// The Raft ID for a new member.
     fn may_add(&self, member: &Member) -> Result<u64, String> {
         let node_id = member.node_id;
-        if node_id == 0 || node_id > 999 {
+        if !(1..=999).contains(&node_id.0) {
             return Err(format!("{node_id} is not a node ID: choose one from 1 to 999"));
         }
         if let Some(old) = self.members.values().rfind(|other| other.node_id == node_id) {
             return Err(format!(
                 "server {node_id} already exists, at {}; if it has moved, or another machine \
                  takes its place, run `rustchat member address {node_id} {}`",
-                place(&old.host, old.peer),
+                host_port(&old.host, old.peer),
                 member.host
             ));
         }
-        let node_ids: BTreeSet<u32> = self.members.keys().map(|id| node_id_of(*id)).collect();
+        let node_ids: BTreeSet<NodeId> = self.members.keys().map(|id| node_id_of(*id)).collect();
         if node_ids.len() >= limits::NODES {
             return Err(format!("a cluster has at most {} members", limits::NODES));
         }
         self.is_free(member)?;
-        Ok(u64::from(node_id) + 1000 * generation(&self.members, now_ms()))
+        Ok(first_raft_id(node_id, &self.members, now_ms()))
     }
 
     /// Checks that no other member has this address.
@@ -315,10 +321,11 @@ impl MembershipView {
         let node_id = to.node_id;
         let moved = |id: &u64| {
             let old = self.members.get(id)?;
-            let host = to.host.clone();
-            let peer = to.peer;
-            let client = to.client;
-            Some((*id, Member { host, peer, client, ..old.clone() }))
+
+            Some((
+                *id,
+                Member { host: to.host.clone(), peer: to.peer, client: to.client, ..old.clone() },
+            ))
         };
         let moved: BTreeMap<u64, Member> =
             self.raft_ids_of(node_id).iter().filter_map(moved).collect();
@@ -329,7 +336,7 @@ impl MembershipView {
         Ok(moved)
     }
 
-    fn may_promote(&self, node_id: u32) -> Result<(u64, BTreeSet<u64>), String> {
+    fn may_promote(&self, node_id: NodeId) -> Result<(u64, BTreeSet<u64>), String> {
         let id = self.raft_ids_of(node_id).into_iter().max();
         let id = id.ok_or_else(|| format!("there is no server {node_id}; add it first"))?;
         if self.voters.contains(&id) {
@@ -344,9 +351,9 @@ impl MembershipView {
             ));
         }
         match self.matched.get(&id) {
-            Some(at) if at + MAX_LAG >= self.last => {}
+            Some(at) if *at + MAX_LAG >= self.last => {}
             at => {
-                let lag = self.last - at.copied().unwrap_or_default().min(self.last);
+                let lag = self.last.since(at.copied().unwrap_or_default());
                 return Err(format!(
                     "server {node_id} lacks {lag} entries; wait until it has them"
                 ));
@@ -356,7 +363,7 @@ impl MembershipView {
         Ok((id, others.chain([id]).collect()))
     }
 
-    fn may_remove(&self, node_id: u32) -> Result<(Vec<u64>, BTreeSet<u64>), String> {
+    fn may_remove(&self, node_id: NodeId) -> Result<(Vec<u64>, BTreeSet<u64>), String> {
         let ids = self.raft_ids_of(node_id);
         if ids.is_empty() {
             return Err(format!("there is no server {node_id}"));
@@ -376,7 +383,7 @@ impl MembershipView {
         Ok((ids, left))
     }
 
-    fn may_lead(&self, node_id: Option<u32>) -> Result<Option<u64>, String> {
+    fn may_lead(&self, node_id: Option<NodeId>) -> Result<Option<u64>, String> {
         let Some(node_id) = node_id else {
             let others = self.voters.iter().any(|id| *id != self.own && self.live.contains(id));
             let none = || "no other voter is up that could lead".to_owned();
@@ -417,8 +424,8 @@ mod tests {
             voters: [1, 2, 3].into(),
             members: [1, 2, 3, 4].map(|id| (id, member(id))).into(),
             live: live.iter().copied().collect(),
-            last: 1000,
-            matched: [(2, 1000), (3, 990), (4, 500)].into(),
+            last: LogIndex(1000),
+            matched: [(2, LogIndex(1000)), (3, LogIndex(990)), (4, LogIndex(500))].into(),
             full: BTreeSet::new(),
         }
     }
@@ -426,28 +433,30 @@ mod tests {
     #[test]
     fn a_member_is_removed_only_if_a_majority_remains() {
         let left = |live: &[u64], node_id| view(live).may_remove(node_id).map(|(_, left)| left);
-        assert_eq!(left(&[1, 2, 3], 3), Ok([1, 2].into()));
-        assert_eq!(left(&[1, 2], 3), Ok([1, 2].into()), "the dead one may go");
-        assert!(left(&[1, 2], 2).unwrap_err().contains("1 of 2 voters are up"));
-        assert!(left(&[1, 2, 3], 9).is_err());
-        assert_eq!(left(&[1, 2], 4), Ok([1, 2, 3].into()), "a learner may always go");
+        assert_eq!(left(&[1, 2, 3], NodeId(3)), Ok([1, 2].into()));
+        assert_eq!(left(&[1, 2], NodeId(3)), Ok([1, 2].into()), "the dead one may go");
+        assert!(left(&[1, 2], NodeId(2)).unwrap_err().contains("1 of 2 voters are up"));
+        assert!(left(&[1, 2, 3], NodeId(9)).is_err());
+        assert_eq!(left(&[1, 2], NodeId(4)), Ok([1, 2, 3].into()), "a learner may always go");
         let alone = MembershipView { voters: [1].into(), ..view(&[1]) };
-        assert!(alone.may_remove(1).unwrap_err().contains("only voter"));
+        assert!(alone.may_remove(NodeId(1)).unwrap_err().contains("only voter"));
     }
 
     #[test]
     fn a_learner_is_promoted_only_if_connected_and_caught_up() {
-        let down = view(&[1, 2, 3]).may_promote(4).unwrap_err();
+        let down = view(&[1, 2, 3]).may_promote(NodeId(4)).unwrap_err();
         assert!(
             down.contains("not connected at h4") && down.contains("member address 4"),
             "{down}"
         );
-        assert!(view(&[1, 2, 3, 4]).may_promote(4).unwrap_err().contains("lacks 500 entries"));
-        assert!(view(&[1, 2, 3, 4]).may_promote(3).unwrap_err().contains("already"));
-        assert!(view(&[1, 2, 3, 4]).may_promote(5).unwrap_err().contains("add it first"));
+        assert!(
+            view(&[1, 2, 3, 4]).may_promote(NodeId(4)).unwrap_err().contains("lacks 500 entries")
+        );
+        assert!(view(&[1, 2, 3, 4]).may_promote(NodeId(3)).unwrap_err().contains("already"));
+        assert!(view(&[1, 2, 3, 4]).may_promote(NodeId(5)).unwrap_err().contains("add it first"));
         let mut ready = view(&[1, 2, 3, 4]);
-        ready.matched.insert(4, 990);
-        assert_eq!(ready.may_promote(4), Ok((4, [1, 2, 3, 4].into())));
+        ready.matched.insert(4, LogIndex(990));
+        assert_eq!(ready.may_promote(NodeId(4)), Ok((4, [1, 2, 3, 4].into())));
     }
 
     #[test]
@@ -456,11 +465,11 @@ mod tests {
             let host = host.to_owned();
             view(&[1]).may_add(&Member { node_id, host, peer: 7201, ..Member::default() })
         };
-        let id = new(5, "h5").unwrap();
-        assert!(node_id_of(id) == 5 && id > 1_000_000, "{id}");
-        assert!(new(4, "h5").unwrap_err().contains("`rustchat member address 4 h5`"));
-        assert!(new(5, "h2").unwrap_err().contains("server 2 has that address"));
-        assert!(new(0, "h5").is_err() && new(1000, "h5").is_err());
+        let id = new(NodeId(5), "h5").unwrap();
+        assert!(node_id_of(id) == NodeId(5) && id > 1_000_000, "{id}");
+        assert!(new(NodeId(4), "h5").unwrap_err().contains("`rustchat member address 4 h5`"));
+        assert!(new(NodeId(5), "h2").unwrap_err().contains("server 2 has that address"));
+        assert!(new(NodeId(0), "h5").is_err() && new(NodeId(1000), "h5").is_err());
     }
 
     #[test]
@@ -469,22 +478,22 @@ mod tests {
             let host = host.to_owned();
             view(&[1]).may_move(&Member { node_id, host, peer: 7201, ..Member::default() })
         };
-        let moved = to(3, "h9").unwrap();
+        let moved = to(NodeId(3), "h9").unwrap();
         assert_eq!(moved.keys().copied().collect::<Vec<_>>(), [3]);
         assert_eq!((moved[&3].host.as_str(), moved[&3].client), ("h9", 0));
-        assert!(to(3, "h3").is_ok(), "where it is already");
-        assert!(to(3, "h2").unwrap_err().contains("server 2 has that address"));
-        assert!(to(5, "h5").unwrap_err().contains("there is no server 5"));
+        assert!(to(NodeId(3), "h3").is_ok(), "where it is already");
+        assert!(to(NodeId(3), "h2").unwrap_err().contains("server 2 has that address"));
+        assert!(to(NodeId(5), "h5").unwrap_err().contains("there is no server 5"));
     }
 
     #[test]
     fn leadership_goes_to_a_voter_that_is_up() {
-        assert_eq!(view(&[1, 2]).may_lead(Some(2)), Ok(Some(2)));
+        assert_eq!(view(&[1, 2]).may_lead(Some(NodeId(2))), Ok(Some(2)));
         for (live, node_id) in [(&[1, 2][..], 3), (&[1, 2, 4], 4), (&[1, 2], 1), (&[1, 2], 7)] {
-            assert!(view(live).may_lead(Some(node_id)).is_err(), "{node_id}");
+            assert!(view(live).may_lead(Some(NodeId(node_id))).is_err(), "{node_id}");
         }
         let full = MembershipView { full: [2].into(), ..view(&[1, 2]) };
-        assert!(full.may_lead(Some(2)).unwrap_err().contains("nearly full"));
+        assert!(full.may_lead(Some(NodeId(2))).unwrap_err().contains("nearly full"));
         assert_eq!(view(&[1, 2]).may_lead(None), Ok(None));
         assert!(view(&[1]).may_lead(None).is_err());
     }

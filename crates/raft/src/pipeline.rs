@@ -37,7 +37,9 @@ where
     let answers = requests.map(move |request| {
         let repeated = Arc::<AtomicBool>::default();
         let before = before.replace(Arc::clone(&repeated));
-        if let Some(before) = before.filter(|_| request.entries.is_empty()) {
+        if request.entries.is_empty()
+            && let Some(before) = before
+        {
             before.store(true, Ordering::Relaxed);
         }
         let prev = request.prev_log_id;
@@ -102,17 +104,18 @@ mod tests {
     use super::*;
     use crate::type_config;
     use futures::{FutureExt as _, stream};
+    use rustchat_chat::ids::LogIndex;
     use rustchat_wire::raft::{Entry, Payload};
     use rustchat_wire::record::{LogId, Vote};
     use std::sync::atomic::AtomicUsize;
 
     fn id(index: u64) -> RaftLogId {
-        type_config::log_id(LogId { term: 1, index })
+        type_config::log_id(LogId { term: 1, index: LogIndex(index) })
     }
 
     /// A request with the entries after `prev` up to `last`; without entries if both are equal.
     fn request(prev: u64, last: u64) -> AppendEntriesRequest<TypeConfig> {
-        let id_of = |index| LogId { term: 1, index };
+        let id_of = |index| LogId { term: 1, index: LogIndex(index) };
         let entry = |index| type_config::entry(Entry { id: id_of(index), payload: Payload::Blank });
         AppendEntriesRequest {
             vote: type_config::vote(Vote { term: 1, node: 1, committed: true }),

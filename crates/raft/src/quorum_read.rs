@@ -1,8 +1,9 @@
 //! Quorum reads (ReadIndex). Concurrent callers share one round.
 
-use super::ReadError;
-use super::context::{Leader, NodeContext};
+use super::consensus::{Consensus, Leader};
+use super::errors::ReadError;
 use openraft::ReadPolicy;
+use rustchat_chat::ids::LogIndex;
 use rustchat_chat::limits;
 use rustchat_wire::peer::MessageKind;
 use rustchat_wire::raft;
@@ -18,7 +19,7 @@ const RETRY_INTERVAL: Duration = Duration::from_millis(30);
 /// Requests quorum reads; cheap to clone.
 #[derive(Clone)]
 pub(super) struct QuorumReader {
-    ctx: Arc<NodeContext>,
+    consensus: Arc<Consensus>,
     waiting: mpsc::Sender<ReadRequest>,
 }
 
@@ -26,18 +27,21 @@ struct ReadRequest {
     /// A follower's request, answered only while this node leads.
     only_leading: bool,
     until: Instant,
-    reply_tx: oneshot::Sender<Option<u64>>,
+    reply_tx: oneshot::Sender<Option<LogIndex>>,
 }
 
 /// Runs the rounds that answer a [`QuorumReader`].
 pub(super) struct ReadRounds {
-    ctx: Arc<NodeContext>,
+    consensus: Arc<Consensus>,
     waiting: mpsc::Receiver<ReadRequest>,
 }
 
-pub(super) fn reader(ctx: Arc<NodeContext>) -> (QuorumReader, ReadRounds) {
+pub(super) fn reader(consensus: Arc<Consensus>) -> (QuorumReader, ReadRounds) {
     let (send, waiting) = mpsc::channel(limits::READS_WAITING);
-    (QuorumReader { ctx: Arc::clone(&ctx), waiting: send }, ReadRounds { ctx, waiting })
+    (
+        QuorumReader { consensus: Arc::clone(&consensus), waiting: send },
+        ReadRounds { consensus, waiting },
+    )
 }
 
 impl QuorumReader {
@@ -45,10 +49,10 @@ impl QuorumReader {
     ///
     /// # Errors
     /// No majority answered in time, or the node has stopped.
-    pub(super) async fn barrier(&self) -> Result<u64, ReadError> {
+    pub(super) async fn barrier(&self) -> Result<LogIndex, ReadError> {
         let until = Instant::now() + limits::READ_TIME;
         let index = self.ask(false, until).await?.ok_or(ReadError::NoQuorum)?;
-        match tokio::time::timeout_at(until.into(), self.ctx.applied.wait(index)).await {
+        match tokio::time::timeout_at(until.into(), self.consensus.applied.wait(index)).await {
             Ok(true) => Ok(index),
             Ok(false) => Err(ReadError::Stopped),
             Err(_) => Err(ReadError::NoQuorum),
@@ -56,11 +60,11 @@ impl QuorumReader {
     }
 
     /// Answers a follower: the read index, if this node leads and a majority confirms it.
-    pub(super) async fn index_if_leading(&self) -> Option<u64> {
+    pub(super) async fn index_if_leading(&self) -> Option<LogIndex> {
         self.ask(true, Instant::now() + ROUND_TIMEOUT).await.ok().flatten()
     }
 
-    async fn ask(&self, only_leading: bool, until: Instant) -> Result<Option<u64>, ReadError> {
+    async fn ask(&self, only_leading: bool, until: Instant) -> Result<Option<LogIndex>, ReadError> {
         let (reply_tx, reply_rx) = oneshot::channel();
         let asked = self.waiting.send(ReadRequest { only_leading, until, reply_tx });
         match tokio::time::timeout_at(until.into(), asked).await {
@@ -87,7 +91,7 @@ impl ReadRounds {
             while let Ok(next) = self.waiting.try_recv() {
                 waiting.push(next);
             }
-            let leading = matches!(self.ctx.leader(), Leader::ThisNode | Leader::Electing);
+            let leading = matches!(self.consensus.leader(), Leader::ThisNode | Leader::Electing);
             let index = tokio::time::timeout(ROUND_TIMEOUT, self.round()).await.ok().flatten();
             let now = Instant::now();
             for one in std::mem::take(&mut waiting) {
@@ -103,14 +107,14 @@ impl ReadRounds {
         }
     }
 
-    async fn round(&self) -> Option<u64> {
-        match self.ctx.leader() {
+    async fn round(&self) -> Option<LogIndex> {
+        match self.consensus.leader() {
             Leader::ThisNode | Leader::Electing => {
-                let read = self.ctx.raft()?.get_read_log_id(ReadPolicy::ReadIndex).await;
-                read.ok().map(|(id, _)| id.index())
+                let read = self.consensus.raft()?.get_read_log_id(ReadPolicy::ReadIndex).await;
+                read.ok().map(|(id, _)| LogIndex(id.index()))
             }
             Leader::Other(node_id) => {
-                let mesh = self.ctx.mesh()?;
+                let mesh = self.consensus.mesh()?;
                 let ask = raft::encode_read_index();
                 let answer =
                     mesh.call(node_id, MessageKind::ReadIndex, ask, ROUND_TIMEOUT).await.ok()?;

@@ -2,6 +2,7 @@
 //! loss of a majority, when the log is kept and continued, or after a restore from a backup, when
 //! there is no log.
 
+use super::type_config::index_after;
 use bytes::Bytes;
 use rustchat_store::format::undecodable_entry;
 use rustchat_store::{Identity, Store, StoreError};
@@ -81,8 +82,8 @@ pub async fn recover(
     if !old.members.iter().any(|member| member.raft_id == identity.raft_id) {
         return Err(refused("this server is not a member of the cluster"));
     }
-    let committed = store.committed().max(checkpoint.applied).map_or(0, |id| id.index + 1);
-    let uncommitted = (last.index + 1).saturating_sub(committed);
+    let committed = index_after(store.committed().max(checkpoint.applied));
+    let uncommitted = (last.index + 1).since(committed);
     let term = store.vote().map_or(0, |vote| vote.term).max(last.term) + 1;
     let id = |offset| LogId { term, index: last.index + offset };
     let payload = Payload::Membership(sole_voter(old, &identity)).encode();
@@ -97,9 +98,9 @@ pub async fn recover(
 async fn stored_membership(store: &dyn Store) -> Result<Membership, StoreError> {
     let LogBounds { purged, last } = store.bounds();
     let checkpoint = store.checkpoint();
-    let next = |id: Option<LogId>| id.map_or(0, |id| id.index + 1);
-    let unapplied = next(purged.max(checkpoint.applied).min(last));
-    membership(store.read(unapplied, next(last)).await?.iter(), &checkpoint)
+
+    let unapplied = index_after(purged.max(checkpoint.applied).min(last));
+    membership(store.read(unapplied, index_after(last)).await?.iter(), &checkpoint)
 }
 
 /// The last entry that a stopped node knows to be committed. The stored position lags after a
@@ -131,9 +132,9 @@ pub async fn append_alone(store: &dyn Store, item: Bytes, at_ms: u64) -> Result<
 /// matches theirs. So two servers that were both made the only voter by mistake refuse each other.
 fn sole_voter(old: Membership, own: &Identity) -> Membership {
     let members = old.members.into_iter().map(|member| {
-        let own_place = member.raft_id == own.raft_id;
+        let is_own = member.raft_id == own.raft_id;
         Member {
-            incarnation: Some(if own_place { own.incarnation } else { UNUSED_INCARNATION }),
+            incarnation: Some(if is_own { own.incarnation } else { UNUSED_INCARNATION }),
             ..member
         }
     });
@@ -155,7 +156,8 @@ pub async fn finish_restore(
     store: &dyn Store,
     identity: Identity,
     own: Member,
-    (applied, hash): (LogId, [u8; 32]),
+    applied: LogId,
+    hash: [u8; 32],
     state: Vec<Row>,
 ) -> Result<(), StoreError> {
     let configs = vec![vec![own.raft_id]];

@@ -1,14 +1,11 @@
 //! Lets the application provide the history for a snapshot, because the leader's store may have
 //! other parts of it than the receiver needs.
 
-use super::context::node_id_of;
-use super::leader_transfer;
-use super::node::Node;
 use async_trait::async_trait;
-use rustchat_chat::ids::ConversationId;
+use rustchat_chat::ids::{ConversationId, LogIndex};
 use rustchat_chat::limits;
 use rustchat_store::{HistoryPin, Store, StoreError};
-use rustchat_wire::peer::export::ExportPlace;
+use rustchat_wire::peer::export::ExportKey;
 use rustchat_wire::record::{Checkpoint, Row};
 use std::sync::Arc;
 
@@ -37,7 +34,7 @@ pub struct OutgoingSnapshot {
 /// How far the receiver of a snapshot has applied the log.
 #[derive(Clone, Copy, Debug)]
 pub struct ReceiverPosition {
-    pub applied: u64,
+    pub applied: LogIndex,
     /// Whether its hash there equals this node's. `None` if it has applied nothing, or if this node
     /// has skipped that entry with a snapshot.
     pub has_same_hash: Option<bool>,
@@ -45,25 +42,23 @@ pub struct ReceiverPosition {
 
 impl ReceiverPosition {
     /// The end of the receiver's history.
-    pub const fn end(self) -> ExportPlace {
-        (self.applied, ConversationId(u64::MAX))
+    pub const fn end(self) -> ExportKey {
+        ExportKey { index: self.applied, conversation: ConversationId(u64::MAX) }
     }
 
     /// The same, if its history is known to equal this node's.
-    pub fn verified_end(self) -> Option<ExportPlace> {
+    pub fn verified_end(self) -> Option<ExportKey> {
         (self.has_same_hash == Some(true)).then_some(self.end())
     }
 }
 
-/// History up to a checkpoint, in the order of [`Store::export`].
+/// History up to a checkpoint, in the order of [`rustchat_store::SnapshotStore::export`].
 #[async_trait]
 pub trait HistoryPages: Send {
-    /// Called first. Returns the place after which the pages begin; `None` if they replace all of
+    /// Called first. Returns the key after which the pages begin; `None` if they replace all of
     /// the receiver's history.
-    async fn start(
-        &mut self,
-        receiver: ReceiverPosition,
-    ) -> Result<Option<ExportPlace>, SourceError>;
+    async fn start(&mut self, receiver: ReceiverPosition)
+    -> Result<Option<ExportKey>, SourceError>;
 
     /// The next page; `None` after the last.
     async fn next(&mut self) -> Result<Option<Vec<Row>>, SourceError>;
@@ -72,13 +67,13 @@ pub trait HistoryPages: Send {
 /// All history of one store.
 pub(super) struct StoredHistory {
     store: Arc<dyn Store>,
-    after: Option<ExportPlace>,
-    upto: u64,
+    after: Option<ExportKey>,
+    upto: LogIndex,
     _pin: HistoryPin,
 }
 
 impl StoredHistory {
-    pub(super) fn new(store: Arc<dyn Store>, pin: HistoryPin, upto: u64) -> Self {
+    pub(super) fn new(store: Arc<dyn Store>, pin: HistoryPin, upto: LogIndex) -> Self {
         Self { store, after: None, upto, _pin: pin }
     }
 }
@@ -88,34 +83,15 @@ impl HistoryPages for StoredHistory {
     async fn start(
         &mut self,
         receiver: ReceiverPosition,
-    ) -> Result<Option<ExportPlace>, SourceError> {
+    ) -> Result<Option<ExportKey>, SourceError> {
         self.after = receiver.verified_end();
         Ok(self.after)
     }
 
     async fn next(&mut self) -> Result<Option<Vec<Row>>, SourceError> {
         let page = self.store.export(self.after, self.upto, limits::SNAPSHOT_PAGE).await?;
-        let Some((rows, last)) = page else { return Ok(None) };
-        self.after = Some(last);
-        Ok(Some(rows))
-    }
-}
-
-impl Node {
-    /// Later calls have no effect. Until the first one, the node sends no snapshot of a sharded
-    /// history.
-    pub fn set_snapshot_source(&self, source: Box<dyn SnapshotSource>) {
-        drop(self.inner.ctx.snapshot_source.set(source));
-    }
-
-    /// Transfers leadership to a voter that has history which this node cannot send. Unlike an
-    /// order, this needs no committed entry of this term: committing one may need the member that
-    /// waits for the snapshot.
-    pub async fn yield_to(&self, node_id: u32) {
-        let ctx = &self.inner.ctx;
-        let to = ctx.live().into_iter().find(|id| node_id_of(*id) == node_id);
-        if let Some((raft, to)) = ctx.raft().zip(to) {
-            leader_transfer::transfer_to(ctx, raft, to).await;
-        }
+        let Some(page) = page else { return Ok(None) };
+        self.after = Some(page.last);
+        Ok(Some(page.rows))
     }
 }

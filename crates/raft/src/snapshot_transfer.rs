@@ -2,8 +2,9 @@
 //! history, only above the follower's position if the hashes there agree, then the rest of the
 //! state.
 
-use super::context::{NodeContext, node_id_of};
+use super::context::NodeContext;
 use super::peers::Mesh;
+use super::raft_id::node_id_of;
 use super::snapshot_source::{
     HistoryPages, OutgoingSnapshot, ReceiverPosition, SourceError, StoredHistory,
 };
@@ -11,10 +12,11 @@ use super::state_machine::{Snapshot, SnapshotData, stored_membership};
 use super::stop::StopSignal;
 use super::type_config::{self, RaftVote, plain_vote};
 use bytes::Bytes;
+use rustchat_chat::ids::{LogIndex, NodeId};
 use rustchat_chat::limits;
 use rustchat_store::{Store, StoreError};
 use rustchat_wire::peer::MessageKind;
-use rustchat_wire::raft::{Membership, SnapshotDone, SnapshotOffer, SnapshotRows, SnapshotWanted};
+use rustchat_wire::raft::{Membership, SnapshotAccept, SnapshotDone, SnapshotOffer, SnapshotRows};
 use rustchat_wire::record::{Checkpoint, Row, Table};
 use std::sync::Arc;
 use std::time::Duration;
@@ -34,7 +36,7 @@ pub(super) async fn send(
     vote: RaftVote,
     data: SnapshotData,
 ) -> Result<RaftVote, String> {
-    let mesh = ctx.mesh().ok_or("not connected")?;
+    let mesh = ctx.consensus.mesh().ok_or("not connected")?;
     let node_id = node_id_of(target);
     if mesh.peers().borrow().get(&node_id).map(|hello| hello.raft_id) != Some(target) {
         return Err("not connected".into());
@@ -50,11 +52,16 @@ pub(super) async fn send(
     let OutgoingSnapshot { checkpoint, state, history } = opened.map_err(on_error)?;
     let offer = offer(&checkpoint, &vote)?;
     let kind = MessageKind::SnapshotOffer;
-    let wanted = call(&mesh, node_id, kind, offer.encode(), PAGE_TIME).await?;
-    let wanted = SnapshotWanted::decode(wanted).map_err(|e| e.to_string())?;
+    let accept = call(&mesh, node_id, kind, offer.encode(), PAGE_TIME).await?;
+    let accept = SnapshotAccept::decode(accept).map_err(|e| e.to_string())?;
     let mut pages =
-        SnapshotPages::new(&*ctx.store, &wanted, history, state).await.map_err(on_error)?;
-    tracing::info!(seat = node_id, upto = offer.last.index, all = pages.all, "sending a snapshot");
+        SnapshotPages::new(&*ctx.store, &accept, history, state).await.map_err(on_error)?;
+    tracing::info!(
+        seat = node_id.0,
+        upto = offer.last.index.0,
+        all = pages.all,
+        "sending a snapshot"
+    );
     loop {
         let page = pages
             .next()
@@ -88,7 +95,7 @@ async fn of_own_store(
     if state.iter().any(|row| row.table == Table::Shards) {
         return Err(SourceError::NotNow("the server is still starting".into()));
     }
-    let upto = checkpoint.applied.map_or(0, |id| id.index);
+    let upto = checkpoint.applied.map_or(LogIndex::ZERO, |id| id.index);
     let history = Box::new(StoredHistory::new(Arc::clone(&ctx.store), pin, upto));
     Ok(OutgoingSnapshot { checkpoint, state, history })
 }
@@ -105,7 +112,7 @@ pub(super) fn offer(checkpoint: &Checkpoint, vote: &RaftVote) -> Result<Snapshot
 
 async fn call(
     mesh: &Mesh,
-    node_id: u32,
+    node_id: NodeId,
     kind: MessageKind,
     payload: Bytes,
     deadline: Duration,
@@ -126,27 +133,27 @@ pub(super) struct SnapshotPages {
 }
 
 impl SnapshotPages {
-    /// The pages of a snapshot for a receiver that answered `wanted`.
+    /// The pages of a snapshot for a receiver that answered `accept`.
     ///
     /// # Errors
     /// The history cannot be read.
     pub(super) async fn new(
         store: &dyn Store,
-        wanted: &SnapshotWanted,
+        accept: &SnapshotAccept,
         mut history: Box<dyn HistoryPages>,
         state: Vec<Row>,
     ) -> Result<Self, SourceError> {
-        let ours = match wanted.above {
+        let ours = match accept.above {
             Some(above) => store.hash_at(above).await?,
             None => None,
         };
         let receiver = ReceiverPosition {
-            applied: wanted.above.unwrap_or(0),
-            has_same_hash: ours.map(|ours| ours == wanted.hash),
+            applied: accept.above.unwrap_or_default(),
+            has_same_hash: ours.map(|ours| ours == accept.hash),
         };
         let after = history.start(receiver).await?;
         Ok(Self {
-            session: wanted.session,
+            session: accept.session,
             number: 0,
             all: after.is_none(),
             history: Some(history),
@@ -203,7 +210,7 @@ pub(super) struct SnapshotReceiver {
 
 struct IncomingSnapshot {
     session: u64,
-    from: u32,
+    from: NodeId,
     offer: SnapshotOffer,
     next: u64,
     state: Vec<Row>,
@@ -213,14 +220,14 @@ impl SnapshotReceiver {
     /// Handles a leader's offer: ends an older transfer, and answers with this node's position.
     pub(super) fn offered(
         &mut self,
-        from: u32,
+        from: NodeId,
         offer: SnapshotOffer,
         checkpoint: &Checkpoint,
-    ) -> SnapshotWanted {
+    ) -> SnapshotAccept {
         self.sessions += 1;
         let session = self.sessions;
         self.current = Some(IncomingSnapshot { session, from, offer, next: 0, state: Vec::new() });
-        SnapshotWanted {
+        SnapshotAccept {
             above: checkpoint.applied.map(|id| id.index),
             hash: checkpoint.hash,
             session,
@@ -237,7 +244,7 @@ impl SnapshotReceiver {
         &mut self,
         store: &dyn Store,
         stop: &StopSignal,
-        from: u32,
+        from: NodeId,
         page: SnapshotRows,
     ) -> Result<Option<(RaftVote, Snapshot)>, String> {
         let mut receiving = self.current.take().ok_or("no transfer is open")?;

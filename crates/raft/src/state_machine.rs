@@ -1,21 +1,22 @@
 //! openraft's state machine on top of a [`Machine`]: applies entries, and builds and installs
 //! snapshots.
 
+use super::machine::{Committed, Machine};
 use super::stop::StopSignal;
 use super::type_config::{
     self, RaftEntry, RaftLogId, RaftMembership, RaftSnapshotMeta, RaftStoredMembership, TypeConfig,
 };
-use super::{Committed, Machine};
 use futures::{Stream, TryStreamExt as _};
 use openraft::storage::{ApplyResponder, EntryResponder, RaftStateMachine};
 use openraft::{EntryPayload, OptionalSend, RaftSnapshotBuilder, alias};
-use rustchat_chat::ids::ClusterId;
+use parking_lot::Mutex as SyncMutex;
+use rustchat_chat::ids::{ClusterId, LogIndex};
 use rustchat_chat::limits;
 use rustchat_store::{Store, StoreError};
 use rustchat_wire::raft::{Batch, Membership};
 use rustchat_wire::record::{Checkpoint, LogId, Row};
 use std::io;
-use std::sync::{Arc, Mutex as StdMutex, PoisonError};
+use std::sync::Arc;
 use tokio::sync::{Mutex, MutexGuard, watch};
 
 /// Snapshot data as openraft passes it around.
@@ -32,7 +33,7 @@ pub(super) type Snapshot = alias::SnapshotOf<TypeConfig, SnapshotData>;
 #[derive(Debug)]
 pub(super) struct Applied {
     last: watch::Sender<Option<LogId>>,
-    facts: StdMutex<AppliedFacts>,
+    facts: SyncMutex<AppliedFacts>,
 }
 
 /// Facts that change only when entries are applied.
@@ -51,22 +52,26 @@ impl Applied {
         *self.last.borrow()
     }
 
+    pub(super) fn next_index(&self) -> LogIndex {
+        type_config::index_after(self.last())
+    }
+
     pub(super) fn facts(&self) -> AppliedFacts {
-        *self.facts.lock().unwrap_or_else(PoisonError::into_inner)
+        *self.facts.lock()
     }
 
     /// Waits until `index` is applied; false when the node is gone.
-    pub(super) async fn wait(&self, index: u64) -> bool {
+    pub(super) async fn wait(&self, index: LogIndex) -> bool {
         let mut last = self.last.subscribe();
         last.wait_for(|id| id.is_some_and(|id| id.index >= index)).await.is_ok()
     }
 
     fn set(&self, machine: &dyn Machine, stamped: Option<u64>) {
         {
-            let mut known = self.facts.lock().unwrap_or_else(PoisonError::into_inner);
-            known.identity = machine.identity();
-            known.format = machine.format();
-            known.time_ms = known.time_ms.max(machine.time_ms()).max(stamped.unwrap_or_default());
+            let mut facts = self.facts.lock();
+            facts.identity = machine.identity();
+            facts.format = machine.format();
+            facts.time_ms = facts.time_ms.max(machine.time_ms()).max(stamped.unwrap_or_default());
         }
         self.last.send_replace(machine.checkpoint().applied);
     }
@@ -82,14 +87,14 @@ pub(super) struct StateMachine {
 impl StateMachine {
     /// `store` holds the state of `machine`.
     pub(super) fn new(machine: Box<dyn Machine>, store: Arc<dyn Store>, stop: StopSignal) -> Self {
-        let known = AppliedFacts {
+        let facts = AppliedFacts {
             identity: machine.identity(),
             format: machine.format(),
             time_ms: machine.time_ms(),
         };
         let applied = Applied {
             last: watch::Sender::new(machine.checkpoint().applied),
-            facts: StdMutex::new(known),
+            facts: SyncMutex::new(facts),
         };
         Self { machine: Arc::new(Mutex::new(machine)), applied: Arc::new(applied), store, stop }
     }
@@ -175,7 +180,8 @@ impl ApplyBatch {
                 })?;
                 self.bytes += data.0.len();
                 self.at_ms = Some(batch.at_ms);
-                (committed.at_ms, committed.items) = (batch.at_ms, batch.items);
+                committed.at_ms = batch.at_ms;
+                committed.items = batch.items;
             }
             EntryPayload::Membership(m) => {
                 committed.membership = Some(type_config::plain_membership(m).encode());

@@ -1,15 +1,19 @@
 //! Keeps the node's status up to date, and records changes of the leader and of the membership as
 //! events.
 
-use super::context::{LEASE, NodeContext, node_id_of};
+use super::consensus::LEASE;
+use super::context::NodeContext;
 use super::events::EventBuilder;
 use super::leadership::{LeaderFacts, LeaderHistory};
-use super::types::{ElectionCounts, EventKind};
-use super::{NodeStatus, Role};
+use super::node_status::{ElectionCounts, NodeStatus, Role};
+use super::raft_id::node_id_of;
+use super::type_config::{TypeConfig, index_or_zero};
 use openraft::async_runtime::watch::WatchReceiver as _;
 use openraft::{Instant as _, RaftMetrics, ServerState};
+use rustchat_chat::ids::{LogIndex, NodeId};
 use rustchat_chat::limits;
 use rustchat_os::clock::now_ms;
+use rustchat_wire::code::EventKind;
 use rustchat_wire::message::ServerAddress;
 use rustchat_wire::raft::Member;
 use rustchat_wire::status::{MemberView, PeerView};
@@ -29,14 +33,14 @@ pub(super) async fn run(ctx: Arc<NodeContext>, status: watch::Sender<NodeStatus>
     let mut members = Vec::new();
     loop {
         let change = next_change(&ctx);
-        ctx.conditions.update_room(&ctx);
+        ctx.conditions.update_disk_space();
         let mut now = current(&ctx);
         follow(&ctx, &mut history, &mut now);
         if now.members != members {
-            note_members(&ctx, &members, &now);
+            record_members(&ctx, &members, &now);
             members.clone_from(&now.members);
         }
-        note_acknowledged(&ctx);
+        record_acknowledged(&ctx);
         status.send_if_modified(|old| {
             let changed = *old != now;
             *old = now;
@@ -49,8 +53,8 @@ pub(super) async fn run(ctx: Arc<NodeContext>, status: watch::Sender<NodeStatus>
 
 /// Completes once something that the status shows has changed since this call.
 fn next_change(ctx: &NodeContext) -> impl Future<Output = ()> {
-    let mut metrics = ctx.raft().map(|raft| raft.metrics());
-    let peers = ctx.mesh().map(|mesh| mesh.peers());
+    let mut metrics = ctx.consensus.raft().map(|raft| raft.metrics());
+    let peers = ctx.consensus.mesh().map(|mesh| mesh.peers());
     // openraft hands out clones of a receiver that nobody reads, so a clone starts with an unseen
     // value. Mark it as seen.
     if let Some(metrics) = &mut metrics {
@@ -60,7 +64,7 @@ fn next_change(ctx: &NodeContext) -> impl Future<Output = ()> {
         tokio::select! {
             Some(()) = async { metrics?.changed().await.ok() } => {}
             Some(()) = async { peers?.changed().await.ok() } => {}
-            () = ctx.status_changed.notified() => {}
+            () = ctx.consensus.elections.status_changed.notified() => {}
         }
     }
 }
@@ -69,28 +73,28 @@ fn next_change(ctx: &NodeContext) -> impl Future<Output = ()> {
 pub(super) fn current(ctx: &NodeContext) -> NodeStatus {
     let mut status = NodeStatus {
         // Until the cluster is founded, the servers of `nodes.conf` count as voters.
-        role: if ctx.config.rejoin { Role::Learner } else { Role::Follower },
+        role: if ctx.config().rejoin { Role::Learner } else { Role::Follower },
         vote: ctx.store.vote().filter(|v| v.term > 0).map(|v| node_id_of(v.node)),
         term: ctx.store.vote().map_or(0, |v| v.term),
         last: ctx.store.bounds().last,
-        applied: ctx.applied.last().map_or(0, |id| id.index),
-        raft_id: ctx.raft_id(),
+        applied: ctx.consensus.applied.last().map_or(LogIndex::ZERO, |id| id.index),
+        raft_id: ctx.consensus.raft_id(),
         stopped: ctx.stop.reason().map(|reason| reason.to_string()),
-        voters: u32::try_from(ctx.config.nodes.len()).unwrap_or_default(),
+        voters: u32::try_from(ctx.config().nodes.len()).unwrap_or_default(),
         ..NodeStatus::default()
     };
-    let live = ctx.live();
+    let live = ctx.consensus.live();
     status.live = u32::try_from(live.len()).unwrap_or_default();
     status.peers = peers(ctx, &live);
-    status.said = ctx.reported_addresses();
-    status.draining = ctx.draining();
+    status.announced_addresses = ctx.consensus.announced_addresses();
+    status.draining = ctx.consensus.elections.draining();
     status.log_bytes = ctx.log_size.since_snapshot();
-    status.room = ctx.conditions.room();
-    let time = ctx.conditions.time(ctx);
+    status.disk_space = ctx.conditions.disk_space();
+    let time = ctx.conditions.time();
     status.clock_off_s = time.off.map(|ms| ms / 1000);
-    let ahead = ctx.applied.facts().time_ms.saturating_sub(time.now_ms());
+    let ahead = ctx.consensus.applied.facts().time_ms.saturating_sub(time.now_ms());
     status.log_ahead_s = Some(ahead / 1000).filter(|s| *s > limits::CLOCK_JUMP.as_secs());
-    if let Some(metrics) = ctx.metrics() {
+    if let Some(metrics) = ctx.consensus.metrics() {
         running(ctx, &metrics, &mut status);
     }
     status
@@ -98,14 +102,14 @@ pub(super) fn current(ctx: &NodeContext) -> NodeStatus {
 
 /// The other servers, as the mesh sees them.
 fn peers(ctx: &NodeContext, live: &BTreeSet<u64>) -> Vec<PeerView> {
-    let mesh = ctx.mesh();
+    let mesh = ctx.consensus.mesh();
     let refusals = mesh.as_ref().map(|mesh| mesh.refusals().borrow().clone()).unwrap_or_default();
     let ms = |age: Duration| u64::try_from(age.as_millis()).unwrap_or(u64::MAX);
     let us = |time: Duration| u64::try_from(time.as_micros()).unwrap_or(u64::MAX);
-    let view = |node_id: u32| {
+    let view = |node_id: NodeId| {
         let health = mesh.as_ref().and_then(|mesh| mesh.health(node_id));
         PeerView {
-            seat: node_id,
+            seat: node_id.0,
             live: live.iter().any(|id| node_id_of(*id) == node_id),
             heard_ms: health.map(|health| ms(health.heard.elapsed())),
             round_trip_us: health.and_then(|health| health.round_trip).map(us),
@@ -114,28 +118,24 @@ fn peers(ctx: &NodeContext, live: &BTreeSet<u64>) -> Vec<PeerView> {
         }
     };
     // A server that is in nodes.conf only is listed only while it is connected.
-    let members = ctx.membership();
+    let members = ctx.consensus.membership();
     let member = |view: &PeerView| match &members {
         Some(members) if members.nodes().next().is_some() => {
-            view.live || members.nodes().any(|(id, _)| node_id_of(*id) == view.seat)
+            view.live || members.nodes().any(|(id, _)| node_id_of(*id) == view.node_id())
         }
         _ => true,
     };
-    let node_ids: BTreeSet<u32> = ctx.nodes().into_iter().map(|node| node.node_id).collect();
+    let node_ids: BTreeSet<NodeId> =
+        ctx.consensus.nodes().into_iter().map(|node| node.node_id).collect();
     node_ids
         .into_iter()
-        .filter(|node_id| *node_id != ctx.config.node_id)
+        .filter(|node_id| *node_id != ctx.config().node_id)
         .map(view)
         .filter(member)
         .collect()
 }
 
-fn running(
-    ctx: &NodeContext,
-    metrics: &RaftMetrics<super::type_config::TypeConfig>,
-    status: &mut NodeStatus,
-) {
-    let index = |id: &Option<super::type_config::RaftLogId>| id.map_or(0, |id| id.index);
+fn running(ctx: &NodeContext, metrics: &RaftMetrics<TypeConfig>, status: &mut NodeStatus) {
     // openraft's metrics are updated a moment after it has voted.
     let voted_since = status.term > metrics.current_term;
     status.term = status.term.max(metrics.current_term);
@@ -149,20 +149,20 @@ fn running(
             ServerState::Follower => Role::Follower,
             ServerState::Learner | ServerState::Shutdown => Role::Learner,
         };
-        let live = ctx.live();
+        let live = ctx.consensus.live();
         let heard = voters.iter().filter(|id| live.contains(id)).count();
         status.voters = u32::try_from(voters.len()).unwrap_or_default();
         status.live = u32::try_from(heard).unwrap_or_default();
     }
-    status.commit = index(&metrics.local_committed);
-    status.snapshot = index(&metrics.snapshot);
+    status.commit = index_or_zero(metrics.local_committed);
+    status.snapshot = index_or_zero(metrics.snapshot);
     status.members = members(metrics);
-    if status.role == Role::Follower && ctx.is_pre_candidate() {
+    if status.role == Role::Follower && ctx.consensus.elections.is_pre_candidate() {
         status.role = Role::PreCandidate;
     }
     for peer in &mut status.peers {
         let matched = metrics.replication.as_ref().and_then(|all| {
-            let newest = all.iter().rfind(|(id, _)| node_id_of(**id) == peer.seat)?;
+            let newest = all.iter().rfind(|(id, _)| node_id_of(**id) == peer.node_id())?;
             newest.1.map(|id| id.index)
         });
         peer.matched = matched;
@@ -177,28 +177,28 @@ fn running(
         status.quorum_ack_age_ms = age.map(ms);
         status.leads_with_quorum = age.is_some_and(|age| age < LEASE);
         // A leader without a majority does not count.
-        status.leader = Some(ctx.config.node_id).filter(|_| status.leads_with_quorum);
+        status.leader = status.leads_with_quorum.then_some(ctx.config().node_id);
     } else {
-        let silence = ctx.leader_silence();
+        let silence = ctx.consensus.elections.leader_silence();
         status.heartbeat_age_ms = silence.map(ms);
         let fresh = silence.is_some_and(|age| age < LEASE);
-        let other = metrics.current_leader.filter(|id| *id != ctx.raft_id());
-        status.leader = other.filter(|_| fresh && !voted_since).map(node_id_of);
+        let other = metrics.current_leader.filter(|id| *id != ctx.consensus.raft_id());
+        status.leader = if fresh && !voted_since { other.map(node_id_of) } else { None };
     }
 }
 
-fn members(metrics: &RaftMetrics<super::type_config::TypeConfig>) -> Vec<MemberView> {
+fn members(metrics: &RaftMetrics<TypeConfig>) -> Vec<MemberView> {
     let voters: BTreeSet<u64> = metrics.membership_config.voter_ids().collect();
     let view = |(id, node): (&u64, &Member)| MemberView {
         raft_id: *id,
         server: ServerAddress {
-            seat: node.node_id,
+            seat: node.node_id.0,
             host: node.host.clone(),
             client: node.client,
             peer: node.peer,
         },
         voter: voters.contains(id),
-        held: node.held,
+        held: node.manual_promotion,
     };
     metrics.membership_config.nodes().map(view).collect()
 }
@@ -208,58 +208,62 @@ fn follow(ctx: &NodeContext, history: &mut LeaderHistory, now: &mut NodeStatus) 
     let events = &ctx.events;
     let facts = LeaderFacts {
         now_ms: now_ms(),
-        silence: ctx.leader_silence(),
-        why: ctx.why_no_leader(),
+        silence: ctx.consensus.elections.leader_silence(),
+        why: ctx.consensus.why_no_leader(),
         campaigned: events.campaigned(now.term),
     };
-    if let Some(term) = ctx.transferred_term() {
-        history.note_transfer(term);
+    if let Some(term) = ctx.consensus.elections.transferred_term() {
+        history.record_transfer(term);
     }
-    let (notes, counts) = history.on_status(ctx.config.node_id, now, facts, Instant::now());
+    let (changes, counts) = history.on_status(ctx.config().node_id, now, facts, Instant::now());
     if let Some(node_id) = now.leader {
-        ctx.note_leader(node_id);
+        ctx.consensus.elections.record_leader(node_id);
     }
     if now.role == Role::Leader {
         // A single voter is elected without asking for votes.
         events.asks_for_votes(now.term);
     }
-    if notes.iter().any(EventBuilder::is_new_leader) {
+    if changes.iter().any(EventBuilder::is_new_leader) {
         events.end_campaign();
     }
-    for note in notes {
-        events.note(note);
+    for event in changes {
+        events.record(event);
     }
     let (started, refused) = events.counts();
     now.elections = ElectionCounts { started, refused, ..counts };
 }
 
 /// Records changes of the membership.
-fn note_members(ctx: &NodeContext, before: &[MemberView], now: &NodeStatus) {
+fn record_members(ctx: &NodeContext, before: &[MemberView], now: &NodeStatus) {
     let of = |members: &[MemberView], id| members.iter().find(|m| m.raft_id == id).cloned();
-    let note = |member: &MemberView, what: &str| {
-        let text = format!("server {} (Raft ID {}) {what}", member.server.seat, member.raft_id);
-        let note = EventBuilder::new(now.term, EventKind::Member).peer(member.server.seat);
-        ctx.events.note(note.text(text));
+    let record = |member: &MemberView, what: &str| {
+        let text =
+            format!("server {} (Raft ID {}) {what}", member.server.node_id(), member.raft_id);
+        let event = EventBuilder::new(now.term, EventKind::Member).peer(member.server.node_id());
+        ctx.events.record(event.text(text));
     };
     // Members that were known when this node started are not reported.
-    for member in now.members.iter().filter(|_| !before.is_empty()) {
+    if before.is_empty() {
+        return;
+    }
+    for member in &now.members {
         match of(before, member.raft_id) {
-            None if member.voter => note(member, "is a voter"),
-            None => note(member, "is a learner"),
-            Some(old) if !old.voter && member.voter => note(member, "was promoted: it votes"),
-            Some(old) if old.voter && !member.voter => note(member, "no longer votes"),
+            None if member.voter => record(member, "is a voter"),
+            None => record(member, "is a learner"),
+            Some(old) if !old.voter && member.voter => record(member, "was promoted: it votes"),
+            Some(old) if old.voter && !member.voter => record(member, "no longer votes"),
             Some(_) => {}
         }
     }
     for member in before.iter().filter(|member| of(&now.members, member.raft_id).is_none()) {
-        note(member, "is no longer a member");
+        record(member, "is no longer a member");
     }
 }
 
 /// On the leader, records which committed entries the other servers have acknowledged, to detect a
 /// server that comes back with fewer.
-fn note_acknowledged(ctx: &NodeContext) {
-    let Some(raft) = ctx.raft() else { return };
+fn record_acknowledged(ctx: &NodeContext) {
+    let Some(raft) = ctx.consensus.raft() else { return };
     let metrics = raft.metrics();
     let metrics = metrics.borrow_watched();
     let (Some(all), Some(commit)) = (&metrics.replication, metrics.cluster_committed) else {
@@ -267,7 +271,7 @@ fn note_acknowledged(ctx: &NodeContext) {
     };
     for (id, matched) in all {
         if let Some(matched) = matched {
-            ctx.note_acknowledged(*id, matched.index.min(commit.index));
+            ctx.peer_checks.record_acknowledged(*id, LogIndex(matched.index.min(commit.index)));
         }
     }
 }

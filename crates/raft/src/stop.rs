@@ -2,7 +2,7 @@
 //! leadership is transferred first: openraft cannot do that after it has seen an error, so errors
 //! are held back until then.
 
-use super::types::StopReason;
+use super::errors::StopReason;
 use rustchat_store::StoreError;
 use std::io;
 use std::sync::Arc;

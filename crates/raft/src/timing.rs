@@ -2,8 +2,9 @@
 //! the status, and every value for the metrics.
 
 use hdrhistogram::Histogram;
+use parking_lot::Mutex;
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 /// How many seconds of values are kept.
@@ -23,7 +24,7 @@ pub struct TimingSummary {
 /// Measures one kind of operation; cheap to clone.
 #[derive(Clone)]
 pub(super) struct Timing {
-    kept: Arc<Mutex<TimingData>>,
+    data: Arc<Mutex<TimingData>>,
     metric: metrics::Histogram,
 }
 
@@ -46,31 +47,31 @@ pub(super) struct Measurement {
 impl Timing {
     /// Every value is also recorded in the metrics histogram of this name, in seconds.
     pub(super) fn new(metric: &'static str) -> Self {
-        let kept = TimingData {
+        let data = TimingData {
             begin: Instant::now(),
             seconds: BTreeMap::new(),
             under_way: BTreeMap::new(),
             next: 0,
         };
-        Self { kept: Arc::new(Mutex::new(kept)), metric: metrics::histogram!(metric) }
+        Self { data: Arc::new(Mutex::new(data)), metric: metrics::histogram!(metric) }
     }
 
     pub(super) fn begin(&self) -> Measurement {
         let begin = Instant::now();
-        let mut kept = self.kept();
-        let number = kept.next;
-        kept.next += 1;
-        kept.under_way.insert(number, begin);
-        drop(kept);
+        let mut data = self.data.lock();
+        let number = data.next;
+        data.next += 1;
+        data.under_way.insert(number, begin);
+        drop(data);
         Measurement { timing: self.clone(), number, begin }
     }
 
     pub(super) fn summary(&self) -> TimingSummary {
         let now = Instant::now();
-        let mut kept = self.kept();
-        kept.forget(now);
+        let mut data = self.data.lock();
+        data.forget(now);
         let mut all: Option<Histogram<u32>> = None;
-        for second in kept.seconds.values() {
+        for second in data.seconds.values() {
             match &mut all {
                 None => all = Some(second.clone()),
                 // This cannot fail: both have the same bounds.
@@ -80,12 +81,8 @@ impl Timing {
         let p99 = all.filter(|all| !all.is_empty());
         TimingSummary {
             p99: p99.map(|all| Duration::from_micros(all.value_at_quantile(0.99))),
-            pending: kept.under_way.values().next().map(|at| now.duration_since(*at)),
+            pending: data.under_way.values().next().map(|at| now.duration_since(*at)),
         }
-    }
-
-    fn kept(&self) -> MutexGuard<'_, TimingData> {
-        self.kept.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -118,9 +115,9 @@ impl Drop for Measurement {
         let now = Instant::now();
         let took = now.duration_since(self.begin);
         self.timing.metric.record(took.as_secs_f64());
-        let mut kept = self.timing.kept();
-        kept.under_way.remove(&self.number);
-        kept.record(took, now);
+        let mut data = self.timing.data.lock();
+        data.under_way.remove(&self.number);
+        data.record(took, now);
     }
 }
 
@@ -137,9 +134,9 @@ mod tests {
         drop(running);
         let reading = timing.summary();
         assert!(reading.pending.is_none() && reading.p99.is_some(), "{reading:?}");
-        let mut kept = timing.kept();
+        let mut data = timing.data.lock();
         let later = Instant::now() + Duration::from_secs(WINDOW + 1);
-        kept.record(Duration::from_millis(3), later);
-        assert_eq!(kept.seconds.len(), 1, "the old second is forgotten");
+        data.record(Duration::from_millis(3), later);
+        assert_eq!(data.seconds.len(), 1, "the old second is forgotten");
     }
 }

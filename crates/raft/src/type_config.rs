@@ -1,14 +1,19 @@
 //! openraft's type configuration, and conversions between its types and the plain records of
 //! `wire`.
 
+use super::timing::Measurement;
 use bytes::Bytes;
 use openraft::alias;
 use openraft::impls::leader_id_std;
+use openraft::raft::responder::Responder;
 use openraft::vote::RaftLeaderId;
+use rustchat_chat::ids::LogIndex;
 use rustchat_wire::raft::{Entry, Member, Membership, Payload};
 use rustchat_wire::record::{LogId, Vote};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
+use std::marker::PhantomData;
+use tokio::sync::OwnedSemaphorePermit;
 
 /// An encoded batch: the application data of a log entry.
 #[derive(Clone, PartialEq, Eq)]
@@ -41,7 +46,7 @@ impl openraft::RaftTypeConfig for TypeConfig {
     type Payload = openraft::EntryPayload<LogData, u64, Member>;
     type Entry = openraft::Entry<<Self::LeaderId as RaftLeaderId>::Committed, Self::Payload>;
     type Responder<T>
-        = super::batching::ProposalResponder<T>
+        = ProposalResponder<T>
     where
         T: Send + 'static;
     type Batch<T>
@@ -52,6 +57,24 @@ impl openraft::RaftTypeConfig for TypeConfig {
     type ErrorSource = openraft::impls::BoxedErrorSource;
 }
 
+/// Discards the result, because submitters watch what is applied. It is dropped when the entry is
+/// applied or has failed, which releases the in-flight permit and records the commit time.
+pub(super) struct ProposalResponder<T> {
+    _permit: OwnedSemaphorePermit,
+    _running: Measurement,
+    result: PhantomData<fn(T)>,
+}
+
+impl<T> ProposalResponder<T> {
+    pub(super) fn new(permit: OwnedSemaphorePermit, running: Measurement) -> Self {
+        Self { _permit: permit, _running: running, result: PhantomData }
+    }
+}
+
+impl<T: Send + 'static> Responder<TypeConfig, T> for ProposalResponder<T> {
+    fn on_complete(self, _: T) {}
+}
+
 pub(super) type RaftLogId = alias::LogIdOf<TypeConfig>;
 pub(super) type RaftVote = alias::VoteOf<TypeConfig>;
 pub(super) type RaftEntry = alias::EntryOf<TypeConfig>;
@@ -60,11 +83,20 @@ pub(super) type RaftStoredMembership = alias::StoredMembershipOf<TypeConfig>;
 pub(super) type RaftSnapshotMeta = alias::SnapshotMetaOf<TypeConfig>;
 
 pub(super) fn log_id(id: LogId) -> RaftLogId {
-    RaftLogId::new_term_index(id.term, id.index)
+    RaftLogId::new_term_index(id.term, id.index.0)
 }
 
 pub(super) fn plain_id(id: &RaftLogId) -> LogId {
-    LogId { term: id.leader_id.term, index: id.index }
+    LogId { term: id.leader_id.term, index: LogIndex(id.index) }
+}
+
+pub(super) fn index_or_zero(id: Option<RaftLogId>) -> LogIndex {
+    LogIndex(id.map_or(0, |id| id.index))
+}
+
+/// The index of the entry that follows `id`. The log begins at 0.
+pub(super) fn index_after(id: Option<LogId>) -> LogIndex {
+    id.map_or(LogIndex::ZERO, |id| id.index + 1)
 }
 
 pub(super) fn vote(vote: Vote) -> RaftVote {

@@ -1,5 +1,6 @@
 //! Records of the audit trail, as servers store them and send them to operators.
 
+use rustchat_chat::ids::NodeId;
 use rustchat_wire::code::EventKind;
 use rustchat_wire::status::Event;
 use serde::{Deserialize, Serialize};
@@ -44,11 +45,11 @@ pub struct Record {
 
 impl Record {
     /// The record as an event of the server with this node ID.
-    pub fn event(&self, node_id: u32) -> Event {
+    pub fn event(&self, node_id: NodeId) -> Event {
         Event {
             id: self.id,
             at_ms: self.at_ms,
-            seat: node_id,
+            seat: node_id.0,
             kind: self.kind.event().into(),
             granted: Some(self.granted),
             text: self.text.clone(),

@@ -5,12 +5,14 @@ use super::judge::Judgement;
 use super::links::LinkState;
 use super::reason::Reason;
 use super::{NodeReport, shards, space, summary};
-use rustchat_chat::ids::ClusterId;
+use rustchat_chat::ids::{ClusterId, NodeId};
 use rustchat_wire::code::Role;
 use rustchat_wire::status::{Elections, Event, Load, MemberView, PeerView, Status};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::time::Duration;
+
+pub use crate::format::time;
 
 /// Raised when a change would break programs that read the document.
 const SCHEMA: u32 = 1;
@@ -22,7 +24,7 @@ pub fn document(
     rows: &[NodeReport],
     judgement: &Judgement,
     now_ms: u64,
-    from: Option<u32>,
+    from: Option<NodeId>,
 ) -> Value {
     let statuses = || rows.iter().filter_map(NodeReport::fresh);
     let named =
@@ -49,13 +51,13 @@ pub fn document(
         })),
         "last_leader": history.and_then(|s| s.elections.last_leader.as_ref()).map(|last| json!({
             "cause": last.cause.as_str(),
-            "id": node_id(last.seat),
+            "id": node_id(last.node_id()),
             "lost_at": time(last.lost_at_ms),
             "term": last.term,
         })),
         "leader": leader.and_then(|row| Some(json!({
             "addr": row.addr,
-            "id": node_id(row.seat?),
+            "id": node_id(row.node_id?),
             "term": row.fresh()?.term,
         }))),
         "links": links(rows),
@@ -112,8 +114,8 @@ pub fn event(event: &Event) -> Value {
         "granted": event.granted,
         "id": event.id.to_string(),
         "kind": event.kind.as_str(),
-        "node": node_id(event.seat),
-        "peer": event.peer.map(node_id),
+        "node": node_id(event.node_id()),
+        "peer": event.peer_id().map(node_id),
         "term": Some(event.term).filter(|term| *term > 0),
         "text": event.text,
         "took_seconds": event.took_ms.map(|ms| Duration::from_millis(ms).as_secs_f64()),
@@ -151,7 +153,7 @@ fn process(row: &NodeReport, reasons: Option<&BTreeSet<Reason>>) -> Value {
         "addr": row.addr,
         "build": s.map(|s| &s.build).filter(|build| !build.is_empty()),
         "certificate_until_ms": s.and_then(|s| s.certificate_until_ms),
-        "clock_skew_seconds": row.skew_ms.filter(|_| s.is_some()).map(signed_seconds),
+        "clock_skew_seconds": s.and(row.skew_ms).map(signed_seconds),
         "cpu_seconds": load.and_then(|l| seconds(Some(l.cpu_ms))),
         "draining": s.map(|s| s.draining),
         "error": row.error.as_ref().map(|(_, text)| text),
@@ -163,8 +165,8 @@ fn process(row: &NodeReport, reasons: Option<&BTreeSet<Reason>>) -> Value {
         })),
         "fsync_p99_seconds": load.and_then(|l| micros(l.fsync_p99_us)),
         "fsyncs": s.map(|s| s.fsyncs),
-        "hash": s.filter(|s| !s.hash.is_empty()).map(|s| hex(&s.hash)),
-        "id": row.seat.map(node_id),
+        "hash": s.filter(|s| !s.hash.is_empty()).map(|s| hex::encode(&s.hash)),
+        "id": row.node_id.map(node_id),
         "messages_accepted": load.map(|l| l.accepted),
         "messages_delivered": load.map(|l| l.delivered),
         "reachable": s.is_some(),
@@ -172,7 +174,7 @@ fn process(row: &NodeReport, reasons: Option<&BTreeSet<Reason>>) -> Value {
         "reasons": reasons.map(codes),
         "resident_bytes": s.map(|s| s.resident_bytes).filter(|bytes| *bytes > 0),
         "rtt_seconds": row.round_trip.map(|rtt| rtt.as_secs_f64()),
-        "seen_seconds": row.status.as_ref().map(|_| row.seen.as_secs_f64()),
+        "seen_seconds": row.status.as_ref().map(|_| row.age.as_secs_f64()),
         "sessions": s.map(|s| s.sessions),
         "shards": s.and_then(|s| s.shards.as_ref()).map(shards::node_document),
         "storage": s.map(storage),
@@ -193,10 +195,10 @@ fn raft(s: Option<&Status>, lag: Option<u64>) -> Value {
         "heartbeat_age_seconds": s.and_then(|s| seconds(s.heartbeat_age_ms)),
         "lag_entries": lag,
         "last_log": s.map(|s| json!({ "index": s.last_index, "term": s.last_term })),
-        "leader": s.and_then(|s| s.leader).map(node_id),
+        "leader": s.and_then(|s| s.leader_id()).map(node_id),
         "log_bytes": s.map(|s| s.load.log_bytes),
         "members": s.map(|s| s.members.iter().map(member).collect::<Vec<_>>()),
-        "peers": s.map(|s| s.links.iter().copied().map(node_id).collect::<Vec<_>>()),
+        "peers": s.map(|s| s.links.iter().copied().map(NodeId).map(node_id).collect::<Vec<_>>()),
         "quorum_ack_age_seconds": s.and_then(|s| seconds(s.quorum_ack_age_ms)),
         "raft_id": s.map(|s| s.raft_id.to_string()),
         "reachability": s.map(|s| s.peers.iter().map(peer).collect::<Vec<_>>()),
@@ -207,7 +209,7 @@ fn raft(s: Option<&Status>, lag: Option<u64>) -> Value {
             "index": s.snapshot_index,
         })),
         "term": s.map(|s| s.term),
-        "vote": s.and_then(|s| s.vote).map(node_id),
+        "vote": s.and_then(|s| s.vote.map(NodeId)).map(node_id),
         "voter": s.map(|s| s.role != Role::Learner),
     })
 }
@@ -215,7 +217,7 @@ fn raft(s: Option<&Status>, lag: Option<u64>) -> Value {
 fn peer(peer: &PeerView) -> Value {
     json!({
         "heard_seconds": seconds(peer.heard_ms),
-        "id": node_id(peer.seat),
+        "id": node_id(peer.node_id()),
         "live": peer.live,
         "match": peer.matched,
         "refusal": Some(&peer.refusal).filter(|text| !text.is_empty()),
@@ -227,7 +229,7 @@ fn member(member: &MemberView) -> Value {
     json!({
         "addr": member.server.for_clients(),
         "held": member.held,
-        "id": node_id(member.server.seat),
+        "id": node_id(member.server.node_id()),
         "raft_id": member.raft_id.to_string(),
         "voter": member.voter,
     })
@@ -258,15 +260,8 @@ fn codes(reasons: &BTreeSet<Reason>) -> Vec<&'static str> {
     codes
 }
 
-fn node_id(node_id: u32) -> String {
+fn node_id(node_id: NodeId) -> String {
     node_id.to_string()
-}
-
-/// Formats milliseconds of UNIX time as RFC 3339 in UTC, always with three decimals.
-#[must_use]
-pub fn time(ms: u64) -> Option<String> {
-    let ms = i64::try_from(ms).ok()?;
-    jiff::Timestamp::from_millisecond(ms).ok().map(|at| format!("{at:.3}"))
 }
 
 fn seconds(ms: Option<u64>) -> Option<f64> {
@@ -280,8 +275,4 @@ fn signed_seconds(ms: i64) -> f64 {
 
 fn micros(us: Option<u64>) -> Option<f64> {
     us.map(|us| Duration::from_micros(us).as_secs_f64())
-}
-
-fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }

@@ -1,6 +1,7 @@
 //! Describes events and elections in text, one line each, for `dash` and `events`.
 
-use super::timeline::{Candidate, Election, Timeline, VoteReply};
+use super::timeline::{Candidate, Election, Timeline, VoteReply, Winner};
+use rustchat_chat::ids::NodeId;
 use rustchat_wire::code::{Cause, EventKind};
 use rustchat_wire::status::Event;
 use std::collections::{BTreeMap, BTreeSet};
@@ -24,7 +25,7 @@ pub struct EventLine {
     /// The term; 0 if there is none.
     pub term: u64,
     /// ID of the node that the line is about.
-    pub node_id: u32,
+    pub node_id: NodeId,
     pub text: String,
     pub tone: LineTone,
 }
@@ -76,11 +77,14 @@ impl Group {
 pub fn lines(timeline: &Timeline, voters: Option<u32>) -> Vec<EventLine> {
     let elections = timeline.elections();
     let mut lines: Vec<_> = elections.iter().flat_map(|e| election(e, voters)).collect();
-    let told: BTreeSet<u64> = elections.iter().flat_map(|e| &e.losses).map(|l| l.at_ms).collect();
+    let loss_times: BTreeSet<u64> =
+        elections.iter().flat_map(|e| &e.losses).map(|l| l.at_ms).collect();
     for entry in timeline.entries() {
         let alone = match entry.event.kind.known() {
             // A lost leader is shown on its own unless it is part of an election.
-            Some(EventKind::LostLeader) => told.iter().all(|at| entry.at_ms.abs_diff(*at) > 5000),
+            Some(EventKind::LostLeader) => {
+                loss_times.iter().all(|at| entry.at_ms.abs_diff(*at) > 5000)
+            }
             Some(EventKind::SteppedDown | EventKind::Transfer) => true,
             Some(EventKind::NewLeader) => entry.event.same_leader,
             kind => kind.map(Group::of) != Some(Group::Election),
@@ -116,7 +120,7 @@ pub fn event(e: &Event, at_ms: u64) -> EventLine {
         _ if e.granted == Some(false) => LineTone::Bad,
         _ => LineTone::Plain,
     };
-    EventLine { at_ms, term: e.term, node_id: e.seat, text: event_text(e), tone }
+    EventLine { at_ms, term: e.term, node_id: e.node_id(), text: event_text(e), tone }
 }
 
 /// The text of an event, without time, term and node.
@@ -161,7 +165,7 @@ fn election(e: &Election, voters: Option<u32>) -> Vec<EventLine> {
     for loss in &e.losses {
         let leader =
             loss.leader.map_or_else(|| "the leader".to_owned(), |node_id| format!("n{node_id}"));
-        let first = loss.by.iter().next().copied().unwrap_or(0);
+        let first = loss.by.iter().next().copied().unwrap_or_default();
         let others: Vec<_> = loss.by.iter().skip(1).map(|node_id| format!("n{node_id}")).collect();
         let others = if others.is_empty() {
             String::new()
@@ -184,7 +188,7 @@ fn election(e: &Election, voters: Option<u32>) -> Vec<EventLine> {
             lines.push(line(at, c.node_id, text, LineTone::Plain));
         }
     }
-    if let Some((node_id, at)) = e.winner {
+    if let Some(Winner { node_id, at_ms: at }) = e.winner {
         lines.push(line(at, node_id, won(e, at, voters), LineTone::Good));
     } else if let Some(last) = e.candidates.last().filter(|c| c.asked_ms.is_some()) {
         let text = format!("no majority yet: {}", votes(last, voters));
@@ -211,8 +215,8 @@ fn votes(c: &Candidate, voters: Option<u32>) -> String {
 }
 
 /// The answers to a candidate, grouped: `yes n3; silent n1`.
-fn answers(before: &str, all: &BTreeMap<u32, VoteReply>) -> String {
-    let mut said: BTreeMap<(u8, String), Vec<String>> = BTreeMap::new();
+fn answers(before: &str, all: &BTreeMap<NodeId, VoteReply>) -> String {
+    let mut voters_by_answer: BTreeMap<(u8, String), Vec<String>> = BTreeMap::new();
     for (node_id, a) in all {
         let word = match a.cause.known() {
             _ if a.granted => (0, "yes".to_owned()),
@@ -220,9 +224,9 @@ fn answers(before: &str, all: &BTreeMap<u32, VoteReply>) -> String {
             _ if a.cause.is_empty() => (1, "no".to_owned()),
             _ => (1, format!("no ({})", a.cause)),
         };
-        said.entry(word).or_default().push(format!("n{node_id}"));
+        voters_by_answer.entry(word).or_default().push(format!("n{node_id}"));
     }
-    let parts = said.iter().map(|((_, word), who)| format!("{word} {}", who.join(" ")));
+    let parts = voters_by_answer.iter().map(|((_, word), who)| format!("{word} {}", who.join(" ")));
     let text = parts.collect::<Vec<_>>().join("; ");
     if text.is_empty() { text } else { format!("{before}{text}") }
 }

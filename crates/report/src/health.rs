@@ -52,7 +52,7 @@ pub fn live(silent: Duration) -> Vec<Check> {
 pub fn ready(status: &Status) -> Vec<Check> {
     let reports = |reason: Reason| status.reasons.iter().any(|code| code == reason.code());
     let storage = !reports(Reason::StorageUnavailable) && status.role != Role::Down;
-    let backlog = status.commit.saturating_sub(status.applied);
+    let backlog = status.commit_index().since(status.applied_index());
     let voter = status.role != Role::Learner && status.role != Role::Down;
     let mut checks = vec![
         Check::new("leader", status.leader.is_some(), leader(status)),
@@ -89,7 +89,7 @@ pub fn copies(status: &Status) -> Check {
 }
 
 fn leader(status: &Status) -> String {
-    match (status.leader, status.elections.leaderless_ms) {
+    match (status.leader_id(), status.elections.leaderless_ms) {
         (Some(node_id), _) => format!("n{node_id} in term {}", status.term),
         (None, Some(ms)) => format!("none for {:.1}s", Duration::from_millis(ms).as_secs_f64()),
         (None, None) => "none".to_owned(),

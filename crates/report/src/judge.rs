@@ -123,7 +123,7 @@ impl Judgement {
     pub fn lag(&self, rows: &[NodeReport], index: usize) -> Option<u64> {
         let leader = rows.get(self.leader?)?.fresh()?;
         let status = rows.get(index)?.fresh()?;
-        Some(leader.commit.saturating_sub(status.applied))
+        Some(leader.commit_index().since(status.applied_index()))
     }
 }
 
@@ -211,11 +211,11 @@ fn is_split(statuses: &[&Status]) -> bool {
 
 /// The node that claims to lead in the highest term, if a majority still confirms it.
 fn leader(rows: &[NodeReport]) -> Option<usize> {
-    let says = |(index, row): (usize, &NodeReport)| {
+    let claim = |(index, row): (usize, &NodeReport)| {
         let status = row.fresh().filter(|s| s.role == Role::Leader)?;
         Some((status.term, index, status.quorum_ack_age_ms))
     };
-    let (_, index, age) = rows.iter().enumerate().filter_map(says).max()?;
+    let (_, index, age) = rows.iter().enumerate().filter_map(claim).max()?;
     age.is_none_or(|age| Duration::from_millis(age) <= QUORUM_AGE).then_some(index)
 }
 
@@ -229,10 +229,11 @@ fn of_node(
     let Some(row) = rows.get(index) else { return reasons };
     let members = newest.map(|s| s.members.as_slice()).unwrap_or_default();
     let Some(status) = row.fresh() else {
-        let own: Vec<_> = members.iter().filter(|m| row.seat == Some(m.server.seat)).collect();
+        let own: Vec<_> =
+            members.iter().filter(|m| row.node_id == Some(m.server.node_id())).collect();
         // Without an ID it may be a removed server, unless a voter is missing.
         let missing = judgement.voters.is_none_or(|voters| judgement.live < voters);
-        let unknown = row.seat.is_none() && missing;
+        let unknown = row.node_id.is_none() && missing;
         if members.is_empty() || unknown || own.iter().any(|m| m.voter) {
             reasons.insert(Reason::VoterDown);
         } else if own.iter().any(|m| !m.held) {
@@ -267,7 +268,7 @@ fn of_node(
     if judgement.lag(rows, index).is_some_and(|lag| lag > LAG) {
         reasons.insert(Reason::Lagging);
     }
-    if status.commit.saturating_sub(status.applied) > LAG {
+    if status.commit_index().since(status.applied_index()) > LAG {
         reasons.insert(Reason::ApplyBacklog);
     }
     if is_partly_cut(rows, status) {
@@ -289,7 +290,7 @@ fn compared(rows: &[NodeReport], status: &Status, reasons: &mut BTreeSet<Reason>
     if anybody(&|s| s.version != status.version) {
         reasons.insert(Reason::VersionSkew);
     }
-    if shards::sharded(rows).is_some_and(|all| shards::has_last_copy(all, status.seat)) {
+    if shards::sharded(rows).is_some_and(|all| shards::has_last_copy(all, status.node_id())) {
         reasons.insert(Reason::LastCopy);
     }
     let same = |s: &Status| s.applied == status.applied && s.cluster == status.cluster;

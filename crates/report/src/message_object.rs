@@ -1,5 +1,6 @@
 //! A message as JSON, with the keys that scripts rely on: in `chat --json`, searches and exports.
 
+use rustchat_chat::ids::Seq;
 use rustchat_chat::message::{Body, KIND_DELETION, KIND_EDIT, KIND_NOTE, KIND_REACTION, KIND_TEXT};
 use serde::Serialize;
 
@@ -33,7 +34,7 @@ pub struct MessageObject<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub room: Option<&'a str>,
     /// Position in the conversation, from 1.
-    pub seq: u64,
+    pub seq: Seq,
     /// `None` if the body is not text.
     pub text: Option<&'a str>,
     /// Name of the other user, or of the room.

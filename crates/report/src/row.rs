@@ -1,7 +1,9 @@
 //! The report about one node as the client library returns it. Its fields are frozen; the program
 //! itself uses [`NodeReport`].
 
-use super::{FailureCause, NodeReport, if_current, node_name};
+use crate::node_report::{if_current, node_name};
+use crate::{FailureCause, NodeReport};
+use rustchat_chat::ids::NodeId;
 use rustchat_wire::status::Status;
 use std::time::Duration;
 
@@ -34,13 +36,13 @@ impl Row {
     /// `n3` for node ID 3, or the address if the ID is unknown.
     #[must_use]
     pub fn name(&self) -> String {
-        node_name(self.seat, &self.addr)
+        node_name(self.seat.map(NodeId), &self.addr)
     }
 }
 
 impl From<NodeReport> for Row {
     fn from(report: NodeReport) -> Self {
-        let NodeReport { addr, seat, status, seen, round_trip, skew_ms, error, .. } = report;
-        Self { addr, seat, status, seen, round_trip, skew_ms, error }
+        let NodeReport { addr, node_id, status, age, round_trip, skew_ms, error, .. } = report;
+        Self { addr, seat: node_id.map(|id| id.0), status, seen: age, round_trip, skew_ms, error }
     }
 }

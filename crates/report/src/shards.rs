@@ -3,9 +3,11 @@
 use super::NodeReport;
 use super::reason::Reason;
 use super::space::size;
+use rustchat_chat::ids::NodeId;
 use rustchat_chat::shards::{SLOTS, Slots};
 use rustchat_wire::code::Role;
-use rustchat_wire::shard_status::{self, HolderView, ShardStatus};
+use rustchat_wire::placement;
+use rustchat_wire::shard_status::{HolderView, ShardStatus};
 use rustchat_wire::status::Status;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
@@ -18,7 +20,7 @@ fn reporting(rows: &[NodeReport]) -> impl Iterator<Item = (&Status, &ShardStatus
 
 /// The authoritative view: the leader's, else that of the server with the most connections.
 pub(crate) fn newest(rows: &[NodeReport]) -> Option<&ShardStatus> {
-    let rank = |s: &Status| (s.generation, s.leader == Some(s.seat), s.live, s.applied);
+    let rank = |s: &Status| (s.generation, s.leader_id() == Some(s.node_id()), s.live, s.applied);
     reporting(rows).max_by_key(|(s, _)| rank(s)).map(|(_, shards)| shards)
 }
 
@@ -28,7 +30,7 @@ pub fn sharded(rows: &[NodeReport]) -> Option<&ShardStatus> {
 
 pub fn is_settled(rows: &[NodeReport]) -> bool {
     let running = rows.iter().filter_map(NodeReport::fresh).filter(|s| s.role != Role::Down);
-    shard_status::is_settled(&running.collect::<Vec<_>>())
+    placement::is_settled(&running.collect::<Vec<_>>())
 }
 
 /// The reasons of the whole cluster.
@@ -89,8 +91,8 @@ fn unreadable(rows: &[NodeReport], shards: &ShardStatus) -> Vec<String> {
 }
 
 /// Always false if only one copy is needed, because a last copy is no fault then.
-pub(super) fn has_last_copy(shards: &ShardStatus, node_id: u32) -> bool {
-    shards.needed_copies > 1 && !shards.last_copies(node_id).is_empty()
+pub(super) fn has_last_copy(shards: &ShardStatus, node_id: NodeId) -> bool {
+    shards.needed_copies > 1 && !shards.last_copies(node_id.0).is_empty()
 }
 
 fn copies_differ(rows: &[NodeReport]) -> bool {
@@ -133,10 +135,11 @@ pub fn notes(rows: &[NodeReport]) -> Vec<String> {
             "lost: {count} of {SLOTS} slots once lost all copies and may lack messages"
         ));
     }
-    let awaited: BTreeSet<u32> = reporting(rows).filter_map(|(_, own)| own.log_held_for).collect();
+    let awaited: BTreeSet<_> = reporting(rows).filter_map(|(_, own)| own.log_held_for).collect();
     for node_id in awaited {
         let keepers = reporting(rows).filter(|(_, own)| own.log_held_for == Some(node_id));
-        let names = keepers.map(|(s, _)| format!("n{}", s.seat)).collect::<Vec<_>>().join(", ");
+        let names =
+            keepers.map(|(s, _)| format!("n{}", s.node_id())).collect::<Vec<_>>().join(", ");
         let is_up = shards.server(node_id).is_some_and(|server| server.is_up);
         let returns = if is_up { "has caught up" } else { "is back" };
         notes.push(format!(
@@ -144,7 +147,8 @@ pub fn notes(rows: &[NodeReport]) -> Vec<String> {
         ));
     }
     if copies_differ(rows) {
-        let each = reporting(rows).map(|(s, shards)| format!("{} on n{}", shards.copies, s.seat));
+        let each =
+            reporting(rows).map(|(s, shards)| format!("{} on n{}", shards.copies, s.node_id()));
         let each = each.collect::<Vec<_>>().join(", ");
         notes.push(format!("copies: {each}; the highest applies, set the same on all"));
     }
@@ -170,7 +174,7 @@ pub fn table(rows: &[NodeReport], shards: &ShardStatus) -> Vec<String> {
             note(rows, shards, server),
         ]
     }));
-    super::table::aligned(&cells)
+    super::format::aligned(&cells)
 }
 
 /// The servers in the order of the table.

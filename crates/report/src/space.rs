@@ -26,7 +26,7 @@ pub fn age(seconds: u64) -> String {
 }
 
 /// For example `kept 90 days, at most 2 GiB`.
-pub fn kept(max_age_s: u64, max_bytes: u64) -> String {
+pub fn retention(max_age_s: u64, max_bytes: u64) -> String {
     match (max_age_s, max_bytes) {
         (_, 0) => format!("kept {}", age(max_age_s)),
         (0 | UNLIMITED, _) => format!("kept up to {}", size(max_bytes)),
@@ -36,8 +36,8 @@ pub fn kept(max_age_s: u64, max_bytes: u64) -> String {
 
 /// The line in `rustchat status`.
 pub fn line(space: &SpaceStatus) -> String {
-    let kept = kept(space.max_age_s, space.max_bytes);
-    let mut parts = vec![format!("messages: {}, {kept}", size(space.bytes))];
+    let retention = retention(space.max_age_s, space.max_bytes);
+    let mut parts = vec![format!("messages: {}, {retention}", size(space.bytes))];
     if space.rooms_with_retention > 0 {
         parts.push(format!("rooms with their own retention: {}", space.rooms_with_retention));
     }

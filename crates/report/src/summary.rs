@@ -1,7 +1,8 @@
 //! Facts about the whole cluster, for the lines below the table of `status`.
 
 use super::NodeReport;
-use super::document::time;
+use super::format::time;
+use rustchat_chat::ids::NodeId;
 use rustchat_chat::text::printable;
 use rustchat_wire::status::Status;
 use std::collections::BTreeMap;
@@ -13,8 +14,11 @@ pub(super) fn newest(rows: &[NodeReport]) -> Option<&Status> {
 }
 
 /// The time of the last verified backup, and the server that it was taken from.
-pub(super) fn last_backup(rows: &[NodeReport]) -> Option<(u64, u32)> {
-    rows.iter().filter_map(NodeReport::fresh).filter_map(|s| Some((s.backup_at_ms?, s.seat))).max()
+pub(super) fn last_backup(rows: &[NodeReport]) -> Option<(u64, NodeId)> {
+    rows.iter()
+        .filter_map(NodeReport::fresh)
+        .filter_map(|s| Some((s.backup_at_ms?, s.node_id())))
+        .max()
 }
 
 pub(super) fn lines(rows: &[NodeReport]) -> Vec<String> {
@@ -56,7 +60,7 @@ fn versions(rows: &[NodeReport]) -> Option<String> {
         servers
             .entry((s.known_format.max(1), &s.version))
             .or_default()
-            .push(format!("n{}", s.seat));
+            .push(format!("n{}", s.node_id()));
     }
     let each = servers.iter().map(|((format, version), names)| {
         format!("{} (up to format {format}) on {}", printable(version), names.join(", "))

@@ -3,8 +3,8 @@
 use super::NodeReport;
 use super::judge::{Judgement, Verdict};
 use super::reason::Reason;
+use crate::format::aligned;
 use rustchat_chat::text::printable;
-use unicode_width::UnicodeWidthStr;
 
 /// A summary of one or two lines, then one line for each node.
 #[must_use]
@@ -37,20 +37,6 @@ pub fn table(nodes: &[NodeReport], judgement: &Judgement) -> String {
         text += &format!("\n{}: {}", reason.code(), reason.advice());
     }
     text
-}
-
-/// A line for each row, with its cells in columns.
-pub(super) fn aligned<const N: usize>(rows: &[[String; N]]) -> Vec<String> {
-    let widths: [usize; N] =
-        std::array::from_fn(|column| rows.iter().map(|row| row[column].width()).max().unwrap_or(0));
-    let line = |row: &[String; N]| {
-        let cells = row.iter().zip(widths).map(|(cell, width)| {
-            let blank = width.saturating_sub(cell.width());
-            format!("{cell}{}", " ".repeat(blank))
-        });
-        cells.collect::<Vec<_>>().join("  ").trim_end().to_owned()
-    };
-    rows.iter().map(line).collect()
 }
 
 /// Whether a server that is down or outdated blocks the upgrade to the newest data format.
@@ -105,7 +91,7 @@ fn headline(nodes: &[NodeReport], judgement: &Judgement) -> String {
 
 fn row(nodes: &[NodeReport], index: usize, judgement: &Judgement) -> Option<[String; 9]> {
     let node = nodes.get(index)?;
-    let id = node.seat.map_or_else(|| "?".to_owned(), |node_id| node_id.to_string());
+    let id = node.node_id.map_or_else(|| "?".to_owned(), |node_id| node_id.to_string());
     let addr = printable(&node.addr).into_owned();
     Some(match node.fresh() {
         None => {

@@ -7,7 +7,7 @@ use super::reason::Reason;
 use super::table::table;
 use super::{FailureCause, NodeReport};
 use bytes::Bytes;
-use rustchat_chat::ids::ClusterId;
+use rustchat_chat::ids::{ClusterId, NodeId};
 use rustchat_wire::message::ServerAddress;
 use rustchat_wire::shard_status::ShardStatus;
 use rustchat_wire::status::{LinkView, MemberView, Status};
@@ -39,7 +39,7 @@ fn up(node_id: u32, role: &str) -> NodeReport {
     let addr = format!("127.0.0.1:710{node_id}");
     NodeReport {
         addr,
-        seat: Some(node_id),
+        node_id: Some(NodeId(node_id)),
         status: Some(Box::new(status)),
         round_trip: Some(Duration::from_millis(1)),
         ..NodeReport::default()
@@ -49,7 +49,7 @@ fn up(node_id: u32, role: &str) -> NodeReport {
 fn down(node_id: u32) -> NodeReport {
     let addr = format!("127.0.0.1:710{node_id}");
     let error = Some((FailureCause::Refused, "\u{1b}[31mConnection refused".into()));
-    NodeReport { addr, seat: Some(node_id), error, ..NodeReport::default() }
+    NodeReport { addr, node_id: Some(NodeId(node_id)), error, ..NodeReport::default() }
 }
 
 /// A node that answers but waits for its database.
@@ -237,7 +237,8 @@ fn link_state_comes_from_the_leader_and_progress_from_any_server() {
     let mut rows = linked("trusted", "up");
     let take = |row: &mut NodeReport, taken, ms| {
         let view = &mut row.status.as_mut().unwrap().clusters[0];
-        (view.taken, view.taken_ms) = (Some(taken), Some(ms));
+        view.taken = Some(taken);
+        view.taken_ms = Some(ms);
     };
     let one = |rows: &[NodeReport]| links(rows).remove(0);
     let unknown = one(&rows);
@@ -281,11 +282,13 @@ fn a_removed_server_that_is_still_listed_is_no_fault() {
     };
     let of = |voters: u32, node_id: u32, role: &str| {
         change(up(node_id, role), |s| {
-            (s.voters, s.live, s.raft_id) = (voters, 2, node_id.into());
+            s.voters = voters;
+            s.live = 2;
+            s.raft_id = node_id.into();
             s.members = (1..=voters).map(member).collect();
         })
     };
-    let silent = || NodeReport { seat: None, ..down(3) };
+    let silent = || NodeReport { node_id: None, ..down(3) };
     let removed = judge(&[of(2, 1, "follower"), of(2, 2, "leader"), silent()]);
     assert_eq!(reasons(&removed), Vec::<&str>::new());
     let missing = judge(&[of(3, 1, "follower"), of(3, 2, "leader"), silent()]);
@@ -296,7 +299,8 @@ fn a_removed_server_that_is_still_listed_is_no_fault() {
 fn sharded(shards: &ShardStatus) -> Vec<NodeReport> {
     let member = |raft_id| MemberView { raft_id, voter: true, ..MemberView::default() };
     let report = |s: &mut Status| {
-        (s.raft_id, s.members) = (s.seat.into(), (1..=3).map(member).collect());
+        s.raft_id = s.seat.into();
+        s.members = (1..=3).map(member).collect();
         s.shards = Some(shards.clone());
     };
     [up(1, "follower"), up(2, "leader"), up(3, "follower")].map(|row| change(row, report)).into()
@@ -358,11 +362,11 @@ fn provoked(reason: Reason) -> Vec<NodeReport> {
     let f = "follower";
     let l = "leader";
     let third = |alter: &dyn Fn(&mut Status)| vec![up(1, f), up(2, l), change(up(3, f), alter)];
-    let says = |code: &str| third(&|s: &mut Status| s.reasons = vec![code.to_owned()]);
+    let reporting = |code: &str| third(&|s: &mut Status| s.reasons = vec![code.to_owned()]);
     match reason {
         Reason::SplitView => vec![up(1, l), up(2, l), up(3, f)],
         Reason::Diverged => third(&|s| s.hash = Bytes::from_static(&[9])),
-        Reason::PoisonEntry => says("poison_entry"),
+        Reason::PoisonEntry => reporting("poison_entry"),
         Reason::NoQuorum => vec![up(2, f), down(1), down(3)],
         Reason::NoLeader => third(&|s| s.leader = None),
         Reason::VoterDown => vec![up(1, f), up(2, l), down(3)],
@@ -388,7 +392,10 @@ fn provoked(reason: Reason) -> Vec<NodeReport> {
         Reason::PartialPartition => third(&|s| s.links = vec![2]),
         Reason::Lagging => {
             let mut rows = third(&|s| s.applied = 10);
-            rows[1] = change(rows[1].clone(), |s| (s.commit, s.applied) = (5000, 5000));
+            rows[1] = change(rows[1].clone(), |s| {
+                s.commit = 5000;
+                s.applied = 5000;
+            });
             rows
         }
         Reason::HistoryUnreachable => sharded(&ShardStatus::example(1, &["0", "1", "2"])),
@@ -410,7 +417,8 @@ fn provoked(reason: Reason) -> Vec<NodeReport> {
             rows
         }
         Reason::CertExpiring => third(&|s| {
-            (s.now_ms, s.certificate_until_ms) = (1 << 41, Some((1 << 41) + 29 * 24 * 3_600_000));
+            s.now_ms = 1 << 41;
+            s.certificate_until_ms = Some((1 << 41) + 29 * 24 * 3_600_000);
         }),
         Reason::VersionSkew => third(&|s| s.version = "0.2.0".into()),
         Reason::StorageUnavailable => vec![up(1, f), up(2, l), waiting(3)],
@@ -421,7 +429,7 @@ fn provoked(reason: Reason) -> Vec<NodeReport> {
         | Reason::Learner
         | Reason::LogAhead
         | Reason::TlsCertExpiring
-        | Reason::Draining => says(reason.code()),
+        | Reason::Draining => reporting(reason.code()),
     }
 }
 
@@ -446,6 +454,6 @@ fn every_reason_is_found_where_it_is_provoked_and_nowhere_else() {
             assert!(!also || follows, "{reason:?} brings {other:?}");
         }
     }
-    let well = [up(1, "follower"), up(2, "leader"), up(3, "follower")];
-    assert!(judge(&well).reasons.is_empty());
+    let healthy = [up(1, "follower"), up(2, "leader"), up(3, "follower")];
+    assert!(judge(&healthy).reasons.is_empty());
 }

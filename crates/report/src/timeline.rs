@@ -3,13 +3,14 @@
 //! [`super::event_text`] formats the result.
 
 use super::NodeReport;
+use rustchat_chat::ids::NodeId;
 use rustchat_chat::limits;
 use rustchat_wire::code::{Cause, Code, EventKind};
 use rustchat_wire::status::Event;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-/// Maximum number of events kept: the first pages of all servers in a cluster.
+/// Maximum number of events events: the first pages of all servers in a cluster.
 const MAX_EVENTS: usize = limits::NODES * limits::EVENTS_PAGE;
 /// Maximum number of events kept when the whole history is requested: all that the servers store.
 const MAX_HISTORY: usize = limits::NODES * 2 * limits::EVENTS;
@@ -19,8 +20,8 @@ const STEP_MS: u64 = 100;
 /// The events received from all nodes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Timeline {
-    kept: BTreeMap<(u32, u64), Event>,
-    clocks: BTreeMap<u32, ClockOffset>,
+    events: BTreeMap<(NodeId, u64), Event>,
+    clocks: BTreeMap<NodeId, ClockOffset>,
     whole_past: bool,
 }
 
@@ -52,7 +53,7 @@ pub struct VoteReply {
 /// A node that campaigned in an election.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Candidate {
-    pub node_id: u32,
+    pub node_id: NodeId,
     /// When the campaign began, by the local clock.
     pub at_ms: u64,
     /// The reason for the campaign; empty if unknown.
@@ -60,11 +61,11 @@ pub struct Candidate {
     /// Whether it asked for pre-votes.
     pub prevoted: bool,
     /// The answers to its pre-vote requests, by node ID.
-    pub prevotes: BTreeMap<u32, VoteReply>,
+    pub prevotes: BTreeMap<NodeId, VoteReply>,
     /// When it asked for votes, if it did.
     pub asked_ms: Option<u64>,
     /// The answers to its vote requests, by node ID.
-    pub votes: BTreeMap<u32, VoteReply>,
+    pub votes: BTreeMap<NodeId, VoteReply>,
 }
 
 impl Candidate {
@@ -80,10 +81,17 @@ impl Candidate {
 pub struct Loss {
     /// When the first node noticed.
     pub at_ms: u64,
-    pub leader: Option<u32>,
+    pub leader: Option<NodeId>,
     pub cause: Code<Cause>,
     /// IDs of the nodes that lost the leader.
-    pub by: BTreeSet<u32>,
+    pub by: BTreeSet<NodeId>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Winner {
+    pub node_id: NodeId,
+    /// When it was elected, by the local clock.
+    pub at_ms: u64,
 }
 
 /// The events of one term's election.
@@ -94,10 +102,9 @@ pub struct Election {
     pub losses: Vec<Loss>,
     /// The candidates, in order of their campaigns.
     pub candidates: Vec<Candidate>,
-    /// ID of the winner, and when it was elected.
-    pub winner: Option<(u32, u64)>,
+    pub winner: Option<Winner>,
     /// IDs of the nodes that follow the winner.
-    pub followers: BTreeSet<u32>,
+    pub followers: BTreeSet<NodeId>,
     /// Time without a leader, in milliseconds, as reported by the winner, else by a follower.
     pub leaderless_ms: Option<u64>,
 }
@@ -106,17 +113,17 @@ impl Election {
     /// The time of the last campaign or of the winner's election.
     fn last_ms(&self) -> u64 {
         let begun = self.candidates.iter().map(|c| c.asked_ms.unwrap_or(c.at_ms).max(c.at_ms));
-        begun.chain(self.winner.map(|(_, at)| at)).max().unwrap_or(0)
+        begun.chain(self.winner.map(|winner| winner.at_ms)).max().unwrap_or(0)
     }
 
     /// The winner's campaign.
     #[must_use]
     pub(crate) fn won_by(&self) -> Option<&Candidate> {
-        let (node_id, _) = self.winner?;
+        let node_id = self.winner?.node_id;
         self.candidates.iter().find(|c| c.node_id == node_id)
     }
 
-    fn candidate(&mut self, node_id: u32, at_ms: u64) -> &mut Candidate {
+    fn candidate(&mut self, node_id: NodeId, at_ms: u64) -> &mut Candidate {
         let index = self.candidates.iter().position(|c| c.node_id == node_id);
         let index = index.unwrap_or_else(|| {
             self.candidates.push(Candidate { node_id, at_ms, ..Candidate::default() });
@@ -134,30 +141,30 @@ impl Timeline {
     }
 
     /// Adds the events in a node's status; returns the new ones, oldest first.
-    pub fn take(&mut self, row: &NodeReport) -> Vec<Event> {
+    pub fn add_events(&mut self, row: &NodeReport) -> Vec<Event> {
         let Some(status) = row.fresh() else { return Vec::new() };
-        self.measure(status.seat, row);
+        self.measure(status.node_id(), row);
         let mut new = Vec::new();
         for event in &status.events {
-            if self.kept.insert((event.seat, event.id), event.clone()).is_none() {
+            if self.events.insert((event.node_id(), event.id), event.clone()).is_none() {
                 new.push(event.clone());
             }
         }
-        self.forget();
+        self.drop_oldest();
         new
     }
 
     /// ID of the newest event received from a node; the next request asks for later ones.
     #[must_use]
-    pub fn last_id(&self, node_id: u32) -> Option<u64> {
-        let all = self.kept.range((node_id, 0)..=(node_id, u64::MAX));
+    pub fn last_id(&self, node_id: NodeId) -> Option<u64> {
+        let all = self.events.range((node_id, 0)..=(node_id, u64::MAX));
         all.last().map(|((_, id), _)| *id)
     }
 
     /// The time of an event by the local clock.
     #[must_use]
     pub fn at_ms(&self, event: &Event) -> u64 {
-        let clock = self.clocks.get(&event.seat);
+        let clock = self.clocks.get(&event.node_id());
         // A difference within the measurement error is ignored: nodes on one machine share a clock.
         let skew =
             clock.filter(|c| c.skew_ms.unsigned_abs() > c.uncertainty_ms).map_or(0, |c| c.skew_ms);
@@ -169,9 +176,9 @@ impl Timeline {
     #[must_use]
     pub fn entries(&self) -> Vec<TimelineEntry<'_>> {
         let entry = |event| TimelineEntry { at_ms: self.at_ms(event), event };
-        let mut all: Vec<_> = self.kept.values().map(entry).collect();
+        let mut all: Vec<_> = self.events.values().map(entry).collect();
         all.sort_by_key(|e| {
-            (e.at_ms, e.event.term, step(e.event.kind.known()), e.event.seat, e.event.id)
+            (e.at_ms, e.event.term, step(e.event.kind.known()), e.event.node_id(), e.event.id)
         });
         all
     }
@@ -197,7 +204,7 @@ impl Timeline {
     }
 
     /// Keeps the clock measurement with the smallest error.
-    fn measure(&mut self, node_id: u32, row: &NodeReport) {
+    fn measure(&mut self, node_id: NodeId, row: &NodeReport) {
         let (Some(skew_ms), Some(trip)) = (row.skew_ms, row.round_trip) else { return };
         let uncertainty = Duration::div_f64(trip, 2.0).as_millis() + 1;
         let new =
@@ -212,16 +219,17 @@ impl Timeline {
         }
     }
 
-    fn forget(&mut self) {
+    fn drop_oldest(&mut self) {
         let most = if self.whole_past { MAX_HISTORY } else { MAX_EVENTS };
-        if self.kept.len() <= most {
+        if self.events.len() <= most {
             return;
         }
-        let mut times: Vec<u64> = self.kept.values().map(|e| self.at_ms(e)).collect();
+        let mut times: Vec<u64> = self.events.values().map(|e| self.at_ms(e)).collect();
         times.sort_unstable();
         let first = times.get(times.len() - most / 4 * 3).copied().unwrap_or(0);
-        let clocks = Self { kept: BTreeMap::new(), clocks: self.clocks.clone(), ..Self::default() };
-        self.kept.retain(|_, event| clocks.at_ms(event) > first);
+        let clocks =
+            Self { events: BTreeMap::new(), clocks: self.clocks.clone(), ..Self::default() };
+        self.events.retain(|_, event| clocks.at_ms(event) > first);
     }
 }
 
@@ -249,17 +257,19 @@ const MERGE_WINDOW_MS: u64 = 5000;
 
 fn add_loss(lost: &mut Vec<(u64, Loss)>, TimelineEntry { at_ms, event }: TimelineEntry<'_>) {
     let same = |(term, loss): &&mut (u64, Loss)| {
-        *term == event.term && loss.leader == event.peer && loss.at_ms + MERGE_WINDOW_MS >= at_ms
+        *term == event.term
+            && loss.leader == event.peer_id()
+            && loss.at_ms + MERGE_WINDOW_MS >= at_ms
     };
     match lost.iter_mut().rev().find(same) {
-        Some((_, loss)) => drop(loss.by.insert(event.seat)),
+        Some((_, loss)) => drop(loss.by.insert(event.node_id())),
         None => lost.push((
             event.term,
             Loss {
                 at_ms,
-                leader: event.peer,
+                leader: event.peer_id(),
                 cause: event.cause.clone(),
-                by: BTreeSet::from([event.seat]),
+                by: BTreeSet::from([event.node_id()]),
             },
         )),
     }
@@ -282,8 +292,8 @@ fn add(
         cause: event.cause.clone(),
         took_ms: event.took_ms,
     };
-    let own = event.seat;
-    let peer = event.peer;
+    let own = event.node_id();
+    let peer = event.peer_id();
     match (kind, peer) {
         (EventKind::Timeout, _) => {
             let candidate = election.candidate(own, at_ms);
@@ -316,11 +326,11 @@ fn add(
             candidate.votes.entry(own).or_insert(answer);
         }
         (EventKind::Elected, _) => {
-            election.winner = Some((own, at_ms));
+            election.winner = Some(Winner { node_id: own, at_ms });
             election.leaderless_ms = event.took_ms.or(election.leaderless_ms);
         }
         (EventKind::NewLeader, Some(peer)) => {
-            election.winner = election.winner.or(Some((peer, at_ms)));
+            election.winner = election.winner.or(Some(Winner { node_id: peer, at_ms }));
             election.followers.insert(own);
             election.leaderless_ms = election.leaderless_ms.or(event.took_ms);
         }

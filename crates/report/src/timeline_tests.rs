@@ -2,7 +2,8 @@
 
 use super::NodeReport;
 use super::event_text::{self, LineTone};
-use super::timeline::Timeline;
+use super::timeline::{Timeline, Winner};
+use rustchat_chat::ids::NodeId;
 use rustchat_wire::status::{Event, Status};
 use std::time::Duration;
 
@@ -20,12 +21,16 @@ fn event(node_id: u32, at_ms: u64, term: u64, kind: &str) -> Event {
 }
 
 fn answer(mut e: Event, peer: u32, granted: bool, cause: &str) -> Event {
-    (e.peer, e.granted, e.cause) = (Some(peer), Some(granted), cause.into());
+    e.peer = Some(peer);
+    e.granted = Some(granted);
+    e.cause = cause.into();
     e
 }
 
 fn of(mut e: Event, peer: Option<u32>, cause: &str, took_ms: Option<u64>) -> Event {
-    (e.peer, e.cause, e.took_ms) = (peer, cause.into(), took_ms);
+    e.peer = peer;
+    e.cause = cause.into();
+    e.took_ms = took_ms;
     e
 }
 
@@ -38,7 +43,7 @@ fn row(node_id: u32, events: Vec<Event>, skew_ms: i64) -> NodeReport {
     }
     let status = Status { seat: node_id, events, ..Status::default() };
     NodeReport {
-        seat: Some(node_id),
+        node_id: Some(NodeId(node_id)),
         status: Some(Box::new(status)),
         skew_ms: Some(skew_ms),
         round_trip: Some(Duration::from_millis(2)),
@@ -66,9 +71,9 @@ fn election(skew_of_3: i64) -> Timeline {
         of(event(3, T + 12, 42, "new_leader"), Some(2), "", Some(1212)),
     ];
     let mut timeline = Timeline::default();
-    assert_eq!(timeline.take(&row(2, n2.clone(), 0)).len(), 9);
-    assert_eq!(timeline.take(&row(3, n3, skew_of_3)).len(), 4);
-    assert_eq!(timeline.take(&row(2, n2, 0)), [], "each counts once");
+    assert_eq!(timeline.add_events(&row(2, n2.clone(), 0)).len(), 9);
+    assert_eq!(timeline.add_events(&row(3, n3, skew_of_3)).len(), 4);
+    assert_eq!(timeline.add_events(&row(2, n2, 0)), [], "each counts once");
     timeline
 }
 
@@ -78,10 +83,13 @@ fn an_election_is_assembled_from_the_events_of_all_servers() {
     let all = timeline.elections();
     assert_eq!(all.len(), 1, "{all:#?}");
     let e = &all[0];
-    assert_eq!((e.term, e.winner, e.leaderless_ms), (42, Some((2, T + 9)), Some(1210)));
+    assert_eq!(
+        (e.term, e.winner, e.leaderless_ms),
+        (42, Some(Winner { node_id: NodeId(2), at_ms: T + 9 }), Some(1210))
+    );
     assert_eq!((e.losses.len(), e.losses[0].by.len()), (1, 2));
-    let told: Vec<_> = event_text::lines(&timeline, Some(3)).into_iter().rev().collect();
-    let texts: Vec<_> = told.iter().map(|l| (l.term, l.node_id, l.text.as_str())).collect();
+    let lines: Vec<_> = event_text::lines(&timeline, Some(3)).into_iter().rev().collect();
+    let texts: Vec<_> = lines.iter().map(|l| (l.term, l.node_id.0, l.text.as_str())).collect();
     assert_eq!(
         texts,
         [
@@ -91,7 +99,7 @@ fn an_election_is_assembled_from_the_events_of_all_servers() {
             (42, 2, "LEADER, 2 of 3 votes in 6ms, leaderless 1.2s"),
         ]
     );
-    assert_eq!(told[3].tone, LineTone::Good);
+    assert_eq!(lines[3].tone, LineTone::Good);
 }
 
 #[test]
@@ -99,7 +107,7 @@ fn an_earlier_failed_campaign_does_not_hide_the_loss_of_the_leader() {
     let mut timeline = election(0);
     // While n1 still led, n3 had campaigned for the same term.
     let early = of(event(3, T - 9000, 42, "timeout"), None, "no_leader", None);
-    timeline.take(&row(3, vec![early], 0));
+    timeline.add_events(&row(3, vec![early], 0));
     let e = &timeline.elections()[0];
     assert_eq!((e.losses.len(), e.candidates.len()), (1, 2), "{e:#?}");
 }
@@ -117,10 +125,10 @@ fn clocks_that_differ_change_nothing() {
 #[test]
 fn voters_report_an_election_whose_candidate_is_gone() {
     let mut timeline = Timeline::default();
-    timeline.take(&row(3, vec![answer(event(3, T, 7, "voted"), 2, true, "")], 0));
+    timeline.add_events(&row(3, vec![answer(event(3, T, 7, "voted"), 2, true, "")], 0));
     let all = timeline.elections();
-    assert!(all[0].candidates[0].votes[&3].granted, "{all:?}");
-    assert_eq!(all[0].candidates[0].node_id, 2);
+    assert!(all[0].candidates[0].votes[&NodeId(3)].granted, "{all:?}");
+    assert_eq!(all[0].candidates[0].node_id, NodeId(2));
     assert_eq!(event_text::lines(&timeline, None)[0].text, "no majority yet: 2 votes");
 }
 
@@ -128,18 +136,19 @@ fn voters_report_an_election_whose_candidate_is_gone() {
 fn an_observer_of_a_leader_transfer_is_not_a_candidate() {
     let mut timeline = Timeline::default();
     let campaigns = |node_id| of(event(node_id, T, 7, "timeout"), None, "transfer", None);
-    timeline.take(&row(2, vec![campaigns(2)], 0));
+    timeline.add_events(&row(2, vec![campaigns(2)], 0));
     let heir = vec![
         campaigns(3),
         answer(event(3, T + 2, 7, "vote"), 1, true, ""),
         of(event(3, T + 3, 7, "elected"), None, "transfer", Some(40)),
     ];
-    timeline.take(&row(3, heir, 0));
-    let told: Vec<_> =
-        event_text::lines(&timeline, Some(3)).into_iter().map(|l| (l.node_id, l.text)).collect();
-    let told: Vec<_> = told.iter().map(|(node_id, text)| (*node_id, text.as_str())).rev().collect();
+    timeline.add_events(&row(3, heir, 0));
+    let lines: Vec<_> =
+        event_text::lines(&timeline, Some(3)).into_iter().map(|l| (l.node_id.0, l.text)).collect();
+    let lines: Vec<_> =
+        lines.iter().map(|(node_id, text)| (*node_id, text.as_str())).rev().collect();
     assert_eq!(
-        told,
+        lines,
         [
             (3, "campaigns (transfer)"),
             (3, "CANDIDATE, votes for itself; yes n1"),
@@ -154,24 +163,28 @@ fn a_leader_that_is_heard_again_has_a_line_of_its_own() {
     let heard = of(event(3, T, 7, "new_leader"), Some(2), "", Some(1600));
     let again =
         Event { same_leader: true, ..of(event(3, T + 9, 7, "new_leader"), Some(2), "", None) };
-    timeline.take(&row(3, vec![heard, again], 0));
-    let told = event_text::lines(&timeline, None);
-    let told: Vec<_> = told.iter().map(|line| (line.at_ms, line.text.as_str())).collect();
-    assert_eq!(told, [(T + 9, "follows n2"), (T, "LEADER, leaderless 1.6s")]);
+    timeline.add_events(&row(3, vec![heard, again], 0));
+    let lines = event_text::lines(&timeline, None);
+    let lines: Vec<_> = lines.iter().map(|line| (line.at_ms, line.text.as_str())).collect();
+    assert_eq!(lines, [(T + 9, "follows n2"), (T, "LEADER, leaderless 1.6s")]);
 }
 
 #[test]
 fn vote_replies_explain_a_failed_election() {
-    for (cause, says) in [
+    for (cause, expected) in [
         ("already_voted", "split"),
         ("leader_alive", "partial partition"),
         ("log_behind", "behind"),
         ("not_answered", "does not answer"),
     ] {
         let mut timeline = election(0);
-        timeline.take(&row(2, vec![answer(event(2, T + 99, 43, "vote"), 3, false, cause)], 0));
+        timeline.add_events(&row(
+            2,
+            vec![answer(event(2, T + 99, 43, "vote"), 3, false, cause)],
+            0,
+        ));
         let why = event_text::why_no_leader(&timeline).unwrap();
-        assert!(why.contains(says), "{cause}: {why}");
+        assert!(why.contains(expected), "{cause}: {why}");
     }
     assert_eq!(event_text::why_no_leader(&election(0)), None, "somebody is");
 }
@@ -181,13 +194,13 @@ fn the_timeline_is_bounded_and_keeps_the_newest() {
     let mut timeline = Timeline::default();
     for round in 0..20 {
         let at = |n| T + round * 1000 + n;
-        timeline.take(&row(1, (0..512).map(|n| event(1, at(n), 1, "started")).collect(), 0));
+        timeline.add_events(&row(1, (0..512).map(|n| event(1, at(n), 1, "started")).collect(), 0));
     }
     let all = timeline.entries();
     assert!(all.len() <= 9 * 512, "{}", all.len());
     assert_eq!(all.last().map(|e| e.at_ms), Some(T + 19_511));
-    assert_eq!(timeline.last_id(1), all.last().map(|e| e.event.id));
-    assert_eq!(timeline.last_id(2), None);
+    assert_eq!(timeline.last_id(NodeId(1)), all.last().map(|e| e.event.id));
+    assert_eq!(timeline.last_id(NodeId(2)), None);
 }
 
 #[test]
@@ -196,7 +209,8 @@ fn every_event_has_a_text_and_unknown_events_keep_their_own() {
     assert_eq!(event_text::event_text(&e), "vote of n3: no, already_voted");
     e.granted = Some(true);
     assert_eq!(event_text::event_text(&e), "vote of n3: yes in 2ms");
-    (e.granted, e.cause) = (None, "not_answered".into());
+    e.granted = None;
+    e.cause = "not_answered".into();
     assert_eq!(event_text::event_text(&e), "vote of n3: it does not answer");
     let mut new = event(1, T, 0, "levitated");
     assert_eq!(event_text::event_text(&new), "levitated");

@@ -1,8 +1,8 @@
 //! Writes a conversation as a timeline for a post-mortem: messages, changes of the room and the
 //! cluster's own events. Does no I/O.
 
-use super::document::time;
 use super::event_text::EventLine;
+use super::format::time;
 use super::message_object::{MessageObject, note_of, text_of};
 use rustchat_chat::ids::MessageId;
 use rustchat_chat::message::{
@@ -46,14 +46,14 @@ struct QuotedMessage {
     author: String,
     at_ms: u64,
     /// A short description, such as the quoted beginning of its text.
-    what: String,
+    summary: String,
 }
 
 /// Writes one conversation, entry by entry.
 pub struct Transcript {
     format: Format,
     /// `#ops`, or the name of the other user.
-    place: String,
+    title: String,
     known: BTreeMap<MessageId, QuotedMessage>,
     /// IDs of the messages in `known`, oldest first, for eviction.
     order: VecDeque<MessageId>,
@@ -72,10 +72,10 @@ struct EventObject<'a> {
 
 impl Transcript {
     #[must_use]
-    pub fn new(format: Format, place: &str) -> Self {
+    pub fn new(format: Format, title: &str) -> Self {
         let known = BTreeMap::new();
         let order = VecDeque::new();
-        Self { format, place: place.to_owned(), known, order }
+        Self { format, title: title.to_owned(), known, order }
     }
 
     /// The heading of the transcript. The times are in milliseconds of UNIX time.
@@ -85,7 +85,7 @@ impl Transcript {
             return String::new();
         }
         let from = if from_ms == 0 { "the beginning".to_owned() } else { at(from_ms) };
-        format!("# {}\n\nFrom {from} to {}.\n\n", escaped(&self.place), at(to_ms))
+        format!("# {}\n\nFrom {from} to {}.\n\n", escaped(&self.title), at(to_ms))
     }
 
     /// The messages of a run, each with its line feed.
@@ -94,14 +94,15 @@ impl Transcript {
         let mut out = String::new();
         for (offset, body) in (0..).zip(&run.bodies) {
             out += &self.message(run, offset, body, author);
-            let edited = body.refers_to.filter(|_| body.kind == KIND_EDIT);
-            let edited = edited.and_then(|id| self.known.get_mut(&id));
-            if let Some(message) = edited.filter(|message| message.author == author) {
-                message.what = what(body);
+            if body.kind == KIND_EDIT
+                && let Some(message) = body.refers_to.and_then(|id| self.known.get_mut(&id))
+                && message.author == author
+            {
+                message.summary = summary(body);
             }
             let author = author.to_owned();
-            let what = what(body);
-            self.remember(run.id(offset), QuotedMessage { author, at_ms: run.at_ms, what });
+            let summary = summary(body);
+            self.remember(run.id(offset), QuotedMessage { author, at_ms: run.at_ms, summary });
         }
         out
     }
@@ -114,10 +115,10 @@ impl Transcript {
                 from: author,
                 id: run.id(offset).to_string(),
                 note: note_of(body),
-                room: self.place.starts_with('#').then_some(&*self.place),
-                seq: run.first_seq + offset,
+                room: self.title.starts_with('#').then_some(&*self.title),
+                seq: run.first() + offset,
                 text: text_of(body),
-                to: &self.place,
+                to: &self.title,
                 ..MessageObject::default()
             };
             return json(&object.referring(body));
@@ -145,10 +146,10 @@ impl Transcript {
 
     /// Describes an earlier message by its beginning, author and time.
     fn reference(&self, id: MessageId) -> String {
-        let Some(QuotedMessage { author, at_ms, what }) = self.known.get(&id) else {
+        let Some(QuotedMessage { author, at_ms, summary }) = self.known.get(&id) else {
             return "an earlier message".to_owned();
         };
-        format!("{} ({}, {})", self.plain(what), self.plain(author), at(*at_ms))
+        format!("{} ({}, {})", self.plain(summary), self.plain(author), at(*at_ms))
     }
 
     /// An event of the cluster, with its line feed.
@@ -201,7 +202,7 @@ fn json(object: &impl Serialize) -> String {
 }
 
 /// A short description of a message, for entries that refer to it.
-fn what(body: &Body) -> String {
+fn summary(body: &Body) -> String {
     match text_of(body) {
         _ if body.is_deleted() && body.is_change() => "an edit or a reaction".to_owned(),
         None => "a message".to_owned(),
@@ -249,7 +250,7 @@ fn escaped(text: &str) -> String {
 mod tests {
     use super::*;
     use crate::event_text::LineTone;
-    use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, UserId};
+    use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, NodeId, UserId};
 
     fn run(first_number: u64, bodies: Vec<Body>) -> Run {
         Run {
@@ -278,7 +279,7 @@ mod tests {
         let event = EventLine {
             at_ms: 1_700_000_000_006,
             term: 7,
-            node_id: 2,
+            node_id: NodeId(2),
             text: "LEADER, 2 of 3 votes in 12ms".to_owned(),
             tone: LineTone::Good,
         };

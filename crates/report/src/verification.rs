@@ -1,5 +1,6 @@
 //! The result of `rustchat verify`, as JSON and as text.
 
+use rustchat_chat::ids::LogIndex;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
@@ -17,10 +18,10 @@ pub struct Verification {
     pub schema: u32,
     pub verdict: Verdict,
     /// The log index at which the servers were compared.
-    pub index: u64,
+    pub index: LogIndex,
     pub nodes: Vec<NodeResult>,
     /// Ranges of log indexes that were not compared, because their messages were being removed.
-    pub skipped: Vec<(u64, u64)>,
+    pub skipped: Vec<(LogIndex, LogIndex)>,
     /// Some messages differ, and no majority of their holders agrees: any copy may be the good one.
     #[serde(default, rename = "tie")]
     pub has_tie: bool,
@@ -40,7 +41,11 @@ pub struct NodeResult {
 }
 
 impl Verification {
-    pub fn new(index: u64, nodes: Vec<NodeResult>, skipped: Vec<(u64, u64)>) -> Self {
+    pub fn new(
+        index: LogIndex,
+        nodes: Vec<NodeResult>,
+        skipped: Vec<(LogIndex, LogIndex)>,
+    ) -> Self {
         let verdict = if nodes.iter().any(|node| !node.differs.is_empty()) {
             Verdict::Diverged
         } else if nodes.iter().any(|node| node.error.is_some()) {

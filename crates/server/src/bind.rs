@@ -27,11 +27,11 @@ pub(super) async fn bind(
     stop: &CancellationToken,
     liveness: &watch::Sender<Liveness>,
 ) -> Result<Option<TcpListener>, ServeError> {
-    let mut told: Option<Instant> = None;
+    let mut warned_at: Option<Instant> = None;
     loop {
         let error = match TcpListener::bind(address).await {
             Ok(listener) => {
-                if told.is_some() {
+                if warned_at.is_some() {
                     tracing::info!(%address, "now listening for {what}");
                     liveness.send_modify(|liveness| liveness.unavailable = None);
                 }
@@ -49,14 +49,15 @@ pub(super) async fn bind(
             ),
             _ => return Err(ServeError::Listen { what, address, error }),
         };
-        if told.is_none_or(|at| at.elapsed() >= WARNING_INTERVAL) {
+        if warned_at.is_none_or(|at| at.elapsed() >= WARNING_INTERVAL) {
             tracing::warn!("cannot listen for {what} yet: {why}");
-            told = Some(Instant::now());
+            warned_at = Some(Instant::now());
         }
         liveness.send_modify(|liveness| {
             // Keepalives need not be more frequent than this.
             if liveness.at.is_none_or(|at| at.elapsed() >= limits::LIVENESS_INTERVAL) {
-                (liveness.beats, liveness.at) = (liveness.beats + 1, Some(Instant::now()));
+                liveness.beats += 1;
+                liveness.at = Some(Instant::now());
             }
             liveness.unavailable = Some(why);
         });

@@ -1,7 +1,7 @@
 //! Watches a server's certificate while it runs: renews it if this machine can, loads one that an
 //! administrator renewed, and warns before it expires.
 
-use super::context::ServerContext;
+use super::handle::ServerHandle;
 use rustchat_chat::limits;
 use rustchat_net::tls::{Identity, KeysError, PublicCertificate};
 use rustchat_os::clock::now_ms;
@@ -15,34 +15,34 @@ const DAY_MS: u64 = 24 * 3600 * 1000;
 const EXPIRING_DAYS: u64 = 30;
 
 /// Watches the server's keys until the server stops.
-pub(super) async fn run(ctx: Arc<ServerContext>) {
-    let Some(identity) = ctx.keys.clone() else { return };
-    let alone = ctx.servers().len() == 1;
+pub(super) async fn run(server: ServerHandle) {
+    let Some(identity) = server.keys.clone() else { return };
+    let alone = server.servers().len() == 1;
     let watch = async {
-        let mut told = None;
+        let mut warned_days = None;
         let mut failed = None;
         loop {
             let again = Arc::clone(&identity);
             match tokio::task::spawn_blocking(move || renew_if_due(&again, alone)).await {
-                Ok(looked) => report(looked, &identity, &mut failed),
+                Ok(renewed) => report(renewed, &identity, &mut failed),
                 Err(why) => tracing::error!(%why, "cannot check the server's certificate"),
             }
             let keys = identity.keys();
-            let left = keys.until_ms.saturating_sub(now_ms()) / DAY_MS;
-            if left < EXPIRING_DAYS && told != Some(left) {
-                told = Some(left);
+            let days_left = keys.until_ms.saturating_sub(now_ms()) / DAY_MS;
+            if days_left < EXPIRING_DAYS && warned_days != Some(days_left) {
+                warned_days = Some(days_left);
                 tracing::warn!(
-                    days = left,
+                    days = days_left,
                     "the server's certificate expires on {}: run `rustchat keys node {} --renew` \
                      on the machine with the cluster's key",
-                    keys.dates().1,
-                    ctx.setup.node_id
+                    keys.last_valid_day(),
+                    server.node_id
                 );
             }
             sleep(limits::KEYS_POLL_INTERVAL).await;
         }
     };
-    ctx.stop.run_until_cancelled(watch).await;
+    server.stop.run_until_cancelled(watch).await;
 }
 
 /// Renews the certificate if possible and loads a new one. Returns whether there was one.
@@ -54,10 +54,13 @@ fn renew_if_due(identity: &Identity, alone: bool) -> Result<bool, KeysError> {
 }
 
 /// Logs the result; the same failure only once.
-fn report(looked: Result<bool, KeysError>, identity: &Identity, failed: &mut Option<String>) {
-    match looked {
+fn report(renewed: Result<bool, KeysError>, identity: &Identity, failed: &mut Option<String>) {
+    match renewed {
         Ok(true) => {
-            tracing::info!(until = identity.keys().dates().1, "the renewed certificate is in use");
+            tracing::info!(
+                until = identity.keys().last_valid_day(),
+                "the renewed certificate is in use"
+            );
             *failed = None;
         }
         Ok(false) => *failed = None,

@@ -1,10 +1,9 @@
 //! A server's configuration, and why it may fail.
 
-use rustchat_chat::ids::ClusterId;
+use rustchat_chat::ids::{ClusterId, NodeId};
 use rustchat_chat::limits;
 use rustchat_net::tls::{Identity, PublicCertificate};
-use rustchat_raft::types::{StartError, StopReason};
-use rustchat_raft::{Founders, NodeConfig};
+use rustchat_raft::{Founders, NodeConfig, StartError, StopReason};
 use rustchat_store::{Store, StoreError};
 use std::io;
 use std::net::SocketAddr;
@@ -35,7 +34,7 @@ pub struct ServerConfig {
     pub founding_id: Option<ClusterId>,
     /// Commands to propose right after the founding, if this server founds the cluster.
     pub first_commands: Vec<rustchat_chat::command::Command>,
-    pub node_id: u32,
+    pub node_id: NodeId,
     /// All servers, including this one.
     pub nodes: Vec<NodeConfig>,
     pub client_listen: SocketAddr,

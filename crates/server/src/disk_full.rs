@@ -1,10 +1,9 @@
 //! Answers clients that send messages while the servers' disks are full.
 
-use super::context::lock;
+use parking_lot::Mutex;
 use rustchat_chat::ids::DeviceId;
 use rustchat_wire::message::ServerMsg;
 use std::collections::BTreeMap;
-use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
 /// A device that was told the reason is told again after this time.
@@ -26,15 +25,16 @@ impl DiskFullNotices {
     /// Answers a device that wants to send. Only `GoAway` carries a text, so each device gets it
     /// once. It then reconnects to read, and gets `Busy` whenever it sends.
     pub(crate) fn answer(&self, device: DeviceId, now: Instant) -> ServerMsg {
-        let mut told = lock(&self.0);
-        let knows = told.get(&device).is_some_and(|at| now.duration_since(*at) < REPEAT_AFTER);
-        if !knows && told.len() >= DEVICES {
-            told.retain(|_, at| now.duration_since(*at) < REPEAT_AFTER);
+        let mut notified = self.0.lock();
+        let is_notified =
+            notified.get(&device).is_some_and(|at| now.duration_since(*at) < REPEAT_AFTER);
+        if !is_notified && notified.len() >= DEVICES {
+            notified.retain(|_, at| now.duration_since(*at) < REPEAT_AFTER);
         }
-        if knows || told.len() >= DEVICES {
+        if is_notified || notified.len() >= DEVICES {
             return ServerMsg::Busy { retry_after_ms: RESEND_AFTER_MS };
         }
-        told.insert(device, now);
+        notified.insert(device, now);
         ServerMsg::GoAway { retry_after_ms: RETRY_AFTER_MS, text: TEXT.to_owned() }
     }
 }
@@ -45,15 +45,15 @@ mod tests {
 
     #[test]
     fn a_device_hears_the_reason_once_and_then_only_waits() {
-        let told = DiskFullNotices::default();
+        let notified = DiskFullNotices::default();
         let now = Instant::now();
-        let is_told = |device: u32, at| {
+        let gets_reason = |device: u32, at| {
             let mut id = [0; 16];
             id[..4].copy_from_slice(&device.to_be_bytes());
-            matches!(told.answer(DeviceId(id), at), ServerMsg::GoAway { .. })
+            matches!(notified.answer(DeviceId(id), at), ServerMsg::GoAway { .. })
         };
-        assert!(is_told(0, now) && !is_told(0, now) && is_told(0, now + REPEAT_AFTER));
-        assert_eq!((1..10_000).filter(|device| is_told(*device, now)).count(), DEVICES - 1);
-        assert!(is_told(10_001, now + REPEAT_AFTER), "the old ones are forgotten");
+        assert!(gets_reason(0, now) && !gets_reason(0, now) && gets_reason(0, now + REPEAT_AFTER));
+        assert_eq!((1..10_000).filter(|device| gets_reason(*device, now)).count(), DEVICES - 1);
+        assert!(gets_reason(10_001, now + REPEAT_AFTER), "the old ones are forgotten");
     }
 }

@@ -55,7 +55,7 @@ impl Gateways<ClientListener> {
         stop: &CancellationToken,
         liveness: &watch::Sender<Liveness>,
     ) -> Result<Option<Self>, ServeError> {
-        let wanted = Gateways::of(config);
+        let configured = Gateways::of(config);
         let mut open = Self { irc: None, hooks: None };
         if let Some(certificate) = &config.public_certificate {
             // Loaded now so that the first client gets it. `certificate_renewal` reports a failure
@@ -63,8 +63,8 @@ impl Gateways<ClientListener> {
             drop(certificate.load(std::time::SystemTime::now()));
         }
         for (what, address, listener) in [
-            ("IRC clients", wanted.irc, &mut open.irc),
-            ("webhooks", wanted.hooks, &mut open.hooks),
+            ("IRC clients", configured.irc, &mut open.irc),
+            ("webhooks", configured.hooks, &mut open.hooks),
         ] {
             let Some(address) = address else { continue };
             let tls = endpoint(config, address)?;

@@ -5,14 +5,15 @@
 mod tests;
 
 use bytes::Bytes;
+use parking_lot::{Mutex, MutexGuard};
 use rustchat_chat::event::Event;
-use rustchat_chat::ids::{ConversationId, DeviceId, UserId};
+use rustchat_chat::ids::{ConversationId, DeviceId, LogIndex, Seq, UserId};
 use rustchat_chat::limits;
 use rustchat_chat::visibility::Subject;
 use rustchat_wire::presence::PresenceNews;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use tokio::sync::Notify;
 
 pub(super) type SessionId = u64;
@@ -37,8 +38,8 @@ pub(crate) enum Audience {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Posted {
     pub conversation: ConversationId,
-    pub first_seq: u64,
-    pub last_seq: u64,
+    pub first_seq: Seq,
+    pub last_seq: Seq,
     /// The device that wrote all of them, if it was a single one.
     pub only: Option<DeviceId>,
     /// The push, encoded once for all sessions; `None`: the session reads the messages from the
@@ -59,7 +60,7 @@ pub(crate) enum SessionEvent {
 /// The events of one log entry for one session.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct SessionEvents {
-    pub index: u64,
+    pub index: LogIndex,
     /// In the order in which they happened; never empty.
     pub events: Vec<SessionEvent>,
 }
@@ -82,21 +83,21 @@ struct SessionQueue {
 
 impl SessionQueue {
     fn lock(&self) -> MutexGuard<'_, VecDeque<SessionEvents>> {
-        self.queue.lock().unwrap_or_else(PoisonError::into_inner)
+        self.queue.lock()
     }
 
     fn presence(&self) -> MutexGuard<'_, Option<Box<PresenceNews>>> {
-        self.presence.lock().unwrap_or_else(PoisonError::into_inner)
+        self.presence.lock()
     }
 
     /// Returns false if the queue is full.
     fn push(&self, delivery: SessionEvents) -> bool {
         let mut queue = self.lock();
-        let room = queue.len() < limits::SESSION_EVENTS;
-        if room {
+        let has_capacity = queue.len() < limits::SESSION_EVENTS;
+        if has_capacity {
             queue.push_back(delivery);
         }
-        room
+        has_capacity
     }
 
     /// An empty queue holds no memory.
@@ -171,49 +172,49 @@ impl Hub {
 
     /// Sends an entry's events to the sessions they are for. Must be called in log order, after the
     /// entry is visible in the state and the store.
-    pub(crate) fn publish(&self, index: u64, notes: Vec<(Audience, SessionEvent)>) {
+    pub(crate) fn publish(&self, index: LogIndex, events: Vec<(Audience, SessionEvent)>) {
         let mut tables = self.lock();
         let mut by_session: BTreeMap<SessionId, Vec<SessionEvent>> = BTreeMap::new();
-        for (audience, note) in notes {
+        for (audience, event) in events {
             match audience {
                 Audience::Device(device) => {
                     if let Some(id) = tables.devices.get(&device) {
-                        by_session.entry(*id).or_default().push(note);
+                        by_session.entry(*id).or_default().push(event);
                     }
                 }
                 Audience::LoggingIn(device) => {
                     for id in tables.logging_in.get(&device).into_iter().flatten() {
-                        by_session.entry(*id).or_default().push(note.clone());
+                        by_session.entry(*id).or_default().push(event.clone());
                     }
                 }
                 Audience::Attached(device, epoch) => {
                     tables.end_older_sessions(device, epoch);
                     for id in tables.logging_in.get(&device).into_iter().flatten() {
-                        by_session.entry(*id).or_default().push(note.clone());
+                        by_session.entry(*id).or_default().push(event.clone());
                     }
                 }
                 Audience::Revoked(device, epoch) => tables.revoke(device, epoch),
                 Audience::Users(users) => {
                     for id in tables.sessions_of(&users) {
-                        by_session.entry(id).or_default().push(note.clone());
+                        by_session.entry(id).or_default().push(event.clone());
                     }
                 }
             }
         }
-        for (id, notes) in by_session {
+        for (id, events) in by_session {
             if let Some(entry) = tables.sessions.get(&id) {
-                entry.push_events(index, notes);
+                entry.push_events(index, events);
             }
         }
     }
 
     /// Adds presence updates for the subscribed sessions of these users. `users` must be sorted.
-    pub(crate) fn queue_presence(&self, users: &[UserId], tell: impl Fn(&mut PresenceNews)) {
+    pub(crate) fn queue_presence(&self, users: &[UserId], add: impl Fn(&mut PresenceNews)) {
         let tables = self.lock();
         for id in tables.sessions_of(users) {
             let Some(entry) = tables.sessions.get(&id) else { continue };
-            if let Some(news) = entry.session_queue.presence().as_mut() {
-                tell(news);
+            if let Some(updates) = entry.session_queue.presence().as_mut() {
+                add(updates);
                 entry.session_queue.wake.notify_one();
             }
         }
@@ -234,7 +235,7 @@ impl Hub {
     }
 
     fn lock(&self) -> MutexGuard<'_, Sessions> {
-        self.tables.lock().unwrap_or_else(PoisonError::into_inner)
+        self.tables.lock()
     }
 }
 
@@ -308,14 +309,14 @@ impl SessionEntry {
         }
     }
 
-    fn push_events(&self, index: u64, mut events: Vec<SessionEvent>) {
+    fn push_events(&self, index: LogIndex, mut events: Vec<SessionEvent>) {
         if self.session_queue.behind.load(Ordering::Acquire) {
             return;
         }
         let mut bytes = 0;
         let queued = self.session_queue.queued.load(Ordering::Acquire);
-        for note in &mut events {
-            let SessionEvent::Posted(posted) = note else { continue };
+        for event in &mut events {
+            let SessionEvent::Posted(posted) = event else { continue };
             let own = posted.only.is_some() && posted.only == self.device;
             let length = posted.push.as_ref().map_or(0, Bytes::len);
             // One push always fits, so that large entries do not all have to be read from the
@@ -355,13 +356,14 @@ impl Mailbox {
     pub(crate) fn finish_login(&self, user: UserId, device: DeviceId, epoch: u64) {
         let mut guard = self.hub.lock();
         let tables = &mut *guard;
-        let there = tables.devices.get(&device).filter(|id| **id != self.id);
-        let there = there.and_then(|id| tables.sessions.get(id)).and_then(|other| other.epoch);
+        let other_epoch = tables.devices.get(&device).filter(|id| **id != self.id);
+        let other_epoch =
+            other_epoch.and_then(|id| tables.sessions.get(id)).and_then(|other| other.epoch);
         let Some(entry) = tables.sessions.get_mut(&self.id) else { return };
         entry.user = Some(user);
         entry.device = Some(device);
         entry.epoch = Some(epoch);
-        entry.newest = entry.newest.max(epoch).max(there.unwrap_or(0));
+        entry.newest = entry.newest.max(epoch).max(other_epoch.unwrap_or(0));
         entry.check_epoch();
         let newest = entry.newest;
         tables.end_login(device, self.id);
@@ -379,19 +381,19 @@ impl Mailbox {
 
     /// Waits for the next delivery, if `take` is set. Returns `None` when a flag may have been set:
     /// check the flags then. Cancel-safe.
-    pub async fn next(&mut self, take: bool) -> Option<SessionEvents> {
-        let there = take.then(|| self.try_next()).flatten();
-        if there.is_some() {
-            return there;
+    pub(crate) async fn next(&mut self, take: bool) -> Option<SessionEvents> {
+        let queued = take.then(|| self.try_next()).flatten();
+        if queued.is_some() {
+            return queued;
         }
         self.session_queue.wake.notified().await;
         take.then(|| self.try_next()).flatten()
     }
 
     /// Returns the next delivery without waiting.
-    pub fn try_next(&mut self) -> Option<SessionEvents> {
+    pub(crate) fn try_next(&mut self) -> Option<SessionEvents> {
         let delivery = self.session_queue.pop()?;
-        self.taken(&delivery);
+        self.release_bytes(&delivery);
         Some(delivery)
     }
 
@@ -404,15 +406,15 @@ impl Mailbox {
     }
 
     /// Subscribes the session to presence updates, or unsubscribes it.
-    pub(crate) fn watch_presence(&self, wanted: bool) {
-        *self.session_queue.presence() = wanted.then(Box::default);
+    pub(crate) fn watch_presence(&self, is_subscribed: bool) {
+        *self.session_queue.presence() = is_subscribed.then(Box::default);
     }
 
     /// Takes the presence updates since the last call.
     pub(crate) fn take_presence(&self) -> Option<PresenceNews> {
-        let mut news = self.session_queue.presence();
-        let news = news.as_mut().filter(|news| !news.is_empty())?;
-        Some(std::mem::take(&mut **news))
+        let mut updates = self.session_queue.presence();
+        let updates = updates.as_mut().filter(|updates| !updates.is_empty())?;
+        Some(std::mem::take(&mut **updates))
     }
 
     /// Whether a newer connection of the device has replaced this one.
@@ -422,12 +424,12 @@ impl Mailbox {
     }
 
     #[must_use]
-    pub fn revoked(&self) -> bool {
+    pub(crate) fn revoked(&self) -> bool {
         self.session_queue.revoked.load(Ordering::Acquire)
     }
 
-    fn taken(&self, delivery: &SessionEvents) {
-        let bytes = delivery.events.iter().map(|note| match note {
+    fn release_bytes(&self, delivery: &SessionEvents) {
+        let bytes = delivery.events.iter().map(|event| match event {
             SessionEvent::Posted(Posted { push: Some(push), .. }) => push.len(),
             _ => 0,
         });

@@ -1,32 +1,37 @@
-//! A server: accepts clients, puts their requests through the Raft log, and pushes the results.
+//! The server of rustchat: accepts clients, puts their requests through the Raft log, and pushes
+//! the results. Start at [`run`]: it opens the store, starts the node, and gives each task a
+//! `ServerHandle` and the parts that it uses.
 //!
 //! ```text
 //! run: open the store → node and sessions; while the database is unavailable: unavailable
-//! listener → session::task ⇄ session (sans-IO) → Node::submit
+//! listener → client_port → session::task ⇄ session (sans-IO) → Node::submit
 //! Node → replica → chat::apply → store, then hub → session::task
 //! presence: who is online and who is writing, beside the log
 //! shards: which part of the history this server holds; history: reads all of it
 //! admin: probes, metrics and admin commands over HTTP
 //! ```
+//!
+//! [`backup`] and [`stopped_store`] also work on the data of a server that does not run.
 
 pub mod admin;
 pub mod audit;
 pub mod backup;
-pub(crate) mod config;
-mod federation;
-mod hooks;
-mod irc;
-pub(crate) mod session;
+pub mod stopped_store;
 
 mod bind;
 mod certificate_renewal;
-mod context;
+mod client_port;
+mod config;
 mod disk_full;
+mod federation;
 mod gateway;
 mod gather;
+mod handle;
 mod history;
+mod hooks;
 mod hub;
 mod integrity;
+mod irc;
 mod last_backup;
 mod listener;
 mod liveness;
@@ -42,9 +47,11 @@ mod replica;
 mod retention;
 mod run;
 mod search;
+mod session;
 mod shard_status;
 mod shards;
 mod shares;
+mod state_reader;
 mod status;
 mod unavailable;
 mod watchers;
@@ -57,10 +64,10 @@ pub use rustchat_store_mongo as mongo;
 #[cfg(not(feature = "mongodb"))]
 #[path = "without_mongo.rs"]
 pub mod mongo;
-pub mod stopped_store;
 
 pub use config::{ServeError, ServerConfig, ShardSettings, StoreSpec};
 pub use hub::Hub;
 pub use liveness::Liveness;
-pub use replica::{Replica, StateReader};
+pub use replica::Replica;
 pub use run::run;
+pub use state_reader::StateReader;

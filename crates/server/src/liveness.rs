@@ -1,9 +1,8 @@
 //! Keepalives of a running server, with its last status, for supervision.
 
-use super::context::ServerContext;
+use super::handle::ServerHandle;
 use rustchat_chat::limits;
 use rustchat_raft::NodeStatus;
-use std::sync::Arc;
 use std::time::Instant;
 use tokio::sync::watch;
 use tokio::time::MissedTickBehavior;
@@ -31,14 +30,14 @@ fn record(liveness: &watch::Sender<Liveness>, node: Option<NodeStatus>) {
 }
 
 /// Sends a keepalive whenever the node's main loop responds.
-pub(super) async fn follow(ctx: Arc<ServerContext>, liveness: watch::Sender<Liveness>) {
-    let mut beats = ctx.node.beats();
+pub(super) async fn follow(server: ServerHandle, liveness: watch::Sender<Liveness>) {
+    let mut beats = server.node.beats();
     let watch = async {
         while beats.changed().await.is_ok() {
-            record(&liveness, Some(ctx.status()));
+            record(&liveness, Some(server.node_status()));
         }
     };
-    ctx.stop.run_until_cancelled(watch).await;
+    server.stop.run_until_cancelled(watch).await;
 }
 
 /// Does `work` while no node runs, and sends keepalives meanwhile.

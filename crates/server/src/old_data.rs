@@ -2,13 +2,14 @@
 //! deletion reaches it, so administrators must know about it.
 
 use super::config::{ServerConfig, StoreSpec};
-use super::context::{ServerContext, lock};
+use super::handle::ServerHandle;
+use super::mongo;
 use super::open_store::database_location;
-use crate::mongo;
+use parking_lot::Mutex;
 use rustchat_store::check::DataLocation;
 use rustchat_store::{StoreError, embedded};
 use std::io;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::task::spawn_blocking;
 use tokio::time::sleep;
@@ -19,23 +20,23 @@ const DATABASE_INTERVAL: Duration = Duration::from_secs(15);
 
 pub(crate) struct OldData {
     /// `None` for a store that the server was given.
-    place: Option<DataLocation>,
+    location: Option<DataLocation>,
     found: Mutex<Vec<String>>,
 }
 
 impl OldData {
     pub(super) fn of(config: &ServerConfig) -> Self {
-        let place = match &config.store {
+        let location = match &config.store {
             StoreSpec::Open(_) => None,
             StoreSpec::Embedded => Some(DataLocation::Directory(config.data.clone())),
             StoreSpec::Mongo(url) => Some(DataLocation::Database(database_location(config, url))),
         };
-        Self { place, found: Mutex::default() }
+        Self { location, found: Mutex::default() }
     }
 
     /// The directories or collections that the last look has found.
     pub(super) fn names(&self) -> Vec<String> {
-        lock(&self.found).clone()
+        self.found.lock().clone()
     }
 
     /// A sentence for the answer to a scrub; empty if there is no old data.
@@ -52,29 +53,29 @@ impl OldData {
     }
 
     async fn look(&self) -> Result<Vec<String>, StoreError> {
-        let found = match self.place.clone() {
+        let found = match self.location.clone() {
             None => Vec::new(),
             Some(DataLocation::Directory(dir)) => {
                 let listed = spawn_blocking(move || embedded::list_aside(&dir)).await;
                 listed.map_err(io::Error::other)??
             }
-            Some(DataLocation::Database(place)) => mongo::list_aside(&place).await?,
+            Some(DataLocation::Database(location)) => mongo::list_aside(&location).await?,
         };
-        lock(&self.found).clone_from(&found);
+        self.found.lock().clone_from(&found);
         Ok(found)
     }
 }
 
 /// Keeps the names current until there are none: no old data appears while a store is open.
-pub(super) async fn watch(ctx: Arc<ServerContext>) {
-    let interval = match ctx.old_data.place {
+pub(super) async fn watch(server: ServerHandle, old_data: Arc<OldData>) {
+    let interval = match old_data.location {
         Some(DataLocation::Database(_)) => DATABASE_INTERVAL,
         _ => DIRECTORY_INTERVAL,
     };
     let watch = async {
-        while !ctx.old_data.look().await.is_ok_and(|found| found.is_empty()) {
+        while !old_data.look().await.is_ok_and(|found| found.is_empty()) {
             sleep(interval).await;
         }
     };
-    ctx.stop.run_until_cancelled(watch).await;
+    server.stop.run_until_cancelled(watch).await;
 }

@@ -1,6 +1,7 @@
 //! Decides which server a client should use: the leader sends new clients to its followers in turn.
 //! Pure.
 
+use rustchat_chat::ids::{LogIndex, NodeId};
 use rustchat_raft::{NodeStatus, Role};
 use rustchat_wire::status::{MemberView, PeerView};
 
@@ -13,7 +14,7 @@ pub(crate) enum Destination {
     /// This server.
     Here,
     /// The server with this node ID.
-    At(u32),
+    At(NodeId),
     /// No leader is known yet: the client asks again later.
     Nowhere,
 }
@@ -21,13 +22,18 @@ pub(crate) enum Destination {
 /// The leader's round-robin position: the follower that got the last client.
 #[derive(Debug, Default)]
 pub(crate) struct Placement {
-    last: u32,
+    last: NodeId,
 }
 
 impl Placement {
     /// Chooses a server for a client that connected here. `placed` means that another server sent
     /// it.
-    pub fn choose(&mut self, placed: bool, node_id: u32, status: &NodeStatus) -> Destination {
+    pub(crate) fn choose(
+        &mut self,
+        placed: bool,
+        node_id: NodeId,
+        status: &NodeStatus,
+    ) -> Destination {
         // A drained server sends all clients away, even those that another server sent here.
         let elsewhere = status.leader.filter(|leader| status.draining && *leader != node_id);
         if let Some(leader) = elsewhere {
@@ -41,15 +47,16 @@ impl Placement {
             Some(_) if status.role == Role::Leader && status.leads_with_quorum => {}
             _ => return Destination::Nowhere,
         }
-        let last_index = status.last.map_or(0, |id| id.index);
+        let last_index = status.last.map_or(LogIndex::ZERO, |id| id.index);
         let able = |peer: &&PeerView| {
-            let matched = peer.matched.map_or(0, |index| index + 1);
-            let member = |m: &&MemberView| m.server.seat == peer.seat;
+            let is_close =
+                peer.matched.is_some_and(|index| LogIndex(index) + LAG_ENTRIES >= last_index);
+            let member = |m: &&MemberView| m.server.node_id() == peer.node_id();
             let votes = status.members.iter().filter(member).any(|m| m.voter);
             let belongs = votes || status.members.is_empty();
-            peer.live && belongs && matched > 0 && matched + LAG_ENTRIES > last_index
+            peer.live && belongs && is_close
         };
-        let able: Vec<u32> = status.peers.iter().filter(able).map(|p| p.seat).collect();
+        let able: Vec<NodeId> = status.peers.iter().filter(able).map(|p| p.node_id()).collect();
         let after = able.iter().filter(|s| **s > self.last).min();
         match after.or_else(|| able.iter().min()) {
             Some(&next) => {
@@ -70,9 +77,9 @@ mod tests {
     fn leader(followers: &[(u32, bool, Option<u64>)]) -> NodeStatus {
         NodeStatus {
             role: Role::Leader,
-            leader: Some(1),
+            leader: Some(NodeId(1)),
             leads_with_quorum: true,
-            last: Some(LogId { term: 1, index: 5_000 }),
+            last: Some(LogId { term: 1, index: LogIndex(5_000) }),
             peers: followers
                 .iter()
                 .map(|&(node_id, live, matched)| PeerView {
@@ -89,8 +96,8 @@ mod tests {
     fn spread(placement: &mut Placement, status: &NodeStatus, clients: u32) -> BTreeMap<u32, u32> {
         let mut counts = BTreeMap::new();
         for _ in 0..clients {
-            match placement.choose(false, 1, status) {
-                Destination::At(node_id) => *counts.entry(node_id).or_default() += 1,
+            match placement.choose(false, NodeId(1), status) {
+                Destination::At(node_id) => *counts.entry(node_id.0).or_default() += 1,
                 other => panic!("{other:?} instead of a follower"),
             }
         }
@@ -108,7 +115,7 @@ mod tests {
                 if peers.iter().all(|p| !p.1) {
                     continue;
                 }
-                let mut placement = Placement { last: down };
+                let mut placement = Placement { last: NodeId(down) };
                 let counts = spread(&mut placement, &leader(&peers), 100);
                 let min = counts.values().min();
                 let max = counts.values().max();
@@ -123,21 +130,21 @@ mod tests {
     fn down_or_lagging_servers_are_skipped_and_a_lone_leader_serves() {
         let mut placement = Placement::default();
         let status = leader(&[(2, true, Some(100)), (3, false, Some(5_000)), (4, true, None)]);
-        assert_eq!(placement.choose(false, 1, &status), Destination::Here);
+        assert_eq!(placement.choose(false, NodeId(1), &status), Destination::Here);
         let status = leader(&[(2, true, Some(4_900)), (3, true, Some(100))]);
         assert_eq!(spread(&mut placement, &status, 10), BTreeMap::from([(2, 10)]));
-        assert_eq!(placement.choose(true, 1, &status), Destination::Here);
+        assert_eq!(placement.choose(true, NodeId(1), &status), Destination::Here);
     }
 
     #[test]
     fn a_follower_sends_to_the_leader_and_nobody_guesses() {
         let mut placement = Placement::default();
-        let follower = NodeStatus { leader: Some(3), role: Role::Follower, ..leader(&[]) };
-        assert_eq!(placement.choose(false, 1, &follower), Destination::At(3));
+        let follower = NodeStatus { leader: Some(NodeId(3)), role: Role::Follower, ..leader(&[]) };
+        assert_eq!(placement.choose(false, NodeId(1), &follower), Destination::At(NodeId(3)));
         let lost = NodeStatus { leader: None, role: Role::Follower, ..leader(&[]) };
-        assert_eq!(placement.choose(false, 1, &lost), Destination::Nowhere);
+        assert_eq!(placement.choose(false, NodeId(1), &lost), Destination::Nowhere);
         let cut_off = NodeStatus { leads_with_quorum: false, ..leader(&[]) };
-        assert_eq!(placement.choose(false, 1, &cut_off), Destination::Nowhere);
-        assert_eq!(placement.choose(true, 1, &lost), Destination::Here);
+        assert_eq!(placement.choose(false, NodeId(1), &cut_off), Destination::Nowhere);
+        assert_eq!(placement.choose(true, NodeId(1), &lost), Destination::Here);
     }
 }

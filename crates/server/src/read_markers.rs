@@ -2,20 +2,22 @@
 //! submitted at once, later ones together, at most every 200 ms. Each is resubmitted until it is
 //! applied. Sans-IO.
 
-use super::replica::StateReader;
+use super::state_reader::StateReader;
+use parking_lot::Mutex;
 use rustchat_chat::command::Advance;
-use rustchat_chat::ids::{ConversationId, UserId};
+use rustchat_chat::ids::{ConversationId, Seq, UserId};
 use rustchat_chat::limits;
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
+use tokio::sync::Notify;
 
 /// Markers that are not applied after this time are submitted again.
 const RESUBMIT: Duration = Duration::from_secs(1);
 
 #[derive(Clone, Copy, Debug)]
 struct PendingMark {
-    delivered: u64,
-    read: u64,
+    delivered: Seq,
+    read: Seq,
     submitted: Option<Instant>,
 }
 
@@ -26,6 +28,21 @@ pub(crate) struct ReadMarkers {
     last: Option<Instant>,
 }
 
+/// Delivered and read markers on their way into the log.
+#[derive(Debug, Default)]
+pub(crate) struct MarkerQueue {
+    pub pending: Mutex<ReadMarkers>,
+    /// Wakes the task that submits them.
+    pub wake: Notify,
+}
+
+impl MarkerQueue {
+    pub(crate) fn push(&self, advances: &[Advance]) {
+        self.pending.lock().advance(advances);
+        self.wake.notify_one();
+    }
+}
+
 impl ReadMarkers {
     /// Adds a user's markers. They must not be beyond the last message of the conversation.
     pub(crate) fn advance(&mut self, advances: &[Advance]) {
@@ -34,12 +51,12 @@ impl ReadMarkers {
             if self.pending.len() >= limits::MARKS && !self.pending.contains_key(&key) {
                 continue;
             }
-            let fresh = PendingMark { delivered: 0, read: 0, submitted: None };
-            let wanted = self.pending.entry(key).or_insert(fresh);
-            if a.delivered > wanted.delivered || a.read > wanted.read {
-                wanted.delivered = wanted.delivered.max(a.delivered);
-                wanted.read = wanted.read.max(a.read);
-                wanted.submitted = None;
+            let fresh = PendingMark { delivered: Seq::ZERO, read: Seq::ZERO, submitted: None };
+            let mark = self.pending.entry(key).or_insert(fresh);
+            if a.delivered > mark.delivered || a.read > mark.read {
+                mark.delivered = mark.delivered.max(a.delivered);
+                mark.read = mark.read.max(a.read);
+                mark.submitted = None;
             }
         }
     }
@@ -50,15 +67,15 @@ impl ReadMarkers {
             return Vec::new();
         }
         self.forget_applied(state);
-        let due = |w: &PendingMark| w.submitted.is_none_or(|at| at + RESUBMIT <= now);
+        let due = |mark: &PendingMark| mark.submitted.is_none_or(|at| at + RESUBMIT <= now);
         let mut all = Vec::new();
-        for ((conversation, user), wanted) in self.pending.iter_mut().filter(|(_, w)| due(w)) {
-            wanted.submitted = Some(now);
+        for ((conversation, user), mark) in self.pending.iter_mut().filter(|(_, mark)| due(mark)) {
+            mark.submitted = Some(now);
             all.push(Advance {
                 user: *user,
                 conversation: *conversation,
-                delivered: wanted.delivered,
-                read: wanted.read,
+                delivered: mark.delivered,
+                read: mark.read,
             });
         }
         if !all.is_empty() {
@@ -69,9 +86,9 @@ impl ReadMarkers {
 
     /// When [`ReadMarkers::due`] has something to do; `None` if no marker is pending.
     #[must_use]
-    pub fn next(&self, now: Instant) -> Option<Instant> {
-        let fresh = self.pending.values().any(|w| w.submitted.is_none());
-        let oldest = self.pending.values().filter_map(|w| w.submitted).min();
+    pub(crate) fn next(&self, now: Instant) -> Option<Instant> {
+        let fresh = self.pending.values().any(|mark| mark.submitted.is_none());
+        let oldest = self.pending.values().filter_map(|mark| mark.submitted).min();
         if fresh {
             Some(self.last.map_or(now, |at| at + limits::MARKS_INTERVAL))
         } else {
@@ -81,9 +98,9 @@ impl ReadMarkers {
 
     fn forget_applied(&mut self, state: &StateReader) {
         state.read(|r| {
-            self.pending.retain(|(conversation, user), wanted| {
+            self.pending.retain(|(conversation, user), mark| {
                 let known = r.state.markers(*user, *conversation);
-                known.is_some_and(|m| m.delivered < wanted.delivered || m.read < wanted.read)
+                known.is_some_and(|m| m.delivered < mark.delivered || m.read < mark.read)
             });
         });
     }
@@ -94,6 +111,7 @@ mod tests {
     use super::*;
     use bytes::Bytes;
     use rustchat_chat::command::{Command, Register, Send, Target};
+    use rustchat_chat::ids::LogIndex;
     use rustchat_chat::ids::{ClusterId, DeviceId, LoginId};
     use rustchat_chat::message::Body;
     use rustchat_chat::state::State;
@@ -127,11 +145,11 @@ mod tests {
         let mut state = State::default();
         let found = Command::InitCluster { cluster: CLUSTER, name: "west".to_owned() };
         state.apply(1, &[found, register("alice", 1), register("bob", 2), send]);
-        StateReader::fixed(state, 1)
+        StateReader::fixed(state, LogIndex(1))
     }
 
     fn to(read: u64) -> [Advance; 1] {
-        [Advance { user: BOB, conversation: ROOM, delivered: read, read }]
+        [Advance { user: BOB, conversation: ROOM, delivered: Seq(read), read: Seq(read) }]
     }
 
     #[test]
@@ -159,7 +177,7 @@ mod tests {
         let late = end + Duration::from_secs(5);
         assert_eq!(marks.due(late, &state), Vec::<Vec<Advance>>::new());
         assert_eq!(marks.next(late), None, "nothing is wanted any more");
-        assert_eq!(state.read(|r| r.state.mark(ROOM, BOB).unwrap().read), 51);
+        assert_eq!(state.read(|r| r.state.mark(ROOM, BOB).unwrap().read), Seq(51));
     }
 
     #[test]

@@ -1,10 +1,10 @@
 //! Decides whether a server is ready for clients, and what is wrong with it, in the reason codes
 //! that `status` shows. Pure.
 
-use rustchat_raft::types::StopReason;
+use rustchat_raft::StopReason;
 use rustchat_raft::{NodeStatus, Role, TimingSummary};
 use rustchat_report::reason::Reason;
-use rustchat_store::disk::{Disk, DiskRoom};
+use rustchat_store::disk::{Disk, DiskSpace};
 use std::time::Duration;
 
 /// A server is up to date while at most this many committed entries are not applied.
@@ -14,7 +14,8 @@ const SLOW_SYNC: Duration = Duration::from_millis(375);
 /// A disk is slow if the 99th percentile of its syncs reaches this: a third of an election timeout.
 const SLOW_P99: Duration = Duration::from_millis(250);
 /// A disk is nearly full with less than this percentage free, and less than this many bytes.
-const LOW: (u64, u64) = (15, 10 << 30);
+const LOW_PERCENT: u64 = 15;
+const LOW_BYTES: u64 = 10 << 30;
 
 /// Whether a server is ready, and why not.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -34,22 +35,23 @@ impl Readiness {
     pub(super) fn of(
         node: &NodeStatus,
         stops: Option<&StopReason>,
-        disk: Option<(Disk, DiskRoom)>,
+        disk: Option<(Disk, DiskSpace)>,
         syncs: TimingSummary,
     ) -> Self {
         let mut found = blockers(node, stops);
         let mut ready = found.is_empty();
-        if let Some((disk, room)) = disk {
+        if let Some((disk, space)) = disk {
             let percent = disk.free * 100 / disk.total.max(1);
             let free = format!("{percent} % of the data disk is free");
-            if room != DiskRoom::Enough {
+            if space != DiskSpace::Enough {
                 ready = false;
                 let free = disk.free >> 20;
-                let kept = disk.reserve() >> 20;
-                let text =
-                    format!("only {free} MiB of the data disk are free, {kept} MiB are reserved");
+                let reserved = disk.reserve() >> 20;
+                let text = format!(
+                    "only {free} MiB of the data disk are free, {reserved} MiB are reserved"
+                );
                 found.push((Reason::DiskFull, text));
-            } else if percent < LOW.0 && disk.free < LOW.1 {
+            } else if percent < LOW_PERCENT && disk.free < LOW_BYTES {
                 found.push((Reason::DiskLow, free));
             }
         }
@@ -85,7 +87,7 @@ fn blockers(node: &NodeStatus, stops: Option<&StopReason>) -> Vec<(Reason, Strin
         let voters = node.voters;
         found.push((Reason::NoLeader, format!("no leader: {live} of {voters} servers are up")));
     }
-    let behind = node.commit.saturating_sub(node.applied);
+    let behind = node.commit.since(node.applied);
     if behind > BACKLOG {
         found.push((Reason::ApplyBacklog, format!("{behind} committed entries are not applied")));
     }
@@ -133,48 +135,63 @@ fn slow(syncs: TimingSummary) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use rustchat_chat::ids::LogIndex;
+    use rustchat_chat::ids::NodeId;
 
     #[test]
     fn every_reason_has_a_code_and_a_text() {
         let fast = TimingSummary::default();
         let slow = |p99, pending| TimingSummary { p99, pending };
-        let well = NodeStatus { role: Role::Follower, leader: Some(2), ..NodeStatus::default() };
-        let all_is_well = Readiness { ready: true, ..Readiness::default() };
+        let healthy =
+            NodeStatus { role: Role::Follower, leader: Some(NodeId(2)), ..NodeStatus::default() };
+        let no_problem = Readiness { ready: true, ..Readiness::default() };
         let disk = |free: u64| {
             let disk = Disk { free: free << 20, total: 1000 << 20 };
-            Some((disk, disk.room(DiskRoom::Enough)))
+            Some((disk, disk.space(DiskSpace::Enough)))
         };
-        let large = Some((Disk { free: 50 << 30, total: 1000 << 30 }, DiskRoom::Enough));
-        assert_eq!(Readiness::of(&well, None, large, fast), all_is_well);
-        assert_eq!(Readiness::of(&well, None, disk(500), fast), all_is_well);
+        let large = Some((Disk { free: 50 << 30, total: 1000 << 30 }, DiskSpace::Enough));
+        assert_eq!(Readiness::of(&healthy, None, large, fast), no_problem);
+        assert_eq!(Readiness::of(&healthy, None, disk(500), fast), no_problem);
         let gone = StopReason::Unavailable("the database cannot be reached: refused".into());
-        let readiness = Readiness::of(&well, Some(&gone), None, fast);
+        let readiness = Readiness::of(&healthy, Some(&gone), None, fast);
         assert_eq!((readiness.ready, readiness.why), (false, gone.to_string()));
         assert_eq!(readiness.reasons, [Reason::StorageUnavailable]);
         let ms = |ms| Some(Duration::from_millis(ms));
         let cases = [
-            (NodeStatus { role: Role::Learner, ..well.clone() }, fast, 500, Reason::Learner, false),
-            (NodeStatus { leader: None, ..well.clone() }, fast, 500, Reason::NoLeader, false),
-            (NodeStatus { commit: 1001, ..well.clone() }, fast, 500, Reason::ApplyBacklog, false),
-            (NodeStatus { draining: true, ..well.clone() }, fast, 500, Reason::Draining, false),
             (
-                NodeStatus { clock_off_s: Some(-90), ..well.clone() },
+                NodeStatus { role: Role::Learner, ..healthy.clone() },
+                fast,
+                500,
+                Reason::Learner,
+                false,
+            ),
+            (NodeStatus { leader: None, ..healthy.clone() }, fast, 500, Reason::NoLeader, false),
+            (
+                NodeStatus { commit: LogIndex(1001), ..healthy.clone() },
+                fast,
+                500,
+                Reason::ApplyBacklog,
+                false,
+            ),
+            (NodeStatus { draining: true, ..healthy.clone() }, fast, 500, Reason::Draining, false),
+            (
+                NodeStatus { clock_off_s: Some(-90), ..healthy.clone() },
                 fast,
                 500,
                 Reason::ClockSkew,
                 true,
             ),
             (
-                NodeStatus { log_ahead_s: Some(9000), ..well.clone() },
+                NodeStatus { log_ahead_s: Some(9000), ..healthy.clone() },
                 fast,
                 500,
                 Reason::LogAhead,
                 true,
             ),
-            (well.clone(), fast, 9, Reason::DiskFull, false),
-            (well.clone(), fast, 149, Reason::DiskLow, true),
-            (well.clone(), slow(ms(260), None), 500, Reason::SlowDisk, true),
-            (well.clone(), slow(ms(1), ms(400)), 500, Reason::SlowDisk, true),
+            (healthy.clone(), fast, 9, Reason::DiskFull, false),
+            (healthy.clone(), fast, 149, Reason::DiskLow, true),
+            (healthy.clone(), slow(ms(260), None), 500, Reason::SlowDisk, true),
+            (healthy.clone(), slow(ms(1), ms(400)), 500, Reason::SlowDisk, true),
         ];
         for (node, syncs, free, reason, ready) in cases {
             let readiness = Readiness::of(&node, Some(&StopReason::Shutdown), disk(free), syncs);

@@ -4,15 +4,17 @@
 mod poison;
 pub(super) mod quarantine;
 
-use super::history::{RecentSends, push_subjects};
+use super::history::push_subjects;
 use super::hub::{Audience, Hub, Posted, SessionEvent};
-use super::integrity::{Integrity, digest};
+use super::integrity::digest;
+use super::integrity::findings::Integrity;
+use super::state_reader::{AppliedState, StateReader};
 use async_trait::async_trait;
 use bytes::Bytes;
 use rustchat_chat::changes::Applied;
 use rustchat_chat::command::Command;
 use rustchat_chat::event::Event;
-use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, UserId};
+use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, LogIndex, Seq, UserId};
 use rustchat_chat::message::Run;
 use rustchat_chat::shards::Slots;
 use rustchat_chat::state::State;
@@ -25,67 +27,9 @@ use rustchat_store::{Store, StoreError, format, shards};
 use rustchat_wire::message::ServerMsg;
 use rustchat_wire::{client, log, stored};
 use std::collections::BTreeMap;
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::Arc;
 use std::time::Instant;
-use tokio::sync::{mpsc, watch};
-
-/// The state and the last entry it includes.
-#[derive(Clone, Debug, Default)]
-pub struct AppliedState {
-    pub state: State,
-    /// Index of the last entry applied.
-    pub applied: u64,
-}
-
-/// Read access to the state. Reads must be short: apply waits for them.
-#[derive(Clone, Debug, Default)]
-pub struct StateReader {
-    inner: Arc<RwLock<AppliedState>>,
-    /// Counts changes that concern other clusters.
-    linked: Arc<watch::Sender<u64>>,
-    integrity: Arc<Integrity>,
-    recent_sends: Arc<RecentSends>,
-}
-
-impl StateReader {
-    /// A reader of a state that no longer changes.
-    #[must_use]
-    pub fn fixed(state: State, applied: u64) -> Self {
-        let inner = Arc::new(RwLock::new(AppliedState { state, applied }));
-        Self { inner, ..Self::default() }
-    }
-
-    pub fn read<R>(&self, look: impl FnOnce(&AppliedState) -> R) -> R {
-        look(&self.inner.read().unwrap_or_else(PoisonError::into_inner))
-    }
-
-    /// The cluster's ID and generation, once it is founded.
-    #[must_use]
-    pub fn identity(&self) -> Option<(ClusterId, u64)> {
-        self.read(|r| {
-            let meta = r.state.meta();
-            (meta.cluster != ClusterId::default()).then_some((meta.cluster, meta.generation))
-        })
-    }
-
-    /// Changes after an entry that concerns another cluster is in the store.
-    #[must_use]
-    pub fn linked(&self) -> watch::Receiver<u64> {
-        self.linked.subscribe()
-    }
-
-    pub(super) fn integrity(&self) -> &Integrity {
-        &self.integrity
-    }
-
-    pub(super) fn recent_sends(&self) -> &RecentSends {
-        &self.recent_sends
-    }
-
-    pub(super) fn write<R>(&self, change: impl FnOnce(&mut AppliedState) -> R) -> R {
-        change(&mut self.inner.write().unwrap_or_else(PoisonError::into_inner))
-    }
-}
+use tokio::sync::mpsc;
 
 /// The machine that a node applies its log to.
 pub struct Replica {
@@ -155,10 +99,10 @@ impl Replica {
     fn step(&mut self, entry: &Committed) -> Result<AppliedEntry, StoreError> {
         let index = entry.id.index;
         let commands = decode(index, &entry.items, &self.reader.integrity)?;
-        let mut notes = Vec::new();
+        let mut notifications = Vec::new();
         let mut linked = false;
         let raft_id = self.store.identity().raft_id;
-        let (mut writes, kept) = self.reader.write(|r| {
+        let (mut writes, stored_slots) = self.reader.write(|r| {
             r.applied = index;
             // Raft's own entries change nothing, not even the time.
             let applied = if commands.is_empty() {
@@ -167,8 +111,8 @@ impl Replica {
                 r.state.apply(entry.at_ms, &commands)
             };
             linked = applied.events.iter().any(|event| matches!(event, Event::Linked { .. }));
-            audiences(&r.state, applied.events, &mut notes);
-            (applied.writes, r.state.shards().kept_by(raft_id))
+            audiences(&r.state, applied.events, &mut notifications);
+            (applied.writes, r.state.shards().stored_by(raft_id))
         });
         let mut rows: Vec<Row> =
             writes.iter().flat_map(|write| stored::rows(index, write)).collect();
@@ -177,7 +121,7 @@ impl Replica {
             let (conversation, _) = stored::parse_history_key(&row.key).ok()?;
             Some((conversation, client::encode_push(&row.value)))
         });
-        attach_pushes(&mut notes, &pushes.collect());
+        attach_pushes(&mut notifications, &pushes.collect());
         let with_subjects = with_subjects(&writes);
         self.checkpoint.applied = Some(entry.id);
         self.checkpoint.hash = stored::next_hash(&self.checkpoint.hash, &rows);
@@ -185,26 +129,26 @@ impl Replica {
             self.checkpoint.membership = membership.clone();
             self.checkpoint.membership_id = Some(entry.id);
         }
-        if kept != Slots::ALL {
-            self.reader.recent_sends.note(&writes);
+        if stored_slots != Slots::ALL {
+            self.reader.recent_sends.record(&writes);
         }
         // Filtered after hashing, because the hash must be the same on all servers.
-        shards::keep(kept, &mut writes, &mut rows);
-        Ok(AppliedEntry { index, writes, rows, notes, with_subjects, linked })
+        shards::retain_slots(stored_slots, &mut writes, &mut rows);
+        Ok(AppliedEntry { index, writes, rows, notifications, with_subjects, linked })
     }
 
     /// Hides the edits and reactions that nobody may see in the pushes of a committed entry, and
     /// notes who may see the others. Done once here, so that a reaction costs no read per member.
     async fn redact_pushes(
         &self,
-        index: u64,
-        notes: &mut [(Audience, SessionEvent)],
+        index: LogIndex,
+        notifications: &mut [(Audience, SessionEvent)],
         mut with_subjects: BTreeMap<ConversationId, Vec<Run>>,
     ) {
-        for (_, note) in notes {
-            let SessionEvent::Posted(posted) = note else { continue };
+        for (_, notification) in notifications {
+            let SessionEvent::Posted(posted) = notification else { continue };
             let Some(mut runs) = with_subjects.remove(&posted.conversation) else { continue };
-            let recent = self.reader.recent_sends();
+            let recent = &self.reader.recent_sends;
             let subjects = push_subjects(&*self.store, recent, posted.conversation, &runs).await;
             let Some(subjects) = subjects else {
                 posted.push = None;
@@ -212,7 +156,8 @@ impl Replica {
             };
             posted.oldest_subject = subjects.values().min().copied();
             if Visibility::All.redact(&mut runs, &subjects) {
-                posted.push = Some(client::encode_server(&ServerMsg::Push { runs, index }));
+                posted.push =
+                    Some(client::encode_server(&ServerMsg::Push { runs, index: index.0 }));
             }
         }
     }
@@ -220,10 +165,10 @@ impl Replica {
 
 /// The result of applying an entry.
 struct AppliedEntry {
-    index: u64,
+    index: LogIndex,
     writes: Vec<Write>,
     rows: Vec<Row>,
-    notes: Vec<(Audience, SessionEvent)>,
+    notifications: Vec<(Audience, SessionEvent)>,
     /// The new messages of the conversations that got an edit or a reaction.
     with_subjects: BTreeMap<ConversationId, Vec<Run>>,
     /// The entry concerns another cluster.
@@ -245,9 +190,14 @@ impl Machine for Replica {
             };
             self.store.commit(self.checkpoint.clone(), step.writes, step.rows).await?;
             if !step.with_subjects.is_empty() {
-                Box::pin(self.redact_pushes(step.index, &mut step.notes, step.with_subjects)).await;
+                Box::pin(self.redact_pushes(
+                    step.index,
+                    &mut step.notifications,
+                    step.with_subjects,
+                ))
+                .await;
             }
-            self.hub.publish(step.index, step.notes);
+            self.hub.publish(step.index, step.notifications);
             if digest::is_marked(&entry.items) {
                 digest::capture(&self.reader, &*self.store, self.checkpoint.hash).await;
             }
@@ -264,7 +214,7 @@ impl Machine for Replica {
     }
 
     fn state_rows(&self) -> Vec<Row> {
-        let index = self.checkpoint.applied.map_or(0, |id| id.index);
+        let index = self.checkpoint.applied.map_or(LogIndex::ZERO, |id| id.index);
         self.reader.read(|r| r.state.rows().flat_map(|w| stored::rows(index, &w)).collect())
     }
 
@@ -275,7 +225,7 @@ impl Machine for Replica {
         }
         format::check(state.meta().format)?;
         self.checkpoint = self.store.checkpoint();
-        let applied = self.checkpoint.applied.map_or(0, |id| id.index);
+        let applied = self.checkpoint.applied.map_or(LogIndex::ZERO, |id| id.index);
         self.reader.write(|r| *r = AppliedState { state, applied });
         self.hub.mark_all_behind();
         self.reader.linked.send_modify(|count| *count += 1);
@@ -312,7 +262,11 @@ impl Machine for Replica {
     }
 }
 
-fn decode(index: u64, items: &[Bytes], integrity: &Integrity) -> Result<Vec<Command>, StoreError> {
+fn decode(
+    index: LogIndex,
+    items: &[Bytes],
+    integrity: &Integrity,
+) -> Result<Vec<Command>, StoreError> {
     let commands = items.iter().map(|item| format::decode_command(index, item.clone()));
     let commands: Vec<Command> =
         commands.collect::<Result<_, _>>().map_err(|error| integrity.poisoned(error))?;
@@ -321,7 +275,7 @@ fn decode(index: u64, items: &[Bytes], integrity: &Integrity) -> Result<Vec<Comm
 }
 
 /// Determines who gets which event. The pushes are filled in later.
-fn audiences(state: &State, events: Vec<Event>, notes: &mut Vec<(Audience, SessionEvent)>) {
+fn audiences(state: &State, events: Vec<Event>, notifications: &mut Vec<(Audience, SessionEvent)>) {
     let members = |conversation: ConversationId| {
         Audience::Users(match state.room(conversation) {
             Some(room) => Arc::clone(room.present()),
@@ -366,21 +320,24 @@ fn audiences(state: &State, events: Vec<Event>, notes: &mut Vec<(Audience, Sessi
             Event::Marked { conversation, user, .. }
             | Event::RoleChanged { room: conversation, user } => concerned(*conversation, *user),
         };
-        let note = match event {
+        let notification = match event {
             Event::Posted { conversation, runs } => SessionEvent::Posted(Posted {
                 conversation,
-                first_seq: runs.first().map_or(0, |run| run.first_seq),
-                last_seq: runs.last().map_or(0, Run::last_seq),
+                first_seq: runs.first().map_or(Seq::ZERO, Run::first),
+                last_seq: runs.last().map_or(Seq::ZERO, Run::last),
                 // In a copy of a room, the client learns the seqs of its own messages from the
                 // push.
-                only: only_device(runs.iter().map(|run| run.device))
-                    .filter(|_| !state.is_copy(conversation)),
+                only: if state.is_copy(conversation) {
+                    None
+                } else {
+                    only_device(runs.iter().map(|run| run.device))
+                },
                 push: None,
                 oldest_subject: None,
             }),
             event => SessionEvent::Event(event),
         };
-        notes.push((audience, note));
+        notifications.push((audience, notification));
     }
 }
 
@@ -399,9 +356,12 @@ fn with_subjects(writes: &[Write]) -> BTreeMap<ConversationId, Vec<Run>> {
     changed.collect()
 }
 
-fn attach_pushes(notes: &mut [(Audience, SessionEvent)], pushes: &BTreeMap<ConversationId, Bytes>) {
-    for (_, note) in notes {
-        if let SessionEvent::Posted(posted) = note {
+fn attach_pushes(
+    notifications: &mut [(Audience, SessionEvent)],
+    pushes: &BTreeMap<ConversationId, Bytes>,
+) {
+    for (_, notification) in notifications {
+        if let SessionEvent::Posted(posted) = notification {
             posted.push = pushes.get(&posted.conversation).cloned();
         }
     }
@@ -410,12 +370,13 @@ fn attach_pushes(notes: &mut [(Audience, SessionEvent)], pushes: &BTreeMap<Conve
 #[cfg(test)]
 mod tests {
     use super::*;
+    use rustchat_chat::ids::NodeId;
     use rustchat_chat::scripts;
     use rustchat_store::memory::Memory;
     use rustchat_store::record::LogId;
 
     fn entry(index: u64, at_ms: u64, items: Vec<Bytes>) -> Committed {
-        Committed { id: LogId { term: 1, index }, at_ms, items, membership: None }
+        Committed { id: LogId { term: 1, index: LogIndex(index) }, at_ms, items, membership: None }
     }
 
     async fn replica(store: &Arc<dyn Store>) -> (Replica, StateReader) {
@@ -429,7 +390,7 @@ mod tests {
         scripts::seeds(100, |rng| {
             let log = scripts::log(rng, 30);
             runtime.block_on(async {
-                let store: Arc<dyn Store> = Arc::new(Memory::new(1));
+                let store: Arc<dyn Store> = Arc::new(Memory::new(NodeId(1)));
                 let (mut one, state) = replica(&store).await;
                 for (index, (at_ms, commands)) in (1..).zip(&log) {
                     let items = commands.iter().map(log::encode_command).collect();
@@ -447,7 +408,7 @@ mod tests {
 
     #[tokio::test]
     async fn an_item_that_cannot_be_read_stops_the_replica_and_changes_nothing() {
-        let store: Arc<dyn Store> = Arc::new(Memory::new(1));
+        let store: Arc<dyn Store> = Arc::new(Memory::new(NodeId(1)));
         let (mut replica, state) = replica(&store).await;
         let found = replica.founding_item();
         replica.apply(vec![entry(1, 1, vec![found])]).await.unwrap();
@@ -459,7 +420,7 @@ mod tests {
             let is_damage = matches!(stopped, Err(StoreError::Corrupt(_)));
             assert!(stopped.is_err() && is_damage == (bad == [0x0a, 0xff]), "{bad:?}: {stopped:?}");
             assert_eq!((replica.checkpoint(), replica.state_rows()), before);
-            assert_eq!(state.read(|r| r.applied), 1);
+            assert_eq!(state.read(|r| r.applied), LogIndex(1));
         }
     }
 }

@@ -1,36 +1,49 @@
 //! Runs a server: opens its store and serves clients with a Raft node on it. While the database is
 //! unavailable the server waits, then serves again in the same process and on the same port.
 
+use super::admin::{self, AdminServices};
 use super::audit::{self, Audit};
 use super::bind::bind;
+use super::client_port::ClientPort;
 use super::config::{ServeError, ServerConfig, StoreSpec};
-use super::context::{ServerContext, cluster_state};
 use super::federation::discovery::{self, DiscoveryConfig};
-use super::federation::links;
+use super::federation::links::{self, Federation};
+use super::federation::relay::Relay;
 use super::gateway::Gateways;
+use super::handle::ServerHandle;
 use super::history::{self, History};
 use super::hub::Hub;
-use super::integrity;
+use super::last_backup::LastBackup;
 use super::listener::{self, ClientListener};
 use super::liveness::{self, Liveness};
+use super::login_limits::PendingLogins;
 use super::login_limits::passwords::HashQueue;
+use super::old_data::{self, OldData};
 use super::open_store::{OpenedStore, open, open_replacement};
 use super::presence::{self, Presence};
-use super::replica::{self, Replica, StateReader};
+use super::read_markers::MarkerQueue;
+use super::replica::{self, Replica};
+use super::search::Searches;
 use super::session::SessionContext;
+use super::session::passwords::PasswordChecks;
+use super::session::queries::Queries;
+use super::session::services::SessionServices;
+use super::session::task::ChatSessions;
 use super::shards::{self, Shards};
+use super::state_reader::StateReader;
+use super::status::{self, MessageCounts, StatusReporter};
 use super::unavailable::Responder;
-use super::{admin, certificate_renewal, status, watchers};
+use super::{certificate_renewal, gather, hooks, integrity, irc, retention, watchers};
+use parking_lot::Mutex;
+use rustchat_chat::ids::{LogIndex, NodeId};
 use rustchat_chat::limits;
 use rustchat_chat::state::FORMAT;
 use rustchat_net::security::Security;
 use rustchat_net::tls::{self, Identity};
-use rustchat_raft::RaftConfig;
-use rustchat_raft::node::Node;
-use rustchat_raft::types::{EventKind, StopReason};
+use rustchat_raft::{EventKind, Node, RaftConfig, StopReason};
 use rustchat_store::{Store, StoreError};
-use rustchat_wire::message::{CERTIFIES, ClusterState, ServerAddress};
-use std::sync::{Arc, Mutex};
+use rustchat_wire::message::{CERTIFIES, ServerAddress};
+use std::sync::Arc;
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 use tokio::net::TcpListener;
@@ -69,26 +82,20 @@ pub async fn run(
     let (phase, phases) = watch::channel(admin::ServerPhase::default());
     let done = CancellationToken::new();
     let admin = open_admin(&config, admin, phases, liveness.subscribe(), done.clone()).await;
-    let ready = Some(ready);
-    let started = Instant::now();
-    let pause = limits::REOPEN_MIN;
-    let responder = None;
-    let draining = false;
-    let refused = false;
     let mut supervisor = Supervisor {
         config,
         stop,
         listener,
         gateways,
         phase,
-        ready,
+        ready: Some(ready),
         liveness,
-        responder,
-        started,
-        draining,
-        pause,
+        responder: None,
+        started: Instant::now(),
+        draining: false,
+        pause: limits::REOPEN_MIN,
         fresh,
-        refused,
+        refused: false,
     };
     let ended = Box::pin(supervisor.run(store)).await;
     if let Some(responder) = supervisor.responder.take() {
@@ -141,7 +148,7 @@ async fn open_admin(
 ) -> impl Future<Output = ()> + use<> {
     let tasks = TaskTracker::new();
     if let Some(listener) = listener {
-        let own = addresses(config).into_iter().find(|server| server.seat == config.node_id);
+        let own = addresses(config).into_iter().find(|server| server.node_id() == config.node_id);
         let client = own.map(|own| own.for_clients()).unwrap_or_default();
         let own = config.keys.as_ref().map(|identity| identity.keys().fingerprint);
         let security = own.map_or(Security::PLAIN, |key| Security::of(Some(key)));
@@ -207,7 +214,8 @@ impl Supervisor {
                     tracing::warn!(why, "the data cannot be used");
                     drop(store);
                     let OpenedStore { store: new, fresh } = open_replacement(&self.config).await?;
-                    (store, self.fresh) = (new, fresh);
+                    store = new;
+                    self.fresh = fresh;
                 }
                 // A restart would fail at the same entry. The process keeps running to report that.
                 Err(ServeError::Data(why))
@@ -284,7 +292,7 @@ impl Supervisor {
         let hub = Hub::default();
         let (mut replica, state) = self.load(&store, &hub).await?;
         let poison_entries = replica.poison_entries();
-        let (passwords, thread) = HashQueue::start().map_err(|error| {
+        let (hash_queue, password_thread) = HashQueue::start().map_err(|error| {
             ServeError::Failed(format!("cannot start the password thread: {error}"))
         })?;
         let peers = tls(self.config.keys.as_ref(), tls::Peers::new)?;
@@ -293,74 +301,48 @@ impl Supervisor {
         let node = Node::start(config, Arc::clone(&store), Box::new(replica), own)
             .map_err(|error| ServeError::of_start(error, self.config.peer_listen))?;
         // Keep the whole log until the progress of the history's holders is known.
-        node.keep_log_after(Some(0));
-        let (cluster_now, cluster) = watch::channel(cluster_state(&node.status().borrow()));
-        let (drained, draining) = watch::channel(false);
-        let setup = Arc::new(SessionContext {
-            cluster_name: self.config.cluster_name.clone(),
-            node_id: self.config.node_id,
-            servers: addresses(&self.config),
-            features: if self.config.keys.is_some() { CERTIFIES } else { 0 },
+        node.keep_log_after(Some(LogIndex::ZERO));
+        let server = ServerHandle {
+            node,
             state,
-            presence: Presence::default(),
-        });
-        let ctx = Arc::new(ServerContext {
-            history: History::new(Arc::clone(&store), setup.state.clone(), node.clone()),
-            shards: Shards::new(self.config.shards.clone(), setup.state.clone()),
-            current: Mutex::new(Arc::clone(&setup)),
-            setup,
-            node: node.clone(),
             store,
-            hub,
-            passwords,
-            audit: Audit::new(self.config.data.join(audit::DIRECTORY), self.config.audit_days),
-            liveness: self.liveness.subscribe(),
-            throttle: Default::default(),
-            placement: Default::default(),
-            marks: Default::default(),
-            searches: Default::default(),
-            held: Default::default(),
-            held_by_user: Default::default(),
-            sessions_by_user: Default::default(),
-            counts: Default::default(),
-            old_data: super::old_data::OldData::of(&self.config),
-            last_backup: super::last_backup::LastBackup::load(&self.config),
-            started: self.started,
-            keys: self.config.keys.clone(),
-            tls: self.listener.tls().cloned(),
-            gateways: Gateways::of(&self.config),
-            public_certificate: self.config.public_certificate.clone(),
-            disk_full: Default::default(),
-            cluster,
-            draining,
-            link_statuses: Default::default(),
-            pending_logins: Default::default(),
-            guests: Default::default(),
-            relayed: Default::default(),
             stop: self.stop.child_token(),
-        });
+            node_id: self.config.node_id,
+            cluster_name: self.config.cluster_name.clone(),
+            keys: self.config.keys.clone(),
+            configured_servers: addresses(&self.config),
+        };
         let tasks = TaskTracker::new();
-        tasks.spawn(replica::quarantine::run(Arc::clone(&ctx), poison_entries));
-        self.start_accepting(&ctx, &tasks, cluster_now, drained).await;
-        self.until_stopped(ctx, tasks, thread).await
+        tasks.spawn(replica::quarantine::run(server.clone(), poison_entries));
+        if let Some(responder) = self.responder.take() {
+            responder.close().await;
+        }
+        let running = self.start_tasks(server, hub, hash_queue, tasks);
+        if let Some(ready) = self.ready.take()
+            && ready.send(()).is_err()
+        {
+            tracing::debug!("nobody waits for the server to be ready");
+        }
+        self.until_stopped(running, password_thread).await
     }
 
     /// Waits until the node stops or the server is stopped, and then ends everything that it runs.
     async fn until_stopped(
         &mut self,
-        ctx: Arc<ServerContext>,
-        tasks: TaskTracker,
-        thread: JoinHandle<()>,
+        running: Running,
+        password_thread: JoinHandle<()>,
     ) -> Result<(), ServeError> {
-        let node = ctx.node.clone();
+        let server = &running.server;
+        let node = server.node.clone();
         let reason = tokio::select! {
             () = self.stop.cancelled() => None,
             reason = node.stopping() => Some(reason),
         };
-        let is_poisoned = reason.is_some() && ctx.setup.state.integrity().poison().is_some();
+        let is_poisoned = reason.is_some() && server.state.integrity.poison().is_some();
         if is_poisoned || matches!(reason, Some(StopReason::Unavailable(_))) {
-            ctx.stop.cancel();
-            self.responder = Some(Responder::open(self.listener.clone(), status::current(&ctx)));
+            server.stop.cancel();
+            self.responder =
+                Some(Responder::open(self.listener.clone(), status::current(&running.reporter)));
         }
         self.phase.send_replace(match &self.responder {
             Some(responder) => admin::ServerPhase::Unavailable(responder.status()),
@@ -370,7 +352,7 @@ impl Supervisor {
         // A server that was removed from the cluster while it ran does not rejoin by itself.
         self.refused = matches!(&reason, Some(StopReason::Refused(_) | StopReason::Corrupt(_)))
             && node.status().borrow().elections.changes == 0;
-        shut_down(ctx, tasks, &node, thread).await;
+        running.shut_down(password_thread).await;
         if let Some(responder) = &self.responder {
             responder.set_leader(leader_after(&node, self.config.node_id));
         }
@@ -404,64 +386,195 @@ impl Supervisor {
         }
     }
 
-    /// Starts to serve clients, and starts the background tasks.
-    async fn start_accepting(
-        &mut self,
-        ctx: &Arc<ServerContext>,
-        tasks: &TaskTracker,
-        cluster_now: watch::Sender<ClusterState>,
-        drained: watch::Sender<bool>,
-    ) {
-        if let Some(responder) = self.responder.take() {
-            responder.close().await;
-        }
-        self.phase.send_replace(admin::ServerPhase::Serving(Arc::clone(ctx)));
-        tasks.spawn(listener::accept(Arc::clone(ctx), self.listener.clone(), tasks.clone()));
+    /// Creates the features, gives each the parts that it uses, and starts their tasks.
+    fn start_tasks(
+        &self,
+        server: ServerHandle,
+        hub: Hub,
+        hash_queue: HashQueue,
+        tasks: TaskTracker,
+    ) -> Running {
+        let config = &self.config;
+        let gateways = Gateways::of(config);
+        let (cluster_state_sender, cluster_state) = watch::channel(server.cluster_state());
+        let (draining_sender, draining) = watch::channel(false);
+        let history =
+            History::new(Arc::clone(&server.store), server.state.clone(), server.node.clone());
+        let shards = Arc::new(Shards::new(server.clone(), config.shards.clone()));
+        let audit = Arc::new(Audit::new(config.data.join(audit::DIRECTORY), config.audit_days));
+        let passwords = Arc::new(PasswordChecks::new(hash_queue));
+        let old_data = Arc::new(OldData::of(config));
+        let markers = Arc::<MarkerQueue>::default();
+        let counts = Arc::<MessageCounts>::default();
+        let searches = Arc::<Searches>::default();
+        let presence = Presence::default();
+        let pending_logins = PendingLogins::default();
+
+        let federation = Arc::new(Federation {
+            server: server.clone(),
+            history: history.clone(),
+            presence: presence.clone(),
+            link_statuses: Default::default(),
+        });
+        let reporter = Arc::new(StatusReporter {
+            server: server.clone(),
+            hub: hub.clone(),
+            shards: Arc::clone(&shards),
+            link_statuses: federation.link_statuses.clone(),
+            counts: Arc::clone(&counts),
+            last_backup: LastBackup::load(config),
+            old_data: Arc::clone(&old_data),
+            public_certificate: config.public_certificate.clone(),
+            started: self.started,
+        });
+        let admin = Arc::new(AdminServices {
+            server: server.clone(),
+            reporter: Arc::clone(&reporter),
+            audit: Arc::clone(&audit),
+            history: history.clone(),
+            shards: Arc::clone(&shards),
+            presence: presence.clone(),
+            passwords: Arc::clone(&passwords),
+            hooks_gateway: gateways.hooks,
+            liveness: self.liveness.subscribe(),
+        });
+        let queries = Arc::new(Queries {
+            server: server.clone(),
+            history: history.clone(),
+            passwords,
+            placement: Mutex::default(),
+            reporter: Arc::clone(&reporter),
+            federation: Arc::clone(&federation),
+            irc_gateway: gateways.irc,
+        });
+        let context = SessionContext {
+            cluster_name: config.cluster_name.clone(),
+            node_id: config.node_id,
+            servers: server.configured_servers.clone(),
+            features: if config.keys.is_some() { CERTIFIES } else { 0 },
+            state: server.state.clone(),
+            presence: presence.clone(),
+        };
+        let sessions = Arc::new(SessionServices {
+            server: server.clone(),
+            context: Mutex::new(Arc::new(context)),
+            queries,
+            hub: hub.clone(),
+            presence: presence.clone(),
+            markers: Arc::clone(&markers),
+            audit: Arc::clone(&audit),
+            counts,
+            pending_bytes_by_user: Default::default(),
+            sessions_by_user: Default::default(),
+            cluster_state,
+            draining: draining.clone(),
+        });
+        let client_port = Arc::new(ClientPort {
+            chat: Arc::new(ChatSessions {
+                sessions: Arc::clone(&sessions),
+                history: history.clone(),
+                searches: Arc::clone(&searches),
+                disk_full: Default::default(),
+                pending_bytes: Default::default(),
+            }),
+            admin: Arc::clone(&admin),
+            relay: Relay {
+                federation: Arc::clone(&federation),
+                guests: Default::default(),
+                relayed: Default::default(),
+                tls: self.listener.tls().cloned(),
+                pending_logins: pending_logins.clone(),
+                draining,
+            },
+        });
+
+        self.phase.send_replace(admin::ServerPhase::Serving(admin));
+        tasks.spawn(listener::accept(
+            client_port,
+            self.listener.clone(),
+            pending_logins.clone(),
+            server.stop.clone(),
+            tasks.clone(),
+        ));
         if let Some(listener) = self.gateways.irc.clone() {
-            let name = self.config.irc_name.clone();
-            tasks.spawn(super::irc::accept(Arc::clone(ctx), listener, name, tasks.clone()));
+            let name = config.irc_name.clone();
+            tasks.spawn(irc::accept(
+                sessions,
+                history.clone(),
+                name,
+                listener,
+                pending_logins,
+                tasks.clone(),
+            ));
         }
         if let Some(listener) = self.gateways.hooks.clone() {
-            tasks.spawn(super::hooks::accept(Arc::clone(ctx), listener, tasks.clone()));
+            tasks.spawn(hooks::accept(server.clone(), Arc::clone(&audit), listener, tasks.clone()));
         }
-        tasks.spawn(links::pull_all(Arc::clone(ctx), tasks.clone()));
-        tasks.spawn(watchers::marks(Arc::clone(ctx)));
-        tasks.spawn(super::retention::run(Arc::clone(ctx)));
-        tasks.spawn(shards::run(Arc::clone(ctx)));
-        tasks.spawn(history::serve(Arc::clone(ctx)));
-        tasks.spawn(super::gather::run(Arc::clone(ctx)));
-        tasks.spawn(presence::run(Arc::clone(ctx)));
-        tasks.spawn(liveness::follow(Arc::clone(ctx), self.liveness.clone()));
-        tasks.spawn(watchers::cluster(Arc::clone(ctx), cluster_now));
-        tasks.spawn(certificate_renewal::run(Arc::clone(ctx)));
-        if let Some(certificate) = self.config.public_certificate.clone() {
-            tasks.spawn(certificate_renewal::follow_public(certificate, ctx.stop.clone()));
+        tasks.spawn(links::pull_all(Arc::clone(&federation), tasks.clone()));
+        tasks.spawn(watchers::marks(server.clone(), markers));
+        tasks.spawn(retention::run(server.clone(), history.clone()));
+        tasks.spawn(shards::run(Arc::clone(&shards), history.clone()));
+        tasks.spawn(history::serve(server.clone(), history));
+        tasks.spawn(gather::run(shards));
+        tasks.spawn(presence::run(server.clone(), presence, hub));
+        tasks.spawn(liveness::follow(server.clone(), self.liveness.clone()));
+        tasks.spawn(watchers::cluster(server.clone(), cluster_state_sender));
+        tasks.spawn(certificate_renewal::run(server.clone()));
+        if let Some(certificate) = config.public_certificate.clone() {
+            tasks.spawn(certificate_renewal::follow_public(certificate, server.stop.clone()));
         }
-        tasks.spawn(audit::run(Arc::clone(ctx)));
-        tasks.spawn(super::old_data::watch(Arc::clone(ctx)));
-        tasks.spawn(integrity::watch(Arc::clone(ctx)));
-        tasks.spawn(watchers::disk(Arc::clone(ctx)));
-        tasks.spawn(watchers::drained(Arc::clone(ctx), drained));
+        tasks.spawn(audit::run(server.clone(), audit));
+        tasks.spawn(old_data::watch(server.clone(), old_data));
+        tasks.spawn(integrity::watch(server.clone()));
+        tasks.spawn(watchers::disk(Arc::clone(&reporter)));
+        tasks.spawn(watchers::drained(server.clone(), draining_sender));
         let discovery_config = DiscoveryConfig {
-            port: self.config.discovery_port,
-            addresses: self.config.links.clone(),
-            trust_new: self.config.trust_new_links,
+            port: config.discovery_port,
+            addresses: config.links.clone(),
+            trust_new: config.trust_new_links,
         };
-        tasks.spawn(discovery::run(Arc::clone(ctx), discovery_config));
-        if let Some(port) = self.config.discovery_port {
-            tasks.spawn(watchers::discovery(Arc::clone(ctx), port));
+        tasks.spawn(discovery::run(federation, discovery_config));
+        if let Some(port) = config.discovery_port {
+            tasks.spawn(watchers::discovery(server.clone(), port));
         }
-        if let Some(ready) = self.ready.take()
-            && ready.send(()).is_err()
-        {
-            tracing::debug!("nobody waits for the server to be ready");
+        Running { server, tasks, reporter, searches }
+    }
+}
+
+/// The tasks around one Raft node.
+struct Running {
+    server: ServerHandle,
+    tasks: TaskTracker,
+    reporter: Arc<StatusReporter>,
+    searches: Arc<Searches>,
+}
+
+impl Running {
+    /// Stops the sessions, transfers leadership, and waits until all tasks have ended. The password
+    /// thread ends with the last of them.
+    async fn shut_down(self, password_thread: JoinHandle<()>) {
+        self.server.stop.cancel();
+        self.tasks.close();
+        let handed_over = self.server.node.shutdown();
+        let all = async {
+            self.tasks.wait().await;
+            self.searches.ended().await;
+        };
+        let (ended, ()) = tokio::join!(timeout(SHUTDOWN_TIMEOUT, all), handed_over);
+        if ended.is_err() {
+            tracing::warn!("some clients' connections did not end in time");
+        }
+        drop(self);
+        let joined = tokio::task::spawn_blocking(move || password_thread.join());
+        if !matches!(timeout(SHUTDOWN_TIMEOUT, joined).await, Ok(Ok(Ok(())))) {
+            tracing::warn!("the password thread did not end in time");
         }
     }
 }
 
 /// The leader after a node has stopped: the one it followed, or the one it transferred leadership
 /// to.
-fn leader_after(node: &Node, own: u32) -> Option<u32> {
+fn leader_after(node: &Node, own: NodeId) -> Option<NodeId> {
     let (leader, term) = {
         let status = node.status();
         let status = status.borrow();
@@ -470,34 +583,9 @@ fn leader_after(node: &Node, own: u32) -> Option<u32> {
     let given = || {
         let events = node.events();
         let last = events.iter().rev().find(|event| event.kind == EventKind::Transfer)?;
-        last.peer.filter(|_| last.term + 1 >= term)
+        if last.term + 1 >= term { last.peer } else { None }
     };
     leader.filter(|node_id| *node_id != own).or_else(given)
-}
-
-/// Stops the sessions, transfers leadership, and waits until all tasks have ended.
-async fn shut_down(
-    ctx: Arc<ServerContext>,
-    tasks: TaskTracker,
-    node: &Node,
-    thread: JoinHandle<()>,
-) {
-    ctx.stop.cancel();
-    tasks.close();
-    let handed_over = node.shutdown();
-    let all = async {
-        tasks.wait().await;
-        ctx.searches.ended().await;
-    };
-    let (ended, ()) = tokio::join!(timeout(SHUTDOWN_TIMEOUT, all), handed_over);
-    if ended.is_err() {
-        tracing::warn!("some clients' connections did not end in time");
-    }
-    drop(ctx);
-    let joined = tokio::task::spawn_blocking(move || thread.join());
-    if !matches!(timeout(SHUTDOWN_TIMEOUT, joined).await, Ok(Ok(Ok(())))) {
-        tracing::warn!("the password thread did not end in time");
-    }
 }
 
 /// Creates a TLS endpoint from the server's keys, if it has any.
@@ -511,7 +599,7 @@ fn tls<T>(
 
 fn addresses(config: &ServerConfig) -> Vec<ServerAddress> {
     let address = |node: &rustchat_raft::NodeConfig| ServerAddress {
-        seat: node.node_id,
+        seat: node.node_id.0,
         host: node.host.clone(),
         client: node.client,
         peer: node.peer,

@@ -1,30 +1,30 @@
 //! The placement of the history for this server's status.
 
-use super::context::ServerContext;
+use super::shards::Shards;
 use rustchat_chat::shards::{Holder, SLOTS, Slots};
 use rustchat_raft::node_id_of;
 use rustchat_wire::shard_status::{HolderView, ShardStatus};
 
-pub(super) fn shard_status(ctx: &ServerContext) -> ShardStatus {
-    let map = ctx.setup.state.read(|r| r.state.shards().clone());
-    let settings = ctx.shards.settings();
-    let live = ctx.node.live();
-    let sizes = if map.is_sharded() { ctx.shards.sizes() } else { [0; SLOTS] };
+pub(super) fn shard_status(shards: &Shards) -> ShardStatus {
+    let map = shards.server.state.read(|r| r.state.shards().clone());
+    let settings = shards.settings();
+    let live = shards.server.node.live();
+    let sizes = if map.is_sharded() { shards.sizes() } else { [0; SLOTS] };
     let bytes = |slots: Slots| slots.iter().filter_map(|slot| sizes.get(usize::from(slot))).sum();
-    let view = |server: &Holder| HolderView {
-        raft_id: server.raft_id,
-        node_id: node_id_of(server.raft_id),
-        capacity: server.capacity,
-        is_up: live.contains(&server.raft_id),
-        is_away: server.is_away
-            || live.contains(&server.raft_id) && ctx.shards.is_behind(server.raft_id),
-        is_leaving: server.leaving_until_ms > 0,
-        held: server.held,
-        wanted: server.wanted,
-        held_bytes: bytes(server.held),
-        wanted_bytes: bytes(server.wanted),
-        missing_bytes: bytes(server.wanted - server.held),
-        surplus_bytes: bytes(server.held - server.wanted),
+    let view = |holder: &Holder| HolderView {
+        raft_id: holder.raft_id,
+        node_id: node_id_of(holder.raft_id).0,
+        capacity: holder.capacity,
+        is_up: live.contains(&holder.raft_id),
+        is_away: holder.is_away
+            || live.contains(&holder.raft_id) && shards.is_behind(holder.raft_id),
+        is_leaving: holder.leaving_until_ms > 0,
+        held: holder.held,
+        wanted: holder.planned,
+        held_bytes: bytes(holder.held),
+        wanted_bytes: bytes(holder.planned),
+        missing_bytes: bytes(holder.planned - holder.held),
+        surplus_bytes: bytes(holder.held - holder.planned),
     };
     ShardStatus {
         capacity: settings.capacity,
@@ -34,7 +34,7 @@ pub(super) fn shard_status(ctx: &ServerContext) -> ShardStatus {
         needed_copies: u32::try_from(map.needed_copies()).unwrap_or(u32::MAX),
         servers: map.servers.iter().map(view).collect(),
         incomplete: map.incomplete,
-        copied_bytes: ctx.shards.copied_bytes(),
-        log_held_for: ctx.shards.log_held_for().map(node_id_of),
+        copied_bytes: shards.copied_bytes(),
+        log_held_for: shards.log_held_for().map(|raft_id| node_id_of(raft_id).0),
     }
 }

@@ -1,9 +1,9 @@
 //! Counts how much of a server's limited resource each user has, so that none takes all of it.
 
-use super::context::lock;
+use parking_lot::Mutex;
 use rustchat_chat::ids::UserId;
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 /// The amounts of all users. Cheap to clone.
 #[derive(Clone, Debug, Default)]
@@ -19,7 +19,7 @@ pub(crate) struct Share {
 
 impl Shares {
     /// A share that has nothing yet.
-    pub fn open(&self, user: UserId) -> Share {
+    pub(crate) fn open(&self, user: UserId) -> Share {
         Share { all: self.clone(), user, amount: 0 }
     }
 
@@ -32,8 +32,8 @@ impl Shares {
 
 impl Share {
     /// Sets the amount, and returns that of all the user's shares together.
-    pub fn set(&mut self, amount: usize) -> usize {
-        let mut all = lock(&self.all.0);
+    pub(crate) fn set(&mut self, amount: usize) -> usize {
+        let mut all = self.all.0.lock();
         let before = all.get(&self.user).copied().unwrap_or(0);
         let total = before.saturating_sub(self.amount) + amount;
         self.amount = amount;
@@ -46,8 +46,8 @@ impl Share {
     }
 
     /// The amount of all the user's shares together.
-    pub fn of_user(&self) -> usize {
-        lock(&self.all.0).get(&self.user).copied().unwrap_or(0)
+    pub(crate) fn of_user(&self) -> usize {
+        self.all.0.lock().get(&self.user).copied().unwrap_or(0)
     }
 }
 
@@ -72,6 +72,6 @@ mod tests {
         drop(second);
         assert_eq!(first.of_user(), 1);
         drop(first);
-        assert!(lock(&shares.0).is_empty());
+        assert!(shares.0.lock().is_empty());
     }
 }

@@ -1,133 +1,170 @@
 //! Builds this server's status, and the answer that names the leader.
 
-use super::context::ServerContext;
-use super::federation::status;
+use super::federation::status as links;
+use super::handle::ServerHandle;
+use super::hub::Hub;
+use super::last_backup::LastBackup;
+use super::old_data::OldData;
 use super::process;
 use super::readiness::Readiness;
+use super::shards::Shards;
 use bytes::Bytes;
+use rustchat_chat::ids::NodeId;
 use rustchat_chat::state::FORMAT;
 use rustchat_chat::write::Registration;
+use rustchat_federation::LinkStatuses;
+use rustchat_net::tls::PublicCertificate;
 use rustchat_os::clock::now_ms;
-use rustchat_raft::TimingSummary;
-use rustchat_raft::types::{ElectionCounts, NodeEvent};
+use rustchat_raft::{ElectionCounts, NodeEvent, TimingSummary};
 use rustchat_report::reason::Reason;
 use rustchat_store::disk::Disk;
 use rustchat_wire::code::{Code, Role};
 use rustchat_wire::message::{ServerMsg, Where};
 use rustchat_wire::status::{Elections, Event, LastLeader, Load, Status};
 use rustchat_wire::status_details::StatusDetails;
-use std::sync::atomic::Ordering;
-use std::time::Duration;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::{Duration, Instant};
+
+/// The parts of a server that its status describes.
+pub(crate) struct StatusReporter {
+    pub server: ServerHandle,
+    pub hub: Hub,
+    pub shards: Arc<Shards>,
+    pub link_statuses: LinkStatuses,
+    pub counts: Arc<MessageCounts>,
+    pub last_backup: LastBackup,
+    pub old_data: Arc<OldData>,
+    /// The certificate in `tls_cert`.
+    pub public_certificate: Option<Arc<PublicCertificate>>,
+    /// When this process started.
+    pub started: Instant,
+}
+/// Message counts since the node started.
+#[derive(Debug, Default)]
+pub(crate) struct MessageCounts {
+    /// Sent by clients of this server and committed.
+    pub accepted: AtomicU64,
+    /// Pushed to clients of this server.
+    pub delivered: AtomicU64,
+}
 
 /// The leader, as far as this server knows it.
 #[must_use]
-pub(super) fn leader(ctx: &ServerContext) -> ServerMsg {
-    let status = ctx.status();
-    let (cluster, generation) = ctx.setup.state.identity().unwrap_or_default();
+pub(super) fn leader(server: &ServerHandle) -> ServerMsg {
+    let node = server.node_status();
+    let (cluster, generation) = server.state.identity().unwrap_or_default();
     ServerMsg::Where(Where {
         cluster,
-        cluster_name: ctx.setup.cluster_name.clone(),
-        leader: status.leader.and_then(|node_id| ctx.address(node_id)),
-        servers: ctx.servers(),
-        term: status.term,
+        cluster_name: server.cluster_name.clone(),
+        leader: node.leader.and_then(|node_id| server.address(node_id)),
+        servers: server.servers(),
+        term: node.term,
         generation,
     })
 }
 
 #[must_use]
-pub(super) fn current(ctx: &ServerContext) -> Status {
-    let node = ctx.status();
-    let disk = ctx.store.disk();
-    let syncs = ctx.node.syncs();
-    let readiness = Readiness::of(&node, ctx.node.stop_reason().as_ref(), disk, syncs)
-        .with(public_certificate(ctx))
-        .with(ctx.setup.state.integrity().reason());
-    let mark = ctx.store.checkpoint();
-    let (cluster, generation) = ctx.setup.state.identity().unwrap_or_default();
-    let (format, format_since_ms) = ctx.setup.state.read(|r| {
+pub(super) fn current(reporter: &StatusReporter) -> Status {
+    let node = reporter.server.node_status();
+    let disk = reporter.server.store.disk();
+    let syncs = reporter.server.node.syncs();
+    let readiness = Readiness::of(&node, reporter.server.node.stop_reason().as_ref(), disk, syncs)
+        .with(public_certificate(reporter))
+        .with(reporter.server.state.integrity.reason());
+    let mark = reporter.server.store.checkpoint();
+    let (cluster, generation) = reporter.server.state.identity().unwrap_or_default();
+    let (format, format_since_ms) = reporter.server.state.read(|r| {
         let meta = r.state.meta();
         (meta.format, meta.format_since_ms)
     });
-    let links = node.peers.iter().filter(|peer| peer.live).map(|peer| peer.seat);
+    let live_peers = node.peers.iter().filter(|peer| peer.live).map(|peer| peer.seat);
     Status {
-        seat: ctx.setup.node_id,
+        seat: reporter.server.node_id.0,
         role: Role::from(node.role).into(),
         term: node.term,
-        vote: node.vote,
+        vote: node.vote.map(|vote| vote.0),
         last_term: node.last.map_or(0, |id| id.term),
-        last_index: node.last.map_or(0, |id| id.index),
-        commit: node.commit,
+        last_index: node.last.map_or(0, |id| id.index.0),
+        commit: node.commit.0,
         // The state and its hash belong together: both come from the checkpoint.
-        applied: mark.applied.map_or(0, |id| id.index),
-        leader: node.leader,
-        sessions: u32::try_from(ctx.hub.logged_in()).unwrap_or(u32::MAX),
+        applied: mark.applied.map_or(0, |id| id.index.0),
+        leader: node.leader.map(|leader| leader.0),
+        sessions: u32::try_from(reporter.hub.logged_in()).unwrap_or(u32::MAX),
         cluster,
-        cluster_name: ctx.setup.cluster_name.clone(),
+        cluster_name: reporter.server.cluster_name.clone(),
         generation,
-        servers: ctx.servers(),
+        servers: reporter.server.servers(),
         voters: node.voters,
         live: node.live,
-        store: ctx.store.kind().to_owned(),
+        store: reporter.server.store.kind().to_owned(),
         version: env!("CARGO_PKG_VERSION").to_owned(),
-        snapshot_index: node.snapshot,
+        snapshot_index: node.snapshot.0,
         hash: Bytes::copy_from_slice(&mark.hash),
         heartbeat_age_ms: node.heartbeat_age_ms,
         quorum_ack_age_ms: node.quorum_ack_age_ms,
         raft_id: node.raft_id,
-        links: links.collect(),
-        fsyncs: ctx.store.syncs(),
+        links: live_peers.collect(),
+        fsyncs: reporter.server.store.syncs(),
         resident_bytes: process::resident_bytes().unwrap_or(0),
         ready: Some(readiness.ready),
         reasons: readiness.reasons.iter().map(|reason| reason.code().to_owned()).collect(),
         why: readiness.why,
         now_ms: now_ms(),
-        uptime_ms: ms(ctx.started.elapsed()),
+        uptime_ms: ms(reporter.started.elapsed()),
         draining: node.draining,
         elections: elections(&node.elections),
-        load: load(ctx, node.log_bytes, syncs, disk.unwrap_or_default().0),
+        load: load(reporter, node.log_bytes, syncs, disk.unwrap_or_default().0),
         peers: node.peers,
         members: node.members,
         events: Vec::new(),
         build: process::build().to_owned(),
-        certificate_until_ms: ctx.keys.as_ref().map(|identity| identity.keys().until_ms),
-        clusters: status::link_views(ctx),
+        certificate_until_ms: reporter
+            .server
+            .keys
+            .as_ref()
+            .map(|identity| identity.keys().until_ms),
+        clusters: links::link_views(&reporter.server.state, &reporter.link_statuses),
         format,
         known_format: FORMAT,
         format_since_ms,
-        space: super::retention::status(ctx),
-        registration: registration(ctx).to_owned(),
-        backup_at_ms: ctx.last_backup.at_ms(),
+        space: super::retention::status(&reporter.server),
+        registration: registration(&reporter.server).to_owned(),
+        backup_at_ms: reporter.last_backup.at_ms(),
         is_copy: super::backup::succession::is_copy(cluster),
-        shards: Some(super::shard_status::shard_status(ctx)),
+        shards: Some(super::shard_status::shard_status(&reporter.shards)),
     }
 }
 
 #[must_use]
-pub(super) fn details(ctx: &ServerContext) -> StatusDetails {
-    StatusDetails { links: status::link_details(ctx), old_data: ctx.old_data.names() }
+pub(super) fn details(reporter: &StatusReporter) -> StatusDetails {
+    StatusDetails {
+        links: links::link_details(&reporter.server.state),
+        old_data: reporter.old_data.names(),
+    }
 }
 
 /// The status with the events after this ID, as many as fit into one answer.
 #[must_use]
-pub(super) fn answer(ctx: &ServerContext, events_after: Option<u64>) -> Status {
-    let mut status = current(ctx);
+pub(super) fn answer(reporter: &StatusReporter, events_after: Option<u64>) -> Status {
+    let mut reported = current(reporter);
     if let Some(after) = events_after {
-        let new = ctx.node.events_after(after);
-        status.events = new.iter().map(|e| event(ctx.setup.node_id, e)).collect();
+        let new = reporter.server.node.events_after(after);
+        reported.events = new.iter().map(|e| event(reporter.server.node_id, e)).collect();
     }
-    status
+    reported
 }
 
 /// The protocol form of an event.
 #[must_use]
-pub(super) fn event(node_id: u32, e: &NodeEvent) -> Event {
+pub(super) fn event(node_id: NodeId, e: &NodeEvent) -> Event {
     Event {
         id: e.id,
         at_ms: e.at_ms,
-        seat: node_id,
+        seat: node_id.0,
         term: e.term,
         kind: e.kind.into(),
-        peer: e.peer,
+        peer: e.peer.map(|peer| peer.0),
         granted: e.granted,
         cause: e.cause.map(Code::from).unwrap_or_default(),
         took_ms: e.took.map(ms),
@@ -136,13 +173,13 @@ pub(super) fn event(node_id: u32, e: &NodeEvent) -> Event {
     }
 }
 
-fn public_certificate(ctx: &ServerContext) -> Option<(Reason, String)> {
-    let warning = ctx.public_certificate.as_ref()?.expiry_warning(now_ms() / 1000)?;
+fn public_certificate(reporter: &StatusReporter) -> Option<(Reason, String)> {
+    let warning = reporter.public_certificate.as_ref()?.expiry_warning(now_ms() / 1000)?;
     Some((Reason::TlsCertExpiring, warning))
 }
 
-fn registration(ctx: &ServerContext) -> &'static str {
-    match ctx.setup.state.read(|r| r.state.meta().registration) {
+fn registration(server: &ServerHandle) -> &'static str {
+    match server.state.read(|r| r.state.meta().registration) {
         Registration::Open => "open",
         Registration::Invite => "invite",
         Registration::Closed => "closed",
@@ -158,7 +195,7 @@ fn elections(e: &ElectionCounts) -> Elections {
         leaderless_ms: e.leaderless.map(ms),
         leaderless_total_ms: ms(e.leaderless_total),
         last_leader: e.last_leader.map(|last| LastLeader {
-            seat: last.node_id,
+            seat: last.node_id.0,
             term: last.term,
             lost_at_ms: last.lost_at_ms,
             cause: last.cause.into(),
@@ -166,7 +203,7 @@ fn elections(e: &ElectionCounts) -> Elections {
     }
 }
 
-fn load(ctx: &ServerContext, log_bytes: u64, syncs: TimingSummary, disk: Disk) -> Load {
+fn load(reporter: &StatusReporter, log_bytes: u64, syncs: TimingSummary, disk: Disk) -> Load {
     let us = |time: Duration| u64::try_from(time.as_micros()).unwrap_or(u64::MAX);
     Load {
         cpu_ms: process::cpu_ms().unwrap_or(0),
@@ -174,11 +211,11 @@ fn load(ctx: &ServerContext, log_bytes: u64, syncs: TimingSummary, disk: Disk) -
         disk_total: disk.total,
         fsync_p99_us: syncs.p99.map(us),
         fsync_pending_ms: syncs.pending.map(ms),
-        commit_p99_us: ctx.node.commits().p99.map(us),
+        commit_p99_us: reporter.server.node.commits().p99.map(us),
         log_bytes,
         snapshot_at_ms: None,
-        accepted: ctx.counts.accepted.load(Ordering::Relaxed),
-        delivered: ctx.counts.delivered.load(Ordering::Relaxed),
+        accepted: reporter.counts.accepted.load(Ordering::Relaxed),
+        delivered: reporter.counts.delivered.load(Ordering::Relaxed),
     }
 }
 

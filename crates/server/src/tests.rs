@@ -6,7 +6,7 @@ use super::{Liveness, ServeError, ServerConfig, StoreSpec, run};
 use bytes::Bytes;
 use rustchat_chat::command::Target;
 use rustchat_chat::event::Outcome;
-use rustchat_chat::ids::{ConversationId, DeviceId, UserId};
+use rustchat_chat::ids::{ConversationId, DeviceId, LogIndex, NodeId, UserId};
 use rustchat_chat::limits;
 use rustchat_chat::message::Body;
 use rustchat_chat::refusal::Refusal;
@@ -41,7 +41,7 @@ struct Running {
 fn config(own: u8, node_id: u8, n: u8, store: Arc<dyn Store>) -> ServerConfig {
     let address = |port| SocketAddr::from(([127, 94, own, node_id], port));
     let nodes = (1..=n).map(|node_id| NodeConfig {
-        node_id: node_id.into(),
+        node_id: NodeId(node_id.into()),
         host: format!("127.94.{own}.{node_id}"),
         peer: 24_201,
         client: 24_101,
@@ -52,7 +52,7 @@ fn config(own: u8, node_id: u8, n: u8, store: Arc<dyn Store>) -> ServerConfig {
         founders: Default::default(),
         founding_id: None,
         first_commands: Vec::new(),
-        node_id: node_id.into(),
+        node_id: NodeId(node_id.into()),
         nodes: nodes.collect(),
         client_listen: address(24_101),
         peer_listen: address(24_201),
@@ -92,7 +92,7 @@ async fn launch(config: ServerConfig) -> Running {
 
 /// A cluster of one server.
 async fn start(own: u8) -> Running {
-    launch(config(own, 1, 1, Arc::new(Memory::new(1)))).await
+    launch(config(own, 1, 1, Arc::new(Memory::new(NodeId(1))))).await
 }
 
 impl Running {
@@ -114,21 +114,21 @@ impl RawClient {
         Self { reader, writer }
     }
 
-    async fn say(&mut self, message: &ClientMsg) {
+    async fn send(&mut self, message: &ClientMsg) {
         self.writer.push(&encode_client(message));
         timeout(DEADLINE, self.writer.flush_all()).await.expect("a server that reads").unwrap();
     }
 
-    async fn hear(&mut self) -> Option<ServerMsg> {
+    async fn receive(&mut self) -> Option<ServerMsg> {
         let frame = timeout(DEADLINE, self.reader.next()).await.expect("an answer in time");
         frame.unwrap().map(|frame| decode_server(frame).unwrap())
     }
 
-    /// The first message that `wanted` accepts. Others are skipped.
-    async fn find<T>(&mut self, mut wanted: impl FnMut(ServerMsg) -> Option<T>) -> T {
+    /// The first message that `select` accepts. Others are skipped.
+    async fn find<T>(&mut self, mut select: impl FnMut(ServerMsg) -> Option<T>) -> T {
         loop {
-            let message = self.hear().await.expect("not the end of the connection");
-            if let Some(found) = wanted(message) {
+            let message = self.receive().await.expect("not the end of the connection");
+            if let Some(found) = select(message) {
                 return found;
             }
         }
@@ -140,7 +140,7 @@ async fn welcomed(server: &Running, device: u8) -> RawClient {
     let until = Instant::now() + DEADLINE;
     loop {
         let mut wire = RawClient::open(server).await;
-        wire.say(&ClientMsg::Hello(Hello {
+        wire.send(&ClientMsg::Hello(Hello {
             min: 1,
             max: 1,
             features: 0,
@@ -151,7 +151,7 @@ async fn welcomed(server: &Running, device: u8) -> RawClient {
             events_after: None,
         }))
         .await;
-        match wire.hear().await {
+        match wire.receive().await {
             Some(ServerMsg::Welcome(_)) => return wire,
             other => assert!(Instant::now() < until, "no leader in time: {other:?}"),
         }
@@ -174,13 +174,13 @@ async fn authenticated(wire: &mut RawClient) -> (UserId, Bytes) {
 }
 
 async fn resumed(wire: &mut RawClient) -> Ready {
-    wire.say(&ClientMsg::Resume { cursor: Cursor::default(), have: Vec::new() }).await;
+    wire.send(&ClientMsg::Resume { cursor: Cursor::default(), have: Vec::new() }).await;
     wire.find(|m| if let ServerMsg::Ready(ready) = m { Some(ready) } else { None }).await
 }
 
 async fn registered(server: &Running, name: &str, device: u8) -> (RawClient, UserId, Bytes) {
     let mut wire = welcomed(server, device).await;
-    wire.say(&ClientMsg::Register(credentials(name, "secret"))).await;
+    wire.send(&ClientMsg::Register(credentials(name, "secret"))).await;
     let (user, token) = authenticated(&mut wire).await;
     resumed(&mut wire).await;
     (wire, user, token)
@@ -223,27 +223,29 @@ async fn two_people_talk_and_every_repeat_is_answered_alike() {
     let (mut alice, _, token) = registered(&server, "alice", 1).await;
     let (mut bob, bob_id, _) = registered(&server, "Bob", 2).await;
     let hello = messages(1, bob_id, vec![Body::text("hello"), Body::text("there")]);
-    alice.say(&hello).await;
+    alice.send(&hello).await;
     let first = acked(&mut alice, 2).await;
-    let room = pushed(&mut bob, 0, 2).await;
-    alice.say(&hello).await;
+    let conversation = pushed(&mut bob, 0, 2).await;
+    alice.send(&hello).await;
     assert_eq!(acked(&mut alice, 2).await, first, "a repeat is the same message");
     // Bob has read it, and Alice is told so.
-    let mark = MarkEntry { conversation: room, user: None, delivered: 2, read: 2 };
-    bob.say(&ClientMsg::Mark(vec![mark])).await;
+    let mark = MarkEntry { conversation, user: None, delivered: 2, read: 2 };
+    bob.send(&ClientMsg::Mark(vec![mark])).await;
     let marks = alice.find(|m| if let ServerMsg::Marked(m) = m { Some(m) } else { None }).await;
     assert_eq!(marks, [MarkEntry { user: Some(bob_id), ..mark }]);
     // A new connection with her token replaces the older one.
     let mut again = welcomed(&server, 1).await;
-    again.say(&ClientMsg::Token { name: "alice".to_owned(), token, signature: Bytes::new() }).await;
+    again
+        .send(&ClientMsg::Token { name: "alice".to_owned(), token, signature: Bytes::new() })
+        .await;
     authenticated(&mut again).await;
     assert_eq!(resumed(&mut again).await.sends, [(0, 2)]);
     alice.find(|m| matches!(m, ServerMsg::GoAway { .. }).then_some(())).await;
-    assert_eq!(alice.hear().await, None);
-    again.say(&hello).await;
+    assert_eq!(alice.receive().await, None);
+    again.send(&hello).await;
     assert_eq!(acked(&mut again, 2).await, first);
-    let fetch = Fetch { request: 7, conversation: room, from: 2, to: 9, current: true };
-    again.say(&ClientMsg::Fetch(fetch)).await;
+    let fetch = Fetch { request: 7, conversation, from: 2, to: 9, current: true };
+    again.send(&ClientMsg::Fetch(fetch)).await;
     let (request, to, runs) = again
         .find(|message| match message {
             ServerMsg::History { request, to, runs, .. } => Some((request, to, runs)),
@@ -263,19 +265,19 @@ async fn names_passwords_and_lookups_are_judged() {
         _ => None,
     };
     let mut other = welcomed(&server, 9).await;
-    other.say(&ClientMsg::Register(credentials("alice", "x"))).await;
+    other.send(&ClientMsg::Register(credentials("alice", "x"))).await;
     assert_eq!(other.find(refused).await.0, Refusal::NameTaken);
-    other.say(&ClientMsg::Register(credentials("1alice", "x"))).await;
+    other.send(&ClientMsg::Register(credentials("1alice", "x"))).await;
     assert_eq!(other.find(refused).await.0, Refusal::NameInvalid);
     for name in ["alice", "nobody"] {
-        other.say(&ClientMsg::Login(credentials(name, "wrong"))).await;
+        other.send(&ClientMsg::Login(credentials(name, "wrong"))).await;
         assert_eq!(other.find(refused).await.0, Refusal::BadCredentials);
     }
-    other.say(&ClientMsg::Login(credentials("Alice", "secret"))).await;
+    other.send(&ClientMsg::Login(credentials("Alice", "secret"))).await;
     assert_eq!(authenticated(&mut other).await.0, alice_id);
-    alice.say(&ClientMsg::Lookup { request: 3, name: "nobody".to_owned() }).await;
+    alice.send(&ClientMsg::Lookup { request: 3, name: "nobody".to_owned() }).await;
     assert_eq!(alice.find(refused).await, (Refusal::NoSuchUser, 3));
-    alice.say(&ClientMsg::Lookup { request: 4, name: "alice".to_owned() }).await;
+    alice.send(&ClientMsg::Lookup { request: 4, name: "alice".to_owned() }).await;
     let found =
         alice.find(|m| if let ServerMsg::Found { user, .. } = m { Some(user) } else { None });
     assert_eq!(found.await, alice_id);
@@ -288,7 +290,7 @@ async fn a_reader_that_stops_delays_nobody_and_gets_everything_when_it_goes_on()
     let (mut alice, ..) = registered(&server, "alice", 1).await;
     let (mut slow, bob_id, _) = registered(&server, "bob", 2).await;
     let mut fast = welcomed(&server, 3).await;
-    fast.say(&ClientMsg::Login(credentials("bob", "secret"))).await;
+    fast.send(&ClientMsg::Login(credentials("bob", "secret"))).await;
     authenticated(&mut fast).await;
     resumed(&mut fast).await;
     // Far more than the sockets and the session can buffer.
@@ -298,7 +300,7 @@ async fn a_reader_that_stops_delays_nobody_and_gets_everything_when_it_goes_on()
         let bodies = vec![Body::text("x".repeat(limits::BODY_BYTES)); count];
         let first = round * count as u64 + 1;
         for (k, body) in bodies.into_iter().enumerate() {
-            alice.say(&messages(first + k as u64, bob_id, vec![body])).await;
+            alice.send(&messages(first + k as u64, bob_id, vec![body])).await;
         }
         acked(&mut alice, first + count as u64 - 1).await;
         pushed(&mut fast, first - 1, first + count as u64 - 1).await;
@@ -333,28 +335,28 @@ async fn frames_before_login_are_limited_and_shutdown_is_announced() {
             events_after: None,
         })
     };
-    asker.say(&hello(Purpose::Status)).await;
+    asker.send(&hello(Purpose::Status)).await;
     let status = asker.find(|m| if let ServerMsg::Status(s) = m { Some(s) } else { None }).await;
     assert_eq!((status.seat, status.role.as_str(), status.sessions), (1, "leader", 1));
-    asker.say(&hello(Purpose::Where)).await;
+    asker.send(&hello(Purpose::Where)).await;
     let leads = asker.find(|m| if let ServerMsg::Where(w) = m { Some(w.leader) } else { None });
     assert_eq!(leads.await.map(|leader| leader.seat), Some(1));
     server.stop().await;
     alice.find(|m| matches!(m, ServerMsg::GoAway { .. }).then_some(())).await;
-    assert_eq!(alice.hear().await, None);
+    assert_eq!(alice.receive().await, None);
 }
 
 #[tokio::test]
 async fn tokens_are_in_no_row() {
-    let store: Arc<dyn Store> = Arc::new(Memory::new(1));
+    let store: Arc<dyn Store> = Arc::new(Memory::new(NodeId(1)));
     let server = launch(config(6, 1, 1, Arc::clone(&store))).await;
     let (_alice, _, registered_token) = registered(&server, "alice", 1).await;
     let mut other = welcomed(&server, 2).await;
-    other.say(&ClientMsg::Login(credentials("alice", "secret"))).await;
+    other.send(&ClientMsg::Login(credentials("alice", "secret"))).await;
     let (_, login_token) = authenticated(&mut other).await;
     assert_eq!((registered_token.len(), login_token.len()), (32, 32));
     let rows = store.load().await.unwrap();
-    let rows: Vec<_> = rows.iter().flat_map(|write| stored::rows(1, write)).collect();
+    let rows: Vec<_> = rows.iter().flat_map(|write| stored::rows(LogIndex(1), write)).collect();
     let holds = |bytes: &[u8]| rows.iter().any(|row| row.value.windows(32).any(|w| w == bytes));
     for token in [registered_token, login_token] {
         assert!(holds(blake3::hash(&token).as_bytes()), "its hash is how it is known");

@@ -4,7 +4,7 @@
 
 use super::listener::ClientListener;
 use super::login_limits::PendingLogins;
-use rustchat_chat::ids::ClusterId;
+use rustchat_chat::ids::{ClusterId, NodeId};
 use rustchat_chat::limits;
 use rustchat_chat::refusal::Refusal;
 use rustchat_net::connection::{ConnError, frames};
@@ -63,8 +63,8 @@ impl Responder {
     }
 
     /// Sets the last known leader.
-    pub(super) fn set_leader(&self, leader: Option<u32>) {
-        self.status.send_modify(|status| status.leader = leader);
+    pub(super) fn set_leader(&self, leader: Option<NodeId>) {
+        self.status.send_modify(|status| status.leader = leader.map(|leader| leader.0));
     }
 
     /// Stops answering.
@@ -118,8 +118,8 @@ async fn serve(
         let stop = stop.clone();
         let listener = listener.clone();
         tasks.spawn(async move {
-            let told = permit.run(receive(listener, stream, known));
-            match stop.run_until_cancelled(told).await {
+            let answered = permit.run(receive(listener, stream, known));
+            match stop.run_until_cancelled(answered).await {
                 Some(Ok(Err(error))) => {
                     tracing::debug!(%peer, %error, "a client's connection ended");
                 }
@@ -166,7 +166,7 @@ fn on_hello(hello: &Hello, status: &Status) -> ServerMsg {
         return refused(Refusal::Version, text);
     }
     let named = status.cluster != ClusterId::default();
-    let other = hello.cluster.is_some_and(|wanted| wanted != status.cluster);
+    let other = hello.cluster.is_some_and(|expected| expected != status.cluster);
     if named && other && hello.purpose != Purpose::Visit {
         let text = format!("this is the cluster {} ({})", status.cluster_name, status.cluster);
         return refused(Refusal::WrongCluster, text);
@@ -184,7 +184,8 @@ fn on_hello(hello: &Hello, status: &Status) -> ServerMsg {
 
 /// The last known leader. It still leads, or knows who does.
 fn leader_hint(status: &Status) -> Option<ServerMsg> {
-    let leader = status.servers.iter().find(|server| Some(server.seat) == status.leader)?;
+    let leader =
+        status.servers.iter().find(|server| Some(server.node_id()) == status.leader_id())?;
     Some(ServerMsg::Where(Where {
         cluster: status.cluster,
         cluster_name: status.cluster_name.clone(),
@@ -221,12 +222,12 @@ mod tests {
         }
     }
 
-    fn status(leader: Option<u32>) -> Status {
+    fn status(leader: Option<NodeId>) -> Status {
         let servers =
             (1..=3).map(|node_id| ServerAddress { seat: node_id, ..ServerAddress::default() });
         without_node(Status {
             seat: 1,
-            leader,
+            leader: leader.map(|leader| leader.0),
             servers: servers.collect(),
             cluster: ClusterId([7; 16]),
             term: 4,
@@ -237,13 +238,13 @@ mod tests {
 
     #[test]
     fn status_requests_are_answered_and_chat_clients_are_turned_away() {
-        let status = status(Some(2));
+        let status = status(Some(NodeId(2)));
         let ask = |purpose| on_hello(&hello(purpose), &status);
-        let ServerMsg::Status(said) = ask(Purpose::Status) else { panic!("no status") };
-        assert_eq!((said.role.as_str(), said.ready), ("down", Some(false)));
-        assert_eq!(said.reasons, [Reason::StorageUnavailable.code()]);
-        let ServerMsg::Where(said) = ask(Purpose::Where) else { panic!("not where") };
-        assert_eq!(said.leader.map(|leader| leader.seat), Some(2));
+        let ServerMsg::Status(reported) = ask(Purpose::Status) else { panic!("no status") };
+        assert_eq!((reported.role.as_str(), reported.ready), ("down", Some(false)));
+        assert_eq!(reported.reasons, [Reason::StorageUnavailable.code()]);
+        let ServerMsg::Where(reported) = ask(Purpose::Where) else { panic!("not where") };
+        assert_eq!(reported.leader.map(|leader| leader.seat), Some(2));
         let away =
             |m: &ServerMsg| matches!(m, ServerMsg::GoAway { text, .. } if text.contains("away"));
         assert!(away(&ask(Purpose::Chat)));
@@ -255,7 +256,7 @@ mod tests {
 
     #[test]
     fn a_former_leader_does_not_claim_to_lead() {
-        let status = status(Some(1));
+        let status = status(Some(NodeId(1)));
         assert_eq!(status.leader, None);
         assert!(matches!(on_hello(&hello(Purpose::Where), &status), ServerMsg::GoAway { .. }));
     }

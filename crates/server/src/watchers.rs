@@ -2,12 +2,13 @@
 //! trouble, and notify sessions of drains and of a new leader.
 
 use super::backup::succession::is_copy;
-use super::context::{ServerContext, cluster_state, lock};
-use super::status;
+use super::handle::{ServerHandle, cluster_state};
+use super::read_markers::MarkerQueue;
+use super::status::{self, StatusReporter};
 use rustchat_chat::command::Command;
 use rustchat_chat::limits;
 use rustchat_net::discovery::answer::{self, Announcement};
-use rustchat_raft::types::EventKind;
+use rustchat_raft::EventKind;
 use rustchat_report::reason::Reason;
 use rustchat_wire::log;
 use rustchat_wire::message::ClusterState;
@@ -25,20 +26,20 @@ const DISK_RECOVERED_AFTER: Duration = Duration::from_secs(30);
 const DISK_REASONS: [Reason; 3] = [Reason::DiskFull, Reason::DiskLow, Reason::SlowDisk];
 
 /// Submits markers when they are due. It pauses after each time, so that later ones go together.
-pub(super) async fn marks(ctx: Arc<ServerContext>) {
-    let (marks, wake) = &ctx.marks;
+pub(super) async fn marks(server: ServerHandle, markers: Arc<MarkerQueue>) {
+    let MarkerQueue { pending, wake } = &*markers;
     let watch = async {
         loop {
-            let due = lock(marks).due(Instant::now(), &ctx.setup.state);
+            let due = pending.lock().due(Instant::now(), &server.state);
             let submitted = !due.is_empty();
             for advances in due {
                 let messages = advances.len();
                 let item = log::encode_command(&Command::Marks(advances));
-                if let Err(error) = ctx.node.submit(item, messages) {
+                if let Err(error) = server.node.submit(item, messages) {
                     tracing::debug!(%error, "read markers will be submitted again");
                 }
             }
-            let next = lock(marks).next(Instant::now());
+            let next = pending.lock().next(Instant::now());
             match next {
                 _ if submitted => sleep(limits::MARKS_INTERVAL).await,
                 None => wake.notified().await,
@@ -51,32 +52,34 @@ pub(super) async fn marks(ctx: Arc<ServerContext>) {
             }
         }
     };
-    ctx.stop.run_until_cancelled(watch).await;
+    server.stop.run_until_cancelled(watch).await;
 }
 
 /// Answers UDP discovery requests while this server leads.
-pub(super) async fn discovery(ctx: Arc<ServerContext>, port: u16) {
-    let told = || {
-        let leads = ctx.node.status().borrow().leads_with_quorum;
-        let identity = ctx.setup.state.identity().filter(|_| leads);
+pub(super) async fn discovery(server: ServerHandle, port: u16) {
+    let announcement = || {
+        if !server.node.status().borrow().leads_with_quorum {
+            return None;
+        }
         // A restored copy must not attract clients of the original cluster.
-        let (cluster, generation) = identity.filter(|(cluster, _)| !is_copy(*cluster))?;
-        let leader = ctx.address(ctx.setup.node_id)?;
-        let cluster_name = ctx.setup.cluster_name.clone();
-        let members = ctx.servers();
-        let keys = ctx.keys.as_ref().map(|identity| identity.keys());
+        let (cluster, generation) =
+            server.state.identity().filter(|(cluster, _)| !is_copy(*cluster))?;
+        let leader = server.address(server.node_id)?;
+        let cluster_name = server.cluster_name.clone();
+        let members = server.servers();
+        let keys = server.current_keys();
         Some(Announcement { cluster_name, cluster, generation, leader, members, keys })
     };
-    answer::run(port, told, ctx.stop.clone()).await;
+    answer::run(port, announcement, server.stop.clone()).await;
 }
 
 /// Records in the event history when disk trouble begins and when it is over.
-pub(super) async fn disk(ctx: Arc<ServerContext>) {
+pub(super) async fn disk(reporter: Arc<StatusReporter>) {
     let watch = async {
         let mut troubles = DiskProblems::default();
         loop {
             sleep(DISK_POLL_INTERVAL).await;
-            let codes = status::current(&ctx).reasons;
+            let codes = status::current(&reporter).reasons;
             let now =
                 DISK_REASONS.into_iter().filter(|r| codes.iter().any(|code| code == r.code()));
             for (reason, begins) in troubles.on_check(now.collect(), Instant::now()) {
@@ -84,11 +87,11 @@ pub(super) async fn disk(ctx: Arc<ServerContext>) {
                 let advice = reason.advice();
                 let text =
                     if begins { format!("{code}: {advice}") } else { format!("{code} is over") };
-                ctx.node.note(EventKind::Disk, !begins, text);
+                reporter.server.node.record_event(EventKind::Disk, !begins, text);
             }
         }
     };
-    ctx.stop.run_until_cancelled(watch).await;
+    reporter.server.stop.run_until_cancelled(watch).await;
 }
 
 /// Current disk trouble, and when each kind was last seen.
@@ -113,36 +116,36 @@ impl DiskProblems {
 }
 
 /// Tells the sessions when the server is drained, or accepts clients again.
-pub(super) async fn drained(ctx: Arc<ServerContext>, now: watch::Sender<bool>) {
-    let mut status = ctx.node.status();
+pub(super) async fn drained(server: ServerHandle, now: watch::Sender<bool>) {
+    let mut status = server.node.status();
     loop {
         let draining = status.borrow_and_update().draining;
         now.send_if_modified(|known| std::mem::replace(known, draining) != draining);
         tokio::select! {
-            () = ctx.stop.cancelled() => return,
+            () = server.stop.cancelled() => return,
             changed = status.changed() => if changed.is_err() { return },
         }
     }
 }
 
 /// Tells the sessions when the leader changes, and logs the cluster's ID once it is founded.
-pub(super) async fn cluster(ctx: Arc<ServerContext>, now: watch::Sender<ClusterState>) {
-    let mut status = ctx.node.status();
-    let mut known = ctx.setup.state.identity().is_some() || ctx.node.knows_cluster_id();
+pub(super) async fn cluster(server: ServerHandle, now: watch::Sender<ClusterState>) {
+    let mut status = server.node.status();
+    let mut known = server.state.identity().is_some() || server.node.knows_cluster_id();
     loop {
         let state = cluster_state(&status.borrow_and_update());
         now.send_if_modified(|known| std::mem::replace(known, state) != state);
-        if !known && let Some((cluster, _)) = ctx.setup.state.identity() {
+        if !known && let Some((cluster, _)) = server.state.identity() {
             known = true;
             tracing::info!(
-                name = ctx.setup.cluster_name,
+                name = server.cluster_name,
                 id = %cluster,
                 "the cluster is founded: put cluster_id = \"{cluster}\" into nodes.conf, so that \
                  no server ever founds a second one",
             );
         }
         tokio::select! {
-            () = ctx.stop.cancelled() => return,
+            () = server.stop.cancelled() => return,
             changed = status.changed() => if changed.is_err() { return },
         }
     }

@@ -55,8 +55,10 @@ pub(super) fn token(token: &Token) -> Document {
 }
 
 pub(super) fn read_token(device: &FieldReader<'_>) -> Result<Option<Box<Token>>, StoreError> {
-    let token = device.document.get("token").filter(|_| device.has("token"));
-    let Some(token) = token else { return Ok(None) };
+    let token = match device.document.get("token") {
+        None | Some(Bson::Null) => return Ok(None),
+        Some(token) => token,
+    };
     let read = inner(device, "token", token)?;
     let post = |post| {
         let read = inner(device, "posts", post)?;

@@ -5,9 +5,9 @@
 use super::db::Db;
 use super::fence;
 use super::fields::{
-    self, APPLIED, CLUSTER, FieldReader, INCOMING_STATE, WRITTEN, bytes, hex, int, log_id,
+    self, APPLIED, CLUSTER, FieldReader, INCOMING_STATE, WRITTEN, bytes, int, log_id,
 };
-use super::lease::{Lease, taken_over};
+use super::lease::{Lease, epoch_of, taken_over};
 use mongodb::bson::{Bson, Document, doc};
 use rustchat_store::record::{Checkpoint, Row, Table};
 use rustchat_store::{StoreError, format};
@@ -88,13 +88,13 @@ pub(super) fn rows(collection: &str, documents: &[Document]) -> Result<Vec<Row>,
 pub(super) fn checkpoint_fields(checkpoint: &Checkpoint) -> Document {
     doc! {
         "applied": log_id(checkpoint.applied),
-        "hash": hex(&checkpoint.hash),
+        "hash": hex::encode(checkpoint.hash),
         "membership": bytes(&checkpoint.membership),
         "membership_at": log_id(checkpoint.membership_id),
     }
 }
 
-/// Refuses a state of a newer format. Its latest row may be in any of three places.
+/// Refuses a state of a newer format. Its latest row may be in any of three documents.
 pub(super) async fn check_format(db: &Db) -> Result<(), StoreError> {
     let cluster = db.one(CLUSTER, doc! {}, doc! {}).await?.unwrap_or_default();
     let written = fields::number(&cluster, "format").unwrap_or(0);
@@ -159,7 +159,7 @@ pub(super) async fn take(db: &Db, lease: &Lease) -> Result<(), StoreError> {
     }
     let found = db.one(APPLIED, doc! { "_id": ID }, doc! {}).await?.unwrap_or_default();
     let mut fields = doc! { "epoch": int(lease.epoch) };
-    if fields::number(&found, "epoch") != Some(fence::epoch_of(fence::written(&found))) {
+    if fields::number(&found, "epoch") != Some(epoch_of(fence::written(&found))) {
         // The last owner was a version that does not number its writes.
         fields.extend([SINCE, IMPORTED, STAGED].map(|field| (field.to_owned(), int(0))));
     }

@@ -1,43 +1,26 @@
 //! Renames or copies a node's collections within its database, so that the node can rejoin its
 //! cluster; and removes databases that were created for a benchmark.
 
-use super::db::Db;
-use super::fields::{self, FieldReader, NODE, flag};
-use super::{DatabaseLocation, database_name, owner};
+use super::DatabaseLocation;
+use super::db::{Db, database_name};
+use super::fields::{self, FieldReader, NODE, NODE_KEY, flag};
+use super::owner::{self, ASIDE};
 use mongodb::bson::doc;
 use rustchat_store::StoreError;
-use std::collections::BTreeSet;
-
-/// The prefix of collections that were renamed or copied.
-const ASIDE: &str = "aside_";
-
-/// The highest epoch whose data was moved or copied aside; 0 if none was. A new node's epoch is
-/// higher, so that late writes of an earlier node cannot match it.
-///
-/// # Errors
-/// If the database does not answer.
-pub(super) async fn latest(db: &Db) -> Result<u64, StoreError> {
-    Ok(epochs(db).await?.last().copied().unwrap_or(0))
-}
-
-async fn epochs(db: &Db) -> Result<BTreeSet<u64>, StoreError> {
-    let epoch = |name: &String| name.strip_prefix(ASIDE)?.split('_').next()?.parse().ok();
-    Ok(db.collections().await?.iter().filter_map(epoch).collect())
-}
 
 /// A pattern for each set of collections that was moved or copied aside.
 ///
 /// # Errors
 /// If the database does not answer.
-pub async fn list_aside(place: &DatabaseLocation) -> Result<Vec<String>, StoreError> {
-    let db = Db::new(Db::parse(&place.url).await?, &database_name(place))?;
+pub async fn list_aside(location: &DatabaseLocation) -> Result<Vec<String>, StoreError> {
+    let db = Db::new(Db::parse(&location.url).await?, &database_name(location))?;
     let pattern = |epoch| format!("{}.{ASIDE}{epoch}_*", db.name());
-    Ok(epochs(&db).await?.into_iter().map(pattern).collect())
+    Ok(owner::aside_epochs(&db).await?.into_iter().map(pattern).collect())
 }
 
 /// An unused prefix for collections of this epoch.
 async fn prefix(db: &Db, epoch: u64) -> Result<String, StoreError> {
-    Ok(format!("{ASIDE}{}_", epoch.max(latest(db).await? + 1)))
+    Ok(format!("{ASIDE}{}_", epoch.max(owner::latest_aside_epoch(db).await? + 1)))
 }
 
 /// Renames every collection of the node, its `node` collection last: if the process ends in
@@ -46,12 +29,12 @@ async fn prefix(db: &Db, epoch: u64) -> Result<String, StoreError> {
 ///
 /// # Errors
 /// As [`super::open`].
-pub async fn move_aside(place: &DatabaseLocation) -> Result<Option<String>, StoreError> {
-    let db = Db::new(Db::parse(&place.url).await?, &database_name(place))?;
+pub async fn move_aside(location: &DatabaseLocation) -> Result<Option<String>, StoreError> {
+    let db = Db::new(Db::parse(&location.url).await?, &database_name(location))?;
     if db.one(NODE, doc! {}, doc! {}).await?.is_none() {
         return Ok(None);
     }
-    let node = owner::claim(&db, place.node_id, place.cluster).await?;
+    let node = owner::claim(&db, location.node_id, location.cluster).await?;
     let epoch = FieldReader { collection: NODE, document: &node }.number("epoch")?;
     let prefix = prefix(&db, epoch).await?;
     let moved = format!("{prefix}{NODE}");
@@ -65,7 +48,7 @@ pub async fn move_aside(place: &DatabaseLocation) -> Result<Option<String>, Stor
         }
         // A write acknowledged by a majority confirms the renames before it. If it finds no
         // document, another server of the replica set has become primary without them.
-        let aside = doc! { "q": { "_id": owner::ID }, "u": { "$set": { "aside": true } } };
+        let aside = doc! { "q": { "_id": NODE_KEY }, "u": { "$set": { "aside": true } } };
         if db.update(&moved, vec![aside]).await?.matched > 0 {
             return Ok(Some(format!("{}.{prefix}", db.name())));
         }
@@ -77,8 +60,8 @@ pub async fn move_aside(place: &DatabaseLocation) -> Result<Option<String>, Stor
 ///
 /// # Errors
 /// As [`super::open`].
-pub async fn is_empty(place: &DatabaseLocation) -> Result<bool, StoreError> {
-    let db = Db::new(Db::parse(&place.url).await?, &database_name(place))?;
+pub async fn is_empty(location: &DatabaseLocation) -> Result<bool, StoreError> {
+    let db = Db::new(Db::parse(&location.url).await?, &database_name(location))?;
     let names = db.collections().await?;
     Ok(names.iter().all(|name| name.starts_with(ASIDE) || name.starts_with("system.")))
 }
@@ -91,13 +74,13 @@ const COPY: usize = 500;
 ///
 /// # Errors
 /// As [`super::open`]; `NotOurs` if there is no data.
-pub async fn copy_aside(place: &DatabaseLocation) -> Result<String, StoreError> {
-    let db = Db::new(Db::parse(&place.url).await?, &database_name(place))?;
+pub async fn copy_aside(location: &DatabaseLocation) -> Result<String, StoreError> {
+    let db = Db::new(Db::parse(&location.url).await?, &database_name(location))?;
     let Some(found) = db.one(NODE, doc! {}, doc! {}).await? else {
         return Err(StoreError::NotOurs(format!("database {} holds no rustchat data", db.name())));
     };
     let node_id = owner::identity(&found)?.node_id;
-    let node = owner::claim(&db, node_id, place.cluster).await?;
+    let node = owner::claim(&db, node_id, location.cluster).await?;
     let epoch = FieldReader { collection: NODE, document: &node }.number("epoch")?;
     let prefix = prefix(&db, epoch).await?;
     let mut names = db.collections().await?;
@@ -113,7 +96,7 @@ pub async fn copy_aside(place: &DatabaseLocation) -> Result<String, StoreError> 
         }
     }
     // Releases the claim, so that the next process need not wait for its lease to expire.
-    let own = doc! { "_id": owner::ID, "epoch": fields::int(epoch) };
+    let own = doc! { "_id": NODE_KEY, "epoch": fields::int(epoch) };
     db.modify(NODE, own, doc! { "$set": { "released": true } }).await?;
     Ok(format!("{}.{prefix}", db.name()))
 }
@@ -122,12 +105,12 @@ pub async fn copy_aside(place: &DatabaseLocation) -> Result<String, StoreError> 
 ///
 /// # Errors
 /// As [`super::open`].
-pub async fn remove(place: &DatabaseLocation) -> Result<(), StoreError> {
-    let db = Db::new(Db::parse(&place.url).await?, &database_name(place))?;
+pub async fn remove(location: &DatabaseLocation) -> Result<(), StoreError> {
+    let db = Db::new(Db::parse(&location.url).await?, &database_name(location))?;
     let node = db.one(NODE, doc! {}, doc! {}).await?;
     if node.is_none_or(|node| flag(&node, "released")) {
         return db.remove().await;
     }
-    owner::claim(&db, place.node_id, place.cluster).await?;
+    owner::claim(&db, location.node_id, location.cluster).await?;
     db.remove().await
 }

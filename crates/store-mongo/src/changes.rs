@@ -5,15 +5,18 @@ use super::db::Db;
 use super::exports::{self, WRITTEN_IDS};
 use super::fence::PORTION;
 use super::fields::{EXPORTS, FieldReader, MESSAGES, int, ints};
-use super::history::{IDS_PER_QUERY, ValidRange};
 use super::messages;
+use super::validity::ValidRange;
 use bytes::Bytes;
 use mongodb::bson::{Document, doc};
-use rustchat_chat::ids::{ConversationId, MessageId};
+use rustchat_chat::ids::{ConversationId, MessageId, Seq, SeqRange};
 use rustchat_chat::message::{KIND_DELETION, KIND_EDIT, KIND_REACTION};
-use rustchat_store::{EditPlace, Lookup, Position, StoreError};
+use rustchat_store::{ChangePosition, HistoryPosition, Lookup, StoreError};
 use rustchat_wire::stored;
 use std::collections::BTreeMap;
+
+/// Maximum number of messages or log entries that one query names.
+pub(super) const IDS_PER_QUERY: usize = 1000;
 
 /// The documents that are valid in a database.
 #[derive(Clone, Copy)]
@@ -31,23 +34,23 @@ fn names<'a>(ids: impl IntoIterator<Item = &'a MessageId>) -> Vec<String> {
     ids.into_iter().map(ToString::to_string).collect()
 }
 
-/// The place of a message's document, with the message that its `field` names.
-fn place(document: &Document, field: &str) -> Result<EditPlace, StoreError> {
+/// The position of a message's document, with the message that its `field` names.
+fn position_of(document: &Document, field: &str) -> Result<ChangePosition, StoreError> {
     let read = FieldReader { collection: MESSAGES, document };
-    Ok(EditPlace {
+    Ok(ChangePosition {
         message: read.id(field, MessageId::parse)?,
         conversation: read.id("conversation", ConversationId::parse)?,
-        seq: read.number("seq")?,
+        seq: read.seq("seq")?,
     })
 }
 
 impl Changes<'_> {
-    /// See [`rustchat_store::Store::look_up`].
-    pub(super) async fn look_up(self, lookup: &Lookup) -> Result<Vec<EditPlace>, StoreError> {
+    /// See [`rustchat_store::HistoryStore::look_up`].
+    pub(super) async fn look_up(self, lookup: &Lookup) -> Result<Vec<ChangePosition>, StoreError> {
         match lookup {
             Lookup::Messages(ids) => self.messages(ids).await,
-            Lookup::EditsAfter(places) => self.edits_with_text(places).await,
-            Lookup::DeletionBefore(places) => self.last_deletions(places).await,
+            Lookup::EditsAfter(changes) => self.edits_with_text(changes).await,
+            Lookup::DeletionBefore(changes) => self.last_deletions(changes).await,
             Lookup::Written(ids) => self.written(ids).await,
             Lookup::Reactions(ids) => self.of_kind(KIND_REACTION, ids, None).await,
         }
@@ -59,12 +62,12 @@ impl Changes<'_> {
         filter: Document,
         direction: i32,
         count: u32,
-    ) -> Result<Vec<EditPlace>, StoreError> {
+    ) -> Result<Vec<ChangePosition>, StoreError> {
         let filter = self.valid.only(filter);
         let order = order(direction);
         let fields = doc! { "_id": 0, "refers_to": 1, "conversation": 1, "seq": 1 };
         let found = self.db.some(MESSAGES, &filter, Some(&order), &fields, count).await?;
-        found.iter().map(|document| place(document, "refers_to")).collect()
+        found.iter().map(|document| position_of(document, "refers_to")).collect()
     }
 
     /// All bodies of one kind that refer to these messages, in one conversation or in any.
@@ -73,10 +76,10 @@ impl Changes<'_> {
         kind: u32,
         ids: &[MessageId],
         within: Option<ConversationId>,
-    ) -> Result<Vec<EditPlace>, StoreError> {
+    ) -> Result<Vec<ChangePosition>, StoreError> {
         let kind = int(kind.into());
-        let start = messages::key(within.unwrap_or(ConversationId(0)), 0);
-        let end = messages::key(within.unwrap_or(ConversationId(u64::MAX)), u64::MAX);
+        let start = messages::key(within.unwrap_or(ConversationId(0)), Seq::ZERO);
+        let end = messages::key(within.unwrap_or(ConversationId(u64::MAX)), Seq::MAX);
         let mut names = names(ids);
         names.sort_unstable();
         names.dedup();
@@ -93,13 +96,13 @@ impl Changes<'_> {
                 "_id": { "$gt": after, "$lte": &end },
             };
             let mut found = self.some(filter, 1, PORTION).await?;
-            match found.last().filter(|_| found.len() == PORTION as usize) {
-                Some(last) => {
+            match found.last() {
+                Some(last) if found.len() == PORTION as usize => {
                     let name = last.message.to_string();
                     rest = rest.split_at(asked.partition_point(|other| *other < name)).1;
                     resume = Some(messages::key(last.conversation, last.seq));
                 }
-                None => rest = later,
+                _ => rest = later,
             }
             all.append(&mut found);
         }
@@ -107,10 +110,13 @@ impl Changes<'_> {
     }
 
     /// An edit that has lost its text has another kind, so no earlier one needs to be skipped.
-    async fn edits_with_text(self, places: &[EditPlace]) -> Result<Vec<EditPlace>, StoreError> {
+    async fn edits_with_text(
+        self,
+        changes: &[ChangePosition],
+    ) -> Result<Vec<ChangePosition>, StoreError> {
         let mut by_conversation: BTreeMap<_, Vec<_>> = BTreeMap::new();
-        for place in places {
-            by_conversation.entry(place.conversation).or_default().push(place.message);
+        for change in changes {
+            by_conversation.entry(change.conversation).or_default().push(change.message);
         }
         let mut all = Vec::new();
         for (conversation, ids) in by_conversation {
@@ -120,24 +126,28 @@ impl Changes<'_> {
     }
 
     /// Asks for all deletions at once, and for each last one only if there are more than messages.
-    async fn last_deletions(self, places: &[EditPlace]) -> Result<Vec<EditPlace>, StoreError> {
+    async fn last_deletions(
+        self,
+        changes: &[ChangePosition],
+    ) -> Result<Vec<ChangePosition>, StoreError> {
         let mut all = Vec::new();
         let kind = int(KIND_DELETION.into());
-        for places in places.chunks(IDS_PER_QUERY) {
-            let ids = names(places.iter().map(|place| &place.message));
-            let end = places.iter().map(|place| messages::key(place.conversation, place.seq)).max();
+        for changes in changes.chunks(IDS_PER_QUERY) {
+            let ids = names(changes.iter().map(|change| &change.message));
+            let end =
+                changes.iter().map(|change| messages::key(change.conversation, change.seq)).max();
             let filter =
                 doc! { "refers_to": { "$in": ids }, "kind": kind.clone(), "_id": { "$lt": end } };
-            let most = u32::try_from(places.len() + 1).unwrap_or(u32::MAX);
+            let most = u32::try_from(changes.len() + 1).unwrap_or(u32::MAX);
             let mut found = self.some(filter, 1, most).await?;
-            if found.len() <= places.len() {
+            if found.len() <= changes.len() {
                 all.append(&mut found);
                 continue;
             }
-            for &EditPlace { message, conversation, seq } in places {
+            for &ChangePosition { message, conversation, seq } in changes {
                 let filter = doc! {
                     "refers_to": message.to_string(), "kind": kind.clone(),
-                    "_id": messages::keys(conversation, (0, seq.saturating_sub(1))),
+                    "_id": messages::keys(conversation, SeqRange::new(Seq::ZERO, seq.previous())),
                 };
                 all.extend(self.some(filter, -1, 1).await?);
             }
@@ -145,7 +155,7 @@ impl Changes<'_> {
         Ok(all)
     }
 
-    async fn messages(self, ids: &[MessageId]) -> Result<Vec<EditPlace>, StoreError> {
+    async fn messages(self, ids: &[MessageId]) -> Result<Vec<ChangePosition>, StoreError> {
         let fields = doc! { "_id": 0, "id": 1, "conversation": 1, "seq": 1 };
         let mut all = Vec::new();
         let by_device = ids.chunk_by(|a, b| (a.device, a.group) == (b.device, b.group));
@@ -160,7 +170,7 @@ impl Changes<'_> {
                 let order = doc! { "device": 1, "group": 1, "number": 1 };
                 let found = self.db.some(MESSAGES, &filter, Some(&order), &fields, PORTION).await?;
                 for document in &found {
-                    all.push(place(document, "id")?);
+                    all.push(position_of(document, "id")?);
                 }
             }
         }
@@ -168,7 +178,10 @@ impl Changes<'_> {
     }
 
     /// The exports of messages for rooms of other clusters. A message has at most one.
-    pub(super) async fn written(self, ids: &[MessageId]) -> Result<Vec<EditPlace>, StoreError> {
+    pub(super) async fn written(
+        self,
+        ids: &[MessageId],
+    ) -> Result<Vec<ChangePosition>, StoreError> {
         let mut all = Vec::new();
         // Most clusters have no exports, and need not send many IDs to learn that.
         let any = doc! {};
@@ -184,29 +197,33 @@ impl Changes<'_> {
                 WRITTEN_IDS: { "$setIntersection": [format!("${WRITTEN_IDS}"), names(ids)] },
             };
             for document in &self.db.some(EXPORTS, &filter, None, &fields, PORTION).await? {
-                let place = exports::place(document)?;
-                let conversation = place.conversation();
-                let seq = place.position;
+                let export = exports::position_of(document)?;
+                let conversation = export.conversation();
+                let seq = Seq(export.position);
                 let messages = exports::written(document);
-                all.extend(messages.map(|message| EditPlace { message, conversation, seq }));
+                all.extend(messages.map(|message| ChangePosition { message, conversation, seq }));
             }
         }
         Ok(all)
     }
 
-    /// See [`rustchat_store::Store::outlines`].
-    pub(super) async fn outlines(self, positions: &[Position]) -> Result<Vec<Bytes>, StoreError> {
+    /// See [`rustchat_store::HistoryStore::outlines`].
+    pub(super) async fn outlines(
+        self,
+        positions: &[HistoryPosition],
+    ) -> Result<Vec<Bytes>, StoreError> {
         let order = doc! { "_id": 1 };
         let fields = doc! { "text": 0, "data": 0, "note": 0 };
         let mut all = Vec::new();
         for positions in positions.chunks(IDS_PER_QUERY) {
-            let keys: Vec<_> = positions.iter().map(|&(id, seq)| messages::key(id, seq)).collect();
+            let keys: Vec<_> =
+                positions.iter().map(|at| messages::key(at.conversation, at.seq)).collect();
             let filter = self.valid.only(doc! { "_id": { "$in": keys } });
             let found = self.db.some(MESSAGES, &filter, Some(&order), &fields, PORTION).await?;
             for mut document in found {
                 // No body is empty.
                 document.insert("text", "-");
-                let entry = messages::place(&document)?.entry;
+                let entry = messages::position_of(&document)?.entry;
                 all.push(stored::encode_runs(&[messages::alone(&document)?], entry));
             }
         }

@@ -2,17 +2,19 @@
 //! outcome is unknown is retried with the same IDs for a limited time.
 
 use super::errors::{DatabaseError, checked, classify, code, wrong_url};
+use super::fields;
 use super::primary::Primary;
-use super::read::Throughput;
-use super::{fields, lock};
+use super::throughput::Throughput;
 use mongodb::bson::{Bson, Document, RawDocumentBuf, doc};
 use mongodb::options::{ClientOptions, Hint, ReadConcern, ReadPreference, SelectionCriteria};
 use mongodb::{Client, Database};
+use parking_lot::Mutex;
 use rustchat_chat::limits::{STORE_ATTEMPT, STORE_TIMEOUT};
 use rustchat_store::StoreError;
+use rustchat_store::location::DatabaseLocation;
 use std::collections::BTreeSet;
+use std::sync::Once;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
-use std::sync::{Mutex, Once};
 use std::time::{Duration, Instant};
 use tokio::sync::OnceCell;
 use tokio::time::{sleep, timeout};
@@ -86,8 +88,8 @@ impl Db {
         options.server_selection_timeout.get_or_insert(DRIVER);
         let overridden = read_strictly(&mut options);
         if !overridden.is_empty() {
-            static SAID: Once = Once::new();
-            SAID.call_once(|| {
+            static WARNED: Once = Once::new();
+            WARNED.call_once(|| {
                 let ignored = overridden.join(", ");
                 tracing::warn!(
                     ignored,
@@ -157,20 +159,26 @@ impl Db {
                 Ok(Ok(answer)) => return Ok(answer),
                 Ok(Err(DatabaseError::Final(error))) => return Err(error),
                 Ok(Err(DatabaseError::Refused(error))) => {
-                    (wait, why) = (REFUSED, error.to_string());
+                    wait = REFUSED;
+                    why = error.to_string();
                     refused = Some(error);
                 }
-                Ok(Err(DatabaseError::Retry(reason))) => (refused, why) = (None, reason),
+                Ok(Err(DatabaseError::Retry(reason))) => {
+                    refused = None;
+                    why = reason;
+                }
                 // The last attempt may have had only milliseconds, so the earlier reason stays.
                 Err(_) if left < STORE_ATTEMPT => {}
                 Err(_) => why = NO_ANSWER.to_owned(),
             }
             if start.elapsed() + wait >= STORE_TIMEOUT {
-                if let Some(error) = refused.filter(|_| !self.known.load(Ordering::Relaxed)) {
+                if let Some(error) = refused
+                    && !self.known.load(Ordering::Relaxed)
+                {
                     return Err(error);
                 }
-                let place = format!("database {} at {}", self.name(), self.hosts);
-                return Err(StoreError::Unavailable(format!("{why} ({place})")));
+                let location = format!("database {} at {}", self.name(), self.hosts);
+                return Err(StoreError::Unavailable(format!("{why} ({location})")));
             }
             tracing::debug!(why, "retrying a database request");
             sleep(wait).await;
@@ -193,7 +201,7 @@ impl Db {
         };
         let reply = self.with_retries(attempt).await;
         if reply.is_err() || attempts.load(Ordering::Relaxed) > 1 {
-            *lock(&self.abandoned_at) = Instant::now();
+            *self.abandoned_at.lock() = Instant::now();
         }
         reply
     }
@@ -385,9 +393,16 @@ fn unencodable(error: impl std::fmt::Display) -> StoreError {
 /// Positions of the documents or statements that failed because of a duplicate key.
 fn duplicates(reply: &Document) -> BTreeSet<usize> {
     let errors = reply.get_array("writeErrors").map(Vec::as_slice).unwrap_or_default();
-    let places = errors.iter().filter_map(Bson::as_document);
-    let places = places.filter_map(|error| fields::number(error, "index"));
-    places.filter_map(|at| usize::try_from(at).ok()).collect()
+    let indexes = errors.iter().filter_map(Bson::as_document);
+    let indexes = indexes.filter_map(|error| fields::number(error, "index"));
+    indexes.filter_map(|at| usize::try_from(at).ok()).collect()
+}
+
+/// The database name if the URL has none: only characters that MongoDB allows, at most 63 bytes.
+pub(super) fn database_name(location: &DatabaseLocation) -> String {
+    let allowed = |c: char| if c.is_ascii_alphanumeric() || c == '-' { c } else { '_' };
+    let cluster: String = location.cluster_name.chars().map(allowed).take(40).collect();
+    format!("rustchat_{cluster}_{}", location.node_id)
 }
 
 #[cfg(test)]

@@ -1,16 +1,14 @@
 //! Removes the content of deleted messages from their documents. The other fields stay, such as
 //! whether a message was read.
 
-use super::fence;
 use super::fields::{EXPORTS, MESSAGES};
 use super::flush::Flush;
-use super::{exports, messages};
+use super::{exports, fence, messages};
 use mongodb::bson::{Document, doc};
 use rustchat_chat::message::Body;
-use rustchat_store::StoreError;
-use rustchat_store::deletions::Cleared;
 use rustchat_store::record::Table;
 use rustchat_store::tables::unreadable;
+use rustchat_store::{Cleared, StoreError};
 use rustchat_wire::stored;
 
 /// Messages that one command changes.
@@ -48,8 +46,9 @@ fn tombstones(cleared: &Cleared) -> Result<Vec<(String, Body)>, StoreError> {
     let (runs, _) = stored::decode_runs(cleared.row.value.clone()).map_err(unreadable)?;
     let mut all = Vec::new();
     for run in runs {
-        let bodies = run.bodies.into_iter().zip(run.first_seq..);
-        let changed = bodies.filter(|(_, seq)| cleared.places.contains(seq));
+        let seqs = run.seqs().iter();
+        let bodies = run.bodies.into_iter().zip(seqs);
+        let changed = bodies.filter(|(_, seq)| cleared.positions.contains(&seq.0));
         all.extend(changed.map(|(body, seq)| (messages::key(run.conversation, seq), body)));
     }
     Ok(all)
@@ -69,7 +68,7 @@ fn updates_of_exports(cleared: &Cleared) -> Result<Vec<Document>, StoreError> {
     let (link, first) = stored::parse_exports_key(&cleared.row.key).map_err(unreadable)?;
     let (_, items) = stored::decode_exports(cleared.row.value.clone()).map_err(unreadable)?;
     let changed = items.iter().zip(first..);
-    let changed = changed.filter(|(_, position)| cleared.places.contains(position));
+    let changed = changed.filter(|(_, position)| cleared.positions.contains(position));
     let update = |(export, position)| {
         let change = exports::with_deleted(export)?;
         Some(doc! { "q": { "_id": exports::key(link, position) }, "u": change })

@@ -1,126 +1,28 @@
 //! Documents of the small state, which people can read and query: one for each user, device,
 //! conversation, cursor, room and member. `entry` is the log index that changed the document last.
 
-use super::fields::{self, FieldReader, date, hex, int};
+use super::directory::Directory;
+use super::fields::{self, FieldReader, date, int};
 use super::{accounts, links, rooms, shards, space};
 use bytes::Bytes;
 use mongodb::bson::{Bson, Document, doc};
-use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, LoginId, UserId};
+use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, LogIndex, LoginId, UserId};
 use rustchat_chat::name::UserName;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::write::{
-    Conversation, Device, Invitation, Mark, Meta, Registration, Room, Sent, Unplaced, User, Write,
+    Conversation, Device, Invitation, Mark, Meta, Registration, Sent, Unplaced, User, Write,
 };
 use rustchat_store::StoreError;
-use std::collections::{BTreeMap, BTreeSet};
 
 /// `_id` of the only document in its collection.
 const ONLY: &str = "cluster";
 /// The kind of every conversation that is not a room.
 const DIRECT: &str = "direct";
 
-/// Names that documents show beside IDs. Grows with users and conversations.
-#[derive(Debug, Default)]
-pub(super) struct Directory {
-    users: BTreeMap<UserId, String>,
-    /// The members of direct conversations.
-    direct: BTreeMap<ConversationId, Vec<UserId>>,
-    /// The names of rooms, with the `#`. A room that has ended keeps its last one.
-    rooms: BTreeMap<ConversationId, String>,
-    /// Rooms whose members' documents still have the old room name.
-    renamed: BTreeSet<ConversationId>,
-    /// The names of clusters, by each of their current and former IDs.
-    clusters: BTreeMap<ClusterId, String>,
-    /// The seq up to which messages are known to be marked as read, by conversation and reader.
-    marked: BTreeMap<(ConversationId, UserId), u64>,
-}
-
-impl Directory {
-    /// Records the names and members in a row.
-    pub(super) fn learn(&mut self, write: &Write) {
-        match write {
-            Write::User(user) => {
-                self.users.insert(user.id, user.name.as_str().to_owned());
-            }
-            Write::Conversation(direct) => {
-                self.direct.insert(direct.id, direct.members.clone());
-            }
-            Write::Room(room) => self.learn_room(room),
-            Write::Link(link) => {
-                for id in std::iter::once(&link.cluster).chain(&link.former) {
-                    self.clusters.insert(*id, link.alias.clone());
-                }
-            }
-            _ => {}
-        }
-    }
-
-    fn learn_room(&mut self, room: &Room) {
-        let Some(name) = room.name.as_ref().map(ToString::to_string) else { return };
-        let before = self.rooms.insert(room.id, name.clone());
-        if before.is_some_and(|before| before != name) {
-            self.renamed.insert(room.id);
-        }
-    }
-
-    /// Returns each renamed room once, with its new name.
-    pub(super) fn take_renamed(&mut self) -> Vec<(ConversationId, String)> {
-        let renamed = std::mem::take(&mut self.renamed).into_iter();
-        renamed.filter_map(|id| Some((id, self.rooms.get(&id)?.clone()))).collect()
-    }
-
-    /// The seq up to which messages to the cursor's user are marked as read.
-    pub(super) fn marked(&self, cursor: &Mark) -> u64 {
-        self.marked.get(&(cursor.conversation, cursor.user)).copied().unwrap_or(0)
-    }
-
-    /// Whether a message in a direct conversation is among those marked as read.
-    pub(super) fn is_read(&self, direct: ConversationId, sender: UserId, seq: u64) -> bool {
-        let reader = self.other(direct, sender);
-        reader.and_then(|user| self.marked.get(&(direct, user))).is_some_and(|read| seq <= *read)
-    }
-
-    /// Records that messages are marked as read up to the cursor.
-    pub(super) fn set_marked(&mut self, cursor: &Mark) {
-        self.marked.insert((cursor.conversation, cursor.user), cursor.read);
-    }
-
-    /// Forgets which messages to the cursor's user are marked as read.
-    pub(super) fn forget_marked_of(&mut self, cursor: &Mark) {
-        self.marked.remove(&(cursor.conversation, cursor.user));
-    }
-
-    /// Forgets which messages are marked as read, because messages were imported.
-    pub(super) fn forget_marked(&mut self) {
-        self.marked.clear();
-    }
-
-    /// A user's name, with `@cluster` for users of other clusters; the ID if the user is unknown.
-    pub(super) fn name(&self, user: UserId) -> String {
-        let Some(name) = self.users.get(&user) else { return user.to_string() };
-        match self.clusters.get(&user.cluster) {
-            Some(cluster) => format!("{name}@{cluster}"),
-            None => name.clone(),
-        }
-    }
-
-    /// A room's name, with the `#`.
-    pub(super) fn room(&self, id: ConversationId) -> Option<&str> {
-        self.rooms.get(&id).map(String::as_str)
-    }
-
-    /// The other member of a direct conversation, which is the same user where people write to
-    /// themselves. `None` for rooms.
-    pub(super) fn other(&self, direct: ConversationId, user: UserId) -> Option<UserId> {
-        let members = self.direct.get(&direct)?;
-        Some(members.iter().find(|member| **member != user).copied().unwrap_or(user))
-    }
-}
-
 /// The collection and the document of a small-state row; `None` for history.
 pub(super) fn document(
     write: &Write,
-    entry: u64,
+    entry: LogIndex,
     names: &Directory,
 ) -> Option<(&'static str, Document)> {
     let (collection, mut document) = match write {
@@ -137,7 +39,7 @@ pub(super) fn document(
         Write::History { .. } | Write::SentIndex(_) | Write::Exports { .. } => return None,
     };
     space::put(&mut document, write);
-    document.insert("entry", int(entry));
+    document.insert("entry", int(entry.0));
     Some((collection, document))
 }
 
@@ -169,7 +71,7 @@ const fn registration(registration: Registration) -> &'static str {
 
 fn invitation(invitation: &Invitation) -> Document {
     doc! {
-        "code_hash": hex(&invitation.code_hash),
+        "code_hash": hex::encode(invitation.code_hash),
         "expires_at": date(invitation.expires_at_ms),
         "used": invitation.used,
     }
@@ -191,14 +93,14 @@ fn device(device: &Device, names: &Directory) -> Document {
         "_id": device.id.to_string(),
         "user": device.user.to_string(),
         "user_name": names.name(device.user),
-        "token_hash": hex(&device.token_hash),
-        "key": hex(&device.key),
+        "token_hash": hex::encode(device.token_hash),
+        "key": hex::encode(&device.key),
         "added_at": date(device.added_at_ms),
         "epoch": int(device.epoch),
         "session": device.session.to_string(),
         "seen_at": date(device.seen_at_ms),
         "revoked": device.revoked,
-        "replayed": int(device.replayed),
+        "replayed": int(device.replayed.0),
         "token": device.token.as_deref().map(accounts::token),
     }
 }
@@ -212,7 +114,7 @@ fn conversation(direct: &Conversation, names: &Directory) -> Document {
         "kind": DIRECT,
         "members": members,
         "member_names": member_names,
-        "last_seq": int(direct.last_seq),
+        "last_seq": int(direct.last_seq.0),
         "title": "",
         "trail": links::trail(&direct.trail),
     };
@@ -228,8 +130,8 @@ fn cursor(mark: &Mark, names: &Directory) -> Document {
         "conversation": mark.conversation.to_string(),
         "user": mark.user.to_string(),
         "user_name": names.name(mark.user),
-        "delivered": int(mark.delivered),
-        "read": int(mark.read),
+        "delivered": int(mark.delivered.0),
+        "read": int(mark.read.0),
     }
 }
 
@@ -303,8 +205,8 @@ pub(super) fn write_of(collection: &'static str, document: &Document) -> Result<
         fields::CURSORS => Ok(Write::Mark(Mark {
             conversation: read.id("conversation", ConversationId::parse)?,
             user: read.id("user", UserId::parse)?,
-            delivered: read.number("delivered")?,
-            read: read.number("read")?,
+            delivered: read.seq("delivered")?,
+            read: read.seq("read")?,
         })),
         fields::LINKS => links::read_link(&read).map(Write::Link),
         fields::ROOMS => rooms::read_room(&read).map(Write::Room),
@@ -362,13 +264,13 @@ fn read_device(read: &FieldReader<'_>) -> Result<Write, StoreError> {
         id: read.id("_id", DeviceId::parse)?,
         user: read.id("user", UserId::parse)?,
         token_hash: read.hex("token_hash")?,
-        key: read.id("key", fields::unhex).map(Bytes::from)?,
+        key: read.id("key", |text| hex::decode(text).ok()).map(Bytes::from)?,
         added_at_ms: read.date("added_at")?,
         epoch: if attached { read.number("epoch")? } else { 0 },
         session: if attached { read.id("session", LoginId::parse)? } else { LoginId::default() },
         seen_at_ms: if attached { read.date("seen_at")? } else { 0 },
         revoked: fields::flag(read.document, "revoked"),
-        replayed: if read.has("replayed") { read.number("replayed")? } else { 0 },
+        replayed: if read.has("replayed") { read.log_index("replayed")? } else { LogIndex::ZERO },
         token: accounts::read_token(read)?,
     }))
 }
@@ -388,7 +290,7 @@ fn read_conversation(read: &FieldReader<'_>) -> Result<Write, StoreError> {
     Ok(Write::Conversation(Conversation {
         id: read.id("_id", ConversationId::parse)?,
         members: members.ok_or_else(|| read.bad("members"))?,
-        last_seq: read.number("last_seq")?,
+        last_seq: read.seq("last_seq")?,
         last_at_ms: if read.has("last_at") { read.date("last_at")? } else { 0 },
         trail: links::read_trail(read)?,
         space: space::read_history(read)?,
@@ -428,7 +330,7 @@ mod tests {
             let mut names = Directory::default();
             state.rows().for_each(|row| names.learn(&row));
             for row in state.rows() {
-                let (collection, document) = document(&row, 7, &names).unwrap();
+                let (collection, document) = document(&row, LogIndex(7), &names).unwrap();
                 assert_eq!(write_of(collection, &document).unwrap(), row);
             }
         });

@@ -5,12 +5,12 @@
 //! the entry's first position for this cluster, and the hash before it. With them every row can be
 //! rebuilt, byte for byte.
 
-use super::fields::{self, FieldReader, date, hex, int};
+use super::fields::{self, FieldReader, date, int};
 use super::messages::{body, put_body};
 use bytes::Bytes;
 use mongodb::bson::{Bson, Document, doc};
-use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, MessageId, UserId};
-use rustchat_chat::link::{Export, LinkNumber, Marks, Messages};
+use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, LogIndex, MessageId, UserId};
+use rustchat_chat::link::{Export, LinkNumber, MarkedMessage, Marks, Messages};
 use rustchat_chat::write::Write;
 use rustchat_store::StoreError;
 use rustchat_store::record::{Row, Table};
@@ -42,8 +42,9 @@ pub(super) fn documents_in<'a>(
 ) -> Result<Vec<Document>, StoreError> {
     let mut entries = BTreeMap::new();
     for row in rows.clone().filter(|row| row.table == Table::HistoryIndex) {
-        let (entry, place) = stored::parse_history_index_key(&row.key).map_err(unreadable)?;
-        if let Some(link) = place.link() {
+        let (entry, conversation) =
+            stored::parse_history_index_key(&row.key).map_err(unreadable)?;
+        if let Some(link) = conversation.link() {
             let first = stored::parse_history_index_value(&row.value).map_err(unreadable)?;
             entries.insert((link, first), entry);
         }
@@ -66,7 +67,7 @@ pub(super) fn documents_in<'a>(
                 Export::Marks(marks) => of_marks(marks),
                 Export::Deleted { messages, hash } => {
                     let mut document = of_messages(messages);
-                    document.insert(HASH, hex(hash));
+                    document.insert(HASH, hex::encode(hash));
                     document
                 }
                 Export::Room(room) | Export::DeletedInRoom { room, .. } => {
@@ -80,9 +81,9 @@ pub(super) fn documents_in<'a>(
                     document
                 }
             });
-            document.insert("entry", int(entry));
+            document.insert("entry", int(entry.0));
             document.insert("first", int(first));
-            document.insert("before", hex(&before));
+            document.insert("before", hex::encode(before));
             all.push(document);
         }
     }
@@ -92,7 +93,9 @@ pub(super) fn documents_in<'a>(
 /// The update of an export after messages in it were deleted. `None` if there are none.
 pub(super) fn with_deleted(export: &Export) -> Option<Document> {
     let changed = match export {
-        Export::Deleted { messages, hash } => doc! { "bodies": bodies(messages), HASH: hex(hash) },
+        Export::Deleted { messages, hash } => {
+            doc! { "bodies": bodies(messages), HASH: hex::encode(hash) }
+        }
         Export::DeletedInRoom { .. } => doc! { "data": data(export) },
         Export::Messages(_) | Export::Marks(_) | Export::Room(_) => return None,
     };
@@ -101,7 +104,7 @@ pub(super) fn with_deleted(export: &Export) -> Option<Document> {
 
 /// An export about a room, encoded as protobuf and then as hexadecimal digits.
 fn data(export: &Export) -> String {
-    hex(&stored::encode_export(export))
+    hex::encode(stored::encode_export(export))
 }
 
 fn bodies(m: &Messages) -> Vec<Document> {
@@ -133,8 +136,8 @@ fn of_marks(m: &Marks) -> Document {
         "reader_id": m.reader.to_string(),
         "writer_id": m.writer.to_string(),
     };
-    for (field, place) in [("delivered", m.delivered), ("read", m.read)] {
-        if let Some((device, number)) = place {
+    for (field, marked) in [("delivered", m.delivered), ("read", m.read)] {
+        if let Some(MarkedMessage { device, number }) = marked {
             document.insert(field, doc! { "device": device.to_string(), "number": int(number) });
         }
     }
@@ -144,7 +147,7 @@ fn of_marks(m: &Marks) -> Document {
 /// The position of an export.
 pub(super) struct ExportPosition {
     /// Index of its log entry.
-    pub entry: u64,
+    pub entry: LogIndex,
     /// The other cluster's number.
     pub link: LinkNumber,
     pub position: u64,
@@ -167,10 +170,10 @@ const fn reading(document: &Document) -> FieldReader<'_> {
 ///
 /// # Errors
 /// `Corrupt` if a field cannot be read.
-pub(super) fn place(document: &Document) -> Result<ExportPosition, StoreError> {
+pub(super) fn position_of(document: &Document) -> Result<ExportPosition, StoreError> {
     let read = reading(document);
     Ok(ExportPosition {
-        entry: read.number("entry")?,
+        entry: read.log_index("entry")?,
         link: read.number("link")?,
         position: read.number("position")?,
         first: read.number("first")?,
@@ -190,11 +193,11 @@ pub(super) fn written(document: &Document) -> impl Iterator<Item = MessageId> + 
 /// `Corrupt` if a field cannot be read or a position is missing.
 pub(super) fn rows(documents: &[Document]) -> Result<Vec<Row>, StoreError> {
     let Some(head) = documents.first() else { return Ok(Vec::new()) };
-    let at = place(head)?;
+    let at = position_of(head)?;
     let before = reading(head).hex("before")?;
     let mut items = Vec::new();
     for (document, position) in documents.iter().zip(at.first..) {
-        if place(document)?.position != position {
+        if position_of(document)?.position != position {
             return Err(reading(document).bad("predecessor"));
         }
         items.push(item(&reading(document))?);
@@ -210,12 +213,12 @@ pub(super) fn by_link(
 ) -> Result<BTreeMap<ConversationId, Vec<Document>>, StoreError> {
     let mut sorted = BTreeMap::new();
     for document in documents {
-        let place = place(&document)?;
-        sorted.insert((place.conversation(), place.position), document);
+        let export = position_of(&document)?;
+        sorted.insert((export.conversation(), export.position), document);
     }
     let mut all: BTreeMap<_, Vec<_>> = BTreeMap::new();
-    for ((room, _), document) in sorted {
-        all.entry(room).or_default().push(document);
+    for ((conversation, _), document) in sorted {
+        all.entry(conversation).or_default().push(document);
     }
     Ok(all)
 }
@@ -229,11 +232,11 @@ fn item(read: &FieldReader<'_>) -> Result<Export, StoreError> {
         MARKS => Ok(Export::Marks(Marks {
             reader: read.id("reader_id", UserId::parse)?,
             writer: read.id("writer_id", UserId::parse)?,
-            delivered: sent_place(read, "delivered")?,
-            read: sent_place(read, "read")?,
+            delivered: marked_message(read, "delivered")?,
+            read: marked_message(read, "read")?,
         })),
         ROOM => {
-            let data = read.id("data", fields::unhex).map(Bytes::from)?;
+            let data = read.id("data", |text| hex::decode(text).ok()).map(Bytes::from)?;
             stored::decode_export(data).map_err(|_| read.bad("data"))
         }
         _ => Err(read.bad("what")),
@@ -262,15 +265,18 @@ fn read_body(
     body(&FieldReader { collection: read.collection, document }).map_err(|_| read.bad("bodies"))
 }
 
-fn sent_place(read: &FieldReader<'_>, field: &str) -> Result<Option<(DeviceId, u64)>, StoreError> {
+fn marked_message(
+    read: &FieldReader<'_>,
+    field: &str,
+) -> Result<Option<MarkedMessage>, StoreError> {
     if !read.has(field) {
         return Ok(None);
     }
     let document = read.document.get_document(field).map_err(|_| read.bad(field))?;
     let inner = FieldReader { collection: read.collection, document };
-    let place =
-        inner.id("device", DeviceId::parse).and_then(|id| Ok((id, inner.number("number")?)));
-    place.map(Some).map_err(|_| read.bad(field))
+    let device = inner.id("device", DeviceId::parse).map_err(|_| read.bad(field))?;
+    let number = inner.number("number").map_err(|_| read.bad(field))?;
+    Ok(Some(MarkedMessage { device, number }))
 }
 
 #[cfg(test)]
@@ -288,7 +294,7 @@ mod tests {
             let link = rng.random_range(1..64);
             let first = rng.random_range(1..1 << 40);
             let write = Write::Exports { link, first, before: rng.random(), items };
-            let rows = stored::rows(rng.random_range(0..1 << 40), &write);
+            let rows = stored::rows(LogIndex(rng.random_range(0..1 << 40)), &write);
             assert_eq!(self::rows(&documents_in(rows.iter()).unwrap()).unwrap(), rows);
         });
     }
@@ -298,7 +304,7 @@ mod tests {
         scripts::seeds(20, |rng| {
             let items = vec![random::export(rng), random::export(rng), random::export(rng)];
             let write = Write::Exports { link: 3, first: 7, before: [1; 32], items };
-            let rows = stored::rows(1, &write);
+            let rows = stored::rows(LogIndex(1), &write);
             let mut documents = documents_in(rows.iter()).unwrap();
             documents.remove(1);
             let error = self::rows(&documents).unwrap_err().to_string();

@@ -8,26 +8,13 @@
 //! of `applied` gives the number from which on documents are valid.
 
 use super::db::{Db, Updated};
-use super::fields::{WRITTEN, int, number};
-use super::lease::{Lease, taken_over};
+use super::fields::{NODE, NODE_KEY, WRITTEN, int, number};
+use super::lease::{BootTime, Lease, taken_over};
 use mongodb::bson::{Bson, Document, doc};
 use rustchat_store::StoreError;
 
-/// Low bits of a write number, which count the writes of one owner: enough for 30 years at 1000 a
-/// second.
-const COUNT_BITS: u32 = 40;
 /// Maximum number of documents deleted or changed by one command.
 pub(super) const PORTION: u32 = 1000;
-
-/// The number below the first write of an owner.
-pub(super) const fn first_of(epoch: u64) -> u64 {
-    epoch << COUNT_BITS
-}
-
-/// The epoch of the owner that made a write.
-pub(super) const fn epoch_of(number: u64) -> u64 {
-    number >> COUNT_BITS
-}
 
 /// The number of the write that last changed a document; 0 if it was written by a version without
 /// write numbers.
@@ -191,5 +178,19 @@ where
         }
         before.clone_from(&found);
         change(found).await?;
+    }
+}
+
+impl Lease {
+    /// Sets fields of the node's document as its owner. Calls must not overlap: a write that
+    /// arrives after a later one has no effect.
+    ///
+    /// # Errors
+    /// `NotOurs` if another process has taken over.
+    pub(super) async fn write(&self, db: &Db, fields: Document) -> Result<(), StoreError> {
+        let asked = BootTime::now();
+        let own = doc! { "_id": NODE_KEY, "epoch": int(self.epoch) };
+        let matched = set(db, self, NODE, own, fields).await?;
+        self.renewed_by(db, matched, asked)
     }
 }

@@ -4,11 +4,14 @@
 use bytes::Bytes;
 use mongodb::bson::spec::BinarySubtype;
 use mongodb::bson::{Binary, Bson, DateTime, Document, doc};
+use rustchat_chat::ids::{LogIndex, Seq};
 use rustchat_store::StoreError;
 use rustchat_store::record::LogId;
 
 /// The node itself: the owner, the vote and the log's bounds.
 pub(super) const NODE: &str = "node";
+/// `_id` of the node's document.
+pub(super) const NODE_KEY: &str = "node";
 pub(super) const LOG: &str = "log";
 /// The checkpoint.
 pub(super) const APPLIED: &str = "applied";
@@ -71,6 +74,10 @@ pub(super) fn ints(numbers: &[u64]) -> Vec<Bson> {
     numbers.iter().map(|number| int(*number)).collect()
 }
 
+pub(super) fn seqs(seqs: &[Seq]) -> Vec<Bson> {
+    seqs.iter().map(|seq| int(seq.0)).collect()
+}
+
 /// Converts milliseconds of UNIX time.
 pub(super) fn date(ms: u64) -> Bson {
     Bson::DateTime(DateTime::from_millis(ms.cast_signed()))
@@ -79,21 +86,6 @@ pub(super) fn date(ms: u64) -> Bson {
 /// Raw bytes; only for the log and the checkpoint.
 pub(super) fn bytes(bytes: &[u8]) -> Bson {
     Bson::Binary(Binary { subtype: BinarySubtype::Generic, bytes: bytes.to_vec() })
-}
-
-/// Encodes bytes as lower-case hexadecimal digits.
-pub(super) fn hex(bytes: &[u8]) -> String {
-    let halves = bytes.iter().flat_map(|byte| [byte >> 4, byte & 15]);
-    halves.filter_map(|half| char::from_digit(half.into(), 16)).collect()
-}
-
-/// Decodes hexadecimal digits.
-pub(super) fn unhex(text: &str) -> Option<Vec<u8>> {
-    if !text.is_ascii() || !text.len().is_multiple_of(2) {
-        return None;
-    }
-    let pairs = text.as_bytes().chunks(2).map(|pair| std::str::from_utf8(pair).ok());
-    pairs.map(|pair| u8::from_str_radix(pair?, 16).ok()).collect()
 }
 
 /// Reads a numeric field.
@@ -118,7 +110,7 @@ pub(super) fn flag(document: &Document, field: &str) -> bool {
 
 pub(super) fn log_id(id: Option<LogId>) -> Bson {
     id.map_or(Bson::Null, |id| {
-        Bson::Document(doc! { "term": int(id.term), "index": int(id.index) })
+        Bson::Document(doc! { "term": int(id.term), "index": int(id.index.0) })
     })
 }
 
@@ -152,6 +144,18 @@ impl FieldReader<'_> {
         number(self.document, field).ok_or_else(|| self.bad(field))
     }
 
+    pub(super) fn seq(&self, field: &str) -> Result<Seq, StoreError> {
+        self.number(field).map(Seq)
+    }
+
+    pub(super) fn seqs(&self, field: &str) -> Result<Vec<Seq>, StoreError> {
+        Ok(self.numbers(field)?.into_iter().map(Seq).collect())
+    }
+
+    pub(super) fn log_index(&self, field: &str) -> Result<LogIndex, StoreError> {
+        self.number(field).map(LogIndex)
+    }
+
     pub(super) fn small<T: TryFrom<u64>>(&self, field: &str) -> Result<T, StoreError> {
         T::try_from(self.number(field)?).map_err(|_| self.bad(field))
     }
@@ -172,7 +176,7 @@ impl FieldReader<'_> {
 
     /// Reads a field with hexadecimal digits of a fixed length.
     pub(super) fn hex<const N: usize>(&self, field: &str) -> Result<[u8; N], StoreError> {
-        let bytes = unhex(self.text(field)?).ok_or_else(|| self.bad(field))?;
+        let bytes = hex::decode(self.text(field)?).map_err(|_| self.bad(field))?;
         bytes.try_into().map_err(|_| self.bad(field))
     }
 
@@ -190,7 +194,7 @@ impl FieldReader<'_> {
             None | Some(Bson::Null) => Ok(None),
             Some(Bson::Document(document)) => {
                 let part = |name| number(document, name).ok_or_else(|| self.bad(field));
-                Ok(Some(LogId { term: part("term")?, index: part("index")? }))
+                Ok(Some(LogId { term: part("term")?, index: LogIndex(part("index")?) }))
             }
             Some(_) => Err(self.bad(field)),
         }

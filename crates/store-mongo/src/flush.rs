@@ -3,21 +3,17 @@
 //! small state, which people read. Every write is idempotent: if the process ends in between, the
 //! next process repeats them.
 
-use super::applied;
+use super::backlog::{StateChange, StateWriter};
 use super::db::Db;
-use super::documents::{self, Directory};
-use super::exports;
-use super::fence;
-use super::fields::{EXPORTS, HASHES, MEMBERS, MESSAGES, SMALL, WRITTEN, hex, int};
-use super::history::ValidRange;
+use super::directory::Directory;
+use super::fields::{EXPORTS, HASHES, MEMBERS, MESSAGES, SMALL, WRITTEN, int};
 use super::lease::{FatalError, Lease};
-use super::messages;
-use super::rooms;
-use super::state::{StateChange, StateWriter};
+use super::validity::ValidRange;
+use super::{applied, documents, exports, fence, messages, rooms};
 use bytes::Bytes;
 use futures::future::try_join_all;
 use mongodb::bson::{Document, doc};
-use rustchat_chat::ids::ConversationId;
+use rustchat_chat::ids::{ConversationId, LogIndex};
 use rustchat_chat::limits::STORE_FLUSH_PAUSE;
 use rustchat_chat::write::{Mark as Cursor, Write};
 use rustchat_store::StoreError;
@@ -54,7 +50,7 @@ impl Flush {
     pub(super) async fn run(
         self: Arc<Self>,
         closed: CancellationToken,
-        mut durable: watch::Receiver<u64>,
+        mut durable: watch::Receiver<LogIndex>,
     ) {
         loop {
             let steps = self.state.next(BYTES);
@@ -95,10 +91,10 @@ impl Flush {
         steps.iter().flat_map(|step| &step.writes).for_each(|write| names.learn(write));
         let messages = messages_of(steps, &names)?;
         let hashes = hashes_of(steps);
-        let told = exports::documents_in(steps.iter().flat_map(|step| &step.rows))?;
+        let exports = exports::documents_in(steps.iter().flat_map(|step| &step.rows))?;
         futures::future::try_join3(
             self.put_messages(messages),
-            fence::put(&self.db, &self.lease, EXPORTS, told),
+            fence::put(&self.db, &self.lease, EXPORTS, exports),
             fence::put(&self.db, &self.lease, HASHES, hashes),
         )
         .await?;
@@ -111,7 +107,7 @@ impl Flush {
     }
 
     /// Selects the valid documents of history among those of entries up to `upto`.
-    pub(super) fn valid_range(&self, upto: u64) -> ValidRange {
+    pub(super) fn valid_range(&self, upto: LogIndex) -> ValidRange {
         ValidRange { upto, since: self.since.load(Ordering::Relaxed) }
     }
 
@@ -137,7 +133,7 @@ impl Flush {
     pub(super) async fn write_small(
         &self,
         rows: &[Row],
-        entry: u64,
+        entry: LogIndex,
         older: &Document,
         names: &mut Directory,
     ) -> Result<(), StoreError> {
@@ -188,7 +184,7 @@ impl Flush {
             let mut from = names.marked(cursor);
             while from < cursor.read {
                 let to = cursor.read.min(from + MARKED);
-                if messages + to - from > MARKED {
+                if messages + to.since(from) > MARKED {
                     let full = std::mem::take(&mut statements);
                     fence::update(&self.db, &self.lease, MESSAGES, full).await?;
                     messages = 0;
@@ -203,7 +199,8 @@ impl Flush {
                 }
                 let read = doc! { "$set": { "read": true } };
                 statements.push(doc! { "q": unread, "u": read, "multi": true });
-                (messages, from) = (messages + to - from, to);
+                messages += to.since(from);
+                from = to;
             }
         }
         fence::update(&self.db, &self.lease, MESSAGES, statements).await?;
@@ -219,8 +216,8 @@ impl Flush {
 }
 
 /// Matches documents that no entry after this one has changed.
-pub(super) fn no_later_than(entry: u64) -> Document {
-    doc! { "entry": { "$lte": int(entry) } }
+pub(super) fn no_later_than(entry: LogIndex) -> Document {
+    doc! { "entry": { "$lte": int(entry.0) } }
 }
 
 /// The rows of the small state, in table order, from documents written since `since`: older ones
@@ -234,7 +231,7 @@ pub(super) async fn load(db: &Db, since: u64) -> Result<Vec<Write>, StoreError> 
                 continue;
             }
             let write = documents::write_of(collection, &document)?;
-            for row in stored::rows(0, &write) {
+            for row in stored::rows(LogIndex::ZERO, &write) {
                 rows.insert(row.key, write.clone());
             }
         }
@@ -284,5 +281,5 @@ fn hashes_of(steps: &[Arc<StateChange>]) -> Vec<Document> {
 /// The document with the hash after an entry.
 pub(super) fn hash_document(mark: &Checkpoint) -> Option<Document> {
     let id = mark.applied?;
-    Some(doc! { "_id": int(id.index), "term": int(id.term), "hash": hex(&mark.hash) })
+    Some(doc! { "_id": int(id.index.0), "term": int(id.term), "hash": hex::encode(mark.hash) })
 }

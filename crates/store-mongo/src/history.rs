@@ -1,92 +1,224 @@
 //! Reads history: pages of a conversation, matches of a search, a device's message by its number,
-//! exports to another cluster, and pages of entries for a snapshot.
+//! and exports to another cluster.
 
+use super::changes::{Changes, IDS_PER_QUERY};
 use super::db::Db;
 use super::exports;
-use super::fence;
-use super::fields::{EXPORTS, FieldReader, HASHES, MESSAGES, WRITTEN, int, ints};
+use super::fields::{EXPORTS, MESSAGES, int};
 use super::messages::{self, MessagePosition};
-use super::retention::may_be_partial;
+use super::store::Mongo;
+use super::validity::{ValidRange, may_be_partial, retry_if_corrupt};
+use async_trait::async_trait;
 use bytes::Bytes;
 use mongodb::bson::{Document, doc};
-use rustchat_chat::ids::{ConversationId, DeviceId, Group};
+use rustchat_chat::ids::{ConversationId, DeviceId, Group, LogIndex, MessageId, Seq, SeqRange};
 use rustchat_chat::link::LinkNumber;
-use rustchat_chat::message::Run;
+use rustchat_chat::message::{KIND_DELETION, KIND_EDIT, Run};
 use rustchat_chat::search::Pattern;
 use rustchat_chat::write::SentIndex;
-use rustchat_store::StoreError;
 use rustchat_store::record::{Row, Table};
-use rustchat_store::tables::Page;
-use rustchat_wire::history_filter::Probe;
+use rustchat_store::tables::{self, NewestMatches};
+use rustchat_store::{ChangePosition, HistoryPosition, HistoryStore, Lookup, Matches, StoreError};
+use rustchat_wire::history_filter::HistoryFilter;
 use rustchat_wire::stored;
-use std::collections::BTreeMap;
+use std::time::Instant;
 
 /// Approximate size of a message in a snapshot besides its text, in bytes.
-const MESSAGE_BYTES: usize = 100;
-/// Maximum number of messages or log entries that one query names.
-pub(super) const IDS_PER_QUERY: usize = 1000;
+pub(super) const MESSAGE_BYTES: usize = 100;
 
-/// Selects the valid documents of history.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct ValidRange {
-    /// Log index of the last valid entry.
-    pub(super) upto: u64,
-    /// Number of the first valid write: earlier ones belong to a history that was replaced.
-    pub(super) since: u64,
-}
-
-impl ValidRange {
-    fn includes(&self, document: &Document) -> bool {
-        fence::written(document) >= self.since
-    }
-
-    /// Restricts a filter to the valid documents.
-    pub(super) fn only(&self, mut filter: Document) -> Document {
-        filter.insert("entry", doc! { "$lte": int(self.upto) });
-        if self.since > 0 {
-            filter.insert(WRITTEN, doc! { "$gte": int(self.since) });
+#[async_trait]
+impl HistoryStore for Mongo {
+    async fn history(
+        &self,
+        conversation: ConversationId,
+        seqs: SeqRange,
+        max_bytes: usize,
+    ) -> Result<Vec<(Seq, Bytes)>, StoreError> {
+        let (upto, newer) = self.flush.state.history(conversation, seqs);
+        let (mut page, more) = match upto {
+            Some(upto) if !seqs.is_empty() => {
+                let db = &self.flush.db;
+                let valid = self.flush.valid_range(upto);
+                retry_if_corrupt(|| history(db, valid, conversation, seqs, max_bytes)).await?
+            }
+            _ => (Vec::new(), false),
+        };
+        if !more || page.is_empty() {
+            extend(&mut page, newer, max_bytes);
         }
-        filter
+        Ok(page)
     }
 
-    /// Returns valid documents that `filter` matches, ordered by the field `by`, until `until`
-    /// returns true for one, which is left out. Also returns whether it did.
     async fn find(
         &self,
-        db: &Db,
-        collection: &str,
-        filter: Document,
-        by: &str,
-        mut until: impl FnMut(&Document) -> bool + Send,
-    ) -> Result<(Vec<Document>, bool), StoreError> {
-        let until = |document: &Document| self.includes(document) && until(document);
-        let (mut found, cut) = db.find_until(collection, filter, by, until).await?;
-        if cut {
-            found.pop();
+        conversation: ConversationId,
+        seqs: SeqRange,
+        filter: &HistoryFilter,
+        max_bytes: usize,
+    ) -> Result<Matches, StoreError> {
+        let (upto, newer) = self.flush.state.history(conversation, seqs);
+        let SeqRange { from, to } = seqs;
+        let mut matches = NewestMatches::new(seqs, max_bytes);
+        let mut space = String::new();
+        for (_, value) in &newer {
+            matches.add(filter.find(value, &mut space).map_err(tables::unreadable)?);
         }
-        found.retain(|document| self.includes(document));
-        Ok((found, cut))
+        // The first message is in the backlog or, if it is older, in the database.
+        let mut at_ms = match newer.first() {
+            Some((_, value)) => {
+                let (runs, _) = stored::decode_runs(value.clone()).map_err(tables::unreadable)?;
+                runs.first().map_or(0, |run| run.at_ms)
+            }
+            None => 0,
+        };
+        let flushed_to = newer.first().map_or(to, |(first, _)| to.min(first.previous()));
+        if let Some(upto) = upto
+            && from <= flushed_to
+        {
+            let db = &self.flush.db;
+            let valid = self.flush.valid_range(upto);
+            let seqs = SeqRange::new(from, flushed_to);
+            let (runs, first) = find(db, valid, conversation, seqs, filter, max_bytes).await?;
+            matches.add(runs);
+            matches.begin_at(first);
+            at_ms =
+                time_of(db, conversation, SeqRange::new(first, flushed_to)).await?.unwrap_or(at_ms);
+        }
+        Ok(matches.finish(at_ms))
+    }
+
+    async fn exports(
+        &self,
+        link: LinkNumber,
+        from: u64,
+        max_bytes: usize,
+    ) -> Result<Vec<(u64, Bytes)>, StoreError> {
+        let (flushed, newer) = self.flush.state.exports(link, from);
+        let (mut page, more) = match flushed {
+            Some(upto) => {
+                let valid = self.flush.valid_range(upto);
+                exports(&self.flush.db, valid, link, from, max_bytes).await?
+            }
+            None => (Vec::new(), false),
+        };
+        let begins = page.first().or(newer.first()).is_some_and(|(first, _)| *first <= from);
+        if begins && !more {
+            extend(&mut page, newer, max_bytes);
+        }
+        Ok(page)
+    }
+
+    async fn sent_index(
+        &self,
+        device: DeviceId,
+        group: Group,
+        number: u64,
+    ) -> Result<Option<SentIndex>, StoreError> {
+        if let Some(found) = self.flush.state.sent_index(device, group, number) {
+            return Ok(Some(found));
+        }
+        match self.flush.state.flushed() {
+            Some(upto) => {
+                let valid = self.flush.valid_range(upto);
+                sent_index(&self.flush.db, valid, device, group, number).await
+            }
+            None => Ok(None),
+        }
+    }
+
+    async fn edits(&self, messages: &[MessageId]) -> Result<Vec<ChangePosition>, StoreError> {
+        let Some(changes) = self.all_changes().await? else { return Ok(Vec::new()) };
+        let mut all = changes.of_kind(KIND_EDIT, messages, None).await?;
+        all.extend(changes.written(messages).await?);
+        Ok(all)
+    }
+
+    async fn deletions(&self, messages: &[MessageId]) -> Result<Vec<ChangePosition>, StoreError> {
+        let (flushed, mut all) = self.flush.state.deletions(messages);
+        if let Some(flushed) = flushed {
+            all.extend(self.changes(flushed).of_kind(KIND_DELETION, messages, None).await?);
+        }
+        Ok(all)
+    }
+
+    async fn look_up(&self, lookup: Lookup) -> Result<Vec<ChangePosition>, StoreError> {
+        let (changes, mut all) = match &lookup {
+            // Every edit asks this, so it does not wait for the flush.
+            Lookup::DeletionBefore(positions) => {
+                let messages: Vec<_> = positions.iter().map(|position| position.message).collect();
+                let (flushed, newer) = self.flush.state.deletions(&messages);
+                (flushed.map(|flushed| self.changes(flushed)), newer)
+            }
+            _ => (self.all_changes().await?, Vec::new()),
+        };
+        if let Some(changes) = changes {
+            all.extend(changes.look_up(&lookup).await?);
+        }
+        Ok(all)
+    }
+
+    async fn outlines(&self, positions: &[HistoryPosition]) -> Result<Vec<Bytes>, StoreError> {
+        let Some(changes) = self.all_changes().await? else { return Ok(Vec::new()) };
+        changes.outlines(positions).await
+    }
+
+    async fn exports_of(&self, entries: &[LogIndex]) -> Result<Vec<Row>, StoreError> {
+        self.flush.state.persist().await?;
+        match self.flush.state.flushed() {
+            Some(upto) => exports_of(&self.flush.db, self.flush.valid_range(upto), entries).await,
+            None => Ok(Vec::new()),
+        }
+    }
+
+    fn abandoned_write(&self) -> Option<Instant> {
+        Some(*self.flush.db.abandoned_at.lock())
+    }
+}
+
+impl Mongo {
+    /// The changes of the entries up to `flushed`.
+    fn changes(&self, flushed: LogIndex) -> Changes<'_> {
+        Changes { db: &self.flush.db, valid: self.flush.valid_range(flushed) }
+    }
+
+    /// The changes of all committed entries, once they are written; `None` without any entry.
+    async fn all_changes(&self) -> Result<Option<Changes<'_>>, StoreError> {
+        self.flush.state.persist().await?;
+        Ok(self.flush.state.flushed().map(|flushed| self.changes(flushed)))
+    }
+}
+
+/// Adds values that are not flushed yet, until the page is full.
+fn extend<K>(page: &mut Vec<(K, Bytes)>, newer: Vec<(K, Bytes)>, max_bytes: usize) {
+    let mut bytes: usize = page.iter().map(|(_, value)| value.len()).sum();
+    for (first, value) in newer {
+        if bytes >= max_bytes && !page.is_empty() {
+            break;
+        }
+        bytes += value.len();
+        page.push((first, value));
     }
 }
 
 /// Encoded values, each with its first seq or position, and whether there may be more.
-pub(super) type Values = (Vec<(u64, Bytes)>, bool);
+type Values<K> = (Vec<(K, Bytes)>, bool);
 
-/// Returns the valid history values that contain seqs of `from..=to`, until `max_bytes` are reached
+/// Returns the valid history values that contain some of `seqs`, until `max_bytes` are reached
 /// (at least one). Values are never split. Also returns whether there may be more.
-pub(super) async fn history(
+async fn history(
     db: &Db,
     valid: ValidRange,
     conversation: ConversationId,
-    (from, to): (u64, u64),
+    seqs: SeqRange,
     max_bytes: usize,
-) -> Result<Values, StoreError> {
+) -> Result<Values<Seq>, StoreError> {
+    let SeqRange { from, to } = seqs;
     let key = |seq| messages::key(conversation, seq);
-    let from_here = doc! { "_id": { "$gte": key(from), "$lte": key(u64::MAX) } };
+    let from_here = doc! { "_id": { "$gte": key(from), "$lte": key(Seq::MAX) } };
     let until = past_the_page(to, max_bytes);
     let (mut found, cut) = valid.find(db, MESSAGES, from_here, "_id", until).await?;
     let Some(first) = found.first() else { return Ok((Vec::new(), false)) };
-    let first = messages::place(first)?;
+    let first = messages::position_of(first)?;
     if first.seq > to {
         return Ok((Vec::new(), false));
     }
@@ -110,8 +242,10 @@ pub(super) async fn history(
             whole += value.len();
         } else if !may_be_partial(db, value).await? {
             break;
-        } else if let (0, Some(last)) = (whole, value.last()) {
-            let rest = (messages::place(last)?.seq + 1, to);
+        } else if whole == 0
+            && let Some(last) = value.last()
+        {
+            let rest = SeqRange::new(messages::position_of(last)?.seq + 1, to);
             return Box::pin(history(db, valid, conversation, rest, max_bytes)).await;
         } else {
             return Ok((values(&found[..whole], valid.upto, to, max_bytes)?, true));
@@ -121,70 +255,70 @@ pub(super) async fn history(
 }
 
 /// Detects the end of a page: the first document of a new value after the page is full.
-fn past_the_page(to: u64, max_bytes: usize) -> impl FnMut(&Document) -> bool + Send {
+fn past_the_page(to: Seq, max_bytes: usize) -> impl FnMut(&Document) -> bool + Send {
     let mut bytes = 0;
     let mut value = None;
     move |document| {
         // Ignored here: the error is reported when the values are built.
-        let Ok(place) = messages::place(document) else { return false };
-        let next = value.replace(place.first).is_some_and(|before| before != place.first);
-        let full = place.seq > to || bytes >= max_bytes;
+        let Ok(position) = messages::position_of(document) else { return false };
+        let next = value.replace(position.first).is_some_and(|before| before != position.first);
+        let full = position.seq > to || bytes >= max_bytes;
         bytes += body_bytes(document);
         next && full
     }
 }
 
-fn body_bytes(document: &Document) -> usize {
+pub(super) fn body_bytes(document: &Document) -> usize {
     document.get_str("text").or_else(|_| document.get_str("data")).map_or(0, str::len)
 }
 
 /// Combines documents into encoded values.
 fn values(
     found: &[Document],
-    upto: u64,
-    to: u64,
+    upto: LogIndex,
+    to: Seq,
     max_bytes: usize,
-) -> Result<Vec<(u64, Bytes)>, StoreError> {
-    let places: Vec<MessagePosition> =
-        found.iter().map(messages::place).collect::<Result<_, _>>()?;
+) -> Result<Vec<(Seq, Bytes)>, StoreError> {
+    let positions: Vec<MessagePosition> =
+        found.iter().map(messages::position_of).collect::<Result<_, _>>()?;
     let mut page = Vec::new();
     let mut bytes = 0;
     let mut at = 0;
-    while let Some(place) = places.get(at) {
-        let rest = places.get(at..).unwrap_or_default();
-        let count = rest.iter().take_while(|other| other.first == place.first).count();
+    while let Some(position) = positions.get(at) {
+        let rest = positions.get(at..).unwrap_or_default();
+        let count = rest.iter().take_while(|other| other.first == position.first).count();
         let full = bytes >= max_bytes && !page.is_empty();
-        if place.entry > upto || place.first > to || full {
+        if position.entry > upto || position.first > to || full {
             break;
         }
         let documents = found.get(at..at + count).unwrap_or_default();
-        let value = stored::encode_runs(&messages::runs(documents)?, place.entry);
+        let value = stored::encode_runs(&messages::runs(documents)?, position.entry);
         bytes += value.len();
-        page.push((place.first, value));
+        page.push((position.first, value));
         at += count;
     }
     Ok(page)
 }
 
-/// Returns the valid messages with seqs of `from..=to` that match, and the first seq that was
+/// Returns the valid messages with these seqs that match, and the first seq that was
 /// searched. If they have more than `max_bytes`, only a part of the newest ones is searched.
-pub(super) async fn find(
+async fn find(
     db: &Db,
     valid: ValidRange,
     conversation: ConversationId,
-    (mut from, to): (u64, u64),
-    probe: &Probe,
+    seqs: SeqRange,
+    filter: &HistoryFilter,
     max_bytes: usize,
-) -> Result<(Vec<Run>, u64), StoreError> {
+) -> Result<(Vec<Run>, Seq), StoreError> {
+    let SeqRange { mut from, to } = seqs;
     loop {
         let first = messages::key(conversation, from);
         let last = messages::key(conversation, to);
-        let mut filter = doc! {
-            "_id": { "$gte": first, "$lte": last }, "entry": { "$lte": int(valid.upto) },
-            "text": text_filter(probe.pattern()),
+        let mut query = doc! { "_id": { "$gte": first, "$lte": last }, "entry": { "$lte": int(valid.upto.0) },
+            "text": text_filter(filter.pattern()),
         };
-        if let Some(sender) = probe.sender() {
-            filter.insert("from_id", sender.to_string());
+        if let Some(sender) = filter.sender() {
+            query.insert("from_id", sender.to_string());
         }
         let mut bytes = 0;
         let is_alone = from == to;
@@ -192,16 +326,16 @@ pub(super) async fn find(
             bytes += body_bytes(document) + MESSAGE_BYTES;
             bytes > max_bytes && !is_alone
         };
-        let (found, cut) = valid.find(db, MESSAGES, filter, "_id", until).await?;
+        let (found, cut) = valid.find(db, MESSAGES, query, "_id", until).await?;
         if cut {
             // Too many matches: search only the newer half.
-            from = to - (to - from) / 2;
+            from = to - to.since(from) / 2;
             continue;
         }
         let mut runs = Vec::new();
         let mut space = String::new();
         for document in &found {
-            runs.extend(probe.matches(messages::alone(document)?, &mut space));
+            runs.extend(filter.matches(messages::alone(document)?, &mut space));
         }
         return Ok((runs, from));
     }
@@ -232,11 +366,11 @@ fn literal(c: char) -> String {
     }
 }
 
-/// The commit time of the first stored message of `from..=to`, in milliseconds of UNIX time.
-pub(super) async fn time_of(
+/// The commit time of the first stored message with one of `seqs`, in milliseconds of UNIX time.
+async fn time_of(
     db: &Db,
     conversation: ConversationId,
-    seqs: (u64, u64),
+    seqs: SeqRange,
 ) -> Result<Option<u64>, StoreError> {
     let ids = doc! { "_id": messages::keys(conversation, seqs) };
     let found = db.one(MESSAGES, ids, doc! { "_id": 1 }).await?;
@@ -246,53 +380,53 @@ pub(super) async fn time_of(
 /// Returns valid exports to another cluster, starting with the value that contains position `from`,
 /// or the last one before it, until `max_bytes` are reached (at least one). Also returns whether
 /// there may be more.
-pub(super) async fn exports(
+async fn exports(
     db: &Db,
     valid: ValidRange,
     link: LinkNumber,
     from: u64,
     max_bytes: usize,
-) -> Result<Values, StoreError> {
+) -> Result<Values<u64>, StoreError> {
     let key = |position| exports::key(link, position);
     let before = valid.only(doc! { "_id": { "$gte": key(0), "$lte": key(from) } });
     let Some(head) = db.one(EXPORTS, before, doc! { "_id": -1 }).await? else {
         return Ok((Vec::new(), false));
     };
-    let first = exports::place(&head)?.first;
+    let first = exports::position_of(&head)?.first;
     let from_here = doc! { "_id": { "$gte": key(first), "$lte": key(u64::MAX) } };
     let mut bytes = 0;
     let mut value = None;
     let until = |document: &Document| {
-        let Ok(place) = exports::place(document) else { return false };
-        let next = value.replace(place.first).is_some_and(|before| before != place.first);
+        let Ok(position) = exports::position_of(document) else { return false };
+        let next = value.replace(position.first).is_some_and(|before| before != position.first);
         let full = bytes >= max_bytes;
         bytes += export_bytes(document);
         next && full
     };
     let (found, cut) = valid.find(db, EXPORTS, from_here, "_id", until).await?;
-    let places = found.iter().map(exports::place).collect::<Result<Vec<_>, _>>()?;
+    let positions = found.iter().map(exports::position_of).collect::<Result<Vec<_>, _>>()?;
     let mut page = Vec::new();
     let mut at = 0;
-    while let Some(place) = places.get(at).filter(|place| place.entry <= valid.upto) {
-        let rest = places.iter().skip(at);
-        let count = rest.take_while(|other| other.first == place.first).count();
+    while let Some(position) = positions.get(at).filter(|position| position.entry <= valid.upto) {
+        let rest = positions.iter().skip(at);
+        let count = rest.take_while(|other| other.first == position.first).count();
         let rows = exports::rows(found.get(at..at + count).unwrap_or_default())?;
         let value = rows.into_iter().find(|row| row.table == Table::Exports);
-        page.extend(value.map(|row| (place.first, row.value)));
+        page.extend(value.map(|row| (position.first, row.value)));
         at += count;
     }
     Ok((page, cut))
 }
 
-fn export_bytes(document: &Document) -> usize {
+pub(super) fn export_bytes(document: &Document) -> usize {
     let bodies = document.get_array("bodies").map(Vec::as_slice).unwrap_or_default();
     let bodies = bodies.iter().filter_map(|body| body.as_document()).map(body_bytes);
     // An export about a room has no bodies; it is encoded in one field.
     bodies.sum::<usize>() + body_bytes(document) + MESSAGE_BYTES
 }
 
-/// See [`rustchat_store::Store::sent_index`].
-pub(super) async fn sent_index(
+/// See [`HistoryStore::sent_index`].
+async fn sent_index(
     db: &Db,
     valid: ValidRange,
     device: DeviceId,
@@ -303,19 +437,20 @@ pub(super) async fn sent_index(
         "device": device.to_string(), "group": int(group.into()), "number": int(number),
     };
     let Some(document) = db.one(MESSAGES, filter, doc! {}).await? else { return Ok(None) };
-    let there = valid.includes(&document) && messages::place(&document)?.entry <= valid.upto;
+    let there = valid.includes(&document) && messages::position_of(&document)?.entry <= valid.upto;
     there.then(|| messages::sent_index(&document)).transpose()
 }
 
-/// See [`rustchat_store::Store::exports_of`].
-pub(super) async fn exports_of(
+/// See [`HistoryStore::exports_of`].
+async fn exports_of(
     db: &Db,
     valid: ValidRange,
-    entries: &[u64],
+    entries: &[LogIndex],
 ) -> Result<Vec<Row>, StoreError> {
     let mut rows = Vec::new();
     for entries in entries.chunks(IDS_PER_QUERY) {
-        let filter = doc! { "entry": { "$in": ints(entries), "$lte": int(valid.upto) } };
+        let indexes: Vec<_> = entries.iter().map(|index| int(index.0)).collect();
+        let filter = doc! { "entry": { "$in": indexes, "$lte": int(valid.upto.0) } };
         let (found, _) = valid.find(db, EXPORTS, filter, "entry", |_| false).await?;
         for documents in exports::by_link(found)?.values() {
             for row in documents.chunk_by(|a, b| a.get("first") == b.get("first")) {
@@ -325,104 +460,4 @@ pub(super) async fn exports_of(
     }
     rows.retain(|row| row.table == Table::Exports);
     Ok(rows)
-}
-
-/// See [`rustchat_store::Store::hash_at`].
-pub(super) async fn hash_at(
-    db: &Db,
-    valid: ValidRange,
-    index: u64,
-) -> Result<Option<[u8; 32]>, StoreError> {
-    let found = db.one(HASHES, doc! { "_id": int(index) }, doc! {}).await?;
-    let Some(document) = found.filter(|document| valid.includes(document)) else {
-        return Ok(None);
-    };
-    FieldReader { collection: HASHES, document: &document }.hex("hash").map(Some)
-}
-
-/// See [`rustchat_store::Store::export`].
-pub(super) async fn export(
-    db: &Db,
-    valid: ValidRange,
-    after: Option<(u64, ConversationId)>,
-    max_bytes: usize,
-) -> Result<Option<Page>, StoreError> {
-    let page = (after, max_bytes);
-    let (messages, end) = entries(db, valid, MESSAGES, page, |document| {
-        let place = messages::place(document)?;
-        Ok((place.entry, place.conversation, body_bytes(document) + MESSAGE_BYTES))
-    })
-    .await?;
-    let (exported, exported_end) = entries(db, valid, EXPORTS, page, |document| {
-        let place = exports::place(document)?;
-        Ok((place.entry, place.conversation(), export_bytes(document)))
-    })
-    .await?;
-    // Only entries that are complete in both collections.
-    pages(db, messages, exported, after, end.min(exported_end)).await
-}
-
-/// Documents by log index.
-type Entries = BTreeMap<u64, Vec<Document>>;
-
-/// Reads about `max_bytes` of a collection's documents, in log order, starting with the entry of
-/// `after`. Also returns the last entry that is complete.
-async fn entries(
-    db: &Db,
-    valid: ValidRange,
-    collection: &str,
-    (after, max_bytes): (Option<(u64, ConversationId)>, usize),
-    place: impl Fn(&Document) -> Result<(u64, ConversationId, usize), StoreError> + Send + Sync + Copy,
-) -> Result<(Entries, u64), StoreError> {
-    let from = after.map_or(0, |(index, _)| index);
-    let filter = doc! { "entry": { "$gte": int(from), "$lte": int(valid.upto) } };
-    let mut bytes = 0;
-    let mut entry = None;
-    // Stops at the first document of a new entry after the page is full.
-    let until = |document: &Document| {
-        // Ignored here: the error is reported when the rows are built.
-        let Ok((at, room, size)) = place(document) else { return false };
-        let next = entry.replace(at).is_some_and(|before| before != at);
-        let full = bytes >= max_bytes;
-        if Some((at, room)) > after {
-            bytes += size;
-        }
-        next && full
-    };
-    let (found, cut) = valid.find(db, collection, filter, "entry", until).await?;
-    let mut all = Entries::new();
-    for document in found {
-        all.entry(place(&document)?.0).or_default().push(document);
-    }
-    let end = all.last_key_value().map(|(entry, _)| *entry).filter(|_| cut);
-    Ok((all, end.unwrap_or(u64::MAX)))
-}
-
-async fn pages(
-    db: &Db,
-    mut messages: Entries,
-    exported: Entries,
-    after: Option<(u64, ConversationId)>,
-    end: u64,
-) -> Result<Option<Page>, StoreError> {
-    let mut all: BTreeMap<(u64, ConversationId), Vec<Row>> = BTreeMap::new();
-    messages.retain(|entry, _| *entry <= end);
-    for (entry, documents) in messages {
-        for (conversation, documents) in messages::by_conversation(documents)? {
-            if Some((entry, conversation)) > after {
-                let rows = messages::rows(&documents, entry);
-                let is_gone = rows.is_err() && may_be_partial(db, &documents).await?;
-                all.insert((entry, conversation), if is_gone { Vec::new() } else { rows? });
-            }
-        }
-    }
-    for (entry, documents) in exported.into_iter().take_while(|(entry, _)| *entry <= end) {
-        for (room, documents) in exports::by_link(documents)? {
-            if Some((entry, room)) > after {
-                all.insert((entry, room), exports::rows(&documents)?);
-            }
-        }
-    }
-    let place = all.last_key_value().map(|(place, _)| *place);
-    Ok(place.map(|place| (all.into_values().flatten().collect(), place)))
 }

@@ -1,18 +1,19 @@
 //! Read-only inspection of a stopped server's database.
 
 use super::applied::{self, Applied};
-use super::db::Db;
-use super::fields::{self, FieldReader, NODE};
-use super::history::ValidRange;
-use super::{DatabaseLocation, database_name, flush, history, log, owner};
+use super::db::{Db, database_name};
+use super::fields::{self, FieldReader, NODE, NODE_KEY};
+use super::validity::ValidRange;
+use super::{DatabaseLocation, flush, log_queue, owner, snapshots, state};
 use mongodb::bson::{Document, doc};
-use rustchat_chat::ids::ConversationId;
+use rustchat_chat::ids::LogIndex;
 use rustchat_chat::limits::STORE_LEASE_RENEWAL;
 use rustchat_chat::write::Write;
-use rustchat_store::StoreError;
 use rustchat_store::check::{StoppedStore, StoreSummary};
 use rustchat_store::record::{LogEntry, Row};
-use rustchat_store::tables::{Page, unreadable};
+use rustchat_store::tables::unreadable;
+use rustchat_store::{SnapshotPage, StoreError};
+use rustchat_wire::peer::export::ExportKey;
 use rustchat_wire::stored;
 use std::collections::BTreeMap;
 use tokio::runtime::Runtime;
@@ -26,7 +27,7 @@ struct StoppedDatabase {
     runtime: Runtime,
     db: Db,
     head: StoreSummary,
-    entries: BTreeMap<u64, LogEntry>,
+    entries: BTreeMap<LogIndex, LogEntry>,
     /// Rows whose documents the server would write at its next start.
     pending: Vec<Row>,
     /// Number of the first write whose history documents are valid.
@@ -38,10 +39,10 @@ struct StoppedDatabase {
 /// # Errors
 /// `NotOurs` if a process uses the database or it holds no data, `Unavailable` if it does not
 /// answer or a snapshot in it still has to be installed.
-pub fn open_stopped(place: &DatabaseLocation) -> Result<Box<dyn StoppedStore>, StoreError> {
+pub fn open_stopped(location: &DatabaseLocation) -> Result<Box<dyn StoppedStore>, StoreError> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let (db, node) = runtime.block_on(async {
-        let db = Db::new(Db::parse(&place.url).await?, &database_name(place))?;
+        let db = Db::new(Db::parse(&location.url).await?, &database_name(location))?;
         let node = unused_node_document(&db).await?;
         Ok::<_, StoreError>((db, node))
     })?;
@@ -52,7 +53,7 @@ pub fn open_stopped(place: &DatabaseLocation) -> Result<Box<dyn StoppedStore>, S
 
 /// The node's document, if no process uses the database.
 async fn unused_node_document(db: &Db) -> Result<Document, StoreError> {
-    let look = || db.one(NODE, doc! { "_id": owner::ID }, doc! {});
+    let look = || db.one(NODE, doc! { "_id": NODE_KEY }, doc! {});
     let nothing = || StoreError::NotOurs(format!("database {} holds no rustchat data", db.name()));
     let before = look().await?.ok_or_else(nothing)?;
     if fields::flag(&before, "released") {
@@ -78,10 +79,10 @@ async fn unused_node_document(db: &Db) -> Result<Document, StoreError> {
 async fn read(
     db: &Db,
     node: &Document,
-) -> Result<(StoreSummary, BTreeMap<u64, LogEntry>, Applied), StoreError> {
+) -> Result<(StoreSummary, BTreeMap<LogIndex, LogEntry>, Applied), StoreError> {
     owner::check_layout(db, node)?;
     applied::check_format(db).await?;
-    let (vote, bounds) = log::read_head(node)?;
+    let (vote, bounds) = log_queue::read_head(node)?;
     let state = applied::read(db).await?;
     if state.install.is_some() {
         return Err(StoreError::Unavailable(
@@ -89,9 +90,9 @@ async fn read(
                 .to_owned(),
         ));
     }
-    let from = log::first(db, bounds).await?;
-    let to = bounds.last.map_or(0, |id| id.index + 1);
-    let (entries, broken) = match log::read_entries(db, from, to.max(from)).await {
+    let from = log_queue::first(db, bounds).await?;
+    let to = bounds.last.map_or(LogIndex::ZERO, |id| id.index + 1);
+    let (entries, broken) = match log_queue::read_entries(db, from, to.max(from)).await {
         Ok(entries) => (entries, None),
         Err(StoreError::Corrupt(why)) => (Vec::new(), Some(why)),
         Err(other) => return Err(other),
@@ -113,13 +114,13 @@ impl StoppedStore for StoppedDatabase {
         self.head.clone()
     }
 
-    fn entries(&self) -> &BTreeMap<u64, LogEntry> {
+    fn entries(&self) -> &BTreeMap<LogIndex, LogEntry> {
         &self.entries
     }
 
     fn load(&self) -> Result<Vec<Write>, StoreError> {
         let stored = self.runtime.block_on(flush::load(&self.db, self.since))?;
-        let rows = stored.iter().flat_map(|write| stored::rows(0, write));
+        let rows = stored.iter().flat_map(|write| stored::rows(LogIndex::ZERO, write));
         let rows: Vec<Row> = rows.chain(self.pending.iter().cloned()).collect();
         let newest = flush::newest(rows.iter());
         newest.iter().map(|row| stored::write_of(row).map_err(unreadable)).collect()
@@ -127,15 +128,15 @@ impl StoppedStore for StoppedDatabase {
 
     fn export(
         &self,
-        after: Option<(u64, ConversationId)>,
-        upto: u64,
-    ) -> Result<Option<Page>, StoreError> {
+        after: Option<ExportKey>,
+        upto: LogIndex,
+    ) -> Result<Option<SnapshotPage>, StoreError> {
         let valid = ValidRange { upto, since: self.since };
-        self.runtime.block_on(history::export(&self.db, valid, after, PAGE))
+        self.runtime.block_on(snapshots::export(&self.db, valid, after, PAGE))
     }
 
-    fn hash_at(&self, index: u64) -> Result<Option<[u8; 32]>, StoreError> {
+    fn hash_at(&self, index: LogIndex) -> Result<Option<[u8; 32]>, StoreError> {
         let valid = ValidRange { upto: index, since: self.since };
-        self.runtime.block_on(history::hash_at(&self.db, valid, index))
+        self.runtime.block_on(state::hash_at(&self.db, valid, index))
     }
 }

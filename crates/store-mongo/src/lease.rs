@@ -2,15 +2,14 @@
 //! first fatal error, which all parts of the store share.
 
 use super::db::Db;
-use super::fence;
-use super::fields::{NODE, int};
-use super::owner::ID;
+use super::fields::{NODE, NODE_KEY, int};
 use mongodb::bson::{Document, doc};
+use parking_lot::Mutex;
 use rustchat_chat::limits::{STORE_LEASE, STORE_LEASE_RENEWAL};
 use rustchat_store::StoreError;
 use rustix::time::{ClockId, clock_gettime};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
@@ -60,6 +59,20 @@ fn closed_error() -> StoreError {
 /// The value of `beat` after a clean shutdown: higher than that of any late renewal.
 pub(super) const LAST_RENEWAL: u64 = 1 << 40;
 
+/// Low bits of a write number, which count the writes of one owner: enough for 30 years at 1000 a
+/// second.
+const COUNT_BITS: u32 = 40;
+
+/// The number below the first write of an owner.
+pub(super) const fn first_of(epoch: u64) -> u64 {
+    epoch << COUNT_BITS
+}
+
+/// The epoch of the owner that made a write.
+pub(super) const fn epoch_of(number: u64) -> u64 {
+    number >> COUNT_BITS
+}
+
 /// The lease of the process that owns the database.
 pub(super) struct Lease {
     /// The epoch of this owner, which every write names.
@@ -95,7 +108,7 @@ impl BootTime {
 
 impl Lease {
     pub(super) const fn new(epoch: u64, renewed: BootTime) -> Self {
-        let latest = AtomicU64::new(fence::first_of(epoch));
+        let latest = AtomicU64::new(first_of(epoch));
         Self { epoch, latest, renewed: Mutex::new(renewed) }
     }
 
@@ -107,25 +120,13 @@ impl Lease {
     /// Extends the lease: the database confirmed the ownership in answer to a command sent at
     /// `asked`.
     fn renew(&self, asked: BootTime) {
-        let mut renewed = self.renewed.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut renewed = self.renewed.lock();
         *renewed = asked.max(*renewed);
     }
 
     /// Whether the lease is valid, so that no other process can have taken over yet.
-    pub(super) fn holds(&self) -> bool {
-        self.renewed.lock().unwrap_or_else(PoisonError::into_inner).elapsed() < STORE_LEASE
-    }
-
-    /// Sets fields of the node's document as its owner. Calls must not overlap: a write that
-    /// arrives after a later one has no effect.
-    ///
-    /// # Errors
-    /// `NotOurs` if another process has taken over.
-    pub(super) async fn write(&self, db: &Db, fields: Document) -> Result<(), StoreError> {
-        let asked = BootTime::now();
-        let own = doc! { "_id": ID, "epoch": int(self.epoch) };
-        let matched = fence::set(db, self, NODE, own, fields).await?;
-        self.renewed_by(db, matched, asked)
+    pub(super) fn is_valid(&self) -> bool {
+        self.renewed.lock().elapsed() < STORE_LEASE
     }
 
     /// Renews the lease for the `count`th time and writes `hints` with it.
@@ -136,7 +137,8 @@ impl Lease {
         hints: Document,
     ) -> Result<(), StoreError> {
         let asked = BootTime::now();
-        let own = doc! { "_id": ID, "epoch": int(self.epoch), "beat": { "$lte": int(count) } };
+        let own =
+            doc! { "_id": NODE_KEY, "epoch": int(self.epoch), "beat": { "$lte": int(count) } };
         let mut fields = hints;
         fields.insert("beat", int(count));
         let statement = doc! { "q": own, "u": { "$set": fields } };
@@ -144,7 +146,12 @@ impl Lease {
         self.renewed_by(db, matched, asked)
     }
 
-    fn renewed_by(&self, db: &Db, matched: u64, asked: BootTime) -> Result<(), StoreError> {
+    pub(super) fn renewed_by(
+        &self,
+        db: &Db,
+        matched: u64,
+        asked: BootTime,
+    ) -> Result<(), StoreError> {
         if matched == 0 {
             return Err(taken_over(db.name()));
         }

@@ -1,9 +1,9 @@
 //! Documents of other clusters, which people can read and query, and the `trail` field of
 //! conversations with their users.
 
-use super::fields::{FieldReader, date, hex, int, number};
+use super::fields::{FieldReader, date, int, number};
 use mongodb::bson::{Bson, Document, doc};
-use rustchat_chat::ids::{ClusterId, DeviceId};
+use rustchat_chat::ids::{ClusterId, DeviceId, Seq};
 use rustchat_chat::link::{Exported, Imported, Link, RoomExportPosition, Stop, Trust, UnseenRun};
 use rustchat_store::StoreError;
 
@@ -23,19 +23,19 @@ pub(super) fn link(link: &Link) -> Document {
         "former": link.former.iter().map(ToString::to_string).collect::<Vec<_>>(),
         "name": &link.name,
         "alias": &link.alias,
-        "key": hex(&link.key),
+        "key": hex::encode(link.key),
         "address": &link.address,
         "heard_at": date(link.heard_ms),
         "trust": trust.map(|(_, word)| *word),
         "imported_generation": int(link.imported.generation),
         "imported": int(link.imported.position),
-        "imported_hash": hex(&link.imported.hash),
+        "imported_hash": hex::encode(link.imported.hash),
         "exported": int(link.exported.position),
-        "exported_hash": hex(&link.exported.hash),
+        "exported_hash": hex::encode(link.exported.hash),
         "turned_down": int(link.turned_down),
         "rows": int(link.rows),
-        "room_news_began_at": date(link.room_news.began_ms),
-        "room_news": int(link.room_news.position),
+        "room_news_began_at": date(link.last_room_export.began_ms),
+        "room_news": int(link.last_room_export.position),
     };
     if link.features != 0 {
         document.insert("features", int(link.features));
@@ -55,10 +55,10 @@ pub(super) fn read_link(read: &FieldReader<'_>) -> Result<Link, StoreError> {
     let former = read.list("former")?.iter();
     let former = former.map(|id| id.as_str().and_then(ClusterId::parse)).collect::<Option<_>>();
     // Older versions did not know rooms.
-    let has_news = read.has("room_news");
-    let room_news = RoomExportPosition {
-        began_ms: if has_news { read.date("room_news_began_at")? } else { 0 },
-        position: if has_news { read.number("room_news")? } else { 0 },
+    let has_room_export = read.has("room_news");
+    let last_room_export = RoomExportPosition {
+        began_ms: if has_room_export { read.date("room_news_began_at")? } else { 0 },
+        position: if has_room_export { read.number("room_news")? } else { 0 },
     };
     let word = read.text("trust")?;
     let trust = TRUSTS.iter().find(|(_, known)| *known == word).map(|(trust, _)| *trust);
@@ -83,7 +83,7 @@ pub(super) fn read_link(read: &FieldReader<'_>) -> Result<Link, StoreError> {
         undelivered_ms: if read.has("refused") { read.date("undelivered_at")? } else { 0 },
         rows: read.number("rows")?,
         features: if read.has("features") { read.number("features")? } else { 0 },
-        room_news,
+        last_room_export,
     })
 }
 
@@ -91,7 +91,7 @@ pub(super) fn read_link(read: &FieldReader<'_>) -> Result<Link, StoreError> {
 pub(super) fn trail(stretches: &[UnseenRun]) -> Vec<Document> {
     let stretch = |s: &UnseenRun| {
         doc! {
-            "first_seq": int(s.first_seq), "count": int(s.count),
+            "first_seq": int(s.first_seq.0), "count": int(s.count),
             "device": s.device.to_string(), "first_number": int(s.first_number),
         }
     };
@@ -109,7 +109,7 @@ pub(super) fn read_trail(read: &FieldReader<'_>) -> Result<Vec<UnseenRun>, Store
     let stretch = |stretch: &Bson| {
         let document = stretch.as_document()?;
         Some(UnseenRun {
-            first_seq: number(document, "first_seq")?,
+            first_seq: Seq(number(document, "first_seq")?),
             count: number(document, "count")?,
             device: document.get_str("device").ok().and_then(DeviceId::parse)?,
             first_number: number(document, "first_number")?,
@@ -123,6 +123,7 @@ pub(super) fn read_trail(read: &FieldReader<'_>) -> Result<Vec<UnseenRun>, Store
 mod tests {
 
     use crate::{documents, fields};
+    use rustchat_chat::ids::LogIndex;
     use rustchat_chat::scripts;
     use rustchat_chat::write::Write;
     use rustchat_wire::random;
@@ -139,7 +140,8 @@ mod tests {
                 _ => return,
             }
             let (collection, document) =
-                documents::document(&write, 7, &documents::Directory::default()).unwrap();
+                documents::document(&write, LogIndex(7), &crate::directory::Directory::default())
+                    .unwrap();
             assert!([fields::LINKS, fields::CONVERSATIONS].contains(&collection));
             assert_eq!(documents::write_of(collection, &document).unwrap(), write);
         });

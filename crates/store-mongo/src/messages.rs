@@ -7,11 +7,11 @@
 //! them every row of history can be rebuilt, byte for byte. In rooms, `from` is needed for that
 //! too: it is the sender's name as stored in the run.
 
-use super::documents::Directory;
-use super::fields::{self, FieldReader, date, hex, int};
+use super::directory::Directory;
+use super::fields::{self, FieldReader, date, int};
 use bytes::Bytes;
 use mongodb::bson::{Bson, Document, doc};
-use rustchat_chat::ids::{ConversationId, MessageId, UserId};
+use rustchat_chat::ids::{ConversationId, LogIndex, MessageId, Seq, SeqRange, UserId};
 use rustchat_chat::message::{Body, KIND_EDIT, KIND_REACTION, KIND_TEXT, Run};
 use rustchat_chat::note::Note;
 use rustchat_chat::write::{SentIndex, Write};
@@ -21,7 +21,7 @@ use rustchat_wire::stored;
 use std::collections::BTreeMap;
 
 /// The documents of the messages that the log entry `entry` added to a conversation.
-pub(super) fn documents(runs: &[Run], entry: u64) -> Vec<Document> {
+pub(super) fn documents(runs: &[Run], entry: LogIndex) -> Vec<Document> {
     let first = runs.first().map_or(0, |run| run.first_seq);
     let run_last = |run: &Run| (run.first_number + run.count()).saturating_sub(1);
     let of_run = |run: &Run| {
@@ -31,7 +31,7 @@ pub(super) fn documents(runs: &[Run], entry: u64) -> Vec<Document> {
         let last = run_last(run);
         let message = |(body, offset): (&Body, u64)| {
             let mut document = doc! {
-                "_id": key(run.conversation, run.first_seq + offset),
+                "_id": key(run.conversation, run.first() + offset),
                 "id": run.id(offset).to_string(),
                 "conversation": &conversation,
                 "seq": int(run.first_seq + offset),
@@ -46,7 +46,7 @@ pub(super) fn documents(runs: &[Run], entry: u64) -> Vec<Document> {
                 "device": &device,
                 "group": int(run.group.into()),
                 "number": int(run.first_number + offset),
-                "entry": int(entry),
+                "entry": int(entry.0),
                 "first": int(first),
                 "run_first": int(run.first_number),
                 "run_last": int(last),
@@ -59,13 +59,13 @@ pub(super) fn documents(runs: &[Run], entry: u64) -> Vec<Document> {
 }
 
 /// The `_id` of a message; sorts by conversation and seq.
-pub(super) fn key(conversation: ConversationId, seq: u64) -> String {
+pub(super) fn key(conversation: ConversationId, seq: Seq) -> String {
     format!("{:016x}:{seq:020}", conversation.0)
 }
 
-/// Matches the `_id`s of the messages `from..=to`.
-pub(super) fn keys(conversation: ConversationId, (from, to): (u64, u64)) -> Document {
-    doc! { "$gte": key(conversation, from), "$lte": key(conversation, to) }
+/// Matches the `_id`s of these messages.
+pub(super) fn keys(conversation: ConversationId, seqs: SeqRange) -> Document {
+    doc! { "$gte": key(conversation, seqs.from), "$lte": key(conversation, seqs.to) }
 }
 
 /// The fields that [`put_body`] writes.
@@ -84,7 +84,7 @@ pub(super) fn put_body(document: &mut Document, body: &Body) {
         }
         _ => {
             document.insert("kind", int(body.kind.into()));
-            document.insert("data", hex(&body.data));
+            document.insert("data", hex::encode(&body.data));
             if let Some(note) = Note::of(body) {
                 document.insert("note", note.to_string());
             }
@@ -130,11 +130,11 @@ fn sender_name(read: &FieldReader<'_>) -> Result<String, StoreError> {
 /// The position of a message in the log and in its conversation.
 pub(super) struct MessagePosition {
     /// Index of its log entry.
-    pub entry: u64,
+    pub entry: LogIndex,
     pub conversation: ConversationId,
-    pub seq: u64,
+    pub seq: Seq,
     /// The entry's first seq in this conversation.
-    pub first: u64,
+    pub first: Seq,
     pub sender: UserId,
 }
 
@@ -143,13 +143,13 @@ const fn reading(document: &Document) -> FieldReader<'_> {
 }
 
 /// Reads the position of a message.
-pub(super) fn place(document: &Document) -> Result<MessagePosition, StoreError> {
+pub(super) fn position_of(document: &Document) -> Result<MessagePosition, StoreError> {
     let read = reading(document);
     Ok(MessagePosition {
-        entry: read.number("entry")?,
+        entry: read.log_index("entry")?,
         conversation: read.id("conversation", ConversationId::parse)?,
-        seq: read.number("seq")?,
-        first: read.number("first")?,
+        seq: read.seq("seq")?,
+        first: read.seq("first")?,
         sender: read.id("from_id", UserId::parse)?,
     })
 }
@@ -158,7 +158,7 @@ pub(super) fn place(document: &Document) -> Result<MessagePosition, StoreError> 
 pub(super) fn sent_index(document: &Document) -> Result<SentIndex, StoreError> {
     let read = reading(document);
     let id = read.id("id", MessageId::parse)?;
-    let seq = read.number("seq")?;
+    let seq = read.seq("seq")?;
     let first_number = read.number("run_first")?;
     let offset = id.number.checked_sub(first_number).ok_or_else(|| read.bad("run_first"))?;
     Ok(SentIndex {
@@ -167,7 +167,7 @@ pub(super) fn sent_index(document: &Document) -> Result<SentIndex, StoreError> {
         first_number,
         last_number: read.number("run_last")?,
         conversation: read.id("conversation", ConversationId::parse)?,
-        first_seq: seq.checked_sub(offset).ok_or_else(|| read.bad("seq"))?,
+        first_seq: seq.0.checked_sub(offset).map(Seq).ok_or_else(|| read.bad("seq"))?,
         at_ms: read.date("at")?,
     })
 }
@@ -177,7 +177,7 @@ pub(super) fn body(read: &FieldReader<'_>) -> Result<Body, StoreError> {
     let kind = if read.has("kind") { read.small("kind")? } else { KIND_TEXT };
     let data = match read.document.get_str("text") {
         Ok(text) => Bytes::copy_from_slice(text.as_bytes()),
-        Err(_) => read.id("data", fields::unhex).map(Bytes::from)?,
+        Err(_) => read.id("data", |text| hex::decode(text).ok()).map(Bytes::from)?,
     };
     let refers_to = match read.document.contains_key("refers_to") {
         true => Some(read.id("refers_to", MessageId::parse)?),
@@ -196,15 +196,15 @@ pub(super) fn runs(documents: &[Document]) -> Result<Vec<Run>, StoreError> {
     for document in documents {
         let read = reading(document);
         let id = read.id("id", MessageId::parse)?;
-        let place = place(document)?;
+        let position = position_of(document)?;
         let body = body(&read)?;
-        let next = runs.last().map_or(place.first, |run| run.last_seq() + 1);
-        if place.seq != next {
+        let next = runs.last().map_or(position.first, |run| run.last() + 1);
+        if position.seq != next {
             return Err(read.bad("predecessor"));
         }
         match runs.last_mut() {
             Some(run) if continues(run, &id, read.number("run_first")?) => run.bodies.push(body),
-            _ => runs.push(new_run(&read, &place, &id, body)?),
+            _ => runs.push(new_run(&read, &position, &id, body)?),
         }
     }
     Ok(runs)
@@ -213,15 +213,15 @@ pub(super) fn runs(documents: &[Document]) -> Result<Vec<Run>, StoreError> {
 /// A run that begins with this message.
 fn new_run(
     read: &FieldReader<'_>,
-    place: &MessagePosition,
+    position: &MessagePosition,
     id: &MessageId,
     body: Body,
 ) -> Result<Run, StoreError> {
     Ok(Run {
-        conversation: place.conversation,
-        first_seq: place.seq,
+        conversation: position.conversation,
+        first_seq: position.seq.0,
         at_ms: read.date("at")?,
-        sender: place.sender,
+        sender: position.sender,
         sender_name: sender_name(read)?,
         origin: id.origin,
         device: id.device,
@@ -234,7 +234,7 @@ fn new_run(
 /// A message as a run of its own.
 pub(super) fn alone(document: &Document) -> Result<Run, StoreError> {
     let read = reading(document);
-    new_run(&read, &place(document)?, &read.id("id", MessageId::parse)?, body(&read)?)
+    new_run(&read, &position_of(document)?, &read.id("id", MessageId::parse)?, body(&read)?)
 }
 
 fn continues(run: &Run, id: &MessageId, run_first: u64) -> bool {
@@ -246,7 +246,7 @@ fn continues(run: &Run, id: &MessageId, run_first: u64) -> bool {
 ///
 /// # Errors
 /// As [`runs`].
-pub(super) fn rows(documents: &[Document], entry: u64) -> Result<Vec<Row>, StoreError> {
+pub(super) fn rows(documents: &[Document], entry: LogIndex) -> Result<Vec<Row>, StoreError> {
     let runs = runs(documents)?;
     let Some(conversation) = runs.first().map(|run| run.conversation) else { return Ok(vec![]) };
     let index = |run: &Run| stored::rows(entry, &Write::SentIndex(SentIndex::of(run)));
@@ -260,14 +260,14 @@ pub(super) fn rows(documents: &[Document], entry: u64) -> Result<Vec<Row>, Store
 pub(super) fn by_conversation(
     documents: Vec<Document>,
 ) -> Result<BTreeMap<ConversationId, Vec<Document>>, StoreError> {
-    let mut places = Vec::with_capacity(documents.len());
+    let mut positions = Vec::with_capacity(documents.len());
     for document in documents {
-        let place = place(&document)?;
-        places.push((place.conversation, place.seq, document));
+        let position = position_of(&document)?;
+        positions.push((position.conversation, position.seq, document));
     }
-    places.sort_by_key(|(conversation, seq, _)| (*conversation, *seq));
+    positions.sort_by_key(|(conversation, seq, _)| (*conversation, *seq));
     let mut all: BTreeMap<_, Vec<_>> = BTreeMap::new();
-    for (conversation, _, document) in places {
+    for (conversation, _, document) in positions {
         all.entry(conversation).or_default().push(document);
     }
     Ok(all)
@@ -284,11 +284,11 @@ mod tests {
     fn every_row_of_history_comes_back_from_its_documents() {
         scripts::seeds(200, |rng| {
             let mut state = State::default();
-            for (entry, (at_ms, commands)) in (1..).zip(scripts::log(rng, 40)) {
+            for (entry, (at_ms, commands)) in (1..).map(LogIndex).zip(scripts::log(rng, 40)) {
                 let applied = state.apply(at_ms, &commands);
-                let rows = |wanted: &dyn Fn(&Row) -> bool| {
+                let rows = |is_selected: &dyn Fn(&Row) -> bool| {
                     let rows = applied.writes.iter().flat_map(|w| stored::rows(entry, w));
-                    let mut rows: Vec<Row> = rows.filter(|row| wanted(row)).collect();
+                    let mut rows: Vec<Row> = rows.filter(|row| is_selected(row)).collect();
                     rows.sort_by(|a, b| (a.table, &a.key).cmp(&(b.table, &b.key)));
                     rows
                 };

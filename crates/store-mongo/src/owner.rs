@@ -8,20 +8,18 @@
 //! previous owner wrote is then complete: the same document says how far the log reaches, and only
 //! the owner of the current epoch can change it.
 
-use super::aside;
 use super::db::Db;
-use super::fields::{self, FieldReader, NODE, hex, int};
+use super::fields::{self, FieldReader, NODE, NODE_KEY, int};
 use mongodb::bson::{DateTime, Document, doc};
-use rustchat_chat::ids::ClusterId;
+use rustchat_chat::ids::{ClusterId, NodeId};
 use rustchat_chat::limits::{STORE_CLAIM_WATCH, STORE_LEASE_RENEWAL};
 use rustchat_store::{Identity, StoreError};
 use rustix::io::Errno;
 use rustix::process::{Pid, test_kill_process};
+use std::collections::BTreeSet;
 use std::time::Instant;
 use tokio::time::sleep;
 
-/// `_id` of the node's document.
-pub(super) const ID: &str = "node";
 /// The format of the documents; raised when older versions could not read them.
 const FORMAT: u64 = 1;
 
@@ -75,7 +73,7 @@ impl Holder {
             namespace: namespace.map(|ns| ns.display().to_string()).unwrap_or_default(),
             pid,
             started: started(pid),
-            token: hex(&rand::random::<[u8; 16]>()),
+            token: hex::encode(rand::random::<[u8; 16]>()),
         }
     }
 
@@ -147,15 +145,15 @@ impl OwnerWatch {
 /// `NotOurs` if another process holds it, or it belongs to another node or cluster.
 pub(super) async fn claim(
     db: &Db,
-    node_id: u32,
+    node_id: NodeId,
     cluster: Option<ClusterId>,
 ) -> Result<Document, StoreError> {
     let me = Holder::me();
     let mut watch = OwnerWatch::default();
     loop {
-        let Some(found) = db.one(NODE, doc! { "_id": ID }, doc! {}).await? else {
+        let Some(found) = db.one(NODE, doc! { "_id": NODE_KEY }, doc! {}).await? else {
             // If another process inserts its document first, the next iteration finds that one.
-            let epoch = aside::latest(db).await? + 1;
+            let epoch = latest_aside_epoch(db).await? + 1;
             db.insert(NODE, vec![fresh(node_id, epoch, &me)]).await?;
             continue;
         };
@@ -181,7 +179,7 @@ pub(super) async fn claim(
                 }
             }
         }
-        let same = doc! { "_id": ID, "epoch": int(epoch), "beat": int(beat) };
+        let same = doc! { "_id": NODE_KEY, "epoch": int(epoch), "beat": int(beat) };
         let last = found.get("last").cloned();
         let taken = doc! { "$set": {
             "epoch": int(epoch + 1), "beat": int(0), "released": false,
@@ -204,10 +202,10 @@ fn in_use(db: &Db, holder: &Document) -> StoreError {
     ))
 }
 
-fn fresh(node_id: u32, epoch: u64, me: &Holder) -> Document {
+fn fresh(node_id: NodeId, epoch: u64, me: &Holder) -> Document {
     let identity = Identity::fresh(node_id);
     let mut document = doc! {
-        "_id": ID, "format": int(FORMAT), "epoch": int(epoch), "beat": int(0), "released": false,
+        "_id": NODE_KEY, "format": int(FORMAT), "epoch": int(epoch), "beat": int(0), "released": false,
         "held_by": me.document(), "vote": null, "last": null, "purged": null, "committed": null,
         // Unused, but 0.1.0 requires it.
         "acknowledged": {},
@@ -221,9 +219,9 @@ pub(super) fn identity_fields(identity: &Identity) -> Document {
     doc! {
         "cluster": identity.cluster.map(|cluster| cluster.to_string()),
         "generation": int(identity.generation),
-        "seat": int(identity.node_id.into()),
+        "seat": int(identity.node_id.0.into()),
         "raft_id": int(identity.raft_id),
-        "incarnation": hex(&identity.incarnation),
+        "incarnation": hex::encode(identity.incarnation),
     }
 }
 
@@ -240,7 +238,7 @@ pub(super) fn identity(document: &Document) -> Result<Identity, StoreError> {
     Ok(Identity {
         cluster,
         generation: read.number("generation")?,
-        node_id: read.small("seat")?,
+        node_id: NodeId(read.small("seat")?),
         raft_id: read.number("raft_id")?,
         incarnation: read.hex("incarnation")?,
     })
@@ -262,7 +260,7 @@ pub(super) fn check_layout(db: &Db, node: &Document) -> Result<(), StoreError> {
 fn check(
     db: &Db,
     found: &Document,
-    node_id: u32,
+    node_id: NodeId,
     cluster: Option<ClusterId>,
 ) -> Result<(), StoreError> {
     let name = db.name();
@@ -282,6 +280,23 @@ fn check(
         ))),
         _ => Ok(()),
     }
+}
+
+/// The prefix of collections that were renamed or copied.
+pub(super) const ASIDE: &str = "aside_";
+
+/// The highest epoch whose data was moved or copied aside; 0 if none was. A new node's epoch is
+/// higher, so that late writes of an earlier node cannot match it.
+///
+/// # Errors
+/// If the database does not answer.
+pub(super) async fn latest_aside_epoch(db: &Db) -> Result<u64, StoreError> {
+    Ok(aside_epochs(db).await?.last().copied().unwrap_or(0))
+}
+
+pub(super) async fn aside_epochs(db: &Db) -> Result<BTreeSet<u64>, StoreError> {
+    let epoch = |name: &String| name.strip_prefix(ASIDE)?.split('_').next()?.parse().ok();
+    Ok(db.collections().await?.iter().filter_map(epoch).collect())
 }
 
 #[cfg(test)]

@@ -5,7 +5,8 @@ use mongodb::ServerType;
 use mongodb::event::EventHandler;
 use mongodb::event::sdam::SdamEvent;
 use mongodb::options::{ClientOptions, ServerAddress};
-use std::sync::{Arc, Mutex, PoisonError};
+use parking_lot::Mutex;
+use std::sync::Arc;
 
 #[derive(Debug, Default)]
 struct SeenPrimary {
@@ -36,7 +37,7 @@ impl Primary {
                 let mut servers = servers.into_values();
                 let primary = servers.find(|server| server.server_type() == ServerType::RsPrimary);
                 let address = primary.map(|server| server.address().clone());
-                seen.lock().unwrap_or_else(PoisonError::into_inner).note(address);
+                seen.lock().note(address);
             }
         }));
         primary
@@ -44,13 +45,13 @@ impl Primary {
 
     /// Whether the primary has changed since the last call.
     pub(super) fn changed(&self) -> bool {
-        let mut seen = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut seen = self.0.lock();
         std::mem::take(&mut seen.changed)
     }
 
     /// Makes the next call of [`Primary::changed`] return true.
     pub(super) fn set_changed(&self) {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).changed = true;
+        self.0.lock().changed = true;
     }
 }
 

@@ -8,47 +8,12 @@ use mongodb::bson::{Bson, Document, RawDocumentBuf, doc};
 use mongodb::options::Hint;
 use rustchat_chat::limits::STORE_ATTEMPT;
 use rustchat_store::StoreError;
-use std::sync::atomic::{AtomicUsize, Ordering};
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 /// Number of documents in the first portion of a read, when their size is unknown.
 const FIRST: usize = 101;
 /// Maximum number of documents in a portion.
 const MAX_DOCUMENTS: usize = 2000;
-/// Bytes in a portion on a fast connection, and on the slowest one.
-const BYTES: usize = 1 << 20;
-const BYTES_MIN: usize = 1 << 12;
-/// The time within which a portion should arrive.
-const PORTION: Duration = Duration::from_millis(500);
-
-/// Bytes that arrive within [`PORTION`], estimated from earlier portions.
-#[derive(Debug)]
-pub(super) struct Throughput(AtomicUsize);
-
-impl Default for Throughput {
-    fn default() -> Self {
-        Self(AtomicUsize::new(BYTES))
-    }
-}
-
-impl Throughput {
-    fn bytes(&self) -> usize {
-        self.0.load(Ordering::Relaxed)
-    }
-
-    fn set(&self, bytes: usize) {
-        self.0.store(bytes.clamp(BYTES_MIN, BYTES), Ordering::Relaxed);
-    }
-
-    /// Updates the estimate with the size and duration of a portion.
-    fn learn(&self, bytes: usize, took: Duration) {
-        if took > PORTION {
-            self.set((bytes as f64 * PORTION.as_secs_f64() / took.as_secs_f64()) as usize);
-        } else if took < PORTION / 2 {
-            self.set(self.bytes().saturating_mul(2));
-        }
-    }
-}
 
 /// The documents of a portion and their size.
 #[derive(Default)]
@@ -83,7 +48,8 @@ impl ResumePoint {
     fn pass(&mut self, document: &Document, by: &str) -> bool {
         let value = document.get(by);
         if self.value.as_ref() != value {
-            (self.value, self.seen) = (value.cloned(), Vec::new());
+            self.value = value.cloned();
+            self.seen = Vec::new();
         }
         let Some(id) = document.get("_id") else { return true };
         let new = !self.seen.contains(id);
@@ -240,19 +206,6 @@ impl Db {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn batch_size_follows_the_speed_of_the_connection() {
-        let pace = Throughput::default();
-        pace.learn(BYTES, Duration::from_secs(2));
-        assert_eq!(pace.bytes(), BYTES / 4);
-        pace.learn(BYTES / 4, Duration::from_millis(400));
-        assert_eq!(pace.bytes(), BYTES / 4);
-        pace.learn(BYTES / 4, Duration::from_millis(20));
-        assert_eq!(pace.bytes(), BYTES / 2);
-        pace.learn(100, Duration::from_secs(2));
-        assert_eq!(pace.bytes(), BYTES_MIN);
-    }
 
     #[test]
     fn a_read_resumes_after_the_last_document() {

@@ -1,9 +1,9 @@
 //! Documents of rooms and their members, which people can read and query.
 
-use super::documents::Directory;
-use super::fields::{FieldReader, date, flag, hex, int, ints};
+use super::directory::Directory;
+use super::fields::{FieldReader, date, flag, int, ints, seqs};
 use mongodb::bson::{Document, doc};
-use rustchat_chat::ids::{ChangeId, ConversationId, UserId};
+use rustchat_chat::ids::{ChangeId, ConversationId, Seq, UserId};
 use rustchat_chat::name::RoomName;
 use rustchat_chat::note::{role_of_word, role_word};
 use rustchat_chat::write::{Notify, OriginalRoom, Room, RoomMember};
@@ -27,15 +27,15 @@ pub(super) fn room(room: &Room) -> Document {
         "created_at": (room.created_at_ms != 0).then(|| date(room.created_at_ms)),
         "topic_by": room.topic_set.map(|(user, _)| user.to_string()),
         "topic_at": room.topic_set.map(|(_, at_ms)| date(at_ms)),
-        "shared_from": room.shared_from.map(int),
-        "last_seq": int(room.last_seq),
+        "shared_from": room.shared_from.map(|seq| int(seq.0)),
+        "last_seq": int(room.last_seq.0),
         "last_at": (room.last_at_ms != 0).then(|| date(room.last_at_ms)),
         "notes": int(room.notes),
-        "recent_notes": ints(&room.recent_notes),
-        "all_mentions": ints(&room.all_mentions),
+        "recent_notes": seqs(&room.recent_notes),
+        "all_mentions": seqs(&room.all_mentions),
         "version": int(room.version),
-        "created_by": hex(&room.created_by.0),
-        "topic_seq": (room.topic_seq > 0).then(|| int(room.topic_seq)),
+        "created_by": hex::encode(room.created_by.0),
+        "topic_seq": (room.topic_seq > Seq::ZERO).then(|| int(room.topic_seq.0)),
         "creator": room.creator.map(|user| user.to_string()),
         "former_names": room.former_names.iter().map(ToString::to_string).collect::<Vec<_>>(),
         "shared": ints(&room.shared),
@@ -56,7 +56,7 @@ pub(super) fn read_room(read: &FieldReader<'_>) -> Result<Room, StoreError> {
         id: read.id("_id", ConversationId::parse)?,
         name: read.has("name").then(|| read.id("name", name)).transpose()?,
         created_by: ChangeId(read.hex("created_by")?),
-        topic_seq: if read.has("topic_seq") { read.number("topic_seq")? } else { 0 },
+        topic_seq: if read.has("topic_seq") { read.seq("topic_seq")? } else { Seq::ZERO },
         creator: read.has("creator").then(|| read.id("creator", UserId::parse)).transpose()?,
         former_names: former.ok_or_else(|| read.bad("former_names"))?,
         topic: read.text("topic")?.to_owned(),
@@ -70,13 +70,13 @@ pub(super) fn read_room(read: &FieldReader<'_>) -> Result<Room, StoreError> {
             true => Some((read.id("topic_by", UserId::parse)?, read.date("topic_at")?)),
             false => None,
         },
-        shared_from: read.has("shared_from").then(|| read.number("shared_from")).transpose()?,
+        shared_from: read.has("shared_from").then(|| read.seq("shared_from")).transpose()?,
         version: read.number("version")?,
-        last_seq: read.number("last_seq")?,
+        last_seq: read.seq("last_seq")?,
         last_at_ms: last_at_ms.unwrap_or(0),
         notes: read.number("notes")?,
-        recent_notes: read.numbers("recent_notes")?,
-        all_mentions: read.numbers("all_mentions")?,
+        recent_notes: read.seqs("recent_notes")?,
+        all_mentions: read.seqs("all_mentions")?,
         shared: read.numbers("shared")?,
         original: read.has("original").then(|| read_original(read)).transpose()?,
         space: super::space::read_history(read)?,
@@ -119,14 +119,14 @@ pub(super) fn member(member: &RoomMember, names: &Directory) -> Document {
         "voiced": member.voiced,
         "added_by": int(member.added_by.into()),
         "unconfirmed": member.is_unconfirmed,
-        "since": int(member.since),
-        "visible_from": int(member.visible_from),
-        "delivered": int(member.delivered),
-        "read": int(member.read),
+        "since": int(member.since.0),
+        "visible_from": int(member.visible_from.0),
+        "delivered": int(member.delivered.0),
+        "read": int(member.read.0),
         "notes_read": int(member.notes_read),
-        "mentions": ints(&member.mentions),
-        "last_change": hex(&latest.0),
-        "change_before": hex(&before.0),
+        "mentions": seqs(&member.mentions),
+        "last_change": hex::encode(latest.0),
+        "change_before": hex::encode(before.0),
     }
 }
 
@@ -149,20 +149,21 @@ pub(super) fn read_member(read: &FieldReader<'_>) -> Result<RoomMember, StoreErr
         voiced: flag(read.document, "voiced"),
         added_by: if read.has("added_by") { read.small("added_by")? } else { 0 },
         is_unconfirmed: flag(read.document, "unconfirmed"),
-        since: read.number("since")?,
-        visible_from: read.number("visible_from")?,
-        delivered: read.number("delivered")?,
-        read: read.number("read")?,
+        since: read.seq("since")?,
+        visible_from: read.seq("visible_from")?,
+        delivered: read.seq("delivered")?,
+        read: read.seq("read")?,
         notes_read: read.number("notes_read")?,
-        mentions: read.numbers("mentions")?.into(),
+        mentions: read.seqs("mentions")?.into(),
         changes: [ChangeId(read.hex("last_change")?), ChangeId(read.hex("change_before")?)],
     })
 }
 
 #[cfg(test)]
 mod tests {
-    use crate::documents::{self, Directory};
-    use crate::fields;
+    use crate::directory::Directory;
+    use crate::{documents, fields};
+    use rustchat_chat::ids::LogIndex;
     use rustchat_chat::scripts;
     use rustchat_chat::write::Write;
     use rustchat_wire::random;
@@ -179,7 +180,7 @@ mod tests {
                 _ => return,
             }
             let (collection, document) =
-                documents::document(&write, 7, &Directory::default()).unwrap();
+                documents::document(&write, LogIndex(7), &Directory::default()).unwrap();
             assert!([fields::ROOMS, fields::MEMBERS].contains(&collection));
             assert_eq!(documents::write_of(collection, &document).unwrap(), write);
         });

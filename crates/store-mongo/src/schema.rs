@@ -10,22 +10,28 @@ use std::time::Duration;
 /// How often the database is asked whether it has built an index.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
-/// The index of exports: name, fields, unique.
-const OF_EXPORTS: (&str, &[&str], bool) = ("entry", &["entry"], false);
+#[derive(Clone, Copy)]
+struct Index {
+    name: &'static str,
+    fields: &'static [&'static str],
+    is_unique: bool,
+}
 
-/// The indexes of messages, besides the one on `_id`: name, fields, unique.
-const OF_MESSAGES: [(&str, &[&str], bool); 3] = [
+const OF_EXPORTS: Index = Index { name: "entry", fields: &["entry"], is_unique: false };
+
+/// The indexes of messages, besides the one on `_id`.
+const OF_MESSAGES: [Index; 3] = [
     // Finds a device's message by its number and prevents duplicates.
-    ("number", &["device", "group", "number"], true),
+    Index { name: "number", fields: &["device", "group", "number"], is_unique: true },
     // Finds what a log entry wrote, for snapshots.
-    ("entry", &["entry"], false),
+    Index { name: "entry", fields: &["entry"], is_unique: false },
     // Finds a user's unread messages.
-    ("unread", &["to", "read"], false),
+    Index { name: "unread", fields: &["to", "read"], is_unique: false },
 ];
 
-fn index((name, fields, unique): (&str, &[&str], bool)) -> Document {
+fn index(Index { name, fields, is_unique }: Index) -> Document {
     let keys: Document = fields.iter().map(|field| ((*field).to_owned(), 1.into())).collect();
-    if unique {
+    if is_unique {
         doc! { "name": name, "key": keys, "unique": true }
     } else {
         doc! { "name": name, "key": keys }

@@ -1,13 +1,11 @@
-//! The document that says which servers hold which slots, and messages copied from other servers.
+//! The document that says which servers hold which slots.
 
 use super::db::Db;
-use super::fields::{FieldReader, NODE, SHARDS, date, int};
-use super::flush::{Flush, messages_in};
-use super::{messages, owner};
+use super::fields::{FieldReader, NODE, NODE_KEY, SHARDS, date, int};
+use super::owner;
 use mongodb::bson::{Bson, Document, doc};
 use rustchat_chat::shards::{Holder, ShardMap, Slot, Slots};
 use rustchat_store::StoreError;
-use rustchat_store::record::Row;
 
 const ID: &str = "shards";
 
@@ -18,7 +16,7 @@ pub(super) fn document(map: &ShardMap) -> Document {
             "capacity": int(server.capacity.into()),
             "away": server.is_away,
             "leaving_until": date(server.leaving_until_ms),
-            "wanted": numbers(server.wanted),
+            "wanted": numbers(server.planned),
             "held": numbers(server.held),
         }
     };
@@ -54,7 +52,7 @@ fn read_server(read: &FieldReader<'_>) -> Result<Holder, StoreError> {
         capacity: read.small("capacity")?,
         is_away: read.flag("away")?,
         leaving_until_ms: read.date("leaving_until")?,
-        wanted: read_slots(read, "wanted")?,
+        planned: read_slots(read, "wanted")?,
         held: read_slots(read, "held")?,
     })
 }
@@ -70,25 +68,6 @@ pub(super) async fn complete_slots(db: &Db) -> Result<Slots, StoreError> {
         return Ok(Slots::ALL);
     };
     let map = read(&FieldReader { collection: SHARDS, document })?;
-    let node = db.one(NODE, doc! { "_id": owner::ID }, doc! {}).await?.unwrap_or_default();
+    let node = db.one(NODE, doc! { "_id": NODE_KEY }, doc! {}).await?.unwrap_or_default();
     Ok(map.held_by(owner::identity(&node)?.raft_id) - map.incomplete)
-}
-
-impl Flush {
-    /// See [`rustchat_store::Store::adopt`].
-    pub(super) async fn adopt(&self, rows: &[Row]) -> Result<(), StoreError> {
-        self.state.persist().await?;
-        let names = self.names.lock().await;
-        let mut documents = messages_in(rows.iter(), Some(&names))?;
-        for document in &mut documents {
-            let place = messages::place(document)?;
-            if names.is_read(place.conversation, place.sender, place.seq) {
-                document.insert("read", true);
-            }
-        }
-        // Written backwards: readers detect a row that lacks its first message, but not one that
-        // lacks its last.
-        documents.reverse();
-        self.put_messages(documents).await
-    }
 }

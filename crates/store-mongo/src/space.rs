@@ -49,7 +49,7 @@ fn history(space: HistorySpace) -> Document {
         "max_age_s": int(space.retention.max_age_s),
         "max_bytes": int(space.retention.max_bytes),
         "bytes": int(space.bytes),
-        "removed_upto": int(space.removed_upto),
+        "removed_upto": int(space.removed_upto.0),
         "removed_notes": int(space.removed_notes),
     }
 }
@@ -60,7 +60,7 @@ fn device(space: DeviceSpace) -> Document {
         "bytes": int(space.bytes),
         "removed_number": int(last.number),
         "removed_conversation": last.conversation.to_string(),
-        "removed_seq": int(last.seq),
+        "removed_seq": int(last.seq.0),
         "removed_at": date(last.at_ms),
     }
 }
@@ -100,7 +100,7 @@ pub(super) fn read_history(read: &FieldReader<'_>) -> Result<HistorySpace, Store
         Ok(HistorySpace {
             retention: read_retention(read)?,
             bytes: read.number("bytes")?,
-            removed_upto: read.number("removed_upto")?,
+            removed_upto: read.seq("removed_upto")?,
             removed_notes: read.number("removed_notes")?,
         })
     })
@@ -115,7 +115,7 @@ pub(super) fn read_device(read: &FieldReader<'_>) -> Result<DeviceSpace, StoreEr
         let last_removed = LastRemoved {
             number: read.number("removed_number")?,
             conversation: read.id("removed_conversation", ConversationId::parse)?,
-            seq: read.number("removed_seq")?,
+            seq: read.seq("removed_seq")?,
             at_ms: read.date("removed_at")?,
         };
         Ok(DeviceSpace { bytes: read.number("bytes")?, last_removed })

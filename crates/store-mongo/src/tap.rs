@@ -2,8 +2,8 @@
 //! no command goes out any more.
 
 use mongodb::bson::Document;
+use parking_lot::Mutex;
 use rustchat_store::StoreError;
-use std::sync::Mutex;
 use tokio::sync::watch;
 
 /// Counts writes and can stop them.
@@ -27,7 +27,7 @@ const WRITES: [&str; 4] = ["insert", "update", "delete", "findAndModify"];
 impl Tap {
     /// Lets `count` writes through, then no command.
     pub(crate) fn kill_after(&self, count: u64) {
-        *self.left.lock().unwrap() = Some(count);
+        *self.left.lock() = Some(count);
     }
 
     /// Holds commands back until the next call.
@@ -51,7 +51,7 @@ impl Tap {
     pub(super) fn pass(&self, command: &Document) -> Result<(), StoreError> {
         let Some((name, _)) = command.iter().next() else { return Ok(()) };
         let write = WRITES.contains(&name.as_str()) && !is_beat(command);
-        match &mut *self.left.lock().unwrap() {
+        match &mut *self.left.lock() {
             Some(0) => return Err(StoreError::Unavailable("killed".to_owned())),
             Some(left) if write => *left -= 1,
             _ => {}

@@ -6,6 +6,7 @@ use crate::fields::NODE;
 use mongodb::bson::Document;
 pub(crate) use mongodb::bson::doc;
 use mongodb::options::ClientOptions;
+use rustchat_chat::ids::NodeId;
 use rustchat_store::StoreError;
 use rustchat_testing::late_proxy::LateProxy;
 use rustchat_testing::mongod;
@@ -14,12 +15,12 @@ use rustchat_testing::mongod;
 const TRIES: u32 = 20;
 
 /// A test's own database. It remains until the server ends, unless it is removed.
-pub struct Database {
-    pub url: String,
+pub(crate) struct Database {
+    pub(crate) url: String,
 }
 
 impl Database {
-    pub fn fresh() -> Self {
+    pub(crate) fn fresh() -> Self {
         Self { url: mongod::fresh_database("store") }
     }
 
@@ -31,7 +32,7 @@ impl Database {
     }
 
     /// The location of a node's data.
-    pub fn place(&self, node_id: u32) -> DatabaseLocation {
+    pub(crate) fn location(&self, node_id: NodeId) -> DatabaseLocation {
         DatabaseLocation {
             url: self.url.clone(),
             cluster_name: "test".into(),
@@ -40,15 +41,16 @@ impl Database {
         }
     }
 
-    pub async fn open(&self, node_id: u32) -> Result<Mongo, StoreError> {
+    pub(crate) async fn open(&self, node_id: NodeId) -> Result<Mongo, StoreError> {
         let options = Db::parse(&self.url).await?;
-        open_with(Db::new(options, "")?, &self.place(node_id)).await
+        open_with(Db::new(options, "")?, &self.location(node_id)).await
     }
 
-    /// Opens the store of server 1. Like a server, it tries again while the database is unavailable.
+    /// Opens the store of server 1. Like a server, it tries again while the database is
+    /// unavailable.
     pub(crate) async fn open_patiently(&self) -> Mongo {
         for _ in 0..TRIES {
-            match self.open(1).await {
+            match self.open(NodeId(1)).await {
                 Err(StoreError::Unavailable(_)) => {}
                 store => return store.unwrap_or_else(|why| panic!("{}: {why}", self.url)),
             }
@@ -57,13 +59,13 @@ impl Database {
     }
 
     /// Drops the database. Many of them make a server slow.
-    pub async fn remove(self) {
+    pub(crate) async fn remove(self) {
         let client = mongodb::Client::with_uri_str(&self.url).await.unwrap();
         client.default_database().unwrap().drop().await.unwrap();
     }
 
     /// Deletes all documents. Much faster than a new database, whose indexes are files to create.
-    pub async fn clear(&self) {
+    pub(crate) async fn clear(&self) {
         let client = mongodb::Client::with_uri_str(&self.url).await.unwrap();
         let database = client.default_database().unwrap();
         for name in database.list_collection_names().await.unwrap() {
@@ -80,7 +82,7 @@ impl Database {
     }
 
     /// Deletes a document or changes fields of it, as an administrator with a shell might.
-    pub async fn edit(&self, collection: &str, filter: Document, change: Option<Document>) {
+    pub(crate) async fn edit(&self, collection: &str, filter: Document, change: Option<Document>) {
         let client = mongodb::Client::with_uri_str(&self.url).await.unwrap();
         let collection = client.default_database().unwrap().collection::<Document>(collection);
         let count = match change {
@@ -94,12 +96,12 @@ impl Database {
     }
 
     /// Opens the store with other driver options.
-    pub async fn open_with(
+    pub(crate) async fn open_with(
         &self,
         change: impl FnOnce(&mut ClientOptions),
     ) -> Result<Mongo, StoreError> {
         let mut options = Db::parse(&self.url).await?;
         change(&mut options);
-        open_with(Db::new(options, "")?, &self.place(1)).await
+        open_with(Db::new(options, "")?, &self.location(NodeId(1))).await
     }
 }

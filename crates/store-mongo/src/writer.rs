@@ -9,13 +9,14 @@ use super::db::Db;
 use super::fence;
 use super::fields::{LOG, bytes, int, log_id};
 use super::lease::{self, FatalError, Lease};
-use super::log::{Append, LogCache, Op, lock};
+use super::log_cache::{Append, LogCache, Op};
 use mongodb::bson::{Document, doc};
+use parking_lot::Mutex;
 use rustchat_chat::limits::{STORE_GROUP, STORE_GROUP_BYTES};
 use rustchat_store::StoreError;
 use rustchat_store::record::LogEntry;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
 use tokio::sync::mpsc;
 
 pub(super) struct Writer {
@@ -76,7 +77,7 @@ impl Writer {
         let calls = std::mem::take(&mut append.on_durable);
         let result = self.write(&append.entries).await.map_err(|error| self.fatal.note(error));
         if let (Ok(()), Some(last)) = (&result, append.entries.last()) {
-            lock(&self.recent).written(last.id.index, &append);
+            self.recent.lock().written(last.id.index, &append);
         }
         for call in calls {
             call(match &result {
@@ -92,7 +93,7 @@ impl Writer {
         let Some(last) = entries.last().map(|entry| entry.id) else { return Ok(()) };
         let document = |entry: &LogEntry| {
             doc! {
-                "_id": int(entry.id.index), "term": int(entry.id.term),
+                "_id": int(entry.id.index.0), "term": int(entry.id.term),
                 "epoch": int(self.lease.epoch), "payload": bytes(&entry.payload),
             }
         };

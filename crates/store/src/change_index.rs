@@ -4,14 +4,16 @@
 //! [`Table::Edits`] has everything that refers to a message under one prefix. Version 0.2.0 reads
 //! only that table, so it also gets the deletions. Reactions are only in [`Table::Changes`].
 
+use super::changes::{self, Change, ChangeKind};
 use super::history_row::HistoryRow;
 use super::record::{Row, Table};
 use super::tables::{self, Tables, unreadable};
-use super::{EditPlace, Lookup, Position, StoreError};
+use super::{ChangePosition, HistoryPosition, Lookup, StoreError};
 use bytes::Bytes;
-use rustchat_chat::ids::{ConversationId, MessageId};
-use rustchat_chat::message::{KIND_REACTION, Run};
-use rustchat_chat::write::SentIndex;
+use rustchat_chat::ids::{ConversationId, MessageId, Seq};
+use rustchat_chat::link::{Export, LinkNumber};
+use rustchat_chat::message::{KIND_DELETION, KIND_REACTION, Run};
+use rustchat_chat::write::{SentIndex, Write};
 use rustchat_wire::{history_filter, stored};
 use std::ops::{Bound, ControlFlow};
 
@@ -22,8 +24,9 @@ const REACTION: &[u8] = &[3];
 
 /// Bytes of the position at the end of a key.
 const POSITION_BYTES: usize = 16;
-const FIRST: Position = (ConversationId(0), 0);
-const LAST: Position = (ConversationId(u64::MAX), u64::MAX);
+const FIRST: HistoryPosition = HistoryPosition { conversation: ConversationId(0), seq: Seq::ZERO };
+const LAST: HistoryPosition =
+    HistoryPosition { conversation: ConversationId(u64::MAX), seq: Seq::MAX };
 
 /// The rows of one kind in one of the two tables.
 #[derive(Clone, Copy)]
@@ -38,8 +41,8 @@ const DELETIONS: Index = Index { table: Table::Changes, kind: DELETION };
 const REACTIONS: Index = Index { table: Table::Changes, kind: REACTION };
 
 impl Index {
-    fn key(self, message: &MessageId, (conversation, seq): Position) -> Bytes {
-        let key = stored::edits_key(message, conversation, seq);
+    fn key(self, message: &MessageId, position: HistoryPosition) -> Bytes {
+        let key = stored::edits_key(message, position.conversation, position.seq);
         match self.table {
             Table::Edits => key,
             _ => [self.kind, &message.origin.0[..], &key[..]].concat().into(),
@@ -51,39 +54,52 @@ impl Index {
         self,
         tables: &dyn Tables,
         ids: &[MessageId],
-        (from, to): (Position, Position),
-        found: &mut Vec<EditPlace>,
+        from: HistoryPosition,
+        to: HistoryPosition,
+        found: &mut Vec<ChangePosition>,
     ) -> Result<(), StoreError> {
         let Some((first, last)) = ids.first().zip(ids.last()) else { return Ok(()) };
         let range = (Bound::Included(self.key(first, from)), Bound::Included(self.key(last, to)));
         tables.scan(self.table, range, &mut |key, value| {
-            let (conversation, seq) = position_in(&key)?;
-            let at = ids.partition_point(|id| self.key(id, (conversation, seq)) < key);
-            let message = ids.get(at).filter(|_| value == self.kind);
-            found.extend(message.map(|&message| EditPlace { message, conversation, seq }));
+            let position @ HistoryPosition { conversation, seq } = position_in(&key)?;
+            let at = ids.partition_point(|id| self.key(id, position) < key);
+            if let Some(&message) = ids.get(at)
+                && value == self.kind
+            {
+                found.push(ChangePosition { message, conversation, seq });
+            }
             Ok(ControlFlow::Continue(()))
         })
     }
 
-    fn all(self, tables: &dyn Tables, ids: &[MessageId]) -> Result<Vec<EditPlace>, StoreError> {
+    fn all(
+        self,
+        tables: &dyn Tables,
+        ids: &[MessageId],
+    ) -> Result<Vec<ChangePosition>, StoreError> {
         let follows = |a: &MessageId, b: &MessageId| {
             a.number.checked_add(1).is_some_and(|number| *b == MessageId { number, ..*a })
         };
         let mut found = Vec::new();
         for ids in ids.chunk_by(follows) {
-            self.scan(tables, ids, (FIRST, LAST), &mut found)?;
+            self.scan(tables, ids, FIRST, LAST, &mut found)?;
         }
         Ok(found)
     }
 }
 
-pub(super) fn position_in(key: &[u8]) -> Result<Position, StoreError> {
+pub(super) fn position_in(key: &[u8]) -> Result<HistoryPosition, StoreError> {
     let (_, position) = key.split_at(key.len().saturating_sub(POSITION_BYTES));
-    stored::parse_history_key(position).map_err(unreadable)
+    let (conversation, seq) = stored::parse_history_key(position).map_err(unreadable)?;
+    Ok(HistoryPosition { conversation, seq })
 }
 
 /// The index rows of an edit or a deletion of `message`.
-pub(super) fn rows(kind: &'static [u8], message: &MessageId, position: Position) -> [Row; 2] {
+pub(super) fn rows(
+    kind: &'static [u8],
+    message: &MessageId,
+    position: HistoryPosition,
+) -> [Row; 2] {
     [Table::Edits, Table::Changes].map(|table| Row {
         table,
         key: Index { table, kind }.key(message, position),
@@ -92,7 +108,7 @@ pub(super) fn rows(kind: &'static [u8], message: &MessageId, position: Position)
 }
 
 /// The index row of a reaction to `message`.
-pub(super) fn reaction_row(message: &MessageId, position: Position) -> Row {
+pub(super) fn reaction_row(message: &MessageId, position: HistoryPosition) -> Row {
     let key = REACTIONS.key(message, position);
     Row { table: REACTIONS.table, key, value: Bytes::from_static(REACTION) }
 }
@@ -100,9 +116,12 @@ pub(super) fn reaction_row(message: &MessageId, position: Position) -> Row {
 /// The index rows of the reactions in these runs.
 pub(super) fn reaction_rows(runs: &[Run]) -> impl Iterator<Item = Row> + '_ {
     runs.iter().flat_map(|run| {
-        run.bodies.iter().zip(run.first_seq..).filter_map(move |(body, seq)| {
-            let message = body.refers_to.filter(|_| body.kind == KIND_REACTION)?;
-            Some(reaction_row(&message, (run.conversation, seq)))
+        let reactions = run.messages().filter(|(_, body)| body.kind == KIND_REACTION);
+        reactions.filter_map(move |(seq, body)| {
+            Some(reaction_row(
+                &body.refers_to?,
+                HistoryPosition { conversation: run.conversation, seq },
+            ))
         })
     })
 }
@@ -118,46 +137,59 @@ pub(super) fn reactions_in_rows(rows: &[Row]) -> Result<Vec<Row>, StoreError> {
     Ok(all)
 }
 
-/// See [`super::Store::edits`].
-pub(super) fn edits(tables: &dyn Tables, ids: &[MessageId]) -> Result<Vec<EditPlace>, StoreError> {
+/// See [`crate::HistoryStore::edits`].
+pub(super) fn edits(
+    tables: &dyn Tables,
+    ids: &[MessageId],
+) -> Result<Vec<ChangePosition>, StoreError> {
     EDITS_AND_EXPORTS.all(tables, ids)
 }
 
-/// See [`super::Store::deletions`].
+/// See [`crate::HistoryStore::deletions`].
 pub(super) fn deletions(
     tables: &dyn Tables,
     ids: &[MessageId],
-) -> Result<Vec<EditPlace>, StoreError> {
+) -> Result<Vec<ChangePosition>, StoreError> {
     DELETIONS.all(tables, ids)
 }
 
-/// See [`super::Store::look_up`].
-pub(super) fn look_up(tables: &dyn Tables, lookup: &Lookup) -> Result<Vec<EditPlace>, StoreError> {
+/// See [`crate::HistoryStore::look_up`].
+pub(super) fn look_up(
+    tables: &dyn Tables,
+    lookup: &Lookup,
+) -> Result<Vec<ChangePosition>, StoreError> {
     let mut found = Vec::new();
     match lookup {
         Lookup::Messages(ids) => return messages(tables, ids),
         Lookup::Reactions(ids) => return REACTIONS.all(tables, ids),
-        Lookup::EditsAfter(places) => {
-            for &EditPlace { message, conversation, seq } in places {
-                let later = ((conversation, seq.saturating_add(1)), (conversation, u64::MAX));
-                EDITS.scan(tables, &[message], later, &mut found)?;
+        Lookup::EditsAfter(positions) => {
+            for &ChangePosition { message, conversation, seq } in positions {
+                let from = HistoryPosition { conversation, seq: seq.next() };
+                let to = HistoryPosition { conversation, seq: Seq::MAX };
+                EDITS.scan(tables, &[message], from, to, &mut found)?;
             }
         }
-        Lookup::DeletionBefore(places) => {
-            for place in places {
-                let key = |seq| DELETIONS.key(&place.message, (place.conversation, seq));
-                let last = tables.last(Table::Changes, key(0), key(place.seq.saturating_sub(1)))?;
+        Lookup::DeletionBefore(positions) => {
+            for change in positions {
+                let key = |seq| {
+                    DELETIONS.key(
+                        &change.message,
+                        HistoryPosition { conversation: change.conversation, seq },
+                    )
+                };
+                let last =
+                    tables.last(Table::Changes, key(Seq::ZERO), key(change.seq.previous()))?;
                 if let Some((key, _)) = last {
-                    found.push(EditPlace { seq: position_in(&key)?.1, ..*place });
+                    found.push(ChangePosition { seq: position_in(&key)?.seq, ..*change });
                 }
             }
         }
         Lookup::Written(ids) => {
             if tables::has_exports(tables)? {
                 // The IDs that stand for other clusters sort after those of conversations.
-                let links = ((ConversationId::of_link(0), 0), LAST);
+                let links = HistoryPosition { conversation: ConversationId::of_link(0), ..FIRST };
                 for id in ids {
-                    EDITS_AND_EXPORTS.scan(tables, &[*id], links, &mut found)?;
+                    EDITS_AND_EXPORTS.scan(tables, &[*id], links, LAST, &mut found)?;
                 }
             }
         }
@@ -165,7 +197,7 @@ pub(super) fn look_up(tables: &dyn Tables, lookup: &Lookup) -> Result<Vec<EditPl
     Ok(found)
 }
 
-fn messages(tables: &dyn Tables, ids: &[MessageId]) -> Result<Vec<EditPlace>, StoreError> {
+fn messages(tables: &dyn Tables, ids: &[MessageId]) -> Result<Vec<ChangePosition>, StoreError> {
     let mut found = Vec::new();
     let mut run: Option<SentIndex> = None;
     for &message in ids {
@@ -179,30 +211,118 @@ fn messages(tables: &dyn Tables, ids: &[MessageId]) -> Result<Vec<EditPlace>, St
         }
         if let Some(run) = run {
             let seq = run.first_seq + (number - run.first_number);
-            found.push(EditPlace { message, conversation: run.conversation, seq });
+            found.push(ChangePosition { message, conversation: run.conversation, seq });
         }
     }
     Ok(found)
 }
 
-/// See [`super::Store::outlines`].
+/// See [`crate::HistoryStore::outlines`].
 pub(super) fn outlines(
     tables: &dyn Tables,
-    positions: &[Position],
+    positions: &[HistoryPosition],
 ) -> Result<Vec<Bytes>, StoreError> {
     let mut values = Vec::new();
     let mut read_upto = FIRST;
-    for &(conversation, seq) in positions {
-        if (conversation, seq) <= read_upto {
+    for &position in positions {
+        let HistoryPosition { conversation, seq } = position;
+        if position <= read_upto {
             continue;
         }
         let key = |seq| stored::history_key(conversation, seq);
-        let Some((_, value)) = tables.last(Table::History, key(0), key(seq))? else { continue };
+        let Some((_, value)) = tables.last(Table::History, key(Seq::ZERO), key(seq))? else {
+            continue;
+        };
         let last = HistoryRow::decode(value.clone())?.last;
         if last >= seq {
-            read_upto = (conversation, last);
+            read_upto = HistoryPosition { conversation, seq: last };
             values.push(value);
         }
     }
     Ok(values)
+}
+
+/// The index rows by which table-based stores find these edits and deletions.
+pub(super) fn index_rows(changes: &[Change]) -> impl Iterator<Item = Row> + '_ {
+    let rows = changes.iter().filter_map(|change| {
+        let kind = match change.kind {
+            ChangeKind::Edit => EDIT,
+            ChangeKind::Deletion => DELETION,
+            ChangeKind::Deleted => return None,
+        };
+        let position = HistoryPosition { conversation: change.conversation, seq: change.seq };
+        Some(rows(kind, &change.message, position))
+    });
+    rows.flatten()
+}
+
+/// The index rows by which table-based stores find the exports of messages that were written for
+/// rooms of another cluster.
+pub(crate) fn written_rows(link: LinkNumber, first: u64, items: &[Export]) -> Vec<Row> {
+    let conversation = ConversationId::of_link(link);
+    let mut rows = Vec::new();
+    for (item, position) in items.iter().zip(first..) {
+        let Some(run) = item.written() else { continue };
+        rows.extend((0..run.count()).map(|offset| Row {
+            table: Table::Edits,
+            key: stored::edits_key(&run.id(offset), conversation, Seq(position)),
+            value: Bytes::from_static(EDIT),
+        }));
+    }
+    rows
+}
+
+/// Like [`written_rows`], for encoded rows of exports.
+///
+/// # Errors
+/// `Corrupt` if a row cannot be read.
+pub(super) fn written_in_rows(rows: &[Row]) -> Result<Vec<Row>, StoreError> {
+    let mut all = Vec::new();
+    for row in rows.iter().filter(|row| row.table == Table::Exports) {
+        let (link, first) = stored::parse_exports_key(&row.key).map_err(unreadable)?;
+        let (_, items) = stored::decode_exports(row.value.clone()).map_err(unreadable)?;
+        all.append(&mut written_rows(link, first, &items));
+    }
+    Ok(all)
+}
+
+impl HistoryRow {
+    /// The keys of the row and of its index rows: by log entry, by send numbers, and by the
+    /// messages that it changes.
+    pub(super) fn keys(&self) -> Vec<(Table, Bytes)> {
+        let mut keys = vec![
+            (Table::History, stored::history_key(self.conversation, self.first)),
+            (Table::HistoryIndex, stored::history_index_key(self.index, self.conversation)),
+        ];
+        for run in &self.runs {
+            let last = SentIndex::of(run).last_number;
+            keys.push((Table::SentIndex, stored::sent_index_key(run.device, run.group, last)));
+            for (seq, body) in run.messages().filter(|(_, body)| body.is_change()) {
+                let Some(message) = body.refers_to else { continue };
+                let position = HistoryPosition { conversation: run.conversation, seq };
+                let kind = if body.kind == KIND_DELETION { DELETION } else { EDIT };
+                let rows = rows(kind, &message, position);
+                keys.extend(rows.map(|row| (row.table, row.key)));
+                // A tombstone may have been a reaction.
+                if body.kind == KIND_REACTION || body.is_deleted() {
+                    let row = reaction_row(&message, position);
+                    keys.push((row.table, row.key));
+                }
+            }
+        }
+        keys
+    }
+
+    /// The row and its index rows. The row of the history index comes last, because its presence
+    /// implies that of the others.
+    pub(super) fn encode(self) -> Vec<Row> {
+        let Self { index, conversation, runs, .. } = self;
+        let mut rows: Vec<Row> = index_rows(&changes::changes(&runs)).collect();
+        rows.extend(reaction_rows(&runs));
+        for run in &runs {
+            rows.extend(stored::rows(index, &Write::SentIndex(SentIndex::of(run))));
+        }
+        rows.extend(stored::rows(index, &Write::History { conversation, runs }));
+        rows
+    }
 }

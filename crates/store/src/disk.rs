@@ -1,9 +1,10 @@
 //! Monitors free disk space. New messages are refused while some space is left, so that the log,
 //! votes and tables can still be written.
 
+use parking_lot::Mutex;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError, mpsc};
+use std::sync::{Arc, mpsc};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
@@ -28,7 +29,7 @@ pub struct Disk {
 
 /// What may still be written to a disk. The numbers are part of the protocol between servers.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub enum DiskRoom {
+pub enum DiskSpace {
     #[default]
     Enough = 1,
     /// No new messages: the remaining space is reserved for what keeps the cluster running.
@@ -37,7 +38,7 @@ pub enum DiskRoom {
     Spent = 3,
 }
 
-impl DiskRoom {
+impl DiskSpace {
     /// Decodes another server's value; unknown numbers count as `Enough`.
     #[must_use]
     pub const fn of_number(number: u32) -> Self {
@@ -66,15 +67,15 @@ impl Disk {
     /// The current level, given the previous one. Returning to a better level takes an eighth of
     /// the reserve more, so that the level does not flap.
     #[must_use]
-    pub fn room(&self, before: DiskRoom) -> DiskRoom {
+    pub fn space(&self, before: DiskSpace) -> DiskSpace {
         let reserve = self.reserve();
-        let margin = |past: DiskRoom, part: u64| if before >= past { reserve / part } else { 0 };
-        if self.free < reserve / 4 + margin(DiskRoom::Spent, 8) {
-            DiskRoom::Spent
-        } else if self.free < reserve + margin(DiskRoom::Reserve, 8) {
-            DiskRoom::Reserve
+        let margin = |past: DiskSpace, part: u64| if before >= past { reserve / part } else { 0 };
+        if self.free < reserve / 4 + margin(DiskSpace::Spent, 8) {
+            DiskSpace::Spent
+        } else if self.free < reserve + margin(DiskSpace::Reserve, 8) {
+            DiskSpace::Reserve
         } else {
-            DiskRoom::Enough
+            DiskSpace::Enough
         }
     }
 }
@@ -90,7 +91,7 @@ pub(super) struct Gauge {
 struct SeenDisk {
     free: AtomicU64,
     total: AtomicU64,
-    room: AtomicU64,
+    space: AtomicU64,
 }
 
 impl Gauge {
@@ -117,14 +118,12 @@ impl Gauge {
     }
 
     /// The last level; does not block.
-    pub(super) fn room(&self) -> DiskRoom {
-        DiskRoom::of_number(self.seen.room.load(Ordering::Relaxed) as u32)
+    pub(super) fn space(&self) -> DiskSpace {
+        DiskSpace::of_number(self.seen.space.load(Ordering::Relaxed) as u32)
     }
 
     pub(super) fn close(&self) {
-        if let Some((stop, thread)) =
-            self.stop.lock().unwrap_or_else(PoisonError::into_inner).take()
-        {
+        if let Some((stop, thread)) = self.stop.lock().take() {
             drop(stop);
             drop(thread.join());
         }
@@ -143,10 +142,10 @@ impl SeenDisk {
         let Some(disk) = Disk::of(path).filter(|disk| disk.total > 0) else {
             return POLL_INTERVAL.0;
         };
-        let before = DiskRoom::of_number(self.room.load(Ordering::Relaxed) as u32);
+        let before = DiskSpace::of_number(self.space.load(Ordering::Relaxed) as u32);
         self.free.store(disk.free, Ordering::Relaxed);
         self.total.store(disk.total, Ordering::Relaxed);
-        self.room.store(disk.room(before) as u64, Ordering::Relaxed);
+        self.space.store(disk.space(before) as u64, Ordering::Relaxed);
         if disk.free > PLENTY * disk.reserve() { POLL_INTERVAL.0 } else { POLL_INTERVAL.1 }
     }
 }
@@ -164,18 +163,18 @@ mod tests {
     }
 
     #[test]
-    fn room_comes_back_only_with_a_margin() {
-        let room = |free, before| Disk { free: free * MIB, total: 1000 * MIB }.room(before);
-        let enough = DiskRoom::Enough;
-        let reserve = DiskRoom::Reserve;
-        let spent = DiskRoom::Spent;
+    fn space_comes_back_only_with_a_margin() {
+        let space = |free, before| Disk { free: free * MIB, total: 1000 * MIB }.space(before);
+        let enough = DiskSpace::Enough;
+        let reserve = DiskSpace::Reserve;
+        let spent = DiskSpace::Spent;
         assert_eq!(
-            [64, 63, 16, 15].map(|free| room(free, enough)),
+            [64, 63, 16, 15].map(|free| space(free, enough)),
             [enough, reserve, reserve, spent]
         );
-        assert_eq!([71, 72].map(|free| room(free, reserve)), [reserve, enough]);
+        assert_eq!([71, 72].map(|free| space(free, reserve)), [reserve, enough]);
         assert_eq!(
-            [23, 24, 71, 72].map(|free| room(free, spent)),
+            [23, 24, 71, 72].map(|free| space(free, spent)),
             [spent, reserve, reserve, enough]
         );
     }
@@ -186,7 +185,7 @@ mod tests {
         let gauge = Gauge::start(temp.path()).unwrap();
         let disk = gauge.disk();
         assert!(disk.total > 0 && disk.free <= disk.total);
-        assert_eq!(gauge.room(), disk.room(DiskRoom::Enough));
+        assert_eq!(gauge.space(), disk.space(DiskSpace::Enough));
         gauge.close();
         gauge.close();
     }

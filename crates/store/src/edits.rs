@@ -1,41 +1,30 @@
-//! Finds the last edit and the reactions of a message. Each has a seq of its own in the history, but
-//! people look for the message that it changes.
+//! Finds the last edit and the reactions of a message. Each has a seq of its own in the history,
+//! but people look for the message that it changes.
 
 use super::tables::unreadable;
-use super::{Lookup, Store, StoreError, clear_deleted};
+use super::{HistoryStore, Lookup, StoreError, clear_deleted};
 use bytes::Bytes;
-use rustchat_chat::ids::{ConversationId, MessageId};
+use rustchat_chat::ids::{ConversationId, MessageId, Seq, SeqRange};
 use rustchat_chat::limits;
 use rustchat_chat::message::{Body, KIND_EDIT, KIND_REACTION, KIND_TEXT, Run};
 use rustchat_chat::shards::Slots;
-use rustchat_wire::history_filter::Probe;
+use rustchat_wire::history_filter::HistoryFilter;
 use rustchat_wire::stored;
 use std::collections::BTreeSet;
 
 /// Reactions whose seqs are this close are read together.
 const NEARBY: u64 = 64;
 
-/// The position of an edit or a deletion in the history. One that was written for a room of another
-/// cluster is in the exports: then `conversation` represents that cluster, and `seq` is the export's
-/// position.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct EditPlace {
-    /// The message that is edited, deleted, or written for that room.
-    pub message: MessageId,
-    pub conversation: ConversationId,
-    pub seq: u64,
-}
-
-/// Replaces the results of [`Store::find`] with the messages' last texts, and drops those that then
-/// no longer match. An edit is replaced with its message, which may have an earlier seq than all
-/// other results.
+/// Replaces the results of [`HistoryStore::find`] with the messages' last texts, and drops those
+/// that then no longer match. An edit is replaced with its message, which may have an earlier seq
+/// than all other results.
 ///
 /// # Errors
 /// The store cannot be read.
 pub async fn with_last_texts(
-    store: &dyn Store,
+    store: &dyn HistoryStore,
     found: Vec<Run>,
-    probe: &Probe,
+    filter: &HistoryFilter,
 ) -> Result<Vec<Run>, StoreError> {
     let ids: BTreeSet<MessageId> = found.iter().map(subject).collect();
     let ids: Vec<MessageId> = ids.into_iter().collect();
@@ -56,7 +45,7 @@ pub async fn with_last_texts(
             let here = edits.filter(|edit| edit.conversation == run.conversation);
             let seqs = here.map(|edit| edit.seq).collect();
             let last = last_text(store, run, id, seqs).await?;
-            all.extend(last.into_iter().flat_map(|run| probe.matches(run, &mut space)));
+            all.extend(last.into_iter().flat_map(|run| filter.matches(run, &mut space)));
         }
     }
     Ok(all)
@@ -68,25 +57,27 @@ fn is_edit(run: &Run) -> bool {
 
 /// The message itself or, for an edit, the one that it changes.
 fn subject(run: &Run) -> MessageId {
-    let edited = run.bodies.first().filter(|_| is_edit(run)).and_then(|body| body.refers_to);
-    edited.unwrap_or(run.id(0))
+    match run.bodies.first().and_then(|body| body.refers_to) {
+        Some(edited) if is_edit(run) => edited,
+        _ => run.id(0),
+    }
 }
 
 /// A message with the text of its last edit. `found` is the message or one of its edits, and `seqs`
 /// are those of the edits. `None` if the message was deleted, or is not a text.
 async fn last_text(
-    store: &dyn Store,
+    store: &dyn HistoryStore,
     found: Run,
     id: MessageId,
-    seqs: Vec<u64>,
+    seqs: Vec<Seq>,
 ) -> Result<Option<Run>, StoreError> {
     let conversation = found.conversation;
     let message = if is_edit(&found) {
-        let place = store.sent_index(id.device, id.group, id.number).await?;
-        let Some(place) = place.filter(|place| place.conversation == conversation) else {
+        let sent = store.sent_index(id.device, id.group, id.number).await?;
+        let Some(sent) = sent.filter(|sent| sent.conversation == conversation) else {
             return Ok(None);
         };
-        let seq = place.first_seq + (id.number - place.first_number);
+        let seq = sent.first_seq + (id.number - sent.first_number);
         message_at(store, conversation, seq).await?
     } else {
         Some(found)
@@ -105,9 +96,9 @@ async fn last_text(
 /// # Errors
 /// The store cannot be read.
 pub async fn last_edit(
-    store: &dyn Store,
+    store: &dyn HistoryStore,
     message: &Run,
-    mut seqs: Vec<u64>,
+    mut seqs: Vec<Seq>,
 ) -> Result<Option<Run>, StoreError> {
     seqs.sort_unstable();
     for seq in seqs.into_iter().rev() {
@@ -121,27 +112,30 @@ pub async fn last_edit(
     Ok(None)
 }
 
-/// The stored reactions to these messages with seqs of `from..=to`, in order, each as a run of its
+/// The stored reactions to these messages with seqs in `range`, in order, each as a run of its
 /// own. Of more than [`limits::PAGE_REACTIONS`], the newest.
 ///
 /// # Errors
 /// The store cannot be read.
 pub async fn reactions(
-    store: &dyn Store,
+    store: &dyn HistoryStore,
     conversation: ConversationId,
-    (from, to): (u64, u64),
+    range: SeqRange,
     messages: &[MessageId],
 ) -> Result<Vec<Run>, StoreError> {
-    let places = store.look_up(Lookup::Reactions(messages.to_vec())).await?.into_iter();
-    let here = places.filter(|place| place.conversation == conversation).map(|place| place.seq);
-    let mut seqs: Vec<u64> = here.filter(|seq| (from..=to).contains(seq)).collect();
+    let reactions = store.look_up(Lookup::Reactions(messages.to_vec())).await?.into_iter();
+    let here = reactions
+        .filter(|reaction| reaction.conversation == conversation)
+        .map(|reaction| reaction.seq);
+    let mut seqs: Vec<Seq> = here.filter(|seq| range.contains(*seq)).collect();
     seqs.sort_unstable();
     let mut seqs = seqs.split_at(seqs.len().saturating_sub(limits::PAGE_REACTIONS)).1;
     let mut all = Vec::new();
     while let Some((&first, later)) = seqs.split_first() {
         let last = later.iter().copied().take_while(|seq| *seq < first + NEARBY).last();
-        let runs = stored_runs(store, conversation, (first, last.unwrap_or(first))).await?;
-        let read_upto = runs.last().map_or(first, Run::last_seq).max(first);
+        let runs =
+            stored_runs(store, conversation, SeqRange::new(first, last.unwrap_or(first))).await?;
+        let read_upto = runs.last().map_or(first, Run::last).max(first);
         let (read, rest) = seqs.split_at(seqs.partition_point(|seq| *seq <= read_upto));
         all.extend(read.iter().filter_map(|seq| alone(&runs, *seq)));
         seqs = rest;
@@ -155,20 +149,20 @@ pub async fn reactions(
 
 /// The message at a seq, as a run of its own.
 async fn message_at(
-    store: &dyn Store,
+    store: &dyn HistoryStore,
     conversation: ConversationId,
-    seq: u64,
+    seq: Seq,
 ) -> Result<Option<Run>, StoreError> {
-    Ok(alone(&stored_runs(store, conversation, (seq, seq)).await?, seq))
+    Ok(alone(&stored_runs(store, conversation, SeqRange::new(seq, seq)).await?, seq))
 }
 
-/// The runs of a page of [`Store::history`].
+/// The runs of a page of [`HistoryStore::history`].
 async fn stored_runs(
-    store: &dyn Store,
+    store: &dyn HistoryStore,
     conversation: ConversationId,
-    (from, to): (u64, u64),
+    seqs: SeqRange,
 ) -> Result<Vec<Run>, StoreError> {
-    let mut page = store.history(conversation, from, to, limits::PAGE_BYTES).await?;
+    let mut page = store.history(conversation, seqs, limits::PAGE_BYTES).await?;
     if store.abandoned_write().is_some() {
         let values = page.iter_mut().map(|(_, value)| value).collect();
         clear_deleted(store, Slots::NONE, values).await?;
@@ -182,9 +176,9 @@ async fn stored_runs(
 
 /// One message of these runs, as a run of its own. Its body is a copy: a slice would keep the whole
 /// value in memory.
-fn alone(runs: &[Run], seq: u64) -> Option<Run> {
-    let run = runs.iter().find(|run| (run.first_seq..=run.last_seq()).contains(&seq))?;
-    let mut alone = run.part(usize::try_from(seq - run.first_seq).ok()?, 1);
+fn alone(runs: &[Run], seq: Seq) -> Option<Run> {
+    let run = runs.iter().find(|run| run.seqs().contains(seq))?;
+    let mut alone = run.part(usize::try_from(seq.since(run.first())).ok()?, 1);
     alone.bodies.iter_mut().for_each(|body| body.data = Bytes::copy_from_slice(&body.data));
     Some(alone)
 }

@@ -1,5 +1,6 @@
 //! Files that only their owner may access, and I/O errors that name the operation and the path.
 
+use rustix::fs::Mode;
 use std::fs::{self, DirBuilder, File, Metadata, Permissions};
 use std::io::{self, ErrorKind};
 use std::os::unix::fs::{DirBuilderExt, PermissionsExt};
@@ -81,7 +82,7 @@ pub(super) fn is_damage(error: &io::Error) -> bool {
 /// Sets the umask so that only the owner can access new files. Applies to the whole process,
 /// because the storage crates create files themselves, at any time.
 pub(super) fn make_private() {
-    rustix::process::umask(rustix::fs::Mode::from_raw_mode(OTHERS));
+    rustix::process::umask(Mode::RWXG | Mode::RWXO);
 }
 
 /// Syncs a directory, so that created and removed names survive a power loss.

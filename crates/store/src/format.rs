@@ -5,6 +5,7 @@ use super::StoreError;
 use super::record::{Row, Table};
 use bytes::Bytes;
 use rustchat_chat::command::Command;
+use rustchat_chat::ids::LogIndex;
 use rustchat_chat::state::FORMAT;
 use rustchat_wire::{WireError, log, stored};
 
@@ -26,7 +27,7 @@ pub fn check_rows(rows: &[Row]) -> Result<(), StoreError> {
 }
 
 /// The error for a log entry that cannot be decoded.
-pub fn undecodable_entry(index: u64, error: &WireError) -> StoreError {
+pub fn undecodable_entry(index: LogIndex, error: &WireError) -> StoreError {
     match error {
         WireError::Unknown(_) => StoreError::NewerFormat(format!(
             "entry {index} of the log holds {error}: it was written by a newer program. Install \
@@ -37,13 +38,13 @@ pub fn undecodable_entry(index: u64, error: &WireError) -> StoreError {
 }
 
 /// Decodes a command of the log entry at `index`.
-pub fn decode_command(index: u64, item: Bytes) -> Result<Command, StoreError> {
+pub fn decode_command(index: LogIndex, item: Bytes) -> Result<Command, StoreError> {
     log::decode_command(item).map_err(|error| undecodable_entry(index, &error))
 }
 
 /// Refuses an entry that begins a newer format. Continuing without it would make the state differ
 /// from that of the other servers.
-pub fn check_entry(index: u64, commands: &[Command]) -> Result<(), StoreError> {
+pub fn check_entry(index: LogIndex, commands: &[Command]) -> Result<(), StoreError> {
     for command in commands {
         if let Command::SetFormat(format) = *command
             && format > FORMAT

@@ -1,6 +1,6 @@
 //! Which cluster and node a store belongs to.
 
-use rustchat_chat::ids::ClusterId;
+use rustchat_chat::ids::{ClusterId, NodeId};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Identity {
@@ -9,7 +9,7 @@ pub struct Identity {
     /// The cluster's generation; a recovery raises it, and a restore starts at 1.
     pub generation: u64,
     /// The node ID in `nodes.conf`.
-    pub node_id: u32,
+    pub node_id: NodeId,
     /// The server's Raft ID: node ID + 1000 · g, where g rises each time it rejoins with new data.
     pub raft_id: u64,
     /// Random, chosen when the store is created: distinguishes it from a copied or emptied one.
@@ -19,12 +19,12 @@ pub struct Identity {
 impl Identity {
     /// The identity of a new store.
     #[must_use]
-    pub fn fresh(node_id: u32) -> Self {
+    pub fn fresh(node_id: NodeId) -> Self {
         Self {
             cluster: None,
             generation: 0,
             node_id,
-            raft_id: u64::from(node_id),
+            raft_id: u64::from(node_id.0),
             incarnation: rand::random(),
         }
     }

@@ -1,7 +1,7 @@
 //! Decides when removals are repeated. Nothing stops an insert that was given up from reaching a
 //! database later, and restoring messages that were removed or deleted meanwhile.
 
-use super::Store;
+use super::HistoryStore;
 use std::time::{Duration, Instant};
 
 /// The pause is this fraction of the time since a write was given up: the longer ago that was, the
@@ -25,7 +25,7 @@ impl Default for Recheck {
 }
 
 impl Recheck {
-    pub fn is_due(&self, store: &dyn Store) -> bool {
+    pub fn is_due(&self, store: &dyn HistoryStore) -> bool {
         store.abandoned_write().is_some_and(|at| self.checked_at.elapsed() >= self.pause(at))
     }
 

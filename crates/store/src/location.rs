@@ -1,6 +1,7 @@
-//! Names a node's database, whether or not this program can open it.
+//! Says where a server's data is, whether or not this program can open it.
 
-use rustchat_chat::ids::ClusterId;
+use rustchat_chat::ids::{ClusterId, NodeId};
+use std::path::PathBuf;
 
 /// Where a node's database is, and which node it belongs to.
 #[derive(Clone, Debug)]
@@ -12,5 +13,15 @@ pub struct DatabaseLocation {
     /// The cluster ID given in `nodes.conf`, if any.
     pub cluster: Option<ClusterId>,
     /// The node ID in `nodes.conf`.
-    pub node_id: u32,
+    pub node_id: NodeId,
+}
+
+/// Why a program without the feature `mongodb` refuses a database.
+pub const NO_MONGODB: &str =
+    "this program was built without MongoDB: build it with the default features";
+
+#[derive(Clone, Debug)]
+pub enum DataLocation {
+    Directory(PathBuf),
+    Database(DatabaseLocation),
 }

@@ -1,14 +1,14 @@
 //! Finds what a snapshot deletes in the history and exports that its receiver has already.
 
-use super::deletions::{self, Change, ChangeKind, Cleared};
+use super::changes::{Change, ChangeKind};
 use super::record::{Row, Table};
 use super::tables::unreadable;
-use super::{Store, StoreError, format};
-use rustchat_chat::ids::MessageId;
+use super::{Cleared, HistoryStore, StoreError, deletions, format};
+use parking_lot::{Mutex, MutexGuard};
+use rustchat_chat::ids::{MessageId, Seq};
 use rustchat_chat::state::State;
 use rustchat_chat::write::Write;
 use rustchat_wire::stored;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 /// The deletions in a snapshot that is being received. Its own history has no deleted content.
 #[derive(Debug, Default)]
@@ -16,7 +16,7 @@ pub struct Received(Mutex<Option<Vec<Change>>>);
 
 impl Received {
     fn lock(&self) -> MutexGuard<'_, Option<Vec<Change>>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     /// Begins a snapshot, which has `all` of the history or adds to the earlier one.
@@ -34,12 +34,12 @@ impl Received {
     /// Refuses a state of a newer format.
     pub async fn finish(
         &self,
-        store: &dyn Store,
+        store: &dyn HistoryStore,
         state: &[Row],
     ) -> Result<Vec<Cleared>, StoreError> {
         format::check_rows(state)?;
         let Some(changes) = self.lock().take() else { return Ok(Vec::new()) };
-        let removed = placed_and_cut(store, state).await?;
+        let removed = sequenced_and_cut(store, state).await?;
         deletions::cleared_by_snapshot(store, &changes, &removed).await
     }
 }
@@ -47,10 +47,13 @@ impl Received {
 /// Messages for rooms of other clusters that still wait for their seq in the store, but not in the
 /// new state, and that retention may have removed meanwhile. No history row would lead to their
 /// exports.
-async fn placed_and_cut(store: &dyn Store, state: &[Row]) -> Result<Vec<MessageId>, StoreError> {
+async fn sequenced_and_cut(
+    store: &dyn HistoryStore,
+    state: &[Row],
+) -> Result<Vec<MessageId>, StoreError> {
     let is_cut_copy = |row| {
         matches!(stored::write_of(row), Ok(Write::Room(room))
-            if room.original.is_some() && room.space.removed_upto > 0)
+            if room.original.is_some() && room.space.removed_upto > Seq::ZERO)
     };
     let mut ids = Vec::new();
     if !state.iter().filter(|row| row.table == Table::Rooms).any(is_cut_copy) {
@@ -67,13 +70,13 @@ async fn placed_and_cut(store: &dyn Store, state: &[Row]) -> Result<Vec<MessageI
         let origin = old.meta().cluster;
         let device = sent.device;
         let group = sent.group;
-        let is_placed = |number: &u64| {
+        let has_seq = |number: &u64| {
             let mut left = new.sent(device, group).into_iter().flat_map(|now| now.unplaced.iter());
             !left.any(|one| (one.first_number..one.first_number + one.count).contains(number))
         };
         for one in sent.unplaced.iter().filter(|one| one.refusal.is_none()) {
             if Some(new.removed_upto(one.room)) > old.last_seq(one.room) {
-                let numbers = (one.first_number..one.first_number + one.count).filter(is_placed);
+                let numbers = (one.first_number..one.first_number + one.count).filter(has_seq);
                 ids.extend(numbers.map(|number| MessageId { origin, device, group, number }));
             }
         }

@@ -1,20 +1,15 @@
 //! Removes the messages that retention has cut off. Each server does this in the background, so a
 //! store may still have some of them. Only the state says which messages exist.
 
-use super::deletions::{self, Cleared};
 use super::history_row::HistoryRow;
 use super::record::{Row, Table};
 use super::tables::unreadable;
-use super::{Store, StoreError};
-use bytes::Bytes;
-use rustchat_chat::ids::{ConversationId, MessageId};
+use super::{Cleared, Extent, Removal, StoreError, UpkeepStore, deletions};
+use rustchat_chat::ids::{ConversationId, LogIndex, MessageId, Seq, SeqRange};
 use rustchat_chat::message::{KIND_EDIT, Run};
 use rustchat_chat::state::{SAFEGUARDS_FORMAT, State};
 use rustchat_wire::stored;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, PoisonError};
-use tokio::sync::{Mutex, MutexGuard, OwnedRwLockReadGuard, RwLock, RwLockWriteGuard};
 
 /// Messages and bytes that are removed at a time: edits and deletions wait meanwhile.
 const STEP_MESSAGES: u64 = 1024;
@@ -22,84 +17,9 @@ const STEP_BYTES: usize = 512 << 10;
 /// Messages per step if they may be exported: fewer, because each entry's exports are looked up.
 const STEP_EXPORTED: u64 = 128;
 
-/// While this is held, no message is removed from the store.
-pub type HistoryPin = OwnedRwLockReadGuard<()>;
-
-/// Locks that keep the removal of messages from overlapping with other uses of old rows.
-#[derive(Debug, Default)]
-pub struct Upkeep {
-    pins: Arc<RwLock<()>>,
-    /// Held from reading old rows until they are written again.
-    rewriting: Mutex<()>,
-    installs: AtomicU64,
-    /// Conversations that got copied rows since the last sweep.
-    adopted: std::sync::Mutex<BTreeSet<ConversationId>>,
-    /// Since when messages have been waiting for their removal, in milliseconds of UNIX time; 0 if
-    /// none are.
-    pub behind_since_ms: AtomicU64,
-}
-
-impl Upkeep {
-    /// Stops removals, so that the history stays complete for a state that is read after this call.
-    pub async fn pin(&self) -> HistoryPin {
-        Arc::clone(&self.pins).read_owned().await
-    }
-
-    /// Locks old rows for a commit, if it has edits or deletions.
-    pub async fn commit(&self, changes: &[deletions::Change]) -> Option<MutexGuard<'_, ()>> {
-        if changes.is_empty() { None } else { Some(self.rewriting.lock().await) }
-    }
-
-    /// Locks old rows for a snapshot, which may bring back messages that were removed here.
-    pub async fn install(&self) -> MutexGuard<'_, ()> {
-        let guard = self.rewriting.lock().await;
-        self.installs.fetch_add(1, Ordering::Relaxed);
-        guard
-    }
-
-    /// The number of snapshots that were installed.
-    pub(super) fn installs(&self) -> u64 {
-        self.installs.load(Ordering::Relaxed)
-    }
-
-    pub(super) async fn rewrite(&self) -> MutexGuard<'_, ()> {
-        self.rewriting.lock().await
-    }
-
-    /// Locks old rows for their removal. `None` if the history is pinned: waiting for a slow backup
-    /// here would make snapshots wait for it, too.
-    pub(super) async fn remove(&self) -> Option<(RwLockWriteGuard<'_, ()>, MutexGuard<'_, ()>)> {
-        let unpinned = self.pins.try_write().ok()?;
-        Some((unpinned, self.rewrite().await))
-    }
-
-    pub(super) fn adopted(&self) -> std::sync::MutexGuard<'_, BTreeSet<ConversationId>> {
-        self.adopted.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-}
-
-/// The seqs that a removal covers. In a database they may include incomplete rows.
-#[derive(Debug)]
-pub enum Extent {
-    /// All up to this seq.
-    Upto(ConversationId, u64),
-    /// Those between each first and last seq, in the log entries up to `applied`.
-    Spans { conversation: ConversationId, spans: Vec<(u64, u64)>, applied: u64 },
-}
-
-/// The messages of a conversation that [`Store::remove`] removes.
-#[derive(Debug)]
-pub struct Removal {
-    pub extent: Extent,
-    /// The keys of these rows, and of those that refer to them.
-    pub(super) keys: Vec<(Table, Bytes)>,
-    /// Rows that only lose content: exports, and a value that also has later messages.
-    pub cleared: Vec<Cleared>,
-}
-
 #[derive(Clone, Copy, Debug)]
 struct Cut {
-    upto: u64,
+    upto: Seq,
     /// Exports to other clusters may have the messages, too.
     is_exported: bool,
 }
@@ -115,7 +35,7 @@ pub struct Removals {
 impl Removals {
     pub fn of(state: &State) -> Self {
         let has_exports = state.links().any(|link| link.exported.position > 0);
-        let cut = state.histories().filter(|(.., space)| space.removed_upto > 0);
+        let cut = state.histories().filter(|(.., space)| space.removed_upto > Seq::ZERO);
         let cuts = cut.map(|(id, _, space)| {
             let members = state.conversation(id).map(|direct| &direct.row.members);
             let is_local = members.is_some_and(|all| all.iter().all(|one| state.is_local(*one)));
@@ -136,7 +56,7 @@ impl Removals {
         let (conversation, _) = stored::parse_history_key(&row.key).map_err(unreadable)?;
         let Some(cut) = self.cuts.get(&conversation) else { return Ok(Some(row)) };
         let (mut runs, index) = stored::decode_runs(row.value).map_err(unreadable)?;
-        if runs.last().is_none_or(|run| run.last_seq() <= cut.upto) {
+        if runs.last().is_none_or(|run| run.last() <= cut.upto) {
             return Ok(None);
         }
         clear_upto(&mut runs, cut.upto);
@@ -149,13 +69,14 @@ impl Removals {
 }
 
 /// Removes the content of the messages up to a seq. Returns the seqs of those that had any.
-fn clear_upto(runs: &mut [Run], upto: u64) -> BTreeSet<u64> {
+fn clear_upto(runs: &mut [Run], upto: Seq) -> BTreeSet<u64> {
     let mut seqs = BTreeSet::new();
     for run in runs {
-        for (body, seq) in run.bodies.iter_mut().zip(run.first_seq..=upto) {
+        let removed = run.first().through(upto);
+        for (body, seq) in run.bodies.iter_mut().zip(removed) {
             if body.has_content() {
                 *body = body.deleted();
-                seqs.insert(seq);
+                seqs.insert(seq.0);
             }
         }
     }
@@ -167,15 +88,15 @@ fn clear_upto(runs: &mut [Run], upto: u64) -> BTreeSet<u64> {
 #[derive(Debug, Default)]
 pub struct Sweeper {
     /// The seq up to which each conversation is swept.
-    swept: BTreeMap<ConversationId, u64>,
+    swept: BTreeMap<ConversationId, Seq>,
     installs: u64,
     /// The last log entry from which a message was removed. The caller resets it.
-    pub last_entry: Option<u64>,
+    pub last_entry: Option<LogIndex>,
 }
 
 impl Sweeper {
     /// Whether a snapshot was installed or rows were copied since the last sweep.
-    pub fn is_outdated(&self, store: &dyn Store) -> bool {
+    pub fn is_outdated(&self, store: &dyn UpkeepStore) -> bool {
         self.installs != store.upkeep().installs() || !store.upkeep().adopted().is_empty()
     }
 
@@ -191,7 +112,7 @@ impl Sweeper {
     /// The store failed.
     pub async fn sweep(
         &mut self,
-        store: &dyn Store,
+        store: &dyn UpkeepStore,
         removals: &Removals,
     ) -> Result<bool, StoreError> {
         let upkeep = store.upkeep();
@@ -216,21 +137,21 @@ impl Sweeper {
     /// Removes the next messages of a conversation. Returns the seq up to which it is swept.
     async fn step(
         &mut self,
-        store: &dyn Store,
+        store: &dyn UpkeepStore,
         id: ConversationId,
         cut: Cut,
-    ) -> Result<u64, StoreError> {
+    ) -> Result<Seq, StoreError> {
         let count = if cut.is_exported { STEP_EXPORTED } else { STEP_MESSAGES };
-        let (from, to, bytes) = match self.swept.get(&id) {
-            Some(swept) => (swept + 1, cut.upto.min(swept + count), STEP_BYTES),
-            None => (1, cut.upto, 1),
+        let (seqs, bytes) = match self.swept.get(&id) {
+            Some(&swept) => (SeqRange::new(swept + 1, cut.upto.min(swept + count)), STEP_BYTES),
+            None => (SeqRange::new(Seq::FIRST, cut.upto), 1),
         };
-        let mut swept = to;
-        let mut whole = to;
+        let mut swept = seqs.to;
+        let mut whole = seqs.to;
         let mut keys = Vec::new();
         let mut cleared = Vec::new();
         let mut exported = Vec::new();
-        for mut row in HistoryRow::decode_all(store.history(id, from, to, bytes).await?)? {
+        for mut row in HistoryRow::decode_all(store.history(id, seqs, bytes).await?)? {
             let HistoryRow { index, first, last, .. } = row;
             swept = last.min(cut.upto);
             if cut.is_exported {
@@ -240,14 +161,14 @@ impl Sweeper {
                 whole = last;
                 keys.extend(row.keys());
             } else {
-                whole = first.saturating_sub(1);
-                let places = clear_upto(&mut row.runs, cut.upto);
-                if places.is_empty() {
+                whole = first.previous();
+                let positions = clear_upto(&mut row.runs, cut.upto);
+                if positions.is_empty() {
                     continue;
                 }
                 let key = stored::history_key(id, first);
                 let value = stored::encode_runs(&row.runs, index);
-                cleared.push(Cleared { row: Row { table: Table::History, key, value }, places });
+                cleared.push(Cleared { row: Row { table: Table::History, key, value }, positions });
             }
             self.last_entry = self.last_entry.max(Some(index));
         }
@@ -257,9 +178,9 @@ impl Sweeper {
     }
 }
 
-fn ids_upto(runs: &[Run], upto: u64) -> Vec<MessageId> {
+fn ids_upto(runs: &[Run], upto: Seq) -> Vec<MessageId> {
     let ids = runs.iter().flat_map(|run| {
-        (run.first_seq..=run.last_seq().min(upto)).map(|seq| run.id(seq - run.first_seq))
+        run.first().through(run.last().min(upto)).map(|seq| run.id(seq.since(run.first())))
     });
     ids.collect()
 }

@@ -1,58 +1,75 @@
 //! Log entries and states for the store tests, produced by the real state machine.
 
+#![allow(clippy::expect_used, clippy::panic, reason = "a test fails by panicking")]
+
 mod shards;
 
-pub(super) use shards::shed_all;
+pub use shards::shed_all;
 
 use super::record::{Checkpoint, LogEntry, LogId, Row, Table};
-use super::{Store, StoreError};
+use super::{LogStore, Store, StoreError};
 use bytes::Bytes;
 use rustchat_chat::command::{
     AddRemoteUser, Advance, ChangeRoom, Command, Import, ObserveCluster, Register, Requester,
     RoomAction, RoomSetting, Send, SessionRef, Target, TrustCluster,
 };
 use rustchat_chat::ids::{
-    ChangeId, ClusterId, ConversationId, DeviceId, LoginId, MessageId, UserId,
+    ChangeId, ClusterId, ConversationId, DeviceId, LogIndex, LoginId, MessageId, Seq, SeqRange,
+    UserId,
 };
 use rustchat_chat::link::{
-    Export, KNOWS_EDITS, KNOWS_ROOMS, LinkNumber, Messages, RoomExport, RoomNews, SharedSettings,
+    Export, KNOWS_EDITS, KNOWS_ROOMS, LinkNumber, Messages, RoomExport, RoomUpdate, SharedSettings,
 };
 use rustchat_chat::message::{Body, Run};
 use rustchat_chat::name::RoomName;
 use rustchat_chat::space::{Adjustment, HistoryAdjustment, Retention, SpaceCommand};
 use rustchat_chat::state::{EDITS_FORMAT, FORMAT, ROOMS_FORMAT, State};
 use rustchat_chat::write::{Meta, RoomRole, Write};
+use rustchat_wire::peer::export::ExportKey;
 use rustchat_wire::stored;
 use std::ops::Bound;
 use std::sync::mpsc;
 use std::time::Duration;
 
 /// A log entry whose payload is unique.
-pub(super) fn entry(term: u64, index: u64) -> LogEntry {
+pub fn entry(term: u64, index: u64) -> LogEntry {
     let payload = format!("payload {term}/{index} {}", "x".repeat((index % 50) as usize));
-    LogEntry { id: LogId { term, index }, payload: Bytes::from(payload) }
+    LogEntry { id: LogId { term, index: LogIndex(index) }, payload: Bytes::from(payload) }
+}
+
+pub const ALL_SEQS: SeqRange = seqs(1, u64::MAX);
+
+#[must_use]
+pub const fn seqs(from: u64, to: u64) -> SeqRange {
+    SeqRange::new(Seq(from), Seq(to))
+}
+
+/// The key after which an export continues with the entry after `index`.
+#[must_use]
+pub const fn end_of_entry(index: LogIndex) -> ExportKey {
+    ExportKey { index, conversation: ConversationId(u64::MAX) }
 }
 
 /// Appends entries and waits until they are durable.
-pub(super) async fn append(store: &dyn Store, entries: Vec<LogEntry>) -> Result<(), StoreError> {
+pub async fn append(store: &dyn LogStore, entries: Vec<LogEntry>) -> Result<(), StoreError> {
     let (done, wait) = tokio::sync::oneshot::channel();
     store.append(entries, Box::new(move |result| drop(done.send(result)))).await?;
     wait.await.expect("the callback is called")
 }
 
 /// Receives, or panics after a timeout.
-pub(super) fn receive<T>(wait: &mpsc::Receiver<T>, what: &str) -> T {
+pub fn receive<T>(wait: &mpsc::Receiver<T>, what: &str) -> T {
     wait.recv_timeout(Duration::from_secs(10)).unwrap_or_else(|_| panic!("waited for {what}"))
 }
 
-pub(super) fn device(user: u8) -> DeviceId {
+pub fn device(user: u8) -> DeviceId {
     DeviceId([user; 16])
 }
 
 /// The number of the other cluster after [`Sample::link`].
-pub(super) const EAST: LinkNumber = 1;
+pub const EAST: LinkNumber = 1;
 /// Part of every text that [`Sample::deletions`] deletes.
-pub(super) const SECRET: &str = "secret";
+pub const SECRET: &str = "secret";
 /// Number of alice's message with [`SECRET`] in a room of the other cluster.
 const ELSEWHERE: u64 = 9;
 const EAST_ID: ClusterId = ClusterId([2; 16]);
@@ -66,10 +83,10 @@ fn user(number: u64) -> UserId {
 
 /// A cluster with two users that produces log entries.
 #[derive(Clone)]
-pub(super) struct Sample {
-    pub(super) state: State,
-    pub(super) checkpoint: Checkpoint,
-    pub(super) term: u64,
+pub struct Sample {
+    pub state: State,
+    pub checkpoint: Checkpoint,
+    pub term: u64,
     number: u64,
     /// Number of changes of the room.
     changes: u8,
@@ -77,27 +94,33 @@ pub(super) struct Sample {
 
 /// One log entry and its effect on a store.
 #[derive(Clone)]
-pub(super) struct SampleEntry {
-    pub(super) commands: Vec<Command>,
-    pub(super) entry: LogEntry,
-    pub(super) checkpoint: Checkpoint,
-    pub(super) writes: Vec<Write>,
-    pub(super) rows: Vec<Row>,
+pub struct SampleEntry {
+    pub commands: Vec<Command>,
+    pub entry: LogEntry,
+    pub checkpoint: Checkpoint,
+    pub writes: Vec<Write>,
+    pub rows: Vec<Row>,
+}
+
+impl Default for Sample {
+    fn default() -> Self {
+        Self::new()
+    }
 }
 
 impl Sample {
-    pub(super) fn new() -> Self {
+    pub fn new() -> Self {
         let state = State::default();
         let checkpoint = Checkpoint::default();
         Self { state, checkpoint, term: 1, number: 0, changes: 0 }
     }
 
     /// The first entry: initializes the cluster and registers `alice` (1) and `bob` (2).
-    pub(super) fn found(&mut self) -> SampleEntry {
+    pub fn found(&mut self) -> SampleEntry {
         self.step(&Self::founding())
     }
 
-    pub(super) fn founding() -> Vec<Command> {
+    pub fn founding() -> Vec<Command> {
         let register = |name: &str, user: u8| {
             Command::Register(Register {
                 name: name.to_owned(),
@@ -114,35 +137,35 @@ impl Sample {
     }
 
     /// An entry with messages from alice to bob.
-    pub(super) fn send(&mut self, texts: &[&str]) -> SampleEntry {
+    pub fn send(&mut self, texts: &[&str]) -> SampleEntry {
         let send = self.command(texts);
         self.number += texts.len() as u64;
         self.step(&[send])
     }
 
     /// An entry with any bodies from alice to bob.
-    pub(super) fn send_bodies(&mut self, bodies: Vec<Body>) -> SampleEntry {
+    pub fn send_bodies(&mut self, bodies: Vec<Body>) -> SampleEntry {
         self.say(Target::User(user(2)), bodies)
     }
 
     /// An entry that trusts another cluster and adds a user of it.
-    pub(super) fn link(&mut self) -> SampleEntry {
+    pub fn link(&mut self) -> SampleEntry {
         let cluster = EAST_ID;
         let key = [7; 32];
         let name = "east".to_owned();
         let address = "127.0.0.1:7101".to_owned();
-        let hear = ObserveCluster { cluster, name: name.clone(), key, address };
+        let import_update = ObserveCluster { cluster, name: name.clone(), key, address };
         let meet = AddRemoteUser { cluster, user: CAROL, name: "carol".to_owned() };
         let trust = TrustCluster { cluster, key, alias: name };
         self.step(&[
-            Command::ObserveCluster(hear),
+            Command::ObserveCluster(import_update),
             Command::Trust(trust),
             Command::AddRemoteUser(meet),
         ])
     }
 
     /// An entry with messages from alice to carol, which become one or more exports.
-    pub(super) fn tell(&mut self, texts: &[&str]) -> SampleEntry {
+    pub fn tell(&mut self, texts: &[&str]) -> SampleEntry {
         let mut all = Vec::new();
         for text in texts {
             let Command::Send(send) = self.command(&[text]) else { unreachable!() };
@@ -153,7 +176,7 @@ impl Sample {
     }
 
     /// An entry in which carol writes to alice and alice reads it, which exports a read marker.
-    pub(super) fn answered(&mut self, text: &str) -> SampleEntry {
+    pub fn answered(&mut self, text: &str) -> SampleEntry {
         let imported = self.state.links().next().expect("a link").imported;
         let messages = Messages {
             sender: CAROL,
@@ -175,28 +198,28 @@ impl Sample {
         let mut after = self.state.clone();
         after.apply(0, &[Command::Import(import.clone())]);
         let conversation = after.direct(user(1), CAROL).expect("they talk");
-        let seq = after.conversation(conversation).map_or(0, |room| room.row.last_seq);
+        let seq = after.conversation(conversation).map_or(Seq::ZERO, |direct| direct.row.last_seq);
         let read = Advance { conversation, user: user(1), delivered: seq, read: seq };
         self.step(&[Command::Import(import), Command::Marks(vec![read])])
     }
 
     /// The last position exported to the other cluster.
-    pub(super) fn exported(&self) -> u64 {
+    pub fn exported(&self) -> u64 {
         self.state.links().next().map_or(0, |link| link.exported.position)
     }
 
     /// An entry that moves bob's read marker for alice's messages to `seq`.
-    pub(super) fn read_by_bob(&mut self, seq: u64) -> SampleEntry {
+    pub fn read_by_bob(&mut self, seq: u64) -> SampleEntry {
         self.bob_reads(self.conversation(), seq)
     }
 
     fn bob_reads(&mut self, conversation: ConversationId, seq: u64) -> SampleEntry {
-        let read = Advance { conversation, user: user(2), delivered: seq, read: seq };
+        let read = Advance { conversation, user: user(2), delivered: Seq(seq), read: Seq(seq) };
         self.step(&[Command::Marks(vec![read])])
     }
 
     /// An entry in which alice creates the room `#ops` with a topic, and bob joins it: three notes.
-    pub(super) fn room(&mut self) -> SampleEntry {
+    pub fn room(&mut self) -> SampleEntry {
         let room = ConversationId::new(0, self.state.meta().last_conversation + 1);
         let name = "ops".to_owned();
         let topic = "deploys".to_owned();
@@ -214,12 +237,12 @@ impl Sample {
     }
 
     /// The room, if [`Sample::room`] has created it.
-    pub(super) fn room_id(&self) -> Option<ConversationId> {
+    pub fn room_id(&self) -> Option<ConversationId> {
         self.state.rooms_from(Bound::Unbounded).next().map(|room| room.row.id)
     }
 
     /// An entry with messages from alice to the room.
-    pub(super) fn post(&mut self, texts: &[&str]) -> SampleEntry {
+    pub fn post(&mut self, texts: &[&str]) -> SampleEntry {
         let Command::Send(send) = self.command(texts) else { unreachable!() };
         self.number += texts.len() as u64;
         let to = Target::Conversation(self.room_id().expect("a room"));
@@ -227,12 +250,12 @@ impl Sample {
     }
 
     /// An entry that moves bob's read marker in the room to `seq`.
-    pub(super) fn room_read_by_bob(&mut self, seq: u64) -> SampleEntry {
+    pub fn room_read_by_bob(&mut self, seq: u64) -> SampleEntry {
         self.bob_reads(self.room_id().expect("a room"), seq)
     }
 
     /// An entry in which alice renames the room.
-    pub(super) fn rename_room(&mut self, name: &str) -> SampleEntry {
+    pub fn rename_room(&mut self, name: &str) -> SampleEntry {
         let room = self.room_id().expect("a room");
         let version = self.state.room(room).map_or(0, |room| room.row.version);
         let setting = RoomSetting::Name(name.to_owned());
@@ -248,15 +271,15 @@ impl Sample {
         Command::ChangeRoom(ChangeRoom { by, change, room, action })
     }
 
-    /// An entry with news of a room that the other cluster owns.
-    fn hear(&mut self, news: RoomNews) -> SampleEntry {
+    /// An entry with an update of a room that the other cluster owns.
+    fn import_update(&mut self, update: RoomUpdate) -> SampleEntry {
         let imported = self.state.links().next().expect("a link").imported;
         let import = Import {
             cluster: EAST_ID,
             generation: 0,
             first: imported.position + 1,
             before: imported.hash,
-            items: vec![Export::Room(RoomExport { began_ms: 1, room: ConversationId(7), news })],
+            items: vec![Export::Room(RoomExport { began_ms: 1, room: ConversationId(7), update })],
         };
         self.step(&[Command::Import(import)])
     }
@@ -271,10 +294,10 @@ impl Sample {
     fn join_elsewhere(&mut self) -> [SampleEntry; 2] {
         let settings =
             SharedSettings { name: "ops".to_owned(), is_open: true, ..SharedSettings::default() };
-        let told = self.hear(RoomNews::Settings(settings));
+        let announcement = self.import_update(RoomUpdate::Settings(settings));
         let join = RoomAction::SetRole { user: user(1), role: RoomRole::Member };
         let join = self.change_room(1, self.copy_id(), join);
-        [told, self.step(&[join])]
+        [announcement, self.step(&[join])]
     }
 
     /// Entries in which alice writes there, and her message gets its seq.
@@ -292,19 +315,19 @@ impl Sample {
             first_number: self.number,
             bodies: vec![body],
         };
-        [written, self.hear(RoomNews::Posted { run, members: 2 })]
+        [written, self.import_update(RoomUpdate::Posted { run, members: 2 })]
     }
 
     /// An entry after which both clusters know rooms, edits and deletions.
     fn upgrade(&mut self) -> SampleEntry {
         let cluster = EAST_ID;
         let features = KNOWS_ROOMS | KNOWS_EDITS;
-        let told = Command::SetLinkFeatures { cluster, features };
-        self.step(&[Command::SetFormat(EDITS_FORMAT), told])
+        let announcement = Command::SetLinkFeatures { cluster, features };
+        self.step(&[Command::SetFormat(EDITS_FORMAT), announcement])
     }
 
     /// The ID of alice's message with this number.
-    pub(super) fn message(&self, number: u64) -> MessageId {
+    pub fn message(&self, number: u64) -> MessageId {
         let origin = self.state.meta().cluster;
         let device = device(1);
         MessageId { origin, device, group: 0, number }
@@ -318,11 +341,11 @@ impl Sample {
 
     /// The first entries, with messages of alice to bob, carol and two rooms, and edits of them.
     /// Some contain [`SECRET`].
-    pub(super) fn secrets(&mut self) -> Vec<SampleEntry> {
+    pub fn secrets(&mut self) -> Vec<SampleEntry> {
         let mut steps = vec![self.found(), self.send(&["secret", "hello"])];
         steps.extend([self.link(), self.room(), self.upgrade()]);
         steps.extend([self.tell(&["secret", "hello"]), self.post(&["secret"])]);
-        for (to, number) in self.secret_places() {
+        for (to, number) in self.secret_targets() {
             let edit = Body::edit("a better secret", self.message(number));
             steps.push(self.say(to, vec![edit]));
         }
@@ -333,15 +356,15 @@ impl Sample {
     }
 
     /// Where the first messages with [`SECRET`] are, and their numbers.
-    fn secret_places(&self) -> [(Target, u64); 3] {
+    fn secret_targets(&self) -> [(Target, u64); 3] {
         let room = self.room_id().expect("a room");
         [(Target::User(user(2)), 1), (Target::User(CAROL), 3), (Target::Conversation(room), 5)]
     }
 
     /// Entries that delete all texts with [`SECRET`].
-    pub(super) fn deletions(&mut self) -> Vec<SampleEntry> {
+    pub fn deletions(&mut self) -> Vec<SampleEntry> {
         let mut steps = Vec::new();
-        for (to, number) in self.secret_places() {
+        for (to, number) in self.secret_targets() {
             let deletion = Body::deletion(self.message(number));
             steps.push(self.say(to, vec![deletion]));
         }
@@ -355,9 +378,9 @@ impl Sample {
 
     /// An entry that sets limits, and removes the messages of each conversation up to the seq that
     /// `upto` returns for its last seq.
-    pub(super) fn cut(&mut self, upto: impl Fn(ConversationId, u64) -> u64) -> SampleEntry {
+    pub fn cut(&mut self, upto: impl Fn(ConversationId, u64) -> u64) -> SampleEntry {
         let histories = self.state.histories().map(|(conversation, last, _)| {
-            let remove_upto = upto(conversation, last);
+            let remove_upto = Seq(upto(conversation, last.0));
             HistoryAdjustment { conversation, remove_upto, bytes: 7, notes: 1 }
         });
         let cut = Adjustment { histories: histories.collect(), ..Adjustment::default() };
@@ -372,7 +395,7 @@ impl Sample {
     }
 
     /// The command that [`Sample::send`] applies.
-    pub(super) fn command(&self, texts: &[&str]) -> Command {
+    pub fn command(&self, texts: &[&str]) -> Command {
         let bodies: Vec<Body> = texts.iter().map(|text| Body::text(*text)).collect();
         Command::Send(Send {
             device: device(1),
@@ -386,8 +409,8 @@ impl Sample {
     }
 
     fn step(&mut self, commands: &[Command]) -> SampleEntry {
-        let index = self.checkpoint.applied.map_or(0, |applied| applied.index + 1);
-        let applied = self.state.apply(1000 + index, commands);
+        let index = self.checkpoint.applied.map_or(LogIndex::ZERO, |applied| applied.index + 1);
+        let applied = self.state.apply(1000 + index.0, commands);
         let rows: Vec<Row> =
             applied.writes.iter().flat_map(|write| stored::rows(index, write)).collect();
         self.checkpoint.applied = Some(LogId { term: self.term, index });
@@ -396,7 +419,7 @@ impl Sample {
         let writes = applied.writes;
         SampleEntry {
             commands: commands.to_vec(),
-            entry: entry(self.term, index),
+            entry: entry(self.term, index.0),
             checkpoint,
             writes,
             rows,
@@ -404,40 +427,40 @@ impl Sample {
     }
 
     /// The row of the cluster in the next format, and a row that only that format has.
-    pub(super) fn newer_rows(&self) -> Vec<Row> {
+    pub fn newer_rows(&self) -> Vec<Row> {
         let meta = Meta { format: FORMAT + 1, ..self.state.meta().clone() };
-        let mut rows = stored::rows(0, &Write::Meta(meta));
+        let mut rows = stored::rows(LogIndex::ZERO, &Write::Meta(meta));
         rows.push(Row { table: Table::Users, key: "new".into(), value: "new".into() });
         rows
     }
 
     /// The rows of the small state.
-    pub(super) fn rows(&self) -> Vec<Row> {
-        self.state.rows().flat_map(|write| stored::rows(0, &write)).collect()
+    pub fn rows(&self) -> Vec<Row> {
+        self.state.rows().flat_map(|write| stored::rows(LogIndex::ZERO, &write)).collect()
     }
 
-    pub(super) fn conversation(&self) -> ConversationId {
+    pub fn conversation(&self) -> ConversationId {
         ConversationId::new(0, 1)
     }
 }
 
 /// Appends the entry of a step durably and commits the step.
-pub(super) async fn take(store: &dyn Store, step: SampleEntry) -> Result<(), StoreError> {
+pub async fn take(store: &dyn Store, step: SampleEntry) -> Result<(), StoreError> {
     append(store, vec![step.entry]).await?;
     store.commit(step.checkpoint, step.writes, step.rows).await
 }
 
-pub(super) async fn take_all(store: &dyn Store, steps: Vec<SampleEntry>) {
+pub async fn take_all(store: &dyn Store, steps: Vec<SampleEntry>) {
     for step in steps {
         take(store, step).await.expect("a store that works");
     }
 }
 
 /// The texts in a page of history, with their seqs.
-pub(super) fn texts(page: Vec<(u64, Bytes)>) -> Vec<(u64, String)> {
+pub fn texts(page: Vec<(Seq, Bytes)>) -> Vec<(u64, String)> {
     let runs = page.into_iter().flat_map(|(first, value)| {
         let runs = stored::decode_runs(value).expect("a history value").0;
-        assert_eq!(runs[0].first_seq, first);
+        assert_eq!(runs[0].first(), first);
         runs
     });
     runs.flat_map(|run| {

@@ -2,13 +2,14 @@
 //! have such tables.
 
 use super::record::{Row, Table};
-use super::{Matches, StoreError};
+use super::{Matches, SnapshotPage, StoreError};
 use bytes::Bytes;
-use rustchat_chat::ids::{ConversationId, DeviceId, Group};
+use rustchat_chat::ids::{ConversationId, DeviceId, Group, LogIndex, Seq, SeqRange};
 use rustchat_chat::link::LinkNumber;
 use rustchat_chat::message::Run;
 use rustchat_chat::write::{SentIndex, Write};
-use rustchat_wire::history_filter::Probe;
+use rustchat_wire::history_filter::HistoryFilter;
+use rustchat_wire::peer::export::ExportKey;
 use rustchat_wire::{WireError, stored};
 use std::collections::BTreeMap;
 use std::ops::{Bound, ControlFlow};
@@ -62,9 +63,6 @@ pub(super) fn visit_all(
     Ok(())
 }
 
-/// A page of exported rows and the position of the last one: (log index, conversation).
-pub type Page = (Vec<Row>, (u64, ConversationId));
-
 /// The tables of the small state, in the order in which they are loaded.
 pub(super) const SMALL: [Table; 10] = [
     Table::Meta,
@@ -99,7 +97,7 @@ pub fn unreadable(error: WireError) -> StoreError {
     ))
 }
 
-/// See [`super::Store::load`].
+/// See [`crate::StateStore::load`].
 pub(super) fn load(tables: &dyn Tables) -> Result<Vec<Write>, StoreError> {
     let mut writes = Vec::new();
     for table in SMALL {
@@ -111,22 +109,23 @@ pub(super) fn load(tables: &dyn Tables) -> Result<Vec<Write>, StoreError> {
     Ok(writes)
 }
 
-/// See [`super::Store::history`].
+/// See [`crate::HistoryStore::history`].
 pub(super) fn history(
     tables: &dyn Tables,
     conversation: ConversationId,
-    (from, to): (u64, u64),
+    seqs: SeqRange,
     max_bytes: usize,
-) -> Result<Vec<(u64, Bytes)>, StoreError> {
+) -> Result<Vec<(Seq, Bytes)>, StoreError> {
     let mut page = Vec::new();
     let mut bytes = 0;
+    let SeqRange { from, to } = seqs;
     if from > to {
         return Ok(page);
     }
     let key = |seq| stored::history_key(conversation, seq);
-    if let Some((found, value)) = tables.last(Table::History, key(0), key(from))? {
+    if let Some((found, value)) = tables.last(Table::History, key(Seq::ZERO), key(from))? {
         let (runs, _) = stored::decode_runs(value.clone()).map_err(unreadable)?;
-        if runs.last().is_some_and(|run| run.last_seq() >= from) {
+        if runs.last().is_some_and(|run| run.last() >= from) {
             bytes += value.len();
             page.push((first_seq(&found)?, value));
         }
@@ -143,25 +142,23 @@ pub(super) fn history(
     Ok(page)
 }
 
-fn first_seq(key: &[u8]) -> Result<u64, StoreError> {
+fn first_seq(key: &[u8]) -> Result<Seq, StoreError> {
     Ok(stored::parse_history_key(key).map_err(unreadable)?.1)
 }
 
 /// Collects matches, and keeps the newest ones if they have too many bytes.
 pub struct NewestMatches {
-    /// First and last seq that count as searched.
-    from: u64,
-    to: u64,
+    searched: SeqRange,
     /// Matches were dropped.
     is_cut: bool,
     max_bytes: usize,
     bytes: usize,
-    runs: BTreeMap<u64, Run>,
+    runs: BTreeMap<Seq, Run>,
 }
 
 impl NewestMatches {
-    pub const fn new((from, to): (u64, u64), max_bytes: usize) -> Self {
-        Self { from, to, is_cut: false, max_bytes, bytes: 0, runs: BTreeMap::new() }
+    pub const fn new(seqs: SeqRange, max_bytes: usize) -> Self {
+        Self { searched: seqs, is_cut: false, max_bytes, bytes: 0, runs: BTreeMap::new() }
     }
 
     /// Adds matches. The same message may come several times.
@@ -169,11 +166,11 @@ impl NewestMatches {
         let size =
             |run: &Run| run.bodies.iter().map(|body| body.data.len()).sum::<usize>() + MATCH_COST;
         for run in found {
-            if !(self.from..=self.to).contains(&run.first_seq) {
+            if !self.searched.contains(run.first()) {
                 continue;
             }
             self.bytes += size(&run);
-            if let Some(same) = self.runs.insert(run.first_seq, run) {
+            if let Some(same) = self.runs.insert(run.first(), run) {
                 self.bytes -= size(&same);
             }
         }
@@ -182,13 +179,14 @@ impl NewestMatches {
             && let Some((seq, oldest)) = self.runs.pop_first()
         {
             self.bytes -= size(&oldest);
-            (self.from, self.is_cut) = (seq + 1, true);
+            self.searched.from = seq + 1;
+            self.is_cut = true;
         }
     }
 
     /// Notes that only the messages from this seq on were searched.
-    pub fn begin_at(&mut self, seq: u64) {
-        self.from = self.from.max(seq);
+    pub fn begin_at(&mut self, seq: Seq) {
+        self.searched.from = self.searched.from.max(seq);
     }
 
     /// The result. `at_ms` is the commit time of the first message that was searched.
@@ -196,19 +194,19 @@ impl NewestMatches {
         // If older matches were dropped, the searched range begins later than `at_ms`.
         let oldest = self.runs.values().next().map_or(0, |run| run.at_ms);
         let at_ms = if self.is_cut { oldest.max(at_ms) } else { at_ms };
-        Matches { runs: self.runs.into_values().collect(), from: self.from, at_ms }
+        Matches { runs: self.runs.into_values().collect(), from: self.searched.from, at_ms }
     }
 }
 
-/// See [`super::Store::find`].
+/// See [`crate::HistoryStore::find`].
 pub(super) fn find(
     tables: &dyn Tables,
     conversation: ConversationId,
-    seqs: (u64, u64),
-    probe: &Probe,
+    seqs: SeqRange,
+    filter: &HistoryFilter,
     max_bytes: usize,
 ) -> Result<Matches, StoreError> {
-    let (from, to) = seqs;
+    let SeqRange { from, to } = seqs;
     let mut matches = NewestMatches::new(seqs, max_bytes);
     let key = |seq| stored::history_key(conversation, seq);
     // The first value may begin before `from`, or after a gap.
@@ -216,17 +214,17 @@ pub(super) fn find(
         return Ok(matches.finish(0));
     };
     let (runs, _) = stored::decode_runs(value).map_err(unreadable)?;
-    let at = runs.iter().find(|run| run.last_seq() >= from);
+    let at = runs.iter().find(|run| run.last() >= from);
     let at_ms = at.map_or(0, |run| run.at_ms);
     let mut space = String::new();
     tables.peek(Table::History, key(begin), key(to), &mut |value| {
-        matches.add(probe.find(value, &mut space).map_err(unreadable)?);
+        matches.add(filter.find(value, &mut space).map_err(unreadable)?);
         Ok(())
     })?;
     Ok(matches.finish(at_ms))
 }
 
-/// See [`super::Store::sent_index`].
+/// See [`crate::HistoryStore::sent_index`].
 pub(super) fn sent_index(
     tables: &dyn Tables,
     device: DeviceId,
@@ -249,8 +247,11 @@ pub(super) fn has_exports(tables: &dyn Tables) -> Result<bool, StoreError> {
     Ok(tables.last(Table::Exports, first, last)?.is_some())
 }
 
-/// See [`super::Store::exports_of`].
-pub(super) fn exports_of(tables: &dyn Tables, entries: &[u64]) -> Result<Vec<Row>, StoreError> {
+/// See [`crate::HistoryStore::exports_of`].
+pub(super) fn exports_of(
+    tables: &dyn Tables,
+    entries: &[LogIndex],
+) -> Result<Vec<Row>, StoreError> {
     let mut rows = Vec::new();
     if !has_exports(tables)? {
         return Ok(rows);
@@ -268,7 +269,7 @@ pub(super) fn exports_of(tables: &dyn Tables, entries: &[u64]) -> Result<Vec<Row
     Ok(rows)
 }
 
-/// See [`super::Store::exports`].
+/// See [`crate::HistoryStore::exports`].
 pub(super) fn exports(
     tables: &dyn Tables,
     link: LinkNumber,
@@ -297,29 +298,29 @@ pub(super) fn exports(
     Ok(page)
 }
 
-/// See [`super::Store::export`].
+/// See [`crate::SnapshotStore::export`].
 pub(super) fn export(
     tables: &dyn Tables,
-    after: Option<(u64, ConversationId)>,
-    upto: u64,
+    after: Option<ExportKey>,
+    upto: LogIndex,
     max_bytes: usize,
-) -> Result<Option<Page>, StoreError> {
-    let from = after.map_or(Bound::Unbounded, |(index, conversation)| {
+) -> Result<Option<SnapshotPage>, StoreError> {
+    let from = after.map_or(Bound::Unbounded, |ExportKey { index, conversation }| {
         Bound::Excluded(stored::history_index_key(index, conversation))
     });
     let to = Bound::Included(stored::history_index_key(upto, ConversationId(u64::MAX)));
     let mut rows = Vec::new();
     let mut bytes = 0;
-    let mut place = None;
+    let mut last = None;
     tables.scan(Table::HistoryIndex, (from, to), &mut |key, value| {
-        place = Some(stored::parse_history_index_key(&key).map_err(unreadable)?);
+        last = Some(stored::parse_history_index_key(&key).map_err(unreadable)?.into());
         for row in rows_of(tables, key, value)? {
             bytes += row.key.len() + row.value.len();
             rows.push(row);
         }
         Ok(if bytes < max_bytes { ControlFlow::Continue(()) } else { ControlFlow::Break(()) })
     })?;
-    Ok(place.map(|place| (rows, place)))
+    Ok(last.map(|last| SnapshotPage { rows, last }))
 }
 
 /// The table and key of the row that an entry of the history index refers to: a row of history or
@@ -329,7 +330,7 @@ pub(super) fn indexed_row_key(key: &[u8], value: &[u8]) -> Result<(Table, Bytes)
     let first = stored::parse_history_index_value(value).map_err(unreadable)?;
     Ok(match conversation.link() {
         Some(link) => (Table::Exports, stored::exports_key(link, first)),
-        None => (Table::History, stored::history_key(conversation, first)),
+        None => (Table::History, stored::history_key(conversation, Seq(first))),
     })
 }
 
@@ -337,15 +338,15 @@ pub(super) fn indexed_row_key(key: &[u8], value: &[u8]) -> Result<(Table, Bytes)
 /// index.
 fn rows_of(tables: &dyn Tables, key: Bytes, value: Bytes) -> Result<Vec<Row>, StoreError> {
     let (table, target_key) = indexed_row_key(&key, &value)?;
-    let held = get_required(tables, table, &target_key)?;
+    let stored_value = get_required(tables, table, &target_key)?;
     let mut rows = vec![
-        Row { table, key: target_key, value: held.clone() },
+        Row { table, key: target_key, value: stored_value.clone() },
         Row { table: Table::HistoryIndex, key, value },
     ];
     if table == Table::Exports {
         return Ok(rows);
     }
-    let (runs, _) = stored::decode_runs(held).map_err(unreadable)?;
+    let (runs, _) = stored::decode_runs(stored_value).map_err(unreadable)?;
     for run in runs {
         let last = run.first_number + run.count().saturating_sub(1);
         let key = stored::sent_index_key(run.device, run.group, last);

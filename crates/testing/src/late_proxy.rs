@@ -5,13 +5,14 @@
 use super::scripted::{LARGEST_ANSWER, Script, WRITES, answer, error, hello, message, question};
 use super::subnet::Subnet;
 use mongodb::bson::{Document, doc};
+use parking_lot::{Mutex, MutexGuard, RwLock};
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
 use std::collections::VecDeque;
 use std::io::Write;
 use std::net::{SocketAddr, TcpListener, TcpStream};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock};
 use std::time::{Duration, Instant};
 
 /// The port of the proxy, which has an address of its own.
@@ -48,7 +49,7 @@ struct ProxyState {
     /// Decides what happens to writes; `None` while the connection works.
     chance: Option<StdRng>,
     /// Writes that were executed, or may still be.
-    kept: VecDeque<Vec<u8>>,
+    past_writes: VecDeque<Vec<u8>>,
     /// Whether to keep writes while the connection works.
     keeps: bool,
     /// Bytes per second if the connection is slow, and until when it is busy.
@@ -72,7 +73,7 @@ struct ProxyShared {
 
 impl ProxyShared {
     fn state(&self) -> MutexGuard<'_, ProxyState> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock()
     }
 
     /// Waits until this many bytes have passed the connection.
@@ -157,21 +158,22 @@ impl LateProxy {
     /// Keeps a copy of every write from now on.
     pub fn keep(&self) {
         let mut state = self.shared.state();
-        (state.keeps, state.kept) = (true, VecDeque::new());
+        (state.keeps, state.past_writes) = (true, VecDeque::new());
     }
 
     /// Sends all kept writes again: in an order that `seed` decides, or in their own if it is 0.
     /// Returns their number.
     pub fn again(&self, seed: u64) -> usize {
-        let mut kept: Vec<Vec<u8>> = self.shared.state().kept.iter().cloned().collect();
+        let mut past_writes: Vec<Vec<u8>> =
+            self.shared.state().past_writes.iter().cloned().collect();
         if seed != 0 {
             let mut chance = StdRng::seed_from_u64(seed);
-            for at in (1..kept.len()).rev() {
-                kept.swap(at, chance.random_range(0..=at));
+            for at in (1..past_writes.len()).rev() {
+                past_writes.swap(at, chance.random_range(0..=at));
             }
         }
-        kept.iter().for_each(|write| self.shared.deliver(write));
-        kept.len()
+        past_writes.iter().for_each(|write| self.shared.deliver(write));
+        past_writes.len()
     }
 
     /// Limits the bytes per second, in both directions together. `None` removes the limit.
@@ -259,11 +261,11 @@ impl Link {
         let _delivering = self.shared.delivering.read();
         let (fate, late) = {
             let mut state = self.shared.state();
-            let ProxyState { chance, kept, keeps, .. } = &mut *state;
+            let ProxyState { chance, past_writes, keeps, .. } = &mut *state;
             if *keeps || chance.is_some() {
-                kept.push_back(asked.to_vec());
-                if kept.len() > KEPT {
-                    kept.pop_front();
+                past_writes.push_back(asked.to_vec());
+                if past_writes.len() > KEPT {
+                    past_writes.pop_front();
                 }
             }
             let Some(chance) = chance else { return WriteFault::Done };
@@ -273,7 +275,7 @@ impl Link {
                 _ => WriteFault::Done,
             };
             let late = (0..chance.random_range(0..3))
-                .map(|_| kept[chance.random_range(0..kept.len())].clone())
+                .map(|_| past_writes[chance.random_range(0..past_writes.len())].clone())
                 .collect::<Vec<_>>();
             (fate, late)
         };

@@ -1,9 +1,11 @@
-//! Everything that unit tests and scenarios need besides the program itself: a MongoDB, connections
-//! that break, are slow or deliver writes late, a scripted server, slow disks, addresses, and
-//! hostile texts.
+//! What the tests of several crates share: a MongoDB, connections that break, are slow or deliver
+//! writes late, a scripted server, slow disks, addresses, hostile texts, and the fuzzer.
+//!
+//! Start at [`wait::wait_until`], since no test sleeps, and at README.md for the faults of MongoDB.
 
 #![expect(
     clippy::unwrap_used,
+    clippy::expect_used,
     clippy::panic,
     reason = "a test fails by panicking, and says why on standard error"
 )]

@@ -87,20 +87,20 @@ pub fn host_of(uri: &str) -> SocketAddr {
 struct SharedServer {
     uri: String,
     /// Kept until the process ends. Then the script stops the server and removes its data.
-    _kept: Option<(Subnet, Running)>,
+    _process: Option<(Subnet, Running)>,
 }
 
 fn shared() -> &'static SharedServer {
     static SHARED: OnceLock<Result<SharedServer, String>> = OnceLock::new();
     let shared = SHARED.get_or_init(|| {
         if let Ok(uri) = std::env::var(GIVEN) {
-            return Ok(SharedServer { uri, _kept: None });
+            return Ok(SharedServer { uri, _process: None });
         }
         let home = in_memory().or_else(|_| TempDir::new()).map_err(|why| why.to_string())?.keep();
         let subnet = Subnet::take();
         let address = (subnet.host(1), PORT).into();
         let running = run(address, &home, true)?;
-        Ok(SharedServer { uri: uri(address), _kept: Some((subnet, running)) })
+        Ok(SharedServer { uri: uri(address), _process: Some((subnet, running)) })
     });
     shared.as_ref().unwrap_or_else(|why| panic!("{why}"))
 }
@@ -235,11 +235,11 @@ fn run(address: SocketAddr, home: &Path, remove: bool) -> Result<Running, String
     if listens && alive(pid) {
         return Ok(running);
     }
-    let said = read_to_string(&log).unwrap_or_default();
+    let printed = read_to_string(&log).unwrap_or_default();
     running.end();
     Err(format!(
         "No MongoDB server: `mongod` ended at once. Install MongoDB, or set {GIVEN}=mongodb://… to \
-         a server that runs. {}:\n{said}",
+         a server that runs. {}:\n{printed}",
         log.display()
     ))
 }

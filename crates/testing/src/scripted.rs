@@ -112,7 +112,9 @@ impl Talk {
     fn converse(&mut self) -> Option<()> {
         let asked = message(&mut self.stream, LARGEST)?;
         let question = question(&asked)?;
-        if let Some(behind) = self.behind.as_mut().filter(|_| !own(&question, &self.full)) {
+        if let Some(behind) = &mut self.behind
+            && !own(&question, &self.full)
+        {
             behind.write_all(&asked).ok()?;
             let answer = message(behind, LARGEST_ANSWER)?;
             return self.stream.write_all(&answer).ok();
@@ -230,9 +232,9 @@ pub(super) fn hello(script: Script, question: &Document) -> Document {
 /// The second message of SCRAM, as for an existing user: the client's nonce with an addition, a
 /// salt, and the number of iterations.
 fn challenge(question: &Document) -> Document {
-    let said = question.get_binary_generic("payload").map(Vec::as_slice).unwrap_or_default();
-    let said = String::from_utf8_lossy(said);
-    let nonce = said.rsplit("r=").next().unwrap_or_default();
+    let printed = question.get_binary_generic("payload").map(Vec::as_slice).unwrap_or_default();
+    let printed = String::from_utf8_lossy(printed);
+    let nonce = printed.rsplit("r=").next().unwrap_or_default();
     let payload = format!("r={nonce}more,s=c2l4dGVlbiBieXRlcyEhIQ==,i=4096");
     let payload = Binary { subtype: BinarySubtype::Generic, bytes: payload.into_bytes() };
     doc! { "conversationId": 1, "done": false, "payload": Bson::Binary(payload), "ok": 1.0 }

@@ -29,7 +29,7 @@ fn built(name: &str) -> PathBuf {
     let mut build = Command::new(project.join("tests/support/build"));
     let output = build.arg(name).stdin(Stdio::null()).output();
     let output = output.unwrap_or_else(|why| panic!("tests/support/build: {why}"));
-    let said = String::from_utf8_lossy(&output.stderr);
-    assert!(output.status.success(), "{name} could not be built:\n{said}");
+    let printed = String::from_utf8_lossy(&output.stderr);
+    assert!(output.status.success(), "{name} could not be built:\n{printed}");
     project.join("target/support").join(name).join(name.replace('-', "_") + ".so")
 }

@@ -2,10 +2,11 @@
 //! of a message, and it can slow them down or forward nothing.
 
 use super::subnet::Subnet;
+use parking_lot::{Mutex, MutexGuard};
 use std::io::{ErrorKind, Read, Write};
 use std::net::{Shutdown, SocketAddr, TcpListener, TcpStream};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 /// How often a blocked connection checks whether it may continue.
@@ -71,7 +72,7 @@ struct ProxyShared {
 
 impl ProxyShared {
     fn state(&self) -> MutexGuard<'_, ProxyState> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock()
     }
 }
 
@@ -238,7 +239,7 @@ impl Link {
     /// If the connection is cut here, the number of bytes that are still forwarded.
     fn passing(&self, from: From, seen: &mut Vec<u8>, bytes: &[u8]) -> Option<usize> {
         let mut state = self.shared.state();
-        let mut mute = self.mute.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut mute = self.mute.lock();
         if from == From::Server
             && let Some(then) = mute.take()
         {

@@ -24,7 +24,7 @@ pub(crate) struct QuietBackend<W: Write> {
 }
 
 impl<W: Write> QuietBackend<W> {
-    pub const fn new(writer: W) -> Self {
+    pub(crate) const fn new(writer: W) -> Self {
         Self { inner: CrosstermBackend::new(writer), cursor: None, visible: None }
     }
 }
@@ -79,7 +79,8 @@ impl<W: Write> Backend for QuietBackend<W> {
     }
 
     fn clear_region(&mut self, clear_type: ClearType) -> io::Result<()> {
-        (self.cursor, self.visible) = (None, None);
+        self.cursor = None;
+        self.visible = None;
         self.inner.clear_region(clear_type)
     }
 

@@ -24,20 +24,20 @@ pub(crate) struct AnswerFilter {
     /// The question was asked, and is not answered yet.
     pub is_asked: bool,
     /// Keys that may be the beginning of the answer.
-    held: Vec<KeyEvent>,
+    buffered: Vec<KeyEvent>,
     text: String,
 }
 
 impl AnswerFilter {
     /// Passes on an event, with those held back before it. Returns the background once the answer
     /// is complete.
-    pub fn take(&mut self, event: Event) -> (Vec<Event>, Option<Background>) {
+    pub(crate) fn take(&mut self, event: Event) -> (Vec<Event>, Option<Background>) {
         let Event::Key(key) = event else { return (self.release(event), None) };
         if !self.is_asked {
             return (vec![event], None);
         }
         let is_first = (key.code, key.modifiers) == (KeyCode::Char(']'), KeyModifiers::ALT);
-        match (self.held.is_empty(), key.code, key.modifiers) {
+        match (self.buffered.is_empty(), key.code, key.modifiers) {
             (true, ..) if !is_first => return (vec![event], None),
             (true, ..) => {}
             (false, KeyCode::Char('g'), KeyModifiers::CONTROL)
@@ -60,14 +60,14 @@ impl AnswerFilter {
             }
             (false, ..) => return (self.release(event), None),
         }
-        self.held.push(key);
+        self.buffered.push(key);
         (Vec::new(), None)
     }
 
     /// Returns the buffered keys, which turned out not to be an answer, followed by `event`.
     fn release(&mut self, event: Event) -> Vec<Event> {
         self.text.clear();
-        self.held.drain(..).map(Event::Key).chain([event]).collect()
+        self.buffered.drain(..).map(Event::Key).chain([event]).collect()
     }
 }
 

@@ -106,12 +106,14 @@ pub(crate) fn rows(line: &str, max: usize) -> Vec<Range<usize>> {
         if word.starts_with(' ') {
             // Spaces at the edge are dropped: the line break replaces them.
             out.push(start..from);
-            (start, used) = (end, 0);
+            start = end;
+            used = 0;
             continue;
         }
         if used > 0 && (w <= max || used * 2 > max) {
             out.push(trimmed(start..from));
-            (start, used) = (from, 0);
+            start = from;
+            used = 0;
         }
         if w <= max {
             used = w;
@@ -121,7 +123,8 @@ pub(crate) fn rows(line: &str, max: usize) -> Vec<Range<usize>> {
         for (grapheme, w) in graphemes(word) {
             if used + w > max && used > 0 {
                 out.push(start..at);
-                (start, used) = (at, 0);
+                start = at;
+                used = 0;
             }
             at += grapheme.len();
             used += w.min(max);

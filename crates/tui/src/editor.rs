@@ -13,7 +13,7 @@ const UNDO: usize = 200;
 const HISTORY: usize = 100;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Edit {
+pub(crate) enum Edit {
     Left,
     Right,
     /// To the start of this word or the one before.
@@ -66,7 +66,7 @@ pub(crate) fn escaped(text: &str) -> String {
 
 /// The input of one conversation.
 #[derive(Clone, Debug, Default)]
-pub struct Editor {
+pub(crate) struct Editor {
     text: String,
     /// Byte offset, always at a grapheme boundary.
     cursor: usize,
@@ -82,12 +82,12 @@ pub struct Editor {
 
 impl Editor {
     #[must_use]
-    pub fn text(&self) -> &str {
+    pub(crate) fn text(&self) -> &str {
         &self.text
     }
 
     #[must_use]
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.text.is_empty()
     }
 
@@ -121,7 +121,7 @@ impl Editor {
     }
 
     /// Replaces the text. Undo brings it back.
-    pub fn set(&mut self, text: &str) {
+    pub(crate) fn set(&mut self, text: &str) {
         self.remember(Change::Other);
         text.clone_into(&mut self.text);
         self.cursor = self.text.len();
@@ -140,7 +140,7 @@ impl Editor {
     }
 
     /// Takes the text out as it would have been typed, and adds it to the history.
-    pub fn take(&mut self) -> String {
+    pub(crate) fn take(&mut self) -> String {
         self.undo.clear();
         self.last = None;
         self.recalled = None;
@@ -154,7 +154,7 @@ impl Editor {
 
     /// Clears the text and adds it to the history, together with the draft that a history text
     /// replaced. Up brings both back.
-    pub fn clear(&mut self) {
+    pub(crate) fn clear(&mut self) {
         let draft = self.draft();
         let text = self.as_typed();
         if self.recalled.take().is_none_or(|(at, _)| self.history.get(at) != Some(&text)) {
@@ -175,13 +175,13 @@ impl Editor {
     }
 
     /// Removes texts from the history and from what undo brings back.
-    pub fn forget(&mut self, is_meant: impl Fn(&str) -> bool) {
+    pub(crate) fn forget(&mut self, is_meant: impl Fn(&str) -> bool) {
         if let Some((at, draft)) = self.recalled.take() {
             if self.history.get(at) == Some(&self.text) && is_meant(&self.text) {
                 self.set(&draft);
             } else {
-                let kept = self.history.iter().take(at).filter(|text| !is_meant(text));
-                self.recalled = Some((kept.count(), draft));
+                let remaining = self.history.iter().take(at).filter(|text| !is_meant(text));
+                self.recalled = Some((remaining.count(), draft));
             }
         }
         self.history.retain(|text| !is_meant(text));
@@ -190,7 +190,7 @@ impl Editor {
 
     /// Newest last.
     #[must_use]
-    pub fn history(&self) -> &[String] {
+    pub(crate) fn history(&self) -> &[String] {
         &self.history
     }
 
@@ -211,7 +211,7 @@ impl Editor {
         Self { text: draft.to_owned(), cursor: draft.len(), history, ..Self::default() }
     }
 
-    pub fn insert(&mut self, c: char) {
+    pub(crate) fn insert(&mut self, c: char) {
         // Undo removes a word together with the space before it.
         if c.is_whitespace() {
             self.last = None;
@@ -253,7 +253,7 @@ impl Editor {
     }
 
     /// Runs an editing command. `cut` is the text that was cut last, in any conversation.
-    pub fn edit(&mut self, edit: Edit, cut: &mut String) {
+    pub(crate) fn edit(&mut self, edit: Edit, cut: &mut String) {
         match edit {
             Edit::Left => self.go(self.left()),
             Edit::Right => self.go(self.right()),
@@ -325,7 +325,7 @@ impl Editor {
     /// The text as rows of at most `width` cells, and the row and column of the cursor. Rows break
     /// after spaces, and within words that are longer than a row.
     #[must_use]
-    pub fn rows(&self, width: usize) -> (Vec<String>, (usize, usize)) {
+    pub(crate) fn rows(&self, width: usize) -> (Vec<String>, (usize, usize)) {
         let (spans, at) = self.wrapped(width);
         let width = width.max(2);
         let row = |span: &Range<usize>| {
@@ -356,7 +356,8 @@ impl Editor {
             if grapheme == "\n" {
                 rows.push(start..offset);
                 start = offset + 1;
-                (used, word) = (0, (start, 0));
+                used = 0;
+                word = (start, 0);
                 continue;
             }
             let blank = matches!(grapheme, " " | "\t");
@@ -364,7 +365,8 @@ impl Editor {
             while used + w > width && !blank {
                 let (next, before) = if word.0 > start { word } else { (offset, used) };
                 rows.push(start..next);
-                (start, used) = (next, used.saturating_sub(before));
+                start = next;
+                used = used.saturating_sub(before);
             }
             used += w;
             if blank {
@@ -430,19 +432,19 @@ impl Editor {
 
     /// The first cursor position at or after a byte offset.
     fn ceil(&self, offset: usize) -> usize {
-        let mut place = GraphemeCursor::new(offset, self.text.len(), true);
-        match place.is_boundary(&self.text, 0) {
+        let mut cursor = GraphemeCursor::new(offset, self.text.len(), true);
+        match cursor.is_boundary(&self.text, 0) {
             Ok(true) => offset,
-            _ => place.next_boundary(&self.text, 0).ok().flatten().unwrap_or(self.text.len()),
+            _ => cursor.next_boundary(&self.text, 0).ok().flatten().unwrap_or(self.text.len()),
         }
     }
 
     /// The last cursor position at or before a byte offset.
     fn floor(&self, offset: usize) -> usize {
-        let mut place = GraphemeCursor::new(offset, self.text.len(), true);
-        match place.is_boundary(&self.text, 0) {
+        let mut cursor = GraphemeCursor::new(offset, self.text.len(), true);
+        match cursor.is_boundary(&self.text, 0) {
             Ok(true) => offset,
-            _ => place.prev_boundary(&self.text, 0).ok().flatten().unwrap_or(0),
+            _ => cursor.prev_boundary(&self.text, 0).ok().flatten().unwrap_or(0),
         }
     }
 

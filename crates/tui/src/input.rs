@@ -26,7 +26,7 @@ impl Input {
     ///
     /// # Errors
     /// The thread cannot be spawned.
-    pub fn open() -> io::Result<Self> {
+    pub(crate) fn open() -> io::Result<Self> {
         let (sender, events) = mpsc::channel(limits::UI_BATCH);
         let stop = CancellationToken::new();
         let runtime = Handle::current();
@@ -36,7 +36,7 @@ impl Input {
         Ok(Self { events, stop })
     }
 
-    pub async fn next(&mut self) -> Event {
+    pub(crate) async fn next(&mut self) -> Event {
         match self.events.recv().await {
             Some(event) => event,
             // The reader ends only when it is stopped.
@@ -45,12 +45,12 @@ impl Input {
     }
 
     /// An event that has already arrived.
-    pub fn try_next(&mut self) -> Option<Event> {
+    pub(crate) fn try_next(&mut self) -> Option<Event> {
         self.events.try_recv().ok()
     }
 
     /// Stops reading, so that later input goes to the next program.
-    pub async fn close(mut self) {
+    pub(crate) async fn close(mut self) {
         self.pause().await;
     }
 

@@ -5,7 +5,7 @@ use super::editor::Edit;
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Action {
+pub(crate) enum Action {
     Send,
     Edit(Edit),
     /// One row up, then the previous text of the history.
@@ -64,7 +64,7 @@ pub enum Action {
 }
 
 /// An action with its keys: one line of the help.
-pub struct Binding {
+pub(crate) struct Binding {
     pub action: Action,
     /// The keys, as [`chord`] reads them.
     pub keys: &'static [&'static str],
@@ -238,7 +238,7 @@ impl Keymap {
 
     /// The keys of an action, for the help.
     #[must_use]
-    pub fn keys(&self, binding: &Binding) -> String {
+    pub(crate) fn keys(&self, binding: &Binding) -> String {
         let is_own = |name: &str| {
             let chord = chord(name).map(|(code, modifiers)| fold(code, modifiers));
             self.own.iter().any(|own| Some(own.chord) == chord)
@@ -418,8 +418,8 @@ mod tests {
             ("shift+g", "send", "types a character"),
             ("f5", "swicher", "no action \"swicher\"; there are send, newline"),
         ] {
-            let told = keymap.set(key, action).unwrap_err();
-            assert!(told.contains(why), "{key}: {told}");
+            let error = keymap.set(key, action).unwrap_err();
+            assert!(error.contains(why), "{key}: {error}");
         }
     }
 

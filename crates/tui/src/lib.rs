@@ -1,14 +1,17 @@
-//! The chat screen and the dashboard. Each has a model, an update function without I/O, and a view
-//! that only draws. This module holds what both share.
+//! The terminal interface of rustchat: the chat screen and the dashboard. Each has a model, an
+//! update function without I/O, and a view that only draws.
+//!
+//! Start at [`chat::run`] or [`dash::run`]. The other modules are what both share: the terminal,
+//! keys, themes, the line editor, and the width of text.
 
-pub(crate) mod backend;
-pub(crate) mod background;
-pub(crate) mod cells;
+mod backend;
+mod background;
+mod cells;
 pub mod chat;
 pub mod dash;
-pub(crate) mod editor;
-pub(crate) mod input;
+mod editor;
+mod input;
 pub mod keymap;
-pub(crate) mod paint;
-pub(crate) mod terminal;
+mod paint;
+mod terminal;
 pub mod theme;

@@ -20,8 +20,8 @@ pub(crate) fn put(
     if x < area.left() || x >= area.right() || y < area.top() || y >= area.bottom() {
         return x;
     }
-    let room = usize::from(area.right() - x);
-    buf.set_stringn(x, y, printable(text), room, style).0
+    let available = usize::from(area.right() - x);
+    buf.set_stringn(x, y, printable(text), available, style).0
 }
 
 /// Draws text aligned to the right edge of `area`. Returns its first column.
@@ -33,13 +33,7 @@ pub(crate) fn put_right(buf: &mut Buffer, area: Rect, y: u16, text: &str, style:
 }
 
 /// Draws a horizontal line across `area`, with text in its middle: `── text ──`.
-pub(crate) fn rule(
-    buf: &mut Buffer,
-    area: Rect,
-    y: u16,
-    text: &str,
-    (line, label): (Style, Style),
-) {
+pub(crate) fn rule(buf: &mut Buffer, area: Rect, y: u16, text: &str, line: Style, label: Style) {
     put(buf, area, (area.x, y), &"─".repeat(usize::from(area.width)), line);
     if text.is_empty() {
         return;

@@ -65,7 +65,7 @@ impl Screen {
     ///
     /// # Errors
     /// The terminal cannot be set up. It is restored in that case.
-    pub fn open() -> io::Result<Self> {
+    pub(crate) fn open() -> io::Result<Self> {
         HOOK.call_once(|| {
             let before = std::panic::take_hook();
             std::panic::set_hook(Box::new(move |panic| {
@@ -122,13 +122,13 @@ impl Screen {
     }
 
     /// Makes the next frame redraw every cell.
-    pub const fn clear(&mut self) {
+    pub(crate) const fn clear(&mut self) {
         self.stale = true;
     }
 
     /// Writes a sequence that leaves the screen as it is, unless another program has the terminal.
     /// Errors are ignored: the next frame reports a terminal that is gone.
-    pub fn write(&self, sequence: &str) {
+    pub(crate) fn write(&self, sequence: &str) {
         if !self.lent {
             drop(execute!(io::stdout(), Print(sequence)));
         }
@@ -162,7 +162,7 @@ impl Screen {
 
     /// Columns and rows; 0 if unknown.
     #[must_use]
-    pub fn size(&self) -> (u16, u16) {
+    pub(crate) fn size(&self) -> (u16, u16) {
         self.terminal.size().map_or((0, 0), |size| (size.width, size.height))
     }
 
@@ -303,13 +303,13 @@ impl Continued {
     ///
     /// # Errors
     /// The signal handler cannot be installed.
-    pub fn listen() -> io::Result<Self> {
+    pub(crate) fn listen() -> io::Result<Self> {
         let kind = SignalKind::from_raw(ProcessSignal::CONT.as_raw());
         Ok(Self { signal: signal(kind)? })
     }
 
     /// Waits for the signal.
-    pub async fn signal(&mut self) {
+    pub(crate) async fn signal(&mut self) {
         if self.signal.recv().await.is_none() {
             std::future::pending().await
         }
@@ -326,7 +326,7 @@ impl ExitSignals {
     ///
     /// # Errors
     /// The signal handlers cannot be installed.
-    pub fn listen() -> io::Result<Self> {
+    pub(crate) fn listen() -> io::Result<Self> {
         let on = |kind| signal(kind);
         Ok(Self {
             signals: [
@@ -338,7 +338,7 @@ impl ExitSignals {
     }
 
     /// Waits for one of the signals.
-    pub async fn signal(&mut self) {
+    pub(crate) async fn signal(&mut self) {
         self.signal_while(false).await;
     }
 
@@ -376,7 +376,7 @@ mod tests {
         let pair = native_pty_system().openpty(size).unwrap();
         let mut command = CommandBuilder::new(std::env::current_exe().unwrap());
         command.args(["--exact", "--nocapture"]);
-        command.arg("ui::terminal::tests::a_panic_restores_the_terminal_before_printing");
+        command.arg("terminal::tests::a_panic_restores_the_terminal_before_printing");
         command.env(PANICS, "1");
         let mut child = pair.slave.spawn_command(command).unwrap();
         drop(pair.slave);

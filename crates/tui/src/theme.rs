@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 /// What a piece of text is, which decides its style.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Role {
+pub(crate) enum Role {
     /// Ordinary text.
     Text,
     /// Less important text, such as times and hints.
@@ -110,7 +110,8 @@ impl Theme {
         };
         let mut theme = Self::parse(text)?;
         if !is_utf8(env) {
-            (theme.ascii, theme.letters) = (true, true);
+            theme.ascii = true;
+            theme.letters = true;
         }
         Ok(theme)
     }
@@ -138,7 +139,7 @@ impl Theme {
     ///
     /// # Errors
     /// Says which key is missing, unknown or wrong.
-    pub fn parse(text: &str) -> anyhow::Result<Self> {
+    pub(crate) fn parse(text: &str) -> anyhow::Result<Self> {
         let mut file: File = toml::from_str(text)?;
         let mut styles = [Style::default(); Role::ALL.len()];
         for (slot, (_, key)) in styles.iter_mut().zip(Role::ALL) {

@@ -1,8 +1,7 @@
 //! Certificates for devices, which their own cluster issues for other clusters.
 
-use super::message::PublicKey;
 use bytes::Bytes;
-use rustchat_chat::ids::{ClusterId, DeviceId, UserId};
+use rustchat_chat::ids::{ClusterId, DeviceId, NodeId, UserId};
 
 /// Feature bit in a welcome: the server issues certificates.
 pub const CERTIFIES: u64 = 1;
@@ -12,6 +11,9 @@ pub const SUCCEEDS: u64 = 1 << 1;
 /// Feature bit in a welcome: the cluster is a copy of the one that was backed up. Clients stay with
 /// the original.
 pub const COPIES: u64 = 1 << 2;
+
+/// An Ed25519 public key.
+pub type PublicKey = [u8; 32];
 
 /// Certifies a device and its owner for other clusters.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -29,4 +31,11 @@ pub struct DeviceCertificate {
     pub seat: u32,
     /// That server's signature, see [`super::proof::certificate`].
     pub signature: Bytes,
+}
+
+impl DeviceCertificate {
+    #[must_use]
+    pub const fn node_id(&self) -> NodeId {
+        NodeId(self.seat)
+    }
 }

@@ -60,7 +60,7 @@ impl Decoder {
 
     /// Announced length of the incomplete payload, in bytes.
     #[must_use]
-    pub fn promised(&self) -> Option<usize> {
+    pub fn announced_length(&self) -> Option<usize> {
         self.buffer.first_chunk::<HEADER>().map(|prefix| u32::from_be_bytes(*prefix) as usize)
     }
 

@@ -25,13 +25,13 @@ mod field {
 
 /// What to look for in the history. Only texts match, also those of edits.
 #[derive(Clone, Debug, Default)]
-pub struct Probe {
+pub struct HistoryFilter {
     pattern: Pattern,
     /// If set, only this sender's messages match. Also holds the ID as it is encoded in a run.
     sender: Option<(UserId, Bytes)>,
 }
 
-impl Probe {
+impl HistoryFilter {
     /// Looks for texts that contain all words, of this sender or of everybody.
     #[must_use]
     pub fn new(pattern: Pattern, sender: Option<UserId>) -> Self {
@@ -49,20 +49,20 @@ impl Probe {
         self.sender.as_ref().map(|(user, _)| *user)
     }
 
-    /// The messages of an encoded `Runs` that match, each as a run of its own, in order. `space` is
-    /// a scratch buffer; reuse it for the next value.
-    pub fn find(&self, value: &[u8], space: &mut String) -> Result<Vec<Run>, WireError> {
+    /// The messages of an encoded `Runs` that match, each as a run of its own, in order. Reuse
+    /// `scratch` for the next value.
+    pub fn find(&self, value: &[u8], scratch: &mut String) -> Result<Vec<Run>, WireError> {
         // An unreadable value is decoded anyway, so that the decoder reports the error.
-        if self.may_match(value, space) == Some(false) {
+        if self.may_match(value, scratch) == Some(false) {
             return Ok(Vec::new());
         }
         let (runs, _) = stored::decode_runs(Bytes::copy_from_slice(value))?;
-        Ok(runs.into_iter().flat_map(|run| self.matches(run, space)).collect())
+        Ok(runs.into_iter().flat_map(|run| self.matches(run, scratch)).collect())
     }
 
     /// The messages of a run that match, each as a run of its own.
     #[must_use]
-    pub fn matches(&self, mut run: Run, space: &mut String) -> Vec<Run> {
+    pub fn matches(&self, mut run: Run, scratch: &mut String) -> Vec<Run> {
         if self.sender().is_some_and(|sender| sender != run.sender) {
             return Vec::new();
         }
@@ -70,7 +70,7 @@ impl Probe {
         let found = (0..)
             .zip(&bodies)
             .filter(|(_, body)| is_text(body.kind.into(), body.refers_to.is_some()))
-            .filter(|(_, body)| self.pattern.matches(&body.data, space));
+            .filter(|(_, body)| self.pattern.matches(&body.data, scratch));
         let alone = found.map(|(offset, body)| Run {
             first_seq: run.first_seq + offset,
             first_number: run.first_number + offset,
@@ -82,10 +82,10 @@ impl Probe {
     }
 
     /// Whether a message in an encoded `Runs` matches; `None` if that is unreadable.
-    fn may_match(&self, mut runs: &[u8], space: &mut String) -> Option<bool> {
+    fn may_match(&self, mut runs: &[u8], scratch: &mut String) -> Option<bool> {
         while runs.has_remaining() {
             if let (field::RUNS, Value::Bytes(run)) = next(&mut runs)?
-                && self.run_may_match(run, space)?
+                && self.run_may_match(run, scratch)?
             {
                 return Some(true);
             }
@@ -93,7 +93,7 @@ impl Probe {
         Some(false)
     }
 
-    fn run_may_match(&self, mut run: &[u8], space: &mut String) -> Option<bool> {
+    fn run_may_match(&self, mut run: &[u8], scratch: &mut String) -> Option<bool> {
         while run.has_remaining() {
             match next(&mut run)? {
                 // The sender comes before the bodies.
@@ -102,7 +102,7 @@ impl Probe {
                 {
                     return Some(false);
                 }
-                (field::BODIES, Value::Bytes(body)) if self.body_matches(body, space)? => {
+                (field::BODIES, Value::Bytes(body)) if self.body_matches(body, scratch)? => {
                     return Some(true);
                 }
                 _ => {}
@@ -111,7 +111,7 @@ impl Probe {
         Some(false)
     }
 
-    fn body_matches(&self, mut body: &[u8], space: &mut String) -> Option<bool> {
+    fn body_matches(&self, mut body: &[u8], scratch: &mut String) -> Option<bool> {
         let mut kind = 0;
         let mut refers = false;
         let mut data: &[u8] = &[];
@@ -123,7 +123,7 @@ impl Probe {
                 _ => {}
             }
         }
-        Some(is_text(kind, refers) && self.pattern.matches(data, space))
+        Some(is_text(kind, refers) && self.pattern.matches(data, scratch))
     }
 }
 
@@ -138,7 +138,7 @@ pub fn may_have_subjects(runs: &[u8]) -> bool {
 fn has_kind(mut message: &[u8], path: &[u32], is_kind: &impl Fn(u64) -> bool) -> Option<bool> {
     while message.has_remaining() {
         let is_found = match (next(&mut message)?, path.split_first()) {
-            ((number, Value::Bytes(inner)), Some((wanted, rest))) if number == *wanted => {
+            ((number, Value::Bytes(inner)), Some((field, rest))) if number == *field => {
                 has_kind(inner, rest, is_kind)?
             }
             ((field::KIND, Value::Number(kind)), None) => is_kind(kind),
@@ -189,50 +189,51 @@ mod tests {
     use crate::random;
     use crate::stored::encode_runs;
     use rand::Rng;
+    use rustchat_chat::ids::{LogIndex, Seq};
     use rustchat_chat::scripts::seeds;
 
     const WORDS: [&str; 6] = ["disk", "Disk full", "the RÉSUMÉ", "resume", "日本", ""];
 
     #[test]
-    fn probing_finds_the_same_as_full_decoding() {
-        let mut space = String::new();
+    fn filtering_finds_the_same_as_full_decoding() {
+        let mut scratch = String::new();
         let mut found = 0;
         seeds(2_000, |rng| {
             let conversation = random::conversation(rng);
-            let first_seq = random::number(rng);
+            let first_seq = random::seq(rng);
             let mut runs = random::runs(rng, conversation, first_seq);
             for body in runs.iter_mut().flat_map(|run| &mut run.bodies) {
                 body.kind = rng.random_range(0..4);
                 body.data = Bytes::from_static(WORDS[rng.random_range(0..WORDS.len())].as_bytes());
             }
-            let value = encode_runs(&runs, 7);
+            let value = encode_runs(&runs, LogIndex(7));
             let has_edit = runs.iter().flat_map(|run| &run.bodies).any(|b| b.kind == KIND_EDIT);
             assert_eq!(may_have_subjects(&value), has_edit);
             let sender = rng.random_bool(0.5).then(|| runs[rng.random_range(0..runs.len())].sender);
             let words = [WORDS[rng.random_range(0..WORDS.len() - 1)].to_owned()];
             let words = if rng.random_bool(0.8) { &words[..] } else { &[] };
-            let probe = Probe::new(Pattern::new(words).unwrap(), sender);
+            let filter = HistoryFilter::new(Pattern::new(words).unwrap(), sender);
             let expected: Vec<Run> =
-                runs.into_iter().flat_map(|run| probe.matches(run, &mut space)).collect();
+                runs.into_iter().flat_map(|run| filter.matches(run, &mut scratch)).collect();
             let any = Some(!expected.is_empty());
-            assert_eq!(probe.may_match(&value, &mut space), any, "{words:?} of {sender:?}");
+            assert_eq!(filter.may_match(&value, &mut scratch), any, "{words:?} of {sender:?}");
             found += expected.len();
-            assert_eq!(probe.find(&value, &mut space), Ok(expected));
+            assert_eq!(filter.find(&value, &mut scratch), Ok(expected));
         });
         assert!(found > 100 || std::env::var_os("RUSTCHAT_SEED").is_some(), "{found}");
     }
 
     #[test]
-    fn each_match_keeps_its_place_and_damage_is_an_error() {
-        let mut space = String::new();
+    fn each_match_keeps_its_seq_and_damage_is_an_error() {
+        let mut scratch = String::new();
         seeds(200, |rng| {
             let conversation = random::conversation(rng);
-            let mut runs = random::runs(rng, conversation, 5);
+            let mut runs = random::runs(rng, conversation, Seq(5));
             for (at, body) in runs.iter_mut().flat_map(|run| &mut run.bodies).enumerate() {
                 *body = Body::text(format!("message {at}"));
             }
-            let value = encode_runs(&runs, 7);
-            let all = Probe::default().find(&value, &mut space).unwrap();
+            let value = encode_runs(&runs, LogIndex(7));
+            let all = HistoryFilter::default().find(&value, &mut scratch).unwrap();
             for (at, run) in all.iter().enumerate() {
                 assert_eq!(run.bodies[0], Body::text(format!("message {at}")));
                 assert_eq!(run.first_seq, 5 + at as u64);
@@ -240,6 +241,6 @@ mod tests {
             let ids = runs.iter().flat_map(|run| (0..run.count()).map(|k| run.id(k)));
             assert!(ids.eq(all.iter().map(|run| run.id(0))));
         });
-        assert!(Probe::default().find(&[0x0a, 0x7f], &mut space).is_err());
+        assert!(HistoryFilter::default().find(&[0x0a, 0x7f], &mut scratch).is_err());
     }
 }

@@ -1,12 +1,14 @@
-//! Encodes and decodes everything that is sent or stored. Only this module uses the protobuf types
-//! and TCP frames; the rest of the program uses the types defined here.
+//! Encodes and decodes everything that rustchat sends or stores, without I/O. Only this crate uses
+//! the protobuf types; the others use the types defined here.
 //!
-//! `client`, `discovery`, `link`, `log`, `peer` and `types` each have the codec and the conversions
-//! for the file of that name in `proto/`.
+//! Start at [`message`], which has the messages between clients and servers, and at [`stored`] for
+//! the rows of a store. [`client`], [`discovery`], [`link`], [`log`] and [`peer`] each have the
+//! codec for the file of that name in `proto/`.
 
 pub mod certificate;
 pub mod client;
 pub mod code;
+pub mod discovery;
 pub mod framing;
 pub mod history_filter;
 pub mod invitation;
@@ -14,6 +16,7 @@ pub mod link;
 pub mod log;
 pub mod message;
 pub mod peer;
+pub mod placement;
 pub mod presence;
 pub mod proof;
 pub mod raft;
@@ -24,11 +27,13 @@ pub mod status;
 pub mod status_details;
 pub mod stored;
 
-pub mod convert;
+mod address;
+mod convert;
+mod error;
 #[cfg(test)]
 mod fuzz;
 mod irc_access;
-pub mod pb;
+mod pb;
 #[cfg(any(test, feature = "testing"))]
 pub mod random;
 #[cfg(test)]
@@ -36,10 +41,7 @@ mod tests;
 mod types;
 mod value_limits;
 
-/// The protobuf descriptors of all files in `proto/`, as an encoded `FileDescriptorSet`, for
-/// programs in other languages.
-#[cfg(test)]
-const DESCRIPTORS: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/rustchat.fds"));
+pub use error::WireError;
 
 /// Version of the protocols for clients and discovery.
 pub const VERSION: u32 = 1;
@@ -47,20 +49,3 @@ pub const VERSION: u32 = 1;
 /// Version of the protocol between servers, including the commands in the log. Servers with
 /// different versions refuse each other, because an unknown command would stop a server.
 pub const PEER_VERSION: u32 = 3;
-
-/// Why bytes could not be decoded.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum WireError {
-    /// The length prefix exceeds the current limit of the connection.
-    #[error("a frame of {length} bytes, where at most {limit} are allowed")]
-    TooLong { length: usize, limit: usize },
-    /// The bytes are not valid protobuf of the expected type.
-    #[error("a frame that cannot be read: {0}")]
-    Malformed(String),
-    /// A field has an invalid value.
-    #[error("a frame with a bad {0}")]
-    Field(&'static str),
-    /// A kind of message or command that this build does not know.
-    #[error("an unknown {0}")]
-    Unknown(&'static str),
-}

@@ -3,12 +3,15 @@
 
 use bytes::Bytes;
 use rustchat_chat::command::{RoomAction, Target};
-use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, Group, MessageId, Position, UserId};
+use rustchat_chat::ids::{
+    ClusterId, ConversationId, DeviceId, Group, LogIndex, MessageId, NodeId, Position, Seq, UserId,
+};
 use rustchat_chat::message::{Body, Run};
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::write::{Kind, Notify, RoomRole};
 
-pub use super::certificate::{CERTIFIES, COPIES, DeviceCertificate, SUCCEEDS};
+pub use super::address::{ServerAddress, host_port};
+pub use super::certificate::{CERTIFIES, COPIES, DeviceCertificate, PublicKey, SUCCEEDS};
 pub use super::irc_access::{IrcAccess, NewToken};
 pub use super::presence::PresenceNews;
 pub use super::status::Status;
@@ -316,8 +319,6 @@ pub struct Hello {
     pub events_after: Option<u64>,
 }
 
-/// An Ed25519 public key.
-pub type PublicKey = [u8; 32];
 /// Random bytes that a server wants signed; different on each connection.
 pub type Challenge = [u8; 32];
 
@@ -371,33 +372,6 @@ pub struct DeviceInfo {
     pub own: bool,
 }
 
-/// The addresses of a server.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct ServerAddress {
-    /// Its node ID in `nodes.conf`.
-    pub seat: u32,
-    /// Host name or address.
-    pub host: String,
-    /// TCP port for clients.
-    pub client: u16,
-    /// TCP port for the other servers; 0 if not disclosed.
-    pub peer: u16,
-}
-
-impl ServerAddress {
-    /// The address for clients, as `host:port`.
-    #[must_use]
-    pub fn for_clients(&self) -> String {
-        place(&self.host, self.client)
-    }
-}
-
-/// Joins a host and a port as people write them: `host:port`, `[fd00::1]:port`.
-#[must_use]
-pub fn place(host: &str, port: u16) -> String {
-    if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") }
-}
-
 /// How much of a cluster's logs a client has seen.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Cursor {
@@ -435,6 +409,13 @@ pub struct Welcome {
     pub challenge: Challenge,
 }
 
+impl Welcome {
+    #[must_use]
+    pub const fn node_id(&self) -> NodeId {
+        NodeId(self.seat)
+    }
+}
+
 /// Who leads, and how many voters are up.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ClusterState {
@@ -444,6 +425,13 @@ pub struct ClusterState {
     /// Voters that the server can reach, itself included.
     pub live: u32,
     pub voters: u32,
+}
+
+impl ClusterState {
+    #[must_use]
+    pub fn leader_id(&self) -> Option<NodeId> {
+        self.leader.map(NodeId)
+    }
 }
 
 /// Answer to [`Purpose::Where`].
@@ -505,6 +493,13 @@ pub struct Ack {
     pub index: u64,
 }
 
+impl Ack {
+    #[must_use]
+    pub const fn log_index(&self) -> LogIndex {
+        LogIndex(self.index)
+    }
+}
+
 /// A member's markers in a conversation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct MarkEntry {
@@ -517,6 +512,18 @@ pub struct MarkEntry {
     pub read: u64,
 }
 
+impl MarkEntry {
+    #[must_use]
+    pub const fn delivered_seq(&self) -> Seq {
+        Seq(self.delivered)
+    }
+
+    #[must_use]
+    pub const fn read_seq(&self) -> Seq {
+        Seq(self.read)
+    }
+}
+
 /// Requests history; both seqs are included.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Fetch {
@@ -526,6 +533,18 @@ pub struct Fetch {
     pub to: u64,
     /// True for a quorum read, false for a local read.
     pub current: bool,
+}
+
+impl Fetch {
+    #[must_use]
+    pub const fn first_seq(&self) -> Seq {
+        Seq(self.from)
+    }
+
+    #[must_use]
+    pub const fn last_seq(&self) -> Seq {
+        Seq(self.to)
+    }
 }
 
 /// What to look for. Empty texts and zeros set no condition.
@@ -571,6 +590,18 @@ pub struct Member {
     pub role: RoomRole,
 }
 
+impl Member {
+    #[must_use]
+    pub const fn delivered_seq(&self) -> Seq {
+        Seq(self.delivered)
+    }
+
+    #[must_use]
+    pub const fn read_seq(&self) -> Seq {
+        Seq(self.read)
+    }
+}
+
 /// A conversation as a member sees it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ConversationInfo {
@@ -586,6 +617,13 @@ pub struct ConversationInfo {
     pub last_at_ms: u64,
     /// Rooms only.
     pub room: Option<RoomInfo>,
+}
+
+impl ConversationInfo {
+    #[must_use]
+    pub const fn newest_seq(&self) -> Seq {
+        Seq(self.last_seq)
+    }
 }
 
 /// A room as one user sees it.

@@ -106,11 +106,11 @@ mod tests {
         let users = (1..=5).map(|n| (user(n), n % 2 == 0)).collect();
         let rooms = [(ConversationId(1), 3)].into();
         let writing = [(ConversationId(1), user(1))];
-        let mut news = PresenceNews { users, rooms, writing: writing.into() };
-        let first = news.take(3);
+        let mut update = PresenceNews { users, rooms, writing: writing.into() };
+        let first = update.take(3);
         assert_eq!((first.users.len(), first.rooms.len(), first.writing.len()), (3, 1, 1));
-        assert_eq!(news.users.keys().copied().collect::<Vec<_>>(), [user(4), user(5)]);
-        assert_eq!(news.take(3).users.len(), 2);
-        assert!(news.is_empty());
+        assert_eq!(update.users.keys().copied().collect::<Vec<_>>(), [user(4), user(5)]);
+        assert_eq!(update.take(3).users.len(), 2);
+        assert!(update.is_empty());
     }
 }

@@ -2,7 +2,7 @@
 //! token is not enough. Its cluster certifies the key for other clusters.
 
 use super::message::{Challenge, DeviceCertificate};
-use rustchat_chat::ids::{ClusterId, DeviceId};
+use rustchat_chat::ids::{ClusterId, DeviceId, NodeId};
 
 /// No other text that is signed with a device's key starts with this.
 const LOGIN: &[u8] = b"rustchat device login 1";
@@ -27,12 +27,19 @@ pub fn visit(cluster: ClusterId, challenge: &Challenge, home: ClusterId) -> Vec<
 
 /// The bytes that a server signs to certify a device.
 #[must_use]
-pub fn certificate(said: &DeviceCertificate) -> Vec<u8> {
-    let user = said.user.cluster.0;
-    let number = said.user.number.to_be_bytes();
-    let until = said.until_ms.to_be_bytes();
-    let parts: [&[u8]; 7] =
-        [CERTIFICATE, &said.cluster.0, &user, &number, &said.device.0, &said.key, &until];
+pub fn certificate(certificate: &DeviceCertificate) -> Vec<u8> {
+    let user = certificate.user.cluster.0;
+    let number = certificate.user.number.to_be_bytes();
+    let until = certificate.until_ms.to_be_bytes();
+    let parts: [&[u8]; 7] = [
+        CERTIFICATE,
+        &certificate.cluster.0,
+        &user,
+        &number,
+        &certificate.device.0,
+        &certificate.key,
+        &until,
+    ];
     parts.concat()
 }
 
@@ -42,6 +49,6 @@ const SERVER_LOGIN: &[u8] = b"rustchat server login 1";
 /// The bytes that a server signs to log in at the server `to` of its cluster, which sent this
 /// challenge.
 #[must_use]
-pub fn server_login(cluster: ClusterId, to: u32, challenge: &Challenge) -> Vec<u8> {
-    [SERVER_LOGIN, &cluster.0, &to.to_be_bytes(), challenge].concat()
+pub fn server_login(cluster: ClusterId, to: NodeId, challenge: &Challenge) -> Vec<u8> {
+    [SERVER_LOGIN, &cluster.0, &to.0.to_be_bytes(), challenge].concat()
 }

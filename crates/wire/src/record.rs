@@ -2,13 +2,14 @@
 //! checkpoint.
 
 use bytes::Bytes;
+use rustchat_chat::ids::LogIndex;
 
 /// Identifies a log entry. Each term has only one leader, so term and index are enough.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct LogId {
     pub term: u64,
     /// From 0: openraft's first entry, the membership, has index 0.
-    pub index: u64,
+    pub index: LogIndex,
 }
 
 /// A log entry as stored.

@@ -1,7 +1,8 @@
 //! The placement of the history in a server's status, and the counts that follow from it.
 
 use super::convert::{all, each, slots};
-use super::status::Status;
+use rustchat_chat::ids::NodeId;
+
 use super::{WireError, pb};
 use bytes::Bytes;
 use rustchat_chat::shards::{Slot, Slots};
@@ -51,6 +52,13 @@ pub struct HolderView {
     pub surplus_bytes: u64,
 }
 
+impl HolderView {
+    #[must_use]
+    pub const fn node_id(&self) -> NodeId {
+        NodeId(self.node_id)
+    }
+}
+
 impl ShardStatus {
     #[must_use]
     pub const fn is_sharded(&self) -> bool {
@@ -76,7 +84,8 @@ impl ShardStatus {
     /// The number of copies of each slot on servers that are up; nothing unless sharded.
     fn live_copies(&self) -> impl Iterator<Item = (Slot, u32)> {
         let count = |slot| self.live().map(|server| u32::from(server.held.contains(slot))).sum();
-        Slots::ALL.iter().filter(|_| self.is_sharded()).map(move |slot| (slot, count(slot)))
+        let slots = if self.is_sharded() { Slots::ALL } else { Slots::NONE };
+        slots.iter().map(move |slot| (slot, count(slot)))
     }
 
     /// Copies of slots that are needed, and on no server that is up.
@@ -128,52 +137,9 @@ impl ShardStatus {
     /// The part of the planned copies that is in place, from 0 to 1.
     #[must_use]
     pub fn progress(&self) -> f64 {
-        let wanted: u32 = self.servers.iter().map(|server| server.wanted.len()).sum();
-        1.0 - f64::from(self.slots_to_copy()) / f64::from(wanted.max(1))
+        let planned: u32 = self.servers.iter().map(|server| server.wanted.len()).sum();
+        1.0 - f64::from(self.slots_to_copy()) / f64::from(planned.max(1))
     }
-}
-
-/// Whether the history is placed as the members and their settings require, judging by the statuses
-/// of all servers that are up.
-#[must_use]
-pub fn is_settled(statuses: &[&Status]) -> bool {
-    let all = || statuses.iter().filter_map(|status| Some((*status, status.shards.as_ref()?)));
-    let Some(copies) = all().map(|(_, shards)| shards.copies).max() else {
-        return !statuses.is_empty();
-    };
-    let version = all().map(|(_, shards)| shards.version).max();
-    all().all(|(status, shards)| {
-        let is_placed = if shards.is_sharded() {
-            let own = shards.up().find(|server| server.raft_id == status.raft_id);
-            // A server that is down may ask for more copies.
-            let is_any_down = shards.up().count() < shards.servers.len();
-            own.is_some_and(|own| own.capacity == shards.capacity)
-                && (shards.planned_copies == copies
-                    || shards.planned_copies > copies && is_any_down)
-                && is_plan_done(status, shards)
-        } else {
-            status.members.iter().any(|member| member.raft_id == status.raft_id)
-                && status.live == status.voters
-                && statuses.len().max(status.voters as usize) <= copies as usize
-                && shards.capacity > 0
-        };
-        let is_any_joining = status.members.iter().any(|member| !member.voter && !member.held);
-        is_placed && !is_any_joining && Some(shards.version) == version
-    })
-}
-
-/// Whether the plan is for the present members, and carried out.
-fn is_plan_done(status: &Status, shards: &ShardStatus) -> bool {
-    let is_planned = |raft_id| shards.servers.iter().any(|server| server.raft_id == raft_id);
-    let stays = |server: &HolderView| {
-        status.members.iter().any(|member| member.raft_id == server.raft_id)
-            && !server.is_leaving
-            && !(server.is_up && server.is_away)
-    };
-    status.members.iter().all(|member| !member.voter || is_planned(member.raft_id))
-        && shards.servers.iter().all(stays)
-        && !shards.is_moving()
-        && shards.missing_copies() == 0
 }
 
 impl From<&ShardStatus> for pb::ShardStatus {
@@ -250,7 +216,7 @@ impl TryFrom<pb::HolderView> for HolderView {
     }
 }
 
-#[cfg(test)]
+#[cfg(any(test, feature = "testing"))]
 impl ShardStatus {
     /// A settled example: servers from 1 on, all up, each holding the listed quarters of the slots,
     /// such as `"01"`. A slot has 1 MiB.

@@ -1,9 +1,9 @@
 //! A server's report about itself: its state, its view of the other servers, and its elections.
 
+use super::address::ServerAddress;
 use super::code::{Cause, Code, EventKind, LinkConnection, LinkTrust, Role};
-use super::message::ServerAddress;
 use bytes::Bytes;
-use rustchat_chat::ids::ClusterId;
+use rustchat_chat::ids::{ClusterId, LogIndex, NodeId};
 
 /// A server's report about itself. `None` means unknown.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -97,6 +97,33 @@ pub struct Status {
     pub shards: Option<super::shard_status::ShardStatus>,
 }
 
+impl Status {
+    #[must_use]
+    pub const fn node_id(&self) -> NodeId {
+        NodeId(self.seat)
+    }
+
+    #[must_use]
+    pub fn leader_id(&self) -> Option<NodeId> {
+        self.leader.map(NodeId)
+    }
+
+    #[must_use]
+    pub const fn last_log_index(&self) -> LogIndex {
+        LogIndex(self.last_index)
+    }
+
+    #[must_use]
+    pub const fn commit_index(&self) -> LogIndex {
+        LogIndex(self.commit)
+    }
+
+    #[must_use]
+    pub const fn applied_index(&self) -> LogIndex {
+        LogIndex(self.applied)
+    }
+}
+
 /// Another cluster as one server sees it. Most of this is in the log, but only the leader has a
 /// connection.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -151,6 +178,13 @@ pub struct PeerView {
     pub refusal: String,
 }
 
+impl PeerView {
+    #[must_use]
+    pub const fn node_id(&self) -> NodeId {
+        NodeId(self.seat)
+    }
+}
+
 /// A member of the cluster, as recorded in the log.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct MemberView {
@@ -191,6 +225,13 @@ pub struct LastLeader {
     /// When it was lost, in milliseconds of UNIX time.
     pub lost_at_ms: u64,
     pub cause: Code<Cause>,
+}
+
+impl LastLeader {
+    #[must_use]
+    pub const fn node_id(&self) -> NodeId {
+        NodeId(self.seat)
+    }
 }
 
 /// A server's load and resource use.
@@ -243,4 +284,16 @@ pub struct Event {
     pub text: String,
     /// For [`EventKind::NewLeader`]: it is the same leader as before, heard again.
     pub same_leader: bool,
+}
+
+impl Event {
+    #[must_use]
+    pub const fn node_id(&self) -> NodeId {
+        NodeId(self.seat)
+    }
+
+    #[must_use]
+    pub fn peer_id(&self) -> Option<NodeId> {
+        self.peer.map(NodeId)
+    }
 }

@@ -1,4 +1,4 @@
-//! The part of a server's report about itself that [`Status`](super::statement::Status) cannot
+//! The part of a server's report about itself that [`Status`](super::status::Status) cannot
 //! hold, because the client library has frozen that type.
 
 use super::convert::{all, bytes, cluster, each};
@@ -13,7 +13,7 @@ pub struct StatusDetails {
     pub old_data: Vec<String>,
 }
 
-/// Adds to the [`LinkView`](super::statement::LinkView) of a cluster. The fields are those of
+/// Adds to the [`LinkView`](super::status::LinkView) of a cluster. The fields are those of
 /// [`Link`](rustchat_chat::link::Link).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LinkDetails {

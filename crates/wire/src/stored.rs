@@ -3,7 +3,7 @@
 use super::record::{Checkpoint, LogId, Row, Table};
 use super::{WireError, convert, pb};
 use bytes::{BufMut, Bytes, BytesMut};
-use rustchat_chat::ids::{ConversationId, DeviceId, Group, MessageId, UserId};
+use rustchat_chat::ids::{ConversationId, DeviceId, Group, LogIndex, MessageId, Seq, UserId};
 use rustchat_chat::link::{ChainHash, Export, LinkNumber};
 use rustchat_chat::message::Run;
 use rustchat_chat::write::{self, SentIndex, Write};
@@ -14,7 +14,7 @@ const META_KEY: &[u8] = &[0];
 /// The rows for one write of the entry at `log_index`. Messages and exports have a second row, by
 /// which the entry finds them.
 #[must_use]
-pub fn rows(log_index: u64, write: &Write) -> Vec<Row> {
+pub fn rows(log_index: LogIndex, write: &Write) -> Vec<Row> {
     let row = |table, key, value| vec![Row { table, key, value }];
     match write {
         Write::Meta(m) => row(Table::Meta, META_KEY.into(), value::<_, pb::MetaRow>(m)),
@@ -135,16 +135,16 @@ where
     convert::read::<M>(value)?.try_into()
 }
 
-fn history_rows(index: u64, conversation: ConversationId, runs: &[Run]) -> Vec<Row> {
-    let first_seq = runs.first().map_or(0, |run| run.first_seq);
+fn history_rows(index: LogIndex, conversation: ConversationId, runs: &[Run]) -> Vec<Row> {
+    let first_seq = runs.first().map_or(Seq::ZERO, Run::first);
     let key = history_key(conversation, first_seq);
     vec![
         Row { table: Table::History, key, value: encode_runs(runs, index) },
-        history_index_row(index, conversation, first_seq),
+        history_index_row(index, conversation, first_seq.0),
     ]
 }
 
-fn history_index_row(index: u64, conversation: ConversationId, first: u64) -> Row {
+fn history_index_row(index: LogIndex, conversation: ConversationId, first: u64) -> Row {
     Row {
         table: Table::HistoryIndex,
         key: history_index_key(index, conversation),
@@ -152,21 +152,21 @@ fn history_index_row(index: u64, conversation: ConversationId, first: u64) -> Ro
     }
 }
 
-fn dense(conversation: ConversationId, first_seq: u64, runs: &[Run]) -> Result<(), WireError> {
+fn dense(conversation: ConversationId, first_seq: Seq, runs: &[Run]) -> Result<(), WireError> {
     let mut next = first_seq;
     for run in runs {
-        if run.conversation != conversation || run.first_seq != next {
+        if run.conversation != conversation || run.first() != next {
             return Err(WireError::Field("history value"));
         }
-        next = run.last_seq() + 1;
+        next = run.last().next();
     }
     if runs.is_empty() { Err(WireError::Field("history value")) } else { Ok(()) }
 }
 
 /// Encodes the messages of the entry at `index`, both for the history and as the payload of a push.
 #[must_use]
-pub fn encode_runs(runs: &[Run], index: u64) -> Bytes {
-    convert::write(&pb::Runs { runs: convert::each(runs), index })
+pub fn encode_runs(runs: &[Run], index: LogIndex) -> Bytes {
+    convert::write(&pb::Runs { runs: convert::each(runs), index: index.0 })
 }
 
 /// Encodes one export.
@@ -181,9 +181,9 @@ pub fn decode_export(value: Bytes) -> Result<Export, WireError> {
 }
 
 /// The messages of a history value, and the log index of their entry. Bodies share `bytes`.
-pub fn decode_runs(bytes: Bytes) -> Result<(Vec<Run>, u64), WireError> {
+pub fn decode_runs(bytes: Bytes) -> Result<(Vec<Run>, LogIndex), WireError> {
     let runs: pb::Runs = convert::read(bytes)?;
-    Ok((convert::all(runs.runs)?, runs.index))
+    Ok((convert::all(runs.runs)?, LogIndex(runs.index)))
 }
 
 fn key(parts: &[&[u8]]) -> Bytes {
@@ -214,8 +214,8 @@ fn sent_key(device: DeviceId, group: Group) -> Bytes {
 
 /// Key of [`Table::History`]: 8 bytes of conversation, 8 of first seq.
 #[must_use]
-pub fn history_key(conversation: ConversationId, first_seq: u64) -> Bytes {
-    key(&[&conversation.0.to_be_bytes(), &first_seq.to_be_bytes()])
+pub fn history_key(conversation: ConversationId, first_seq: Seq) -> Bytes {
+    key(&[&conversation.0.to_be_bytes(), &first_seq.0.to_be_bytes()])
 }
 
 /// Key of [`Table::SentIndex`]: 16 bytes of device, 2 of group, 8 of last number. The row that
@@ -227,8 +227,8 @@ pub fn sent_index_key(device: DeviceId, group: Group, last_number: u64) -> Bytes
 
 /// Key of [`Table::HistoryIndex`]: 8 bytes of log index, 8 of conversation.
 #[must_use]
-pub fn history_index_key(index: u64, conversation: ConversationId) -> Bytes {
-    key(&[&index.to_be_bytes(), &conversation.0.to_be_bytes()])
+pub fn history_index_key(index: LogIndex, conversation: ConversationId) -> Bytes {
+    key(&[&index.0.to_be_bytes(), &conversation.0.to_be_bytes()])
 }
 
 fn take<const N: usize>(key: &mut &[u8]) -> Result<[u8; N], WireError> {
@@ -238,9 +238,9 @@ fn take<const N: usize>(key: &mut &[u8]) -> Result<[u8; N], WireError> {
 }
 
 fn two_numbers(mut key: &[u8]) -> Result<(u64, u64), WireError> {
-    let numbers = (take(&mut key)?, take(&mut key)?);
-    let numbers = (u64::from_be_bytes(numbers.0), u64::from_be_bytes(numbers.1));
-    if key.is_empty() { Ok(numbers) } else { Err(WireError::Field("row key")) }
+    let first = u64::from_be_bytes(take(&mut key)?);
+    let second = u64::from_be_bytes(take(&mut key)?);
+    if key.is_empty() { Ok((first, second)) } else { Err(WireError::Field("row key")) }
 }
 
 /// Key of [`Table::Links`]: 8 bytes of the other cluster's number.
@@ -278,16 +278,16 @@ pub fn decode_exports(bytes: Bytes) -> Result<(ChainHash, Vec<Export>), WireErro
 }
 
 /// Conversation and first seq in a key of [`Table::History`].
-pub fn parse_history_key(key: &[u8]) -> Result<(ConversationId, u64), WireError> {
-    two_numbers(key).map(|(conversation, seq)| (ConversationId(conversation), seq))
+pub fn parse_history_key(key: &[u8]) -> Result<(ConversationId, Seq), WireError> {
+    two_numbers(key).map(|(conversation, seq)| (ConversationId(conversation), Seq(seq)))
 }
 
 /// Log index and conversation in a key of [`Table::HistoryIndex`].
-pub fn parse_history_index_key(key: &[u8]) -> Result<(u64, ConversationId), WireError> {
-    two_numbers(key).map(|(index, conversation)| (index, ConversationId(conversation)))
+pub fn parse_history_index_key(key: &[u8]) -> Result<(LogIndex, ConversationId), WireError> {
+    two_numbers(key).map(|(index, conversation)| (LogIndex(index), ConversationId(conversation)))
 }
 
-/// The first seq in a value of [`Table::HistoryIndex`].
+/// The first seq in a value of [`Table::HistoryIndex`]; for exports, their first position.
 pub fn parse_history_index_value(value: &[u8]) -> Result<u64, WireError> {
     convert::fixed(value, "history index").map(u64::from_be_bytes)
 }
@@ -303,13 +303,13 @@ pub fn parse_sent_index_key(mut key: &[u8]) -> Result<(DeviceId, Group, u64), Wi
 /// Key of [`Table::Edits`]: 16 bytes of device, 2 of group, 8 of number of the edited message, then
 /// 8 of conversation and 8 of seq of the edit.
 #[must_use]
-pub fn edits_key(message: &MessageId, conversation: ConversationId, seq: u64) -> Bytes {
+pub fn edits_key(message: &MessageId, conversation: ConversationId, seq: Seq) -> Bytes {
     let edit = history_key(conversation, seq);
     key(&[&sent_index_key(message.device, message.group, message.number), &edit])
 }
 
 /// Conversation and seq of the edit in a key of [`Table::Edits`].
-pub fn parse_edits_key(mut key: &[u8]) -> Result<(ConversationId, u64), WireError> {
+pub fn parse_edits_key(mut key: &[u8]) -> Result<(ConversationId, Seq), WireError> {
     take::<26>(&mut key)?;
     parse_history_key(key)
 }
@@ -317,7 +317,7 @@ pub fn parse_edits_key(mut key: &[u8]) -> Result<(ConversationId, u64), WireErro
 fn sent_index_value(s: &SentIndex) -> Bytes {
     convert::write(&pb::SentIndexRow {
         conversation: s.conversation.0,
-        first_seq: s.first_seq,
+        first_seq: s.first_seq.0,
         first_number: s.first_number,
         at_ms: s.at_ms,
     })
@@ -335,36 +335,36 @@ pub fn decode_sent_index(key: &[u8], value: Bytes) -> Result<SentIndex, WireErro
         first_number: row.first_number,
         last_number,
         conversation: ConversationId(row.conversation),
-        first_seq: row.first_seq,
+        first_seq: Seq(row.first_seq),
         at_ms: row.at_ms,
     })
 }
 
 #[must_use]
-pub fn encode_checkpoint(mark: &Checkpoint) -> Bytes {
+pub fn encode_checkpoint(checkpoint: &Checkpoint) -> Bytes {
     convert::write(&pb::AppliedMark {
-        term: mark.applied.map(|id| id.term),
-        index: mark.applied.map(|id| id.index),
-        hash: convert::bytes_or_empty(&mark.hash),
-        membership: mark.membership.clone(),
-        membership_term: mark.membership_id.map(|id| id.term),
-        membership_index: mark.membership_id.map(|id| id.index),
+        term: checkpoint.applied.map(|id| id.term),
+        index: checkpoint.applied.map(|id| id.index.0),
+        hash: convert::bytes_or_empty(&checkpoint.hash),
+        membership: checkpoint.membership.clone(),
+        membership_term: checkpoint.membership_id.map(|id| id.term),
+        membership_index: checkpoint.membership_id.map(|id| id.index.0),
     })
 }
 
 pub fn decode_checkpoint(bytes: Bytes) -> Result<Checkpoint, WireError> {
-    let mark: pb::AppliedMark = convert::read(bytes)?;
+    let checkpoint: pb::AppliedMark = convert::read(bytes)?;
     Ok(Checkpoint {
-        applied: log_id(mark.term, mark.index)?,
-        hash: convert::fixed_or_zero(&mark.hash, "hash")?,
-        membership: Bytes::copy_from_slice(&mark.membership),
-        membership_id: log_id(mark.membership_term, mark.membership_index)?,
+        applied: log_id(checkpoint.term, checkpoint.index)?,
+        hash: convert::fixed_or_zero(&checkpoint.hash, "hash")?,
+        membership: Bytes::copy_from_slice(&checkpoint.membership),
+        membership_id: log_id(checkpoint.membership_term, checkpoint.membership_index)?,
     })
 }
 
 fn log_id(term: Option<u64>, index: Option<u64>) -> Result<Option<LogId>, WireError> {
     match (term, index) {
-        (Some(term), Some(index)) => Ok(Some(LogId { term, index })),
+        (Some(term), Some(index)) => Ok(Some(LogId { term, index: LogIndex(index) })),
         (None, None) => Ok(None),
         _ => Err(WireError::Field("log id")),
     }

@@ -12,29 +12,24 @@ use super::link::{
     encode_answer as encode_link_answer, encode_ask,
 };
 use super::log::{decode_command, encode_command};
-use super::message::{ClientMsg, SendRun, ServerAddress, ServerMsg};
+use super::message::{ClientMsg, SendRun, ServerMsg};
 use super::record::{Row, Table};
 use super::status::Event;
 use super::stored::{
     decode_checkpoint, decode_runs, encode_checkpoint, encode_runs, history_key, next_hash,
     parse_history_index_key, parse_history_index_value, rows, sent_index_key, write_of,
 };
-use super::{WireError, convert, pb, random};
+use super::{WireError, convert, discovery, pb, random};
 use bytes::Bytes;
 use rand::Rng;
 use rand::rngs::StdRng;
 use rustchat_chat::command::{Command, Send, Target};
-use rustchat_chat::ids::{ConversationId, DeviceId};
+use rustchat_chat::ids::{ConversationId, DeviceId, LogIndex, Seq};
 use rustchat_chat::limits;
 use rustchat_chat::message::{Body, Run};
 use rustchat_chat::scripts::{log, seeds};
 use rustchat_chat::state::State;
-use rustchat_net::discovery::datagram::{
-    Answer, Purpose, Question, decode_answer, decode_question, encode_answer, encode_question,
-};
-use rustchat_net::tls::{Authority, NodeKeys};
 use std::collections::BTreeMap;
-use std::time::SystemTime;
 
 #[test]
 fn all_messages_round_trip() {
@@ -49,15 +44,15 @@ fn all_messages_round_trip() {
         assert_eq!(decode_link_answer(encode_link_answer(&answer)), Ok(answer));
         let command = random::command(rng);
         assert_eq!(decode_command(encode_command(&command)), Ok(command));
-        let mark = random::mark(rng);
-        assert_eq!(decode_checkpoint(encode_checkpoint(&mark)), Ok(mark));
+        let checkpoint = random::checkpoint(rng);
+        assert_eq!(decode_checkpoint(encode_checkpoint(&checkpoint)), Ok(checkpoint));
         let write = random::write(rng);
-        assert_eq!(write_of(&rows(7, &write)[0]), Ok(write));
+        assert_eq!(write_of(&rows(LogIndex(7), &write)[0]), Ok(write));
     });
 }
 
 #[test]
-fn older_clients_get_changes_as_texts_in_the_same_places() {
+fn older_clients_get_changes_as_texts_with_the_same_seqs() {
     seeds(500, |rng| {
         let runs: Vec<Run> = (0..3).map(|_| random::run(rng)).collect();
         let push = ServerMsg::Push { runs: runs.clone(), index: 7 };
@@ -91,15 +86,18 @@ fn decode_all(bytes: &Bytes) {
     drop(decode_command(bytes.clone()));
     drop(decode_checkpoint(bytes.clone()));
     drop(decode_runs(bytes.clone()));
-    drop(decode_question(bytes));
-    drop(decode_answer(bytes, None));
+    drop(discovery::decode_question(bytes));
+    drop(discovery::decode_answer(bytes, None, |_, _, _| Some(())));
     for table in Table::ALL {
         let (key, value) = bytes.split_at(bytes.len().min(16));
         let key = Bytes::copy_from_slice(key);
         let value = Bytes::copy_from_slice(value);
         drop(write_of(&Row { table, key, value: value.clone() }));
-        let page = Page { request: 1, conversation: ConversationId(1), from: 1, to: u64::MAX };
-        drop(encode_history(page, &[(1, value.clone()), (2, value.clone()), (3, value)]));
+        let page = Page { request: 1, conversation: ConversationId(1), from: Seq(1), to: Seq::MAX };
+        drop(encode_history(
+            page,
+            &[(Seq(1), value.clone()), (Seq(2), value.clone()), (Seq(3), value)],
+        ));
     }
 }
 
@@ -118,7 +116,7 @@ fn no_damaged_message_makes_a_reader_panic() {
             0 => encode_client(&random::client_msg(rng)),
             1 => encode_server(&random::server_msg(rng)),
             2 => encode_command(&random::command(rng)),
-            _ => rows(7, &random::write(rng))[0].value.clone(),
+            _ => rows(LogIndex(7), &random::write(rng))[0].value.clone(),
         };
         let mut bytes = bytes.to_vec();
         for _ in 0..rng.random_range(1..4) {
@@ -197,14 +195,14 @@ fn bodies_are_not_copied() {
 }
 
 /// Some history values as stored, and the runs in them.
-fn stored(rng: &mut StdRng, conversation: ConversationId) -> (Vec<(u64, Bytes)>, Vec<Run>) {
-    let mut next = random::number(rng);
+fn stored(rng: &mut StdRng, conversation: ConversationId) -> (Vec<(Seq, Bytes)>, Vec<Run>) {
+    let mut next = random::seq(rng);
     let mut values = Vec::new();
     let mut all = Vec::new();
     for index in 0..rng.random_range(1..6) {
         let runs = random::runs(rng, conversation, next);
-        values.push((next, encode_runs(&runs, index)));
-        next = runs.last().unwrap().last_seq() + 1;
+        values.push((next, encode_runs(&runs, LogIndex(index))));
+        next = runs.last().unwrap().last().next();
         all.extend(runs);
     }
     (values, all)
@@ -229,23 +227,23 @@ fn stored_values_are_handed_on_as_they_are() {
         let conversation = random::conversation(rng);
         let (values, all) = stored(rng, conversation);
         for (_, value) in &values {
-            let (runs, index) = decode_runs(value.clone()).unwrap();
+            let (runs, LogIndex(index)) = decode_runs(value.clone()).unwrap();
             assert_eq!(decode_server(encode_push(value)), Ok(ServerMsg::Push { runs, index }));
         }
         // As a store returns them: the first value contains `from`, and the last one contains `to`
         // or fills the page.
         let first = all[0].first_seq;
         let last = all.last().unwrap().last_seq();
-        let from = rng.random_range(first..=values.get(1).map_or(last, |v| v.0 - 1));
-        let to = rng.random_range(values.last().unwrap().0.max(from)..=last + 3);
-        let page = Page { request: 9, conversation, from, to };
+        let from = rng.random_range(first..=values.get(1).map_or(last, |(Seq(next), _)| next - 1));
+        let to = rng.random_range(values.last().unwrap().0.0.max(from)..=last + 3);
+        let page = Page { request: 9, conversation, from: Seq(from), to: Seq(to) };
         let decoded = decode_server(encode_history(page, &values).unwrap());
         let Ok(ServerMsg::History { request: 9, conversation: c, from: f, to: t, runs }) = decoded
         else {
             panic!("{decoded:?}")
         };
         assert_eq!((c, f, t), (conversation, from, to.min(last)));
-        let cut = all.iter().cloned().filter_map(|run| super::client::cut(run, from, to));
+        let cut = all.iter().cloned().filter_map(|run| super::client::cut(run, page.from, page.to));
         assert_eq!(messages(&runs), messages(&cut.collect::<Vec<_>>()));
         let seqs = runs.iter().flat_map(|run| run.first_seq..=run.last_seq());
         assert!(seqs.eq(from..=to.min(last)), "{from}..={to} of {first}..={last}");
@@ -254,7 +252,7 @@ fn stored_values_are_handed_on_as_they_are() {
 
 #[test]
 fn an_empty_page_covers_what_was_asked() {
-    let page = Page { request: 1, conversation: ConversationId(5), from: 3, to: 8 };
+    let page = Page { request: 1, conversation: ConversationId(5), from: Seq(3), to: Seq(8) };
     let Ok(ServerMsg::History { to, runs, .. }) = decode_server(encode_history(page, &[]).unwrap())
     else {
         panic!()
@@ -266,8 +264,8 @@ fn an_empty_page_covers_what_was_asked() {
 fn keys_sort_as_their_numbers() {
     let device = DeviceId([3; 16]);
     let keys = [0, 1, 255, 256, 1 << 40, u64::MAX];
-    assert!(keys.is_sorted_by_key(|n| history_key(ConversationId(1), *n)));
-    assert!(keys.is_sorted_by_key(|n| history_key(ConversationId(*n), 0)));
+    assert!(keys.is_sorted_by_key(|n| history_key(ConversationId(1), Seq(*n))));
+    assert!(keys.is_sorted_by_key(|n| history_key(ConversationId(*n), Seq(0))));
     assert!(keys.is_sorted_by_key(|n| sent_index_key(device, 0, *n)));
 }
 
@@ -275,15 +273,15 @@ fn keys_sort_as_their_numbers() {
 fn an_entry_finds_what_it_wrote() {
     seeds(200, |rng| {
         let conversation = random::conversation(rng);
-        let index = random::number(rng);
-        let first_seq = random::number(rng);
+        let index = random::log_index(rng);
+        let first_seq = random::seq(rng);
         let runs = random::runs(rng, conversation, first_seq);
         let rows = rows(index, &rustchat_chat::write::Write::History { conversation, runs });
         let [history, by_index] = &rows[..] else { panic!("{rows:?}") };
         assert_eq!(history.key, history_key(conversation, first_seq));
         assert_eq!(decode_runs(history.value.clone()).unwrap().1, index);
         assert_eq!(parse_history_index_key(&by_index.key), Ok((index, conversation)));
-        assert_eq!(parse_history_index_value(&by_index.value), Ok(first_seq));
+        assert_eq!(parse_history_index_value(&by_index.value), Ok(first_seq.0));
         let moved = Row { key: history_key(conversation, first_seq + 1), ..history.clone() };
         assert_eq!(write_of(&moved), Err(WireError::Field("history value")));
     });
@@ -299,7 +297,7 @@ fn a_state_is_rebuilt_from_its_rows() {
         let mut store = BTreeMap::new();
         let mut hash = [0; 32];
         let mut other = [0; 32];
-        for (index, (at_ms, commands)) in (1..).zip(&log) {
+        for (index, (at_ms, commands)) in (1..).map(LogIndex).zip(&log) {
             let commands: Vec<_> =
                 commands.iter().map(|c| decode_command(encode_command(c)).unwrap()).collect();
             let applied = full.apply(*at_ms, &commands);
@@ -351,48 +349,4 @@ fn the_hash_tells_rows_apart_however_they_are_cut() {
     hashes.sort_unstable();
     hashes.dedup();
     assert_eq!(hashes.len(), count);
-}
-
-#[test]
-fn a_question_is_padded_and_an_answer_is_never_longer() {
-    let authority = Authority::make("west", SystemTime::now()).unwrap();
-    let text = authority.node(3, SystemTime::now(), 9).unwrap();
-    let keys = NodeKeys::parse(&text, 3).unwrap();
-    seeds(500, |rng| {
-        let signed: bool = rng.random();
-        let purpose = if rng.random() { Purpose::Client } else { Purpose::Cluster };
-        let question = Question { version: random::small(rng), nonce: rng.random(), purpose };
-        let asked = encode_question(&question);
-        assert_eq!(asked.len(), limits::QUESTION_BYTES);
-        assert_eq!(decode_question(&asked), Ok(question));
-        assert_eq!(decode_question(&asked[..511]), Err(WireError::Field("padding")));
-        let count = rng.random_range(0..40);
-        let answer = Answer {
-            version: random::small(rng),
-            nonce: question.nonce,
-            cluster_name: "west".to_owned(),
-            cluster: random::cluster(rng),
-            generation: random::number(rng),
-            leader: ServerAddress { seat: 3, ..random::addresses(rng, 1).remove(0) },
-            members: random::addresses(rng, count),
-            signer: None,
-        };
-        let keys = signed.then_some(&keys);
-        let answer = Answer { signer: keys.map(|keys| keys.fingerprint), ..answer };
-        let datagram = encode_answer(&answer, asked.len(), keys.map(|k| &k.hint)).unwrap();
-        assert!(datagram.len() <= asked.len());
-        let got = decode_answer(&datagram, None).unwrap();
-        let fitting = answer.members[..got.members.len()].to_vec();
-        assert_eq!(got, Answer { members: fitting, ..answer.clone() });
-        let mut bent = datagram.to_vec();
-        bent[rng.random_range(0..datagram.len())] ^= 1 << rng.random_range(0..8);
-        let signer = decode_answer(&bent, None).ok().and_then(|answer| answer.signer);
-        assert!(signer.is_none() || signer != answer.signer);
-        let dropped = got.members.len() < answer.members.len();
-        assert!(!dropped || datagram.len() + 80 > asked.len(), "a member was left out for nothing");
-        assert!(matches!(
-            encode_answer(&answer, 20, None),
-            Err(WireError::TooLong { limit: 20, .. })
-        ));
-    });
 }

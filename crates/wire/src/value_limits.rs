@@ -5,14 +5,25 @@ use super::WireError;
 use bytes::Buf;
 use prost::encoding::{DecodeContext, WireType, decode_key, decode_varint, skip_field};
 
-/// Field numbers from the outermost message inwards, the maximum number of values there, and their
-/// name for errors.
-pub(super) type Bound = (&'static [u32], usize, &'static str);
+/// The maximum number of values in a list.
+pub(super) struct Bound {
+    /// Field numbers from the outermost message inwards.
+    path: &'static [u32],
+    max: usize,
+    /// Names the list in errors.
+    name: &'static str,
+}
+
+impl Bound {
+    pub(super) const fn new(path: &'static [u32], max: usize, name: &'static str) -> Self {
+        Self { path, max, name }
+    }
+}
 
 /// Checks that a message has no more values than each bound allows.
 pub(super) fn check(message: &[u8], bounds: &[Bound]) -> Result<(), WireError> {
-    match bounds.iter().find(|(path, most, _)| count(message, path) > *most) {
-        Some((_, _, name)) => Err(WireError::Field(name)),
+    match bounds.iter().find(|bound| count(message, bound.path) > bound.max) {
+        Some(bound) => Err(WireError::Field(bound.name)),
         None => Ok(()),
     }
 }
@@ -44,11 +55,14 @@ fn count(mut bytes: &[u8], path: &[u32]) -> usize {
 mod tests {
     use super::*;
     use crate::message::ClientMsg;
-    use crate::{DESCRIPTORS, client, link, random};
+    use crate::{client, link, random};
     use bytes::Bytes;
     use prost::Message;
     use prost::encoding::{encode_key, encode_varint};
     use rustchat_chat::scripts::seeds;
+
+    /// All files in `proto/`, as an encoded `FileDescriptorSet`.
+    const DESCRIPTORS: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/rustchat.fds"));
 
     /// The parts of `descriptor.proto` that say where lists are.
     #[derive(Message)]
@@ -125,7 +139,7 @@ mod tests {
             for path in lists(&types, name) {
                 let frame = Bytes::from(filled(&path, 40_000));
                 let size = frame.len() as u64;
-                if rustchat_testing::fuzz::most_held(|| drop(decode(frame))) > size {
+                if allocation_counter::measure(|| drop(decode(frame))).bytes_max > size {
                     without_bound.push((name, path));
                 }
             }
@@ -153,7 +167,10 @@ mod tests {
         let two = [0x0a, 0, 0x0a, 0];
         assert_eq!(count(&two, &[1]), 2);
         assert_eq!(count(&[&two[..], &[0x0a, 9, 1]].concat(), &[1]), 2);
-        assert_eq!(check(&two, &[(&[1], 1, "values")]), Err(WireError::Field("values")));
-        assert_eq!(check(&two, &[(&[1], 2, "values"), (&[2], 0, "others")]), Ok(()));
+        assert_eq!(check(&two, &[Bound::new(&[1], 1, "values")]), Err(WireError::Field("values")));
+        assert_eq!(
+            check(&two, &[Bound::new(&[1], 2, "values"), Bound::new(&[2], 0, "others")]),
+            Ok(())
+        );
     }
 }

@@ -1,6 +1,6 @@
 //! Arguments of `devices`, `irc`, `logout` and `passwd`.
 
-use crate::cli::args::ConnectArgs;
+use crate::cli::connect_args::ConnectArgs;
 use clap::{Args, Subcommand};
 use std::path::PathBuf;
 

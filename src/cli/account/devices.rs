@@ -1,10 +1,11 @@
 //! `rustchat devices`: lists the devices of a user, or revokes one.
 
 use super::args::DevicesArgs;
-use super::{log_in, print_line};
-use crate::cli::chat_session::rfc3339;
+use super::log_in;
 use crate::cli::connect::client_config;
 use crate::cli::outcome::{End, Failure, Outcome};
+use crate::cli::output::print_lines;
+use rustchat_chat::time::rfc3339;
 use rustchat_client::DeviceInfo;
 use serde_json::{Value, json};
 
@@ -15,7 +16,7 @@ const SHORT_ID_DIGITS: usize = 12;
 ///
 /// Exits with 64 if no device or several match, 77 if the login is refused, and 75 if no server
 /// answers in time.
-pub(crate) async fn devices(args: &DevicesArgs) -> Outcome {
+pub(in crate::cli) async fn run(args: &DevicesArgs) -> Outcome {
     let client = log_in(client_config(&args.connect)?, Some(&args.connect)).await?;
     let result = async {
         let all = client.devices().await?;
@@ -23,12 +24,12 @@ pub(crate) async fn devices(args: &DevicesArgs) -> Outcome {
             None => show(&all, args.json),
             Some(prefix) => match choose(&all, prefix)? {
                 device if device.revoked => {
-                    print_line(&format!("{} is revoked already", short(device)))?;
+                    print_lines(&format!("{} is revoked already", short(device)))?;
                     Ok(End::Done)
                 }
                 device => {
                     client.revoke(device.id).await?;
-                    print_line(&format!("{} is revoked", short(device)))?;
+                    print_lines(&format!("{} is revoked", short(device)))?;
                     Ok(End::Done)
                 }
             },
@@ -65,10 +66,10 @@ fn show(all: &[DeviceInfo], as_json: bool) -> Outcome {
     if as_json {
         let devices: Vec<_> = all.iter().map(row).collect();
         let document = json!({ "devices": devices, "schema": 1 });
-        print_line(&serde_json::to_string_pretty(&document).map_err(std::io::Error::from)?)?;
+        print_lines(&serde_json::to_string_pretty(&document).map_err(std::io::Error::from)?)?;
         return Ok(End::Done);
     }
-    print_line(&format!("{:<14}{:<26}{:<26}STATE", "DEVICE", "ADDED", "LAST LOGIN"))?;
+    print_lines(&format!("{:<14}{:<26}{:<26}STATE", "DEVICE", "ADDED", "LAST LOGIN"))?;
     for device in all {
         let state = match (device.own, device.revoked) {
             (true, _) => "this one",
@@ -78,7 +79,7 @@ fn show(all: &[DeviceInfo], as_json: bool) -> Outcome {
         let added = at(device.added_at_ms);
         let seen = at(device.seen_at_ms);
         let line = format!("{:<14}{added:<26}{seen:<26}{state}", short(device));
-        print_line(line.trim_end())?;
+        print_lines(line.trim_end())?;
     }
     Ok(End::Done)
 }

@@ -3,9 +3,10 @@
 use super::args::IrcCommand;
 use super::devices::{at, row, short};
 use super::irc_settings::Settings;
-use super::{log_in, print_line};
+use super::log_in;
 use crate::cli::connect::client_config;
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
+use crate::cli::output::print_lines;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::tokens::LABEL_BYTES;
 use rustchat_client::Client;
@@ -14,10 +15,13 @@ use rustchat_wire::message::NewToken;
 use serde_json::{Value, json};
 
 /// The result of a subcommand, as text and as JSON.
-type Printed = Result<(String, Value), Failure>;
+struct Report {
+    text: String,
+    document: Value,
+}
 
 /// Exits with 64 for a name that is taken or unknown, and with 69 if the server has no IRC.
-pub(crate) async fn irc(command: &IrcCommand) -> Outcome {
+pub(in crate::cli) async fn run(command: &IrcCommand) -> Outcome {
     let (IrcCommand::Add { args, .. } | IrcCommand::List(args) | IrcCommand::Revoke { args, .. }) =
         command;
     let config = client_config(&args.connect)?;
@@ -29,12 +33,12 @@ pub(crate) async fn irc(command: &IrcCommand) -> Outcome {
         IrcCommand::Revoke { name, .. } => revoke(&client, name).await,
     };
     client.close().await;
-    let (text, document) = result?;
-    print_line(&if args.json { format!("{document:#}") } else { text })?;
+    let Report { text, document } = result?;
+    print_lines(&if args.json { format!("{document:#}") } else { text })?;
     Ok(End::Done)
 }
 
-async fn add(client: &Client, user: &str, name: &str, no_replay: bool) -> Printed {
+async fn add(client: &Client, user: &str, name: &str, no_replay: bool) -> Result<Report, Failure> {
     if !(1..=LABEL_BYTES).contains(&name.len()) || name.contains(char::is_control) {
         return Err(Failure::usage(format!(
             "{name:?} is not a valid token name: {}",
@@ -68,10 +72,10 @@ async fn add(client: &Client, user: &str, name: &str, no_replay: bool) -> Printe
         "user": user,
     });
     let title = format!("The token for {name} is shown only now. Use it in one client only.");
-    Ok((format!("{title}\n\n{}", settings.text()), document))
+    Ok(Report { text: format!("{title}\n\n{}", settings.text()), document })
 }
 
-async fn list(client: &Client) -> Printed {
+async fn list(client: &Client) -> Result<Report, Failure> {
     let mut tokens = client.irc_access().await?.tokens;
     let devices = client.devices().await?;
     tokens.sort_by(|a, b| a.1.cmp(&b.1));
@@ -89,14 +93,15 @@ async fn list(client: &Client) -> Printed {
     if rows.is_empty() {
         text = "You have no tokens. `rustchat irc add NAME` creates one.".to_owned();
     }
-    Ok((text, json!({ "schema": 1, "tokens": rows })))
+    Ok(Report { text, document: json!({ "schema": 1, "tokens": rows }) })
 }
 
-async fn revoke(client: &Client, name: &str) -> Printed {
+async fn revoke(client: &Client, name: &str) -> Result<Report, Failure> {
     let tokens = client.irc_access().await?.tokens;
     // Not quoted: it may be the token itself.
     let unknown = || Failure::usage("you have no token of this name: see `rustchat irc list`");
     let (device, _) = tokens.iter().find(|(_, label)| label == name).ok_or_else(unknown)?;
     client.revoke(*device).await?;
-    Ok((format!("{name} is revoked"), json!({ "revoked": name, "schema": 1 })))
+    let document = json!({ "revoked": name, "schema": 1 });
+    Ok(Report { text: format!("{name} is revoked"), document })
 }

@@ -1,6 +1,6 @@
 //! The settings for common IRC clients, ready to paste.
 
-use rustchat_wire::message::{IrcAccess, place};
+use rustchat_wire::message::{IrcAccess, host_port};
 
 const PINNED: &str = "This server shows its own certificate. The settings pin it, and stop working \
 when it is renewed.\nHalloy and Goguma need a public one: an administrator can set tls_cert and tls_key.";
@@ -21,7 +21,7 @@ impl Settings<'_> {
     /// The hash of the certificate to pin, in hexadecimal.
     pub(super) fn fingerprint(&self, separator: &str) -> Option<String> {
         let bytes: Vec<_> =
-            self.access.fingerprint.iter().map(|byte| format!("{byte:02X}")).collect();
+            self.access.fingerprint.iter().map(|byte| hex::encode_upper([*byte])).collect();
         (!bytes.is_empty()).then(|| bytes.join(separator))
     }
 
@@ -74,7 +74,7 @@ impl Settings<'_> {
             "Goguma, and any other client (SASL PLAIN, or as the server password):\n  \
              Server    {}://{}\n  Nickname  {user}\n  Password  {token}",
             if *tls { "ircs" } else { "irc+insecure" },
-            place(self.host(), *port),
+            host_port(self.host(), *port),
         )
     }
 }

@@ -1,9 +1,10 @@
 //! `rustchat logout`: logs a user out on this machine.
 
 use super::args::LogoutArgs;
-use super::{log_in_once, print_line};
+use super::log_in_once;
 use crate::cli::connect::{client_config, state_dir};
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
+use crate::cli::output::print_lines;
 use rustchat_client::ClientError;
 use rustchat_client::device::{Device, Found};
 
@@ -11,17 +12,17 @@ use rustchat_client::device::{Device, Found};
 ///
 /// Exits with 5 if a chat is running or messages are unsent, and with 75 if no server answers in
 /// time. Devices that were not revoked then stay as they are.
-pub(crate) async fn logout(args: &LogoutArgs) -> Outcome {
+pub(in crate::cli) async fn run(args: &LogoutArgs) -> Outcome {
     let mut config = client_config(&args.connect)?;
     // Use only the token: logging out must not create a new login.
     config.account.password = None;
     config.account.register = false;
     let state = state_dir(&args.connect)?;
     let name = config.account.name.clone();
-    let found = Device::look(&state, &name)?;
-    check_removable(&found, args.force, &name)?;
-    if found.is_empty() {
-        print_line(&format!("{name} is not logged in here"))?;
+    let devices = Device::look(&state, &name)?;
+    check_removable(&devices, args.force, &name)?;
+    if devices.is_empty() {
+        print_lines(&format!("{name} is not logged in here"))?;
         return Ok(End::Done);
     }
     loop {
@@ -39,16 +40,16 @@ pub(crate) async fn logout(args: &LogoutArgs) -> Outcome {
             Err(error) => return Err(error.into()),
         }
     }
-    print_line(&format!("{name} is logged out here"))?;
+    print_lines(&format!("{name} is logged out here"))?;
     Ok(End::Done)
 }
 
-fn check_removable(found: &[Found], force: bool, name: &str) -> Result<(), Failure> {
-    if found.iter().any(|device| device.held) {
+fn check_removable(devices: &[Found], force: bool, name: &str) -> Result<(), Failure> {
+    if devices.iter().any(|device| device.held) {
         let text = format!("a chat of {name} is running here: quit it first");
         return Err(Failure::text(Kind::Refused, text));
     }
-    let unsent: u64 = found.iter().map(|device| device.unsent).sum();
+    let unsent: u64 = devices.iter().map(|device| device.unsent).sum();
     if unsent > 0 && !force {
         return Err(Failure::text(
             Kind::Refused,

@@ -2,24 +2,16 @@
 
 pub(super) mod args;
 
-mod devices;
-mod irc;
+pub(super) mod devices;
+pub(super) mod irc;
 mod irc_settings;
-mod logout;
-mod passwd;
+pub(super) mod logout;
+pub(super) mod passwd;
 
-pub(super) use devices::devices;
-pub(super) use irc::irc;
-pub(super) use logout::logout;
-pub(super) use passwd::passwd;
-
-use super::args::ConnectArgs;
 use super::connect::ask_password;
+use super::connect_args::ConnectArgs;
 use super::outcome::{Failure, Kind};
-use super::output::output;
-use rustchat_chat::text::printable;
 use rustchat_client::{Client, ClientConfig, ClientError, ClientEvent, Connection};
-use std::io::Write;
 use std::time::Duration;
 use tokio::time::timeout;
 
@@ -66,12 +58,4 @@ pub(super) async fn try_log_in(config: ClientConfig) -> Result<Client, ClientErr
         }
     }
     Err(ClientError::Closed)
-}
-
-fn print_line(text: &str) -> Result<(), Failure> {
-    let mut out = output();
-    for line in text.lines() {
-        writeln!(out, "{}", printable(line))?;
-    }
-    Ok(())
 }

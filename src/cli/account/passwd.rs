@@ -1,16 +1,17 @@
 //! `rustchat passwd`: changes a user's password.
 
 use super::args::PasswdArgs;
-use super::{log_in, print_line};
+use super::log_in;
 use crate::cli::connect::{ask, client_config, password_from};
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
+use crate::cli::output::print_lines;
 use rustchat_chat::refusal::Refusal;
 use rustchat_client::{ClientError, NewPassword};
 
 /// Changes the password, and logs the other devices out unless `--keep-devices` is given.
 ///
 /// Exits with 77 if the old password is wrong, and with 75 if no server answers in time.
-pub(crate) async fn passwd(args: &PasswdArgs) -> Outcome {
+pub(in crate::cli) async fn run(args: &PasswdArgs) -> Outcome {
     let mut config = client_config(&args.connect)?;
     let name = config.account.name.clone();
     let old = match config.account.password.take() {
@@ -25,8 +26,8 @@ pub(crate) async fn passwd(args: &PasswdArgs) -> Outcome {
     config.account.password = Some(old.clone());
     let client = log_in(config, None).await?;
     let what = if new == old { "is the same as before" } else { "is changed" };
-    let wanted = NewPassword { old, new, keep_devices: args.keep_devices };
-    let result = client.change_password(wanted).await;
+    let request = NewPassword { old, new, keep_devices: args.keep_devices };
+    let result = client.change_password(request).await;
     client.close().await;
     match result {
         Ok(()) => {}
@@ -36,6 +37,6 @@ pub(crate) async fn passwd(args: &PasswdArgs) -> Outcome {
         Err(why) => return Err(why.into()),
     }
     let others = if args.keep_devices { "stay logged in" } else { "are logged out" };
-    print_line(&format!("the password of {name} {what}; all other devices {others}"))?;
+    print_lines(&format!("the password of {name} {what}; all other devices {others}"))?;
     Ok(End::Done)
 }

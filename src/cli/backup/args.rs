@@ -1,7 +1,7 @@
 //! Arguments of `rustchat backup`.
 
+use crate::cli::data_location::DataLocationArgs;
 use crate::cli::operate::args::OperatorArgs;
-use crate::cli::place::DataLocationArgs;
 use clap::{Args, Subcommand};
 use std::path::PathBuf;
 
@@ -34,7 +34,7 @@ pub enum BackupCommand {
         /// Backup file
         file: PathBuf,
         #[command(flatten)]
-        place: DataLocationArgs,
+        location: DataLocationArgs,
         /// Replace the old cluster: its clients switch to the new one by themselves. Without this
         /// option the new cluster is a copy for inspection, which clients do not use
         #[arg(long)]
@@ -58,7 +58,7 @@ pub enum BackupCommand {
         #[arg(required = true, value_name = "FILE")]
         files: Vec<PathBuf>,
         #[command(flatten)]
-        place: DataLocationArgs,
+        location: DataLocationArgs,
     },
 }
 

@@ -2,18 +2,24 @@
 //! it to its final name.
 
 use super::args::CreateArgs;
+use super::read::verify;
+use super::report::{print_line, print_verdict};
 use super::target::BackupFile;
-use super::{fetch, print_line, print_verdict, rotation, verify, warn};
+use super::{fetch, rotation};
 use crate::cli::archive::failed;
+use crate::cli::data_location::{self, refused};
+use crate::cli::data_owner::KeepOwner;
+use crate::cli::operate::api::endpoints;
 use crate::cli::operate::args::AdminArgs;
-use crate::cli::operate::{Endpoint, endpoints, http};
+use crate::cli::operate::error::Error;
+use crate::cli::operate::http::{self, Endpoint};
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
-use crate::cli::owner::KeepOwner;
-use crate::cli::place::{self, refused};
-use crate::cli::wait_for;
+use crate::cli::output::warn;
+use crate::cli::runtime::wait_for;
+use rustchat_chat::ids::NodeId;
 use rustchat_server::backup::{of_stopped, up_to_poison};
 use rustchat_server::mongo;
-use rustchat_store::check::{self, DataLocation};
+use rustchat_store::check::DataLocation;
 use rustchat_store::{Store, embedded};
 use std::fs::DirBuilder;
 use std::os::unix::fs::DirBuilderExt;
@@ -26,9 +32,9 @@ pub(super) fn run(args: &CreateArgs) -> Outcome {
     let mut target = BackupFile::new(args.out.as_ref().unwrap_or(&dir.join(rotation::UNNAMED)))?;
     let mut server = None;
     let end = if args.data.is_some() || args.store.is_some() {
-        let (place, node_id) = stopped(args)?;
-        let _owner = KeepOwner::of_data(&place);
-        wait_for(from_stopped(&place, node_id, args.stale_ok, &mut target))?
+        let (location, node_id) = stopped(args)?;
+        let _owner = KeepOwner::of_data(&location);
+        wait_for(from_stopped(&location, node_id, args.stale_ok, &mut target))?
     } else {
         wait_for(async {
             server = from_running(args, &mut target).await?;
@@ -48,10 +54,12 @@ pub(super) fn run(args: &CreateArgs) -> Outcome {
     let prefix = rotation::prefix(&checked.head.cluster_name, &checked.head.cluster);
     let named = || dir.join(rotation::name(&prefix, jiff::Timestamp::now()));
     let file = args.out.clone().unwrap_or_else(named);
-    target.keep(&file)?;
+    target.persist(&file)?;
     print_verdict(&file, "ok", &checked)?;
     // A stale backup may lack any number of messages, so it does not silence the alert.
-    if let Some(server) = server.filter(|_| !checked.head.stale) {
+    if !checked.head.stale
+        && let Some(server) = server
+    {
         wait_for(confirm(&server))?;
     }
     if args.keep.is_some() && checked.head.stale {
@@ -70,7 +78,7 @@ async fn confirm(server: &Endpoint) -> Outcome {
         Ok(answer) if answer["result"] == "done" => return Ok(End::Done),
         Ok(answer) => answer["text"].to_string(),
         // Version 0.1.0 does not support this request.
-        Err(http::Error::Refused(_)) => return Ok(End::Done),
+        Err(Error::Refused(_)) => return Ok(End::Done),
         Err(why) => why.to_string(),
     };
     warn(&format!("{server} did not record the time of this backup: {why}"));
@@ -78,7 +86,7 @@ async fn confirm(server: &Endpoint) -> Outcome {
 }
 
 /// Finds a stopped server's data and node ID.
-fn stopped(args: &CreateArgs) -> Result<(DataLocation, u32), Failure> {
+fn stopped(args: &CreateArgs) -> Result<(DataLocation, NodeId), Failure> {
     let node_id = match args.node.as_slice() {
         [] => None,
         [node_id] => Some(node_id.parse().map_err(|_| {
@@ -87,14 +95,15 @@ fn stopped(args: &CreateArgs) -> Result<(DataLocation, u32), Failure> {
         _ => return Err(Failure::usage("--store is the database of one server: give one --node")),
     };
     let store = args.store.as_deref();
-    let place = place::find(args.data.as_deref(), store, node_id, args.nodes.as_deref())?;
-    let node_id = node_id_at(&place)?;
-    Ok((place, node_id))
+    let location =
+        data_location::find(args.data.as_deref(), store, node_id, args.nodes.as_deref())?;
+    let node_id = node_id_at(&location)?;
+    Ok((location, node_id))
 }
 
 /// The node ID in a stopped server's data, which must be undamaged.
-pub(super) fn node_id_at(place: &DataLocation) -> Result<u32, Failure> {
-    let survey = rustchat_server::stopped_store::survey(place).map_err(refused)?;
+pub(super) fn node_id_at(location: &DataLocation) -> Result<NodeId, Failure> {
+    let survey = rustchat_server::stopped_store::survey(location).map_err(refused)?;
     match survey.broken {
         None => Ok(survey.identity.node_id),
         Some(broken) => Err(Failure::text(Kind::Data, broken)),
@@ -102,30 +111,30 @@ pub(super) fn node_id_at(place: &DataLocation) -> Result<u32, Failure> {
 }
 
 pub(super) async fn open_stopped(
-    place: &DataLocation,
-    node_id: u32,
+    location: &DataLocation,
+    node_id: NodeId,
 ) -> Result<Arc<dyn Store>, Failure> {
-    let store: Arc<dyn Store> = match place {
+    let store: Arc<dyn Store> = match location {
         DataLocation::Directory(dir) => {
             let dir = dir.clone();
             let opened = spawn_blocking(move || embedded::open(&dir, node_id, None)).await;
             Arc::new(opened.map_err(std::io::Error::other)?.map_err(refused)?)
         }
-        DataLocation::Database(place) => {
-            let place = mongo::DatabaseLocation { node_id, ..place.clone() };
-            mongo::open(&place).await.map_err(refused)?
+        DataLocation::Database(database) => {
+            let database = mongo::DatabaseLocation { node_id, ..database.clone() };
+            mongo::open(&database).await.map_err(refused)?
         }
     };
     Ok(store)
 }
 
 async fn from_stopped(
-    place: &DataLocation,
-    node_id: u32,
+    location: &DataLocation,
+    node_id: NodeId,
     stale_ok: bool,
     target: &mut BackupFile,
 ) -> Outcome {
-    let store = open_stopped(place, node_id).await?;
+    let store = open_stopped(location, node_id).await?;
     let written = write(Arc::clone(&store), stale_ok, target).await;
     let closed = store.close().await;
     written?;

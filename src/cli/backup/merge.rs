@@ -1,11 +1,12 @@
 //! `rustchat backup merge`: adds the messages of backups to a stopped server that lacks them.
 
 use super::create::{node_id_at, open_stopped};
-use super::{about, open, print_line, verify};
+use super::read::{about, open, verify};
+use super::report::print_line;
+use crate::cli::data_location::DataLocationArgs;
+use crate::cli::data_owner::KeepOwner;
 use crate::cli::outcome::{Failure, Outcome};
-use crate::cli::owner::KeepOwner;
-use crate::cli::place::DataLocationArgs;
-use crate::cli::wait_for;
+use crate::cli::runtime::wait_for;
 use rustchat_server::backup::{Checked, Merge, Merged};
 use rustchat_store::Store;
 use std::path::PathBuf;
@@ -13,13 +14,13 @@ use std::sync::Arc;
 use tokio::task::spawn_blocking;
 
 pub(super) fn run(files: &[PathBuf], args: &DataLocationArgs) -> Outcome {
-    let place = args.find()?;
-    let _owner = KeepOwner::of_data(&place);
-    let node_id = node_id_at(&place)?;
+    let location = args.find()?;
+    let _owner = KeepOwner::of_data(&location);
+    let node_id = node_id_at(&location)?;
     let backups = files.iter().map(|file| Ok((file.clone(), verify(file)?)));
     let backups = backups.collect::<Result<Vec<_>, Failure>>()?;
     wait_for(async {
-        let store = open_stopped(&place, node_id).await?;
+        let store = open_stopped(&location, node_id).await?;
         let into = Arc::clone(&store);
         let merged = spawn_blocking(move || merge(into, &backups)).await;
         let closed = store.close().await;

@@ -6,22 +6,17 @@ pub(super) mod rollback;
 mod create;
 mod fetch;
 mod merge;
+mod read;
+mod report;
 mod restore;
 mod rotation;
 mod target;
 
-use super::chat_session::rfc3339;
-use super::outcome::{End, Failure, Kind, Outcome};
-use super::output::output;
+use super::outcome::Outcome;
 use args::BackupCommand;
-use rustchat_chat::shards::SLOTS;
-use rustchat_chat::text::{printable, printable_json};
-use rustchat_server::backup::{BackupError, Checked, check, inspect};
-use rustchat_store::StoreError;
-use serde_json::json;
-use std::fs::File;
-use std::io::{BufReader, Write};
-use std::path::Path;
+use read::{about, open, verify};
+use report::{print, print_verdict};
+use rustchat_server::backup::inspect;
 
 pub(super) fn run(command: &BackupCommand) -> Outcome {
     match command {
@@ -31,129 +26,15 @@ pub(super) fn run(command: &BackupCommand) -> Outcome {
             print(&checked, *json)
         }
         BackupCommand::Verify { file } => print_verdict(file, "whole", &verify(file)?),
-        BackupCommand::Merge { files, place } => merge::run(files, place),
-        BackupCommand::Restore { file, place, successor, move_aside, partial_ok, bump } => {
-            let how = restore::RestoreOptions {
+        BackupCommand::Merge { files, location } => merge::run(files, location),
+        BackupCommand::Restore { file, location, successor, move_aside, partial_ok, bump } => {
+            let options = restore::RestoreOptions {
                 successor: *successor,
                 move_aside: *move_aside,
                 partial_ok: *partial_ok,
                 bump: *bump,
             };
-            restore::run(file, place, &how)
+            restore::run(file, location, &options)
         }
     }
-}
-
-fn open(file: &Path) -> Result<BufReader<File>, Failure> {
-    let file_name = file.display();
-    let opened =
-        File::open(file).map_err(|why| Failure::text(Kind::Io, format!("{file_name}: {why}")))?;
-    Ok(BufReader::with_capacity(1 << 20, opened))
-}
-
-/// Reads a whole backup and checks it.
-fn verify(file: &Path) -> Result<Checked, Failure> {
-    check(open(file)?).map_err(|why| about(file, why))
-}
-
-fn about(file: &Path, error: BackupError) -> Failure {
-    let failure = Failure::from(error);
-    Failure { kind: failure.kind, error: failure.error.context(file.display().to_string()) }
-}
-
-impl From<BackupError> for Failure {
-    fn from(error: BackupError) -> Self {
-        match error {
-            BackupError::Store(StoreError::NotOurs(text)) | BackupError::Refused(text) => {
-                Self::text(Kind::Refused, text)
-            }
-            BackupError::Store(error) => error.into(),
-            BackupError::Damaged(_) => Self::new(Kind::Data, error),
-            BackupError::Io(_) => Self::new(Kind::Io, error),
-            BackupError::NoQuorum | BackupError::NoHolder(_) => Self::new(Kind::Unavailable, error),
-        }
-    }
-}
-
-fn print_line(line: &str) -> Outcome {
-    writeln!(output(), "{}", printable(line))?;
-    Ok(End::Done)
-}
-
-pub(super) fn warn(text: &str) {
-    drop(writeln!(std::io::stderr().lock(), "rustchat: {}", printable(text)));
-}
-
-/// Prints the summary of an undamaged backup. The verdict is `whole`, or "partial" for a partial
-/// backup.
-fn print_verdict(file: &Path, whole: &str, checked: &Checked) -> Outcome {
-    let verdict = if checked.head.is_partial() { "partial" } else { whole };
-    print_line(&format!("{}: {verdict}, {}", file.display(), summary(checked)))?;
-    if let Some(part) = part(checked) {
-        warn(&format!("this backup has {part}"));
-    }
-    Ok(End::Done)
-}
-
-/// How much of the history a backup has; `None` if it has all.
-fn part(Checked { head, .. }: &Checked) -> Option<String> {
-    let slots = format!("{} of {SLOTS} slots", head.slots().len());
-    let others = if head.is_partial() { "; other servers held the rest" } else { "" };
-    match head.incomplete_slots.len() {
-        0 => head.is_partial().then(|| format!("{slots}{others}")),
-        lost => Some(format!("{slots}{others}; the cluster once lost all copies of {lost} slots")),
-    }
-}
-
-fn summary(checked: &Checked) -> String {
-    let Checked { head, counts } = checked;
-    format!(
-        "cluster {} at entry {}: {} users, {} conversations, {} messages",
-        head.cluster, head.applied.index, counts.users, counts.conversations, counts.messages
-    )
-}
-
-fn print(checked: &Checked, as_json: bool) -> Outcome {
-    let Checked { head, counts } = checked;
-    let at = rfc3339(head.at_ms);
-    if as_json {
-        let document = json!({
-            "applied": head.applied, "at": at,
-            "cluster": { "generation": head.generation, "id": head.cluster,
-                "name": head.cluster_name },
-            "counts": counts, "format": head.format, "hash": head.hash,
-            "members": head.members, "offline": head.offline, "schema": 1,
-            "seat": head.node_id.to_string(), "stale": head.stale, "store": head.store,
-            "version": head.version, "partial": head.is_partial(),
-            "missing_slots": head.missing_slots, "incomplete_slots": head.incomplete_slots,
-        });
-        return print_line(&printable_json(&document.to_string()));
-    }
-    let mut out = output();
-    let yes = |yes: bool, text: &'static str| if yes { text } else { "no" };
-    writeln!(
-        out,
-        "cluster        {} ({})",
-        printable(&head.cluster),
-        printable(&head.cluster_name)
-    )?;
-    writeln!(out, "generation     {}", head.generation)?;
-    writeln!(out, "made           {at} by rustchat {}", printable(&head.version))?;
-    writeln!(out, "from           server {}, store {}", head.node_id, printable(&head.store))?;
-    writeln!(out, "entry          {} of term {}", head.applied.index, head.applied.term)?;
-    writeln!(out, "stopped server {}", yes(head.offline, "yes"))?;
-    writeln!(out, "stale          {}", yes(head.stale, "perhaps: no majority was asked"))?;
-    writeln!(out, "users          {}", counts.users)?;
-    writeln!(out, "devices        {}", counts.devices)?;
-    writeln!(out, "conversations  {}", counts.conversations)?;
-    writeln!(out, "rooms          {}", counts.rooms)?;
-    writeln!(out, "messages       {}", counts.messages)?;
-    if let Some(part) = part(checked) {
-        writeln!(out, "history        {part}")?;
-    }
-    for member in &head.members {
-        let role = if member.voter { "voter" } else { "learner" };
-        writeln!(out, "member         {} at {} ({role})", member.id, printable(&member.host))?;
-    }
-    Ok(End::Done)
 }

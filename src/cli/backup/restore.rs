@@ -1,23 +1,26 @@
 //! `rustchat backup restore`: verifies a backup and starts a new cluster from it, without
 //! overwriting any data.
 
-use super::{open, print_line, rollback, summary, verify, warn};
-use crate::cli::chat_session::rfc3339;
+use super::read::{open, verify};
+use super::report::{print_line, summary};
+use super::rollback;
+use crate::cli::data_location::{DataLocationArgs, refused};
+use crate::cli::data_owner::KeepOwner;
 use crate::cli::installed::Machine;
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
-use crate::cli::owner::KeepOwner;
-use crate::cli::place::{DataLocationArgs, refused};
-use crate::cli::wait_for;
+use crate::cli::output::warn;
+use crate::cli::runtime::wait_for;
 use crate::config::StoreUrl;
+use rustchat_chat::ids::NodeId;
 use rustchat_chat::link::Link;
 use rustchat_chat::shards::SLOTS;
 use rustchat_chat::state::State;
+use rustchat_chat::time::rfc3339;
 use rustchat_net::tls::{KeysError, authority_of};
 use rustchat_raft::NodeConfig;
-use rustchat_server::audit;
 use rustchat_server::backup::{self, Checked, NewCluster, succession};
-use rustchat_server::mongo;
-use rustchat_store::check::{self, DataLocation};
+use rustchat_server::{audit, mongo};
+use rustchat_store::check::DataLocation;
 use rustchat_store::{Store, StoreError, embedded};
 use rustchat_wire::message::ServerAddress;
 use std::path::{Path, PathBuf};
@@ -34,9 +37,9 @@ pub(super) struct RestoreOptions {
     pub bump: u64,
 }
 
-pub(super) fn run(file: &Path, args: &DataLocationArgs, how: &RestoreOptions) -> Outcome {
+pub(super) fn run(file: &Path, args: &DataLocationArgs, options: &RestoreOptions) -> Outcome {
     let checked = verify(file)?;
-    if checked.head.is_partial() && !how.partial_ok {
+    if checked.head.is_partial() && !options.partial_ok {
         let text = format!(
             "{} has only {} of {SLOTS} slots of the history: restore a whole backup, or this one \
              with --partial-ok and then add those of the other servers with `rustchat backup merge`",
@@ -45,13 +48,13 @@ pub(super) fn run(file: &Path, args: &DataLocationArgs, how: &RestoreOptions) ->
         );
         return Err(Failure::text(Kind::Refused, text));
     }
-    let RestoreTarget { place, new, names_another, lists_others, keys } = target(args, how)?;
-    let _owner = KeepOwner::of_data(&place);
-    let old = if how.move_aside { later_state(&place, &checked) } else { None };
+    let RestoreTarget { location, new, names_another, lists_others, keys } = target(args, options)?;
+    let _owner = KeepOwner::of_data(&location);
+    let old = if options.move_aside { later_state(&location, &checked) } else { None };
     let mut moved = None;
     let mut state = State::default();
     wait_for(async {
-        let store = empty(&place, new.own.node_id, how.move_aside, &mut moved).await?;
+        let store = empty(&location, new.own.node_id, options.move_aside, &mut moved).await?;
         let restored = fill(file, Arc::clone(&store), new.clone()).await;
         let closed = store.close().await;
         state = restored?;
@@ -83,7 +86,7 @@ pub(super) fn run(file: &Path, args: &DataLocationArgs, how: &RestoreOptions) ->
     for line in rollback::access(&state, &rfc3339(checked.head.at_ms)).into_iter().chain(regained) {
         print_line(&line)?;
     }
-    if how.successor {
+    if options.successor {
         if state.links().any(Link::is_open) {
             print_line(
                 "the administrators of linked clusters must run `rustchat link trust` again",
@@ -107,9 +110,9 @@ pub(super) fn run(file: &Path, args: &DataLocationArgs, how: &RestoreOptions) ->
 }
 
 /// The state in the data that the restore replaces, if it is readable and later than the backup.
-fn later_state(place: &DataLocation, backup: &Checked) -> Option<State> {
+fn later_state(location: &DataLocation, backup: &Checked) -> Option<State> {
     let read = || {
-        let survey = rustchat_server::stopped_store::survey(place).ok()?;
+        let survey = rustchat_server::stopped_store::survey(location).ok()?;
         let is_ahead = survey.meta.cluster.to_string() == backup.head.cluster
             && survey.bounds.last.is_some_and(|last| last.index > backup.head.applied.index);
         let state = rollback::latest_state(survey);
@@ -121,7 +124,7 @@ fn later_state(place: &DataLocation, backup: &Checked) -> Option<State> {
 
 /// Where to restore to, and the identity of the new cluster.
 struct RestoreTarget {
-    place: DataLocation,
+    location: DataLocation,
     new: NewCluster,
     /// Whether `nodes.conf` has a `cluster_id`, which is that of the old cluster.
     names_another: bool,
@@ -131,17 +134,17 @@ struct RestoreTarget {
     keys: Option<PathBuf>,
 }
 
-fn target(args: &DataLocationArgs, how: &RestoreOptions) -> Result<RestoreTarget, Failure> {
+fn target(args: &DataLocationArgs, options: &RestoreOptions) -> Result<RestoreTarget, Failure> {
     let machine = Machine::find(args.nodes.as_deref())?;
     let nodes = machine.nodes()?;
     let own = machine.own(&nodes, args.node)?;
-    let place = match (&args.data, args.store.as_deref().map(StoreUrl::parse)) {
+    let location = match (&args.data, args.store.as_deref().map(StoreUrl::parse)) {
         (Some(dir), _) => DataLocation::Directory(dir.clone()),
         (None, None | Some(Ok(_))) => args.find()?,
         (None, Some(Err(why))) => return Err(Failure::usage(format!("--store: {why}"))),
     };
     let new = NewCluster {
-        id: if how.successor { succession::successor() } else { succession::copy() },
+        id: if options.successor { succession::successor() } else { succession::copy() },
         name: nodes.cluster.clone(),
         own: NodeConfig {
             node_id: own.node_id,
@@ -149,12 +152,12 @@ fn target(args: &DataLocationArgs, how: &RestoreOptions) -> Result<RestoreTarget
             peer: own.peer,
             client: own.client,
         },
-        skip: how.bump,
+        skip: options.bump,
     };
-    let place = match place {
+    let location = match location {
         // The new cluster gets another ID, so none is expected in the database.
-        DataLocation::Database(place) => {
-            DataLocation::Database(mongo::DatabaseLocation { cluster: None, ..place })
+        DataLocation::Database(database) => {
+            DataLocation::Database(mongo::DatabaseLocation { cluster: None, ..database })
         }
         dir => dir,
     };
@@ -163,13 +166,13 @@ fn target(args: &DataLocationArgs, how: &RestoreOptions) -> Result<RestoreTarget
     let keys = keys.filter(|dir| matches!(authority_of(dir), Err(KeysError::Missing(_))));
     let names_another = nodes.cluster_id.is_some();
     let lists_others = nodes.nodes.len() > 1;
-    Ok(RestoreTarget { place, new, names_another, lists_others, keys })
+    Ok(RestoreTarget { location, new, names_another, lists_others, keys })
 }
 
-/// Opens the store at `place`, which must be empty or moved aside.
+/// Opens the store at `location`, which must be empty or moved aside.
 async fn empty(
-    place: &DataLocation,
-    node_id: u32,
+    location: &DataLocation,
+    node_id: NodeId,
     move_aside: bool,
     moved: &mut Option<String>,
 ) -> Result<Arc<dyn Store>, Failure> {
@@ -177,7 +180,7 @@ async fn empty(
         let text = format!("{what} is not empty; --move-aside moves the old data out of the way");
         Err(Failure::text(Kind::Refused, text))
     };
-    match place {
+    match location {
         DataLocation::Directory(dir) => {
             if !is_empty(dir)? {
                 if !move_aside {
@@ -193,18 +196,18 @@ async fn empty(
             let opened = spawn_blocking(move || embedded::open(&dir, node_id, None)).await;
             Ok(Arc::new(opened.map_err(std::io::Error::other)?.map_err(refused)?))
         }
-        DataLocation::Database(place) => {
-            if !mongo::is_empty(place).await.map_err(refused)? {
+        DataLocation::Database(database) => {
+            if !mongo::is_empty(database).await.map_err(refused)? {
                 if !move_aside {
                     return refuse("the database");
                 }
-                *moved = mongo::move_aside(place).await.map_err(refused)?;
+                *moved = mongo::move_aside(database).await.map_err(refused)?;
                 if moved.is_none() {
                     let text = "the database holds data that is not a rustchat server's";
                     return Err(Failure::text(Kind::Refused, text));
                 }
             }
-            mongo::open(place).await.map_err(refused)
+            mongo::open(database).await.map_err(refused)
         }
     }
 }

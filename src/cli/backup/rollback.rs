@@ -73,7 +73,10 @@ pub(in crate::cli) fn regained(old: &State, restored: &State) -> Vec<String> {
 }
 
 fn of_user(old: &State, user: &User) -> Vec<String> {
-    let Some(later) = old.user(user.id).filter(|_| user.has_name()) else { return Vec::new() };
+    if !user.has_name() {
+        return Vec::new();
+    }
+    let Some(later) = old.user(user.id) else { return Vec::new() };
     let name = &user.name;
     let exists = later.has_name();
     let is_enabled = exists && user.is_active() && !later.is_active();

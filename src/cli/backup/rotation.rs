@@ -74,9 +74,9 @@ mod tests {
         at(&prefix("west", "fedcba9876543210"), 0);
         create(&format!("{own}before-upgrade.backup"));
         create(&format!("{UNNAMED}.1.part"));
-        let left = create(&format!("{UNNAMED}.2.part"));
-        fs::File::open(&left).unwrap().set_modified(std::time::UNIX_EPOCH).unwrap();
-        assert_eq!(prune(dir.path(), &own, &new, 3).unwrap(), [oldest, left]);
+        let abandoned_file = create(&format!("{UNNAMED}.2.part"));
+        fs::File::open(&abandoned_file).unwrap().set_modified(std::time::UNIX_EPOCH).unwrap();
+        assert_eq!(prune(dir.path(), &own, &new, 3).unwrap(), [oldest, abandoned_file]);
         assert_eq!(prune(dir.path(), &own, &new, 1).unwrap().len(), 2);
         assert_eq!(fs::read_dir(dir.path()).unwrap().count(), 4);
         assert!(new.exists());

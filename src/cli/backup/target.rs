@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 pub(super) struct BackupFile {
     part: PathBuf,
     file: File,
-    kept: bool,
+    is_renamed: bool,
 }
 
 impl BackupFile {
@@ -24,7 +24,7 @@ impl BackupFile {
         // `create_new` never opens a file that somebody else has put there.
         options.create_new(true).write(true).mode(0o600);
         let file = options.open(&part).map_err(|why| failed(&part, why))?;
-        Ok(Self { part, file, kept: false })
+        Ok(Self { part, file, is_renamed: false })
     }
 
     /// Path of the temporary file.
@@ -41,7 +41,7 @@ impl BackupFile {
     }
 
     /// Gives the file its final name and syncs the directory. Fails if that name is taken by now.
-    pub(super) fn keep(mut self, to: &Path) -> Result<(), Failure> {
+    pub(super) fn persist(mut self, to: &Path) -> Result<(), Failure> {
         // Unlike a rename, a hard link never overwrites a file that was created meanwhile.
         match fs::hard_link(&self.part, to) {
             Ok(()) => {}
@@ -52,7 +52,7 @@ impl BackupFile {
             Err(_) => {
                 refuse_to_overwrite(to)?;
                 fs::rename(&self.part, to).map_err(|why| failed(to, why))?;
-                self.kept = true;
+                self.is_renamed = true;
             }
         }
         let parent = to.parent().filter(|parent| !parent.as_os_str().is_empty());
@@ -63,7 +63,7 @@ impl BackupFile {
 
 impl Drop for BackupFile {
     fn drop(&mut self) {
-        if !self.kept {
+        if !self.is_renamed {
             drop(fs::remove_file(&self.part));
         }
     }

@@ -5,6 +5,7 @@ use super::args::ClusterArgs;
 use crate::config::StoreUrl;
 use crate::demo::servers::{CLUSTER, Layout, Servers};
 use anyhow::Context;
+use rustchat_chat::ids::NodeId;
 use rustchat_client::Finding;
 use rustchat_net::security::Security;
 use rustchat_net::status::status;
@@ -86,12 +87,12 @@ fn stores(store: &str, servers: u32) -> anyhow::Result<Vec<StoreUrl>> {
 
 /// Removes the databases of stopped servers.
 async fn remove(stores: &[StoreUrl]) -> anyhow::Result<()> {
-    for (node_id, store) in (1..).zip(stores) {
+    for (node_id, store) in (1..).map(NodeId).zip(stores) {
         if let StoreUrl::Mongo(url) = store {
             let url = url.clone();
             let cluster_name = CLUSTER.to_owned();
-            let place = DatabaseLocation { url, cluster_name, cluster: None, node_id };
-            mongo::remove(&place).await.context("removing the servers' databases")?;
+            let database = DatabaseLocation { url, cluster_name, cluster: None, node_id };
+            mongo::remove(&database).await.context("removing the servers' databases")?;
         }
     }
     Ok(())

@@ -4,24 +4,23 @@
 pub(super) mod args;
 mod cluster;
 mod files;
+mod job;
+mod load_args;
 mod trials;
 
 use super::outcome::{End, Failure, Kind, Outcome};
-use super::output::output;
 use super::signals::Signals;
 use crate::config::StoreUrl;
 use crate::demo::servers::{CLUSTER, Layout};
-use args::{BenchArgs, BoundArgs, ClusterArgs, IrcArgs, JobArgs, LoadArgs, MessagesArgs, RoomArgs};
+use args::{BenchArgs, ClusterArgs, IrcArgs, JobArgs, MessagesArgs, RoomArgs};
 use cluster::Cluster;
+use job::{plan, show};
+use rustchat_bench as bench;
 use rustchat_bench::irc::{self, IrcPlan};
 use rustchat_bench::rooms::{self, RoomPlan};
 use rustchat_bench::search::{self, SearchPlan};
-use rustchat_bench::{self as bench, Bounds, Job, Plan, Verdict};
-use rustchat_chat::text::{printable_json, printable_lines};
-use rustchat_client::Finding;
+use rustchat_bench::{Job, Plan};
 use rustchat_net::security::Security;
-use serde::Serialize;
-use std::io::{IsTerminal, Write};
 
 /// Default numbers of messages.
 const STREAM: u64 = 100_000;
@@ -69,8 +68,8 @@ async fn measure(job: &JobArgs) -> anyhow::Result<End> {
 
 /// Runs a job that sends messages through one cluster. `count` is the default number of messages.
 async fn through(args: &MessagesArgs, job: Job, count: u64, window: u64) -> anyhow::Result<End> {
-    let MessagesArgs { place, load } = args;
-    let (cluster, plan) = on_cluster(place, plan(job, count, load, window)?).await?;
+    let MessagesArgs { cluster, load } = args;
+    let (cluster, plan) = on_cluster(cluster, plan(job, count, load, window)?).await?;
     let report = bench::run(&plan).await;
     cluster.end().await?;
     let report = report?;
@@ -78,7 +77,7 @@ async fn through(args: &MessagesArgs, job: Job, count: u64, window: u64) -> anyh
 }
 
 async fn in_room(args: &MessagesArgs, room: &RoomArgs, window: u64) -> anyhow::Result<End> {
-    let MessagesArgs { place, load } = args;
+    let MessagesArgs { cluster, load } = args;
     let room = RoomPlan {
         members: room.members,
         connected: room.connected.clone(),
@@ -86,7 +85,7 @@ async fn in_room(args: &MessagesArgs, room: &RoomArgs, window: u64) -> anyhow::R
         seconds: room.seconds,
     };
     files::allow(room.most_connected(), "--connected")?;
-    let (cluster, plan) = on_cluster(place, plan(Job::Stream, ROOMS, load, window)?).await?;
+    let (cluster, plan) = on_cluster(cluster, plan(Job::Stream, ROOMS, load, window)?).await?;
     let report = rooms::run(&plan, &room).await;
     cluster.end().await?;
     let report = report?;
@@ -94,8 +93,8 @@ async fn in_room(args: &MessagesArgs, room: &RoomArgs, window: u64) -> anyhow::R
 }
 
 async fn searching(args: &MessagesArgs, search: SearchPlan, window: u64) -> anyhow::Result<End> {
-    let MessagesArgs { place, load } = args;
-    let (cluster, plan) = on_cluster(place, plan(Job::Stream, STREAM, load, window)?).await?;
+    let MessagesArgs { cluster, load } = args;
+    let (cluster, plan) = on_cluster(cluster, plan(Job::Stream, STREAM, load, window)?).await?;
     let report = search::run(&plan, search).await;
     cluster.end().await?;
     let report = report?;
@@ -118,51 +117,10 @@ async fn over_irc(args: &IrcArgs) -> anyhow::Result<End> {
 }
 
 /// Connects to the cluster or starts one, and completes the plan with it.
-async fn on_cluster(place: &ClusterArgs, plan: Plan) -> anyhow::Result<(Cluster, Plan)> {
-    let cluster = Cluster::of(place).await?;
+async fn on_cluster(args: &ClusterArgs, plan: Plan) -> anyhow::Result<(Cluster, Plan)> {
+    let cluster = Cluster::of(args).await?;
     let finding = cluster.finding.clone();
     let own_servers = cluster.servers.is_some();
-    let bad_logins = place.bad_logins;
+    let bad_logins = args.bad_logins;
     Ok((cluster, Plan { own_servers, bad_logins, finding, ..plan }))
-}
-
-/// Converts the options into a plan that has no cluster yet. `messages` is the default number.
-fn plan(job: Job, messages: u64, load: &LoadArgs, window: u64) -> anyhow::Result<Plan> {
-    Ok(Plan {
-        job,
-        messages: load.messages.unwrap_or(messages),
-        size: usize::try_from(load.size)?,
-        window,
-        bad_logins: 0,
-        own_servers: true,
-        finding: Finding::default(),
-        progress: progress(load.bounds.json),
-        bounds: bounds(&load.bounds),
-    })
-}
-
-fn progress(json: bool) -> bool {
-    !json && std::io::stderr().is_terminal()
-}
-
-const fn bounds(args: &BoundArgs) -> Bounds {
-    Bounds { min_rate: args.min_rate, max_p99_ms: args.max_p99 }
-}
-
-fn show(
-    json: bool,
-    report: &impl Serialize,
-    text: &str,
-    verdict: Option<&Verdict>,
-) -> anyhow::Result<End> {
-    let mut out = output();
-    if json {
-        writeln!(out, "{}", printable_json(&serde_json::to_string(report)?))?;
-    } else {
-        for line in printable_lines(text) {
-            writeln!(out, "{line}")?;
-        }
-    }
-    let enough = verdict.is_none_or(|verdict| verdict.passed);
-    Ok(if enough { End::Done } else { End::Degraded })
 }

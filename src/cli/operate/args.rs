@@ -1,7 +1,8 @@
 //! Arguments of the commands that manage a running cluster.
 
-use crate::cli::args::{TargetArgs, TrustArgs};
+use crate::cli::connect_args::{TargetArgs, TrustArgs, node_id_parser};
 use clap::{Args, Subcommand};
+use rustchat_chat::ids::NodeId;
 use rustchat_chat::units::duration;
 use rustchat_net::tls::Fingerprint;
 use std::path::PathBuf;
@@ -82,8 +83,8 @@ pub enum MemberCommand {
     /// Add a server as a learner: it has no vote, and changes no majority, until it is promoted
     Add {
         /// Node ID of the new server: from 1 to 999, and not in use
-        #[arg(value_name = "ID")]
-        node_id: u32,
+        #[arg(value_name = "ID", value_parser = node_id_parser())]
+        node_id: NodeId,
         /// Address or host name at which clients and the other servers reach it
         host: String,
         /// Its TCP port for clients
@@ -101,8 +102,8 @@ pub enum MemberCommand {
     /// Tell all servers and clients the new address of a member
     Address {
         /// Node ID of the member
-        #[arg(value_name = "ID")]
-        node_id: u32,
+        #[arg(value_name = "ID", value_parser = node_id_parser())]
+        node_id: NodeId,
         /// Its new address or host name
         host: String,
         /// Its TCP port for clients [default: unchanged]
@@ -120,8 +121,8 @@ pub enum MemberCommand {
     /// Give a learner that has caught up a vote
     Promote {
         /// Node ID of the learner
-        #[arg(value_name = "ID")]
-        node_id: u32,
+        #[arg(value_name = "ID", value_parser = node_id_parser())]
+        node_id: NodeId,
         #[command(flatten)]
         order: OrderArgs,
     },
@@ -129,8 +130,8 @@ pub enum MemberCommand {
     /// others would have no majority
     Remove {
         /// Node ID of the server
-        #[arg(value_name = "ID")]
-        node_id: u32,
+        #[arg(value_name = "ID", value_parser = node_id_parser())]
+        node_id: NodeId,
         /// Do not ask for confirmation
         #[arg(long)]
         yes: bool,
@@ -171,8 +172,8 @@ pub enum LeaderCommand {
     /// Transfer leadership; waits until the new leader is elected
     Transfer {
         /// Node ID of the new leader [default: the server with the most complete log]
-        #[arg(value_name = "ID")]
-        node_id: Option<u32>,
+        #[arg(value_name = "ID", value_parser = node_id_parser())]
+        node_id: Option<NodeId>,
         #[command(flatten)]
         order: OrderArgs,
     },
@@ -186,8 +187,8 @@ pub enum LeaderCommand {
 #[derive(Clone, Debug, Args)]
 pub struct DrainArgs {
     /// Node ID of the server
-    #[arg(value_name = "ID")]
-    pub node_id: u32,
+    #[arg(value_name = "ID", value_parser = node_id_parser())]
+    pub node_id: NodeId,
     /// Wait until it has no clients and does not lead
     #[arg(long)]
     pub wait: bool,
@@ -229,18 +230,6 @@ impl PolicyName {
             Self::Closed => "closed",
         }
     }
-}
-
-#[derive(Clone, Debug, Args)]
-#[command(args_conflicts_with_subcommands = true)]
-pub struct InviteArgs {
-    #[command(subcommand)]
-    pub command: Option<super::user_args::InviteCommand>,
-    /// How long the invitation is valid: 90m (minutes), 12h, 7d, 2w
-    #[arg(long, value_name = "TIME", default_value = "7d", value_parser = duration)]
-    pub valid: Duration,
-    #[command(flatten)]
-    pub admin: AdminArgs,
 }
 
 #[derive(Clone, Debug, Args)]

@@ -1,9 +1,11 @@
 //! Reads the audit trails of all servers through one of them.
 
+use super::api::{AdminReply, endpoints, nobody, read};
 use super::args::AdminArgs;
-use super::http::{self, Endpoint, Error};
-use super::{AdminReply, endpoints, nobody, read};
+use super::error::Error;
+use super::http::{self, Endpoint};
 use crate::cli::outcome::{Failure, Kind};
+use rustchat_chat::ids::NodeId;
 use rustchat_report::audit::{Page, Record};
 use rustchat_wire::status::Status;
 use serde::Deserialize;
@@ -18,7 +20,7 @@ pub(in crate::cli) struct AuditReader {
     /// The record ID after which reading starts. The next field has the last ID read from each
     /// server.
     start: u64,
-    read: BTreeMap<u32, u64>,
+    read: BTreeMap<NodeId, u64>,
 }
 
 impl AuditReader {
@@ -39,14 +41,15 @@ impl AuditReader {
         mut take: impl FnMut(Record),
     ) -> Result<(), Failure> {
         loop {
-            let after = self.read.get(&server.seat).copied().unwrap_or(self.start);
-            let page = self.page(&format!("/v1/audit?node={}&after={after}", server.seat)).await?;
+            let after = self.read.get(&server.node_id()).copied().unwrap_or(self.start);
+            let page =
+                self.page(&format!("/v1/audit?node={}&after={after}", server.node_id())).await?;
             if page.cluster != server.cluster.to_string() {
                 let text = "the server on this machine belongs to another cluster: add --operator";
                 return Err(Failure::text(Kind::Auth, text));
             }
             let last = page.records.last().map_or(after, |record| record.id);
-            self.read.insert(server.seat, last);
+            self.read.insert(server.node_id(), last);
             page.records.into_iter().for_each(&mut take);
             if !page.more || last <= after {
                 return Ok(());

@@ -1,9 +1,10 @@
 //! `rustchat hook` and `rustchat bot`. Secrets are made here and shown once; the servers store only
 //! hashes.
 
+use super::api::{AdminReply, fetch, read, report};
 use super::args::AdminArgs;
-use super::{AdminReply, fetch, print_line, read, report, warn};
 use crate::cli::outcome::{End, Outcome};
+use crate::cli::output::{print_lines, warn};
 use clap::Subcommand;
 use rand::distr::{Alphanumeric, SampleString};
 use rustchat_chat::ids::DeviceId;
@@ -79,11 +80,11 @@ fn base(url: &str) -> Result<String, &'static str> {
 }
 
 /// `rustchat hook`. Exits with 64 if there is no such room or hook.
-pub(crate) async fn hook(command: &HookCommand) -> Outcome {
+pub(in crate::cli) async fn hook(command: &HookCommand) -> Outcome {
     match command {
         HookCommand::Add { room, name, base, admin } => {
             let (hook, path) = Credential::new(DeviceId(rand::random()), rand::random());
-            let wanted = json!({
+            let request = json!({
                 "base": base,
                 "id": hook.device.to_string(),
                 "name": name.as_str(),
@@ -91,7 +92,7 @@ pub(crate) async fn hook(command: &HookCommand) -> Outcome {
                 "room": room.as_str(),
                 "token_hash": blake3::Hash::from_bytes(hook.token_hash).to_string(),
             });
-            show_secret(admin, &wanted, |done| format!("{}{path}", text(done, "base"))).await
+            show_secret(admin, &request, |done| format!("{}{path}", text(done, "base"))).await
         }
         HookCommand::List { json, admin } => match done(admin, None).await {
             Ok(list) if *json => {
@@ -104,31 +105,31 @@ pub(crate) async fn hook(command: &HookCommand) -> Outcome {
         HookCommand::Revoke { hook, admin } => {
             // A whole URL must not reach the servers' logs.
             let id = hook.split('/').find(|part| DeviceId::parse(part).is_some());
-            let wanted = json!({ "hook": id.unwrap_or(hook), "order": "revoke" });
-            report(done(admin, Some(&wanted)).await.map_or_else(|other| other, |done| read(&done)))
+            let request = json!({ "hook": id.unwrap_or(hook), "order": "revoke" });
+            report(done(admin, Some(&request)).await.map_or_else(|other| other, |done| read(&done)))
         }
     }
 }
 
-pub(crate) async fn bot(command: &BotCommand) -> Outcome {
+pub(in crate::cli) async fn bot(command: &BotCommand) -> Outcome {
     let (order, name, admin) = match command {
         BotCommand::Add { name, admin } => ("add_bot", name, admin),
         BotCommand::Token { name, admin } => ("bot_token", name, admin),
     };
     let token = format!("rcbot_{}", Alphanumeric.sample_string(&mut rand::rng(), TOKEN_LENGTH));
-    let wanted = json!({ "name": name.as_str(), "order": order, "token": token });
-    show_secret(admin, &wanted, |_| token).await
+    let request = json!({ "name": name.as_str(), "order": order, "token": token });
+    show_secret(admin, &request, |_| token).await
 }
 
 /// Sends a command. Only the secret goes to standard output, so that scripts can capture it.
 async fn show_secret(
     admin: &AdminArgs,
-    wanted: &Value,
+    request: &Value,
     secret: impl FnOnce(&Value) -> String,
 ) -> Outcome {
-    match done(admin, Some(wanted)).await {
+    match done(admin, Some(request)).await {
         Ok(done) => {
-            print_line(&secret(&done))?;
+            print_lines(&secret(&done))?;
             warn(text(&done, "text"));
             done["advice"].as_str().into_iter().flat_map(str::lines).for_each(warn);
             Ok(End::Done)
@@ -138,8 +139,8 @@ async fn show_secret(
 }
 
 /// The document of a successful request, or else the server's reply.
-async fn done(admin: &AdminArgs, wanted: Option<&Value>) -> Result<Value, AdminReply> {
-    let document = fetch(PATH, admin, wanted).await?;
+async fn done(admin: &AdminArgs, request: Option<&Value>) -> Result<Value, AdminReply> {
+    let document = fetch(PATH, admin, request).await?;
     if document["result"] == "done" { Ok(document) } else { Err(read(&document)) }
 }
 

@@ -1,8 +1,8 @@
 //! Requests to the admin API: on the admin port of a server on this machine, or as an operator on
 //! the client port of any server.
 
+use super::error::Error;
 use super::login::OperatorLogin;
-use crate::cli::outcome::{Failure, Kind};
 use hyper::StatusCode;
 use hyper::body::{Bytes, Incoming};
 use rustchat_net::admin::{Connection, next_part, read_body};
@@ -33,36 +33,6 @@ impl fmt::Display for Endpoint {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (Self::Local(address) | Self::Remote(address, _)) = self;
         f.write_str(address)
-    }
-}
-
-#[derive(Debug, thiserror::Error)]
-pub(in crate::cli) enum Error {
-    /// There was no connection, so nothing was sent.
-    #[error("{0}")]
-    Connect(String),
-    /// The operator could not log in, and other servers would refuse the login, too.
-    #[error("{0}")]
-    Login(Failure),
-    /// The server rejected the request and did nothing.
-    #[error("{0}")]
-    Refused(String),
-    /// The request was sent, and may have taken effect.
-    #[error("{0}")]
-    After(String),
-}
-
-impl Error {
-    pub(in crate::cli) fn failure(self, at: &Endpoint) -> Failure {
-        match self {
-            Self::Connect(why) => Failure::text(Kind::Again, format!("{at}: {why}")),
-            Self::Login(failure) => failure,
-            Self::Refused(why) => Failure::usage(format!("{at} rejected the command: {why}")),
-            Self::After(why) => {
-                let text = format!("{at}: {why}; the command may have been carried out");
-                Failure::text(Kind::Again, text)
-            }
-        }
     }
 }
 
@@ -170,10 +140,10 @@ async fn send(
 
 async fn connect(address: &str) -> io::Result<Connection> {
     // A resolver tries the second name server only after 5 s.
-    let found = timeout(DNS_TIMEOUT, lookup_host(address)).await;
-    let found = found.map_err(|_| io::Error::other("the name servers do not answer"))?;
-    let found: Vec<SocketAddr> = found?.collect();
-    let stream = timeout(CONNECT, TcpStream::connect(found.as_slice())).await;
+    let addresses = timeout(DNS_TIMEOUT, lookup_host(address)).await;
+    let addresses = addresses.map_err(|_| io::Error::other("the name servers do not answer"))?;
+    let addresses: Vec<SocketAddr> = addresses?.collect();
+    let stream = timeout(CONNECT, TcpStream::connect(addresses.as_slice())).await;
     let stream = stream.map_err(|_| io::Error::other("no connection in time"))??;
     Connection::over(stream.into()).await
 }

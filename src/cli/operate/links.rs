@@ -1,17 +1,17 @@
 //! `rustchat link`: lists other clusters, and says which ones this cluster trusts.
 
+use super::api::{AdminReply, post_order, report};
 use super::args::{AdminArgs, LinkCommand};
 use super::show::no_answer;
-use super::{AdminReply, post_order, print_line, report};
-use crate::cli::args::TargetArgs;
 use crate::cli::connect::targets;
+use crate::cli::connect_args::TargetArgs;
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
+use crate::cli::output::print_lines;
 use rustchat_chat::text::{printable, printable_json};
 use rustchat_net::survey::ask_all;
 use rustchat_net::tls::Fingerprint;
-use rustchat_report::NodeReport;
-use rustchat_report::document;
 use rustchat_report::links::{LinkState, links};
+use rustchat_report::{NodeReport, document};
 use serde_json::{Value, json};
 use std::io::{self, IsTerminal, Write};
 use std::time::Duration;
@@ -23,15 +23,15 @@ const PATH: &str = "/v1/links";
 
 /// `rustchat link`. Exits with 77 if the cluster has another key than the one given, or if nobody
 /// has compared the key.
-pub(crate) async fn link(command: &LinkCommand) -> Outcome {
+pub(in crate::cli) async fn link(command: &LinkCommand) -> Outcome {
     match command {
         LinkCommand::List { target, json } => list(target, *json).await,
         LinkCommand::Trust { who, name, fingerprint, admin } => {
-            let wanted = |key: Option<Fingerprint>| {
+            let request = |key: Option<Fingerprint>| {
                 let key = key.map(|key| key.to_string());
                 json!({ "order": "trust", "who": who, "name": name, "fingerprint": key })
             };
-            trust(admin, &wanted, *fingerprint).await
+            trust(admin, &request, *fingerprint).await
         }
         LinkCommand::Distrust { who, admin } => {
             report(post_order(PATH, admin, &json!({ "order": "distrust", "who": who })).await?)
@@ -44,13 +44,13 @@ pub(crate) async fn link(command: &LinkCommand) -> Outcome {
 
 async fn trust(
     admin: &AdminArgs,
-    wanted: &(impl Fn(Option<Fingerprint>) -> Value + Sync),
+    request: &(impl Fn(Option<Fingerprint>) -> Value + Sync),
     given: Option<Fingerprint>,
 ) -> Outcome {
-    match post_order(PATH, admin, &wanted(given)).await? {
+    match post_order(PATH, admin, &request(given)).await? {
         AdminReply::Confirm { text, key } => {
             confirm(&text, key).await?;
-            report(post_order(PATH, admin, &wanted(Some(key))).await?)
+            report(post_order(PATH, admin, &request(Some(key))).await?)
         }
         answer => report(answer),
     }
@@ -92,10 +92,10 @@ async fn list(target: &TargetArgs, as_json: bool) -> Outcome {
     if as_json {
         let document = json!({ "links": document::links(&rows), "schema": 1 });
         let text = serde_json::to_string_pretty(&document).map_err(io::Error::from)?;
-        print_line(&printable_json(&text))?;
+        print_lines(&printable_json(&text))?;
         return Ok(End::Done);
     }
-    print_line(&table(&rows))?;
+    print_lines(&table(&rows))?;
     Ok(End::Done)
 }
 

@@ -1,9 +1,9 @@
 //! Logs an operator in at a client port. The password goes only to a cluster whose key is known.
 
 use super::args::AdminArgs;
-use super::http::{Endpoint, Error};
-use crate::cli::args::{TargetArgs, TrustArgs};
+use super::error::Error;
 use crate::cli::connect::{ask, confirm, password_from, targets};
+use crate::cli::connect_args::{TargetArgs, TrustArgs};
 use crate::cli::outcome::{Failure, Kind};
 use crate::config;
 use rustchat_chat::password::prepared;
@@ -47,8 +47,12 @@ pub(super) struct Session {
     used: Instant,
 }
 
-/// The client ports to try, starting with the one that answered most recently.
-pub(super) async fn endpoints(name: &str, args: &AdminArgs) -> Result<Vec<Endpoint>, Failure> {
+/// The operator's login, and the client ports to try, starting with the one that answered most
+/// recently.
+pub(super) async fn prepare(
+    name: &str,
+    args: &AdminArgs,
+) -> Result<(&'static OperatorLogin, Vec<String>), Failure> {
     let given = &args.operator;
     if let Some(wrong) = given.server.iter().find(|server| names::split(server).is_none()) {
         let text = format!("--server {wrong:?}: write it as HOST:PORT, for example 10.0.0.1:7101");
@@ -71,7 +75,7 @@ pub(super) async fn endpoints(name: &str, args: &AdminArgs) -> Result<Vec<Endpoi
     if let Some(last) = &login.known.lock().await.idle {
         addresses.sort_by_key(|address| *address != last.address);
     }
-    Ok(addresses.into_iter().map(|address| Endpoint::Remote(address, login)).collect())
+    Ok((login, addresses))
 }
 
 impl OperatorLogin {

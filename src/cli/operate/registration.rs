@@ -1,28 +1,25 @@
 //! `rustchat registration` and `rustchat invite`. Invitation codes are made here and shown once;
 //! the servers get only a hash.
 
-use super::args::{InviteArgs, RegistrationArgs};
-use super::{AdminReply, ask, post_order, print_line, report};
+use super::api::{AdminReply, ask, post_order, report};
+use super::args::RegistrationArgs;
+use super::codes::new_code;
+use super::user_args::InviteArgs;
 use crate::cli::outcome::{End, Failure, Outcome};
-use rand::Rng;
+use crate::cli::output::{print_lines, warn};
 use rustchat_chat::limits;
 use rustchat_chat::units::in_words;
 use rustchat_wire::invitation;
 use serde_json::json;
 use std::time::Duration;
 
-/// Characters of a code, without those that look alike.
-const LETTERS: &[u8] = b"abcdefghjkmnpqrstuvwxyz23456789";
-/// Groups of five characters: more than 100 bits in all.
-const GROUPS: usize = 5;
-
-pub(crate) async fn registration(args: &RegistrationArgs) -> Outcome {
-    let wanted = args.policy.map(|policy| json!({ "registration": policy.word() }));
-    report(ask("/v1/registration", &args.admin, wanted.as_ref()).await?)
+pub(in crate::cli) async fn registration(args: &RegistrationArgs) -> Outcome {
+    let request = args.policy.map(|policy| json!({ "registration": policy.word() }));
+    report(ask("/v1/registration", &args.admin, request.as_ref()).await?)
 }
 
 /// `rustchat invite`. Exits with 64 if the invitation would be valid for too long.
-pub(crate) async fn invite(args: &InviteArgs) -> Outcome {
+pub(in crate::cli) async fn invite(args: &InviteArgs) -> Outcome {
     if let Some(command) = &args.command {
         return super::users::invitations(command).await;
     }
@@ -32,26 +29,19 @@ pub(crate) async fn invite(args: &InviteArgs) -> Outcome {
     }
     let code = new_code();
     let hash = blake3::Hash::from_bytes(invitation::hash(&code)).to_hex().to_string();
-    let wanted = json!({ "code_hash": hash, "valid_s": valid_s });
-    match post_order("/v1/invitations", &args.admin, &wanted).await? {
+    let request = json!({ "code_hash": hash, "valid_s": valid_s });
+    match post_order("/v1/invitations", &args.admin, &request).await? {
         AdminReply::Done(text) => {
-            print_line(&code)?;
-            super::warn(&text);
+            print_lines(&code)?;
+            warn(&text);
             let valid = in_words(Duration::from_secs(valid_s));
-            super::warn(&format!(
+            warn(&format!(
                 "with this code one new user may register within {valid}; it is not shown again"
             ));
             let id = invitation::id(invitation::hash(&code));
-            super::warn(&format!("`rustchat invite revoke {id}` makes it invalid"));
+            warn(&format!("`rustchat invite revoke {id}` makes it invalid"));
             Ok(End::Done)
         }
         answer => report(answer),
     }
-}
-
-pub(in crate::cli) fn new_code() -> String {
-    let mut rng = rand::rng();
-    let mut letter = || char::from(LETTERS[rng.random_range(0..LETTERS.len())]);
-    let groups: Vec<String> = (0..GROUPS).map(|_| (0..5).map(|_| letter()).collect()).collect();
-    groups.join("-")
 }

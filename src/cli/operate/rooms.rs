@@ -1,9 +1,10 @@
 //! `rustchat rooms`: lists and changes rooms through the admin port of a server on this machine.
 
+use super::api::{AdminReply, fetch, post_order, read, report};
 use super::args::AdminArgs;
 use super::room_args::{CreateArgs, RoomsCommand, SetArgs, Switch};
-use super::{AdminReply, fetch, post_order, print_line, read, report};
 use crate::cli::outcome::{End, Outcome};
+use crate::cli::output::print_lines;
 use rustchat_chat::name::RoomName;
 use rustchat_chat::note::role_of_word;
 use rustchat_chat::text::printable_json;
@@ -16,7 +17,7 @@ use std::io;
 const PATH: &str = "/v1/rooms";
 
 /// `rustchat rooms`. Exits with 64 if there is no such room or user.
-pub(crate) async fn rooms(command: &RoomsCommand) -> Outcome {
+pub(in crate::cli) async fn rooms(command: &RoomsCommand) -> Outcome {
     match command {
         RoomsCommand::List { json, admin } => match pages(admin, PATH, "rooms").await {
             Ok(rooms) if *json => print_json(&json!({ "rooms": rooms, "schema": 1 })),
@@ -41,8 +42,8 @@ pub(crate) async fn rooms(command: &RoomsCommand) -> Outcome {
         RoomsCommand::Role { room, user, role, admin } => {
             let room = room.as_str();
             let role = role.word();
-            let wanted = json!({ "order": "role", "role": role, "room": room, "user": user });
-            report(post_order(PATH, admin, &wanted).await?)
+            let request = json!({ "order": "role", "role": role, "room": room, "user": user });
+            report(post_order(PATH, admin, &request).await?)
         }
         RoomsCommand::Archive { room, admin } => archive(admin, room, true).await,
         RoomsCommand::Unarchive { room, admin } => archive(admin, room, false).await,
@@ -50,7 +51,7 @@ pub(crate) async fn rooms(command: &RoomsCommand) -> Outcome {
 }
 
 async fn create(args: &CreateArgs) -> Outcome {
-    let wanted = json!({
+    let request = json!({
         "default": args.default,
         "order": "create",
         "owner": args.owner.as_ref().map(|owner| owner.as_str()),
@@ -58,12 +59,12 @@ async fn create(args: &CreateArgs) -> Outcome {
         "room": args.room.as_str(),
         "topic": args.topic.as_deref().unwrap_or_default(),
     });
-    report(post_order(PATH, &args.admin, &wanted).await?)
+    report(post_order(PATH, &args.admin, &request).await?)
 }
 
 async fn set(args: &SetArgs) -> Outcome {
     let is_on = |switch: Option<Switch>| switch.map(|switch| switch == Switch::On);
-    let wanted = json!({
+    let request = json!({
         "default": is_on(args.default),
         "moderated": is_on(args.moderated),
         "name": args.name.as_ref().map(RoomName::as_str),
@@ -73,12 +74,12 @@ async fn set(args: &SetArgs) -> Outcome {
         "shared_history": is_on(args.shared_history),
         "topic": args.topic,
     });
-    report(post_order(PATH, &args.admin, &wanted).await?)
+    report(post_order(PATH, &args.admin, &request).await?)
 }
 
 async fn archive(admin: &AdminArgs, room: &RoomName, on: bool) -> Outcome {
-    let wanted = json!({ "archived": on, "order": "set", "room": room.as_str() });
-    report(post_order(PATH, admin, &wanted).await?)
+    let request = json!({ "archived": on, "order": "set", "room": room.as_str() });
+    report(post_order(PATH, admin, &request).await?)
 }
 
 /// Collects the entries of all pages of a list, or returns the first reply that is not a page.
@@ -107,7 +108,7 @@ pub(super) fn print_json(document: &Value) -> Outcome {
 }
 
 pub(super) fn print_table(text: &str) -> Outcome {
-    print_line(text)?;
+    print_lines(text)?;
     Ok(End::Done)
 }
 

@@ -1,11 +1,11 @@
 //! Shows members, leader and health from what the servers report. Works without a leader.
 
 use super::args::HealthArgs;
-use super::print_line;
-use crate::cli::args::TargetArgs;
 use crate::cli::connect::targets;
+use crate::cli::connect_args::TargetArgs;
 use crate::cli::installed::Machine;
-use crate::cli::outcome::{End, Failure, Outcome};
+use crate::cli::outcome::{End, Outcome};
+use crate::cli::output::print_lines;
 use rustchat_chat::text::{printable, printable_json};
 use rustchat_net::survey::{ask, ask_all};
 use rustchat_report::health::{Check, lines, ready};
@@ -13,13 +13,14 @@ use rustchat_report::judge::judge;
 use rustchat_report::{NodeReport, health as probes};
 use rustchat_wire::status::Status;
 use serde_json::{Value, json};
+use std::io;
 use std::time::Duration;
 
 /// Timeout for the answer of one server.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Prints the members of the cluster, as known to the most advanced server.
-pub(crate) async fn member_list(target: &TargetArgs, as_json: bool) -> Outcome {
+pub(in crate::cli) async fn member_list(target: &TargetArgs, as_json: bool) -> Outcome {
     let rows = ask_all(targets(target)?, ANSWER_TIMEOUT, None, target.security()?).await;
     let Some(newest) = furthest(&rows) else { return no_answer(&rows) };
     let answers = |id: u64| rows.iter().filter_map(NodeReport::fresh).find(|s| s.raft_id == id);
@@ -32,7 +33,7 @@ pub(crate) async fn member_list(target: &TargetArgs, as_json: bool) -> Outcome {
                     "addr": m.server.for_clients(),
                     "applied": answers(m.raft_id).map(|s| s.applied),
                     "held": m.held,
-                    "id": m.server.seat.to_string(),
+                    "id": m.server.node_id().to_string(),
                     "raft_id": m.raft_id.to_string(),
                     "reachable": answers(m.raft_id).is_some(),
                     "role": answers(m.raft_id).map(|s| s.role.as_str()),
@@ -40,12 +41,12 @@ pub(crate) async fn member_list(target: &TargetArgs, as_json: bool) -> Outcome {
                 })
             })
             .collect();
-        let from = newest.seat.to_string();
+        let from = newest.node_id().to_string();
         let document = json!({ "from": from, "members": members, "schema": 1 });
         print_json(&document)?;
         return Ok(End::Done);
     }
-    print_line(&format!(
+    print_lines(&format!(
         "{:<5}{:<9}{:<14}{:<24}{:>10}  NOTE",
         "ID", "VOTER", "ROLE", "ADDRESS", "APPLIED"
     ))?;
@@ -58,23 +59,23 @@ pub(crate) async fn member_list(target: &TargetArgs, as_json: bool) -> Outcome {
         let address = member.server.for_clients();
         let line = format!(
             "{:<5}{voter:<9}{:<14}{:<24}{applied:>10}  {note}",
-            format!("n{}", member.server.seat),
+            format!("n{}", member.server.node_id()),
             printable(role),
             printable(&address),
         );
-        print_line(line.trim_end())?;
+        print_lines(line.trim_end())?;
     }
     Ok(End::Done)
 }
 
-pub(crate) async fn leader_show(target: &TargetArgs, as_json: bool) -> Outcome {
+pub(in crate::cli) async fn leader_show(target: &TargetArgs, as_json: bool) -> Outcome {
     let rows = ask_all(targets(target)?, ANSWER_TIMEOUT, None, target.security()?).await;
     let judgement = judge(&rows);
-    let leader = judgement.leader.and_then(|place| rows.get(place));
+    let leader = judgement.leader.and_then(|position| rows.get(position));
     if as_json {
         let shown = leader.and_then(|row| {
             let status = row.fresh()?;
-            Some(json!({ "addr": row.addr, "id": status.seat.to_string(), "term": status.term }))
+            Some(json!({ "addr": row.addr, "id": status.node_id().to_string(), "term": status.term }))
         });
         let live = judgement.live;
         let voters = judgement.voters;
@@ -86,7 +87,7 @@ pub(crate) async fn leader_show(target: &TargetArgs, as_json: bool) -> Outcome {
         });
     }
     if let Some((row, status)) = leader.and_then(|row| Some((row, row.fresh()?))) {
-        print_line(&format!(
+        print_lines(&format!(
             "{} leads in term {} ({})",
             row.name(),
             status.term,
@@ -97,14 +98,22 @@ pub(crate) async fn leader_show(target: &TargetArgs, as_json: bool) -> Outcome {
     let Some(newest) = furthest(&rows) else { return no_answer(&rows) };
     let last = newest.elections.last_leader.as_ref();
     let last = last.map_or(String::new(), |last| {
-        format!("; n{} led in term {} ({})", last.seat, last.term, printable(last.cause.as_str()))
+        format!(
+            "; n{} led in term {} ({})",
+            last.node_id(),
+            last.term,
+            printable(last.cause.as_str())
+        )
     });
-    print_line(&format!("no leader: {} of {} voters answer{last}", judgement.live, newest.voters))?;
+    print_lines(&format!(
+        "no leader: {} of {} voters answer{last}",
+        judgement.live, newest.voters
+    ))?;
     Ok(End::NotServing)
 }
 
 /// Prints one line for each health check of one server.
-pub(crate) async fn health(args: &HealthArgs) -> Outcome {
+pub(in crate::cli) async fn health(args: &HealthArgs) -> Outcome {
     let address = match &args.node {
         Some(address) => address.clone(),
         None => Machine::find(args.nodes.as_deref())?.own_address()?,
@@ -131,17 +140,17 @@ pub(crate) async fn health(args: &HealthArgs) -> Outcome {
     })
 }
 
-fn print_checks(checks: &[Check], as_json: bool) -> Result<(), Failure> {
+fn print_checks(checks: &[Check], as_json: bool) -> io::Result<()> {
     if !as_json {
-        return print_line(lines(checks).trim_end());
+        return print_lines(lines(checks).trim_end());
     }
     let object = |check: &Check| json!({ "name": check.name, "ok": check.ok, "text": check.text });
     let all: Vec<_> = checks.iter().map(object).collect();
     print_json(&json!({ "checks": all, "ok": checks.iter().all(|check| check.ok), "schema": 1 }))
 }
 
-fn print_json(document: &Value) -> Result<(), Failure> {
-    print_line(&printable_json(&format!("{document:#}")))
+fn print_json(document: &Value) -> io::Result<()> {
+    print_lines(&printable_json(&format!("{document:#}")))
 }
 
 fn furthest(rows: &[NodeReport]) -> Option<&Status> {
@@ -153,7 +162,7 @@ fn furthest(rows: &[NodeReport]) -> Option<&Status> {
 pub(super) fn no_answer(rows: &[NodeReport]) -> Outcome {
     for row in rows {
         let why = row.error.as_ref().map_or("no answer", |(_, text)| text.as_str());
-        print_line(&format!("{}: {}", printable(&row.addr), printable(why)))?;
+        print_lines(&format!("{}: {}", printable(&row.addr), printable(why)))?;
     }
     Ok(End::NoAnswer)
 }

@@ -1,15 +1,14 @@
 //! `rustchat retention` and `rustchat quota`.
 
+use super::api::{fetch, fetch_within, post_order, read, report};
 use super::args::AdminArgs;
 use super::room_args::user;
 use super::rooms::{print_json, print_table};
-use super::{fetch, fetch_within, post_order, read, report};
 use crate::cli::connect::confirm;
 use crate::cli::outcome::{Failure, Kind, Outcome};
 use clap::{ArgGroup, Args, Subcommand};
-use rustchat_chat::limits;
 use rustchat_chat::name::{RoomName, UserName};
-use rustchat_chat::units;
+use rustchat_chat::{limits, units};
 use rustchat_report::space::{age, size};
 use serde_json::{Value, json};
 use std::io::{self, IsTerminal};
@@ -112,7 +111,7 @@ fn parse_size(text: &str) -> Result<Value, &'static str> {
     parse_limit(text, units::size(text).ok()).ok_or("write it like 2GiB or 500MB, or none")
 }
 
-pub(crate) async fn retention(args: &RetentionArgs) -> Outcome {
+pub(in crate::cli) async fn retention(args: &RetentionArgs) -> Outcome {
     match &args.command {
         None => {
             let only = args.room.as_ref().map(RoomName::as_str);
@@ -123,8 +122,8 @@ pub(crate) async fn retention(args: &RetentionArgs) -> Outcome {
                 confirm_short_age(room.as_ref(), age_s).await?;
             }
             let room = room.as_ref().map(RoomName::as_str);
-            let wanted = json!({ "max_age_s": age, "max_bytes": size, "room": room, "yes": yes });
-            report(post_order(RETENTION, admin, &wanted).await?)
+            let request = json!({ "max_age_s": age, "max_bytes": size, "room": room, "yes": yes });
+            report(post_order(RETENTION, admin, &request).await?)
         }
         Some(RetentionCommand::Scrub { admin }) => {
             // A scrub reads as much as a backup, so it gets the same time limit.
@@ -148,13 +147,13 @@ async fn confirm_short_age(room: Option<&RoomName>, age_s: u64) -> Result<(), Fa
     Err(Failure::text(Kind::Refused, "not confirmed: nothing was changed"))
 }
 
-pub(crate) async fn quota(args: &QuotaArgs) -> Outcome {
+pub(in crate::cli) async fn quota(args: &QuotaArgs) -> Outcome {
     let Some(QuotaCommand::Set { size, user, admin }) = &args.command else {
         let only = args.user.as_ref().map(UserName::as_str);
         return show(QUOTAS, only, &args.list, user_table).await;
     };
-    let wanted = json!({ "max_bytes": size, "user": user.as_ref().map(UserName::as_str) });
-    report(post_order(QUOTAS, admin, &wanted).await?)
+    let request = json!({ "max_bytes": size, "user": user.as_ref().map(UserName::as_str) });
+    report(post_order(QUOTAS, admin, &request).await?)
 }
 
 async fn show(

@@ -1,10 +1,12 @@
-//! Arguments of `rustchat user`, `rustchat invite list` and `rustchat invite revoke`.
+//! Arguments of `rustchat user` and `rustchat invite`.
 
 use super::args::AdminArgs;
 use super::room_args::Switch;
 use clap::{Args, Subcommand};
 use rustchat_chat::name::UserName;
+use rustchat_chat::units::duration;
 use std::path::PathBuf;
+use std::time::Duration;
 
 #[derive(Clone, Debug, Args)]
 pub struct UserArgs {
@@ -109,4 +111,16 @@ pub enum InviteCommand {
         #[command(flatten)]
         call: CallArgs,
     },
+}
+
+#[derive(Clone, Debug, Args)]
+#[command(args_conflicts_with_subcommands = true)]
+pub struct InviteArgs {
+    #[command(subcommand)]
+    pub command: Option<InviteCommand>,
+    /// How long the invitation is valid: 90m (minutes), 12h, 7d, 2w
+    #[arg(long, value_name = "TIME", default_value = "7d", value_parser = duration)]
+    pub valid: Duration,
+    #[command(flatten)]
+    pub admin: AdminArgs,
 }

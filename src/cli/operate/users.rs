@@ -1,13 +1,14 @@
 //! `rustchat user`, and the commands that list and revoke invitations.
 
-use super::registration::new_code;
+use super::api::{AdminReply, fetch, read, report};
+use super::codes::new_code;
 use super::room_args::Switch;
 use super::rooms::pages;
 use super::user_args::{CallArgs, InviteCommand, NamedArgs, UserCommand};
 use super::user_tables::{account, device_table, invitation_table, user_table};
-use super::{AdminReply, fetch, print_line, read, report, warn};
 use crate::cli::connect::{ask_line, password_from};
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
+use crate::cli::output::{print_lines, warn};
 use rustchat_chat::text::printable_json;
 use rustchat_wire::invitation;
 use serde_json::{Value, json};
@@ -19,12 +20,12 @@ const USERS: &str = "/v1/users";
 const INVITATIONS: &str = "/v1/invitations";
 
 /// `rustchat user`. Exits with 64 if there is no such user or device.
-pub(crate) async fn user(command: &UserCommand) -> Outcome {
+pub(in crate::cli) async fn user(command: &UserCommand) -> Outcome {
     Box::pin(run(command)).await.map_or_else(report, |()| Ok(End::Done))
 }
 
 async fn run(command: &UserCommand) -> Result<(), AdminReply> {
-    let (who, wanted) = match command {
+    let (who, body) = match command {
         UserCommand::List(call) => return list(call, USERS, "users", user_table).await,
         UserCommand::Show(who) => return show(who).await,
         UserCommand::Devices(who) => {
@@ -48,7 +49,7 @@ async fn run(command: &UserCommand) -> Result<(), AdminReply> {
             (who, json!({ "on": *role == Switch::On, "order": "operator" }))
         }
     };
-    print_answer(&who.call, order(who, wanted).await?)
+    print_answer(&who.call, order(who, body).await?)
 }
 
 /// `rustchat invite list` and `rustchat invite revoke`.
@@ -60,8 +61,8 @@ pub(super) async fn invitations(command: &InviteCommand) -> Outcome {
             let is_code = which.len() > invitation::ID_DIGITS;
             let id = if is_code { invitation::id(invitation::hash(which)) } else { which.clone() };
             let path = format!("{INVITATIONS}/revoke");
-            let wanted = json!({ "id": id });
-            request(call, &path, Some(&wanted)).await.and_then(|answer| print_answer(call, answer))
+            let body = json!({ "id": id });
+            request(call, &path, Some(&body)).await.and_then(|answer| print_answer(call, answer))
         }
     };
     result.map_or_else(report, |()| Ok(End::Done))
@@ -87,8 +88,10 @@ async fn show(who: &NamedArgs) -> Result<(), AdminReply> {
 async fn export(who: &NamedArgs) -> Result<(), AdminReply> {
     let print_all = |kind: &str, entries: &mut [Value]| {
         entries.iter_mut().try_for_each(|entry| {
-            (entry["schema"], entry["type"]) = (1.into(), kind.into());
-            print_line(&printable_json(&entry.to_string())).map_err(AdminReply::Failed)
+            entry["schema"] = 1.into();
+            entry["type"] = kind.into();
+            print_lines(&printable_json(&entry.to_string()))
+                .map_err(|why| AdminReply::Failed(why.into()))
         })
     };
     print_all("user", &mut [description(who).await?])?;
@@ -119,8 +122,8 @@ async fn delete(who: &NamedArgs, messages: bool, yes: bool) -> Result<(), AdminR
         each_page(who, "erase", |page| {
             deleted += page["deleted"].as_u64().unwrap_or_default();
             is_incomplete |= page["incomplete"] == true;
-            let places = page["kept_in"].as_array().into_iter().flatten();
-            kept_in.extend(places.filter_map(Value::as_str).map(str::to_owned));
+            let recipients = page["kept_in"].as_array().into_iter().flatten();
+            kept_in.extend(recipients.filter_map(Value::as_str).map(str::to_owned));
             if !page["next"].is_null() {
                 warn(&format!("{deleted} messages deleted so far"));
             }
@@ -129,8 +132,8 @@ async fn delete(who: &NamedArgs, messages: bool, yes: bool) -> Result<(), AdminR
         .await?;
     }
     let mut answer = order(who, json!({ "order": "delete" })).await?;
-    for place in &kept_in {
-        warn(&format!("the messages to {place} stay: only the other cluster can delete them"));
+    for recipient in &kept_in {
+        warn(&format!("the messages to {recipient} stay: only the other cluster can delete them"));
     }
     if is_incomplete {
         warn("lost messages were not deleted: `rustchat backup merge` would bring them back");
@@ -139,7 +142,8 @@ async fn delete(who: &NamedArgs, messages: bool, yes: bool) -> Result<(), AdminR
     let fate =
         if messages { format!("messages deleted: {deleted}") } else { "the messages stay".into() };
     answer["text"] = format!("{}; {fate}", answer["text"].as_str().unwrap_or_default()).into();
-    (answer["deleted"], answer["kept_in"]) = (deleted.into(), json!(kept_in));
+    answer["deleted"] = deleted.into();
+    answer["kept_in"] = json!(kept_in);
     print_answer(&who.call, answer)
 }
 
@@ -161,9 +165,9 @@ async fn reset_password(
 ) -> Result<(), AdminReply> {
     let password =
         file.map_or_else(|| Ok(new_code()), password_from).map_err(AdminReply::Failed)?;
-    let wanted =
+    let body =
         json!({ "keep_devices": keep_devices, "order": "reset_password", "password": password });
-    let mut answer = order(who, wanted).await?;
+    let mut answer = order(who, body).await?;
     if file.is_some() {
         return print_answer(&who.call, answer);
     }
@@ -201,14 +205,14 @@ async fn each_page(
     }
 }
 
-async fn order(who: &NamedArgs, mut wanted: Value) -> Result<Value, AdminReply> {
-    wanted["user"] = who.name.as_str().into();
-    request(&who.call, USERS, Some(&wanted)).await
+async fn order(who: &NamedArgs, mut body: Value) -> Result<Value, AdminReply> {
+    body["user"] = who.name.as_str().into();
+    request(&who.call, USERS, Some(&body)).await
 }
 
 /// The document of a successful answer.
-async fn request(call: &CallArgs, path: &str, wanted: Option<&Value>) -> Result<Value, AdminReply> {
-    let answer = fetch(path, &call.admin, wanted).await?;
+async fn request(call: &CallArgs, path: &str, body: Option<&Value>) -> Result<Value, AdminReply> {
+    let answer = fetch(path, &call.admin, body).await?;
     if answer["result"] == "done" { Ok(answer) } else { Err(read(&answer)) }
 }
 
@@ -221,8 +225,8 @@ fn print_answer(call: &CallArgs, answer: Value) -> Result<(), AdminReply> {
 fn print(call: &CallArgs, mut document: Value, text: &str) -> Result<(), AdminReply> {
     document["schema"] = 1.into();
     let printed = match call.json {
-        true => print_line(&printable_json(&format!("{document:#}"))),
-        false => print_line(text),
+        true => print_lines(&printable_json(&format!("{document:#}"))),
+        false => print_lines(text),
     };
-    printed.map_err(AdminReply::Failed)
+    printed.map_err(|why| AdminReply::Failed(why.into()))
 }

@@ -1,6 +1,6 @@
 //! Arguments of `rustchat recover`.
 
-use crate::cli::place::DataLocationArgs;
+use crate::cli::data_location::DataLocationArgs;
 use clap::{Args, Subcommand};
 use std::path::PathBuf;
 
@@ -15,7 +15,7 @@ pub enum RecoverCommand {
     /// Print what a stopped server has; with --merge, which of several servers has the newest data
     Plan {
         #[command(flatten)]
-        place: DataLocationArgs,
+        location: DataLocationArgs,
         /// Write the plan to this file, which must not exist
         #[arg(long, value_name = "FILE")]
         out: Option<PathBuf>,
@@ -34,7 +34,7 @@ pub enum RecoverCommand {
     /// Make a stopped server the only voter of its cluster; data that it does not have is lost
     Quorum {
         #[command(flatten)]
-        place: DataLocationArgs,
+        location: DataLocationArgs,
         /// The plan that chooses this server: a merged one, or its own if no other server is left
         #[arg(long, value_name = "PLAN")]
         plan: PathBuf,

@@ -1,7 +1,10 @@
 //! Chooses which of the remaining servers to continue with, and says what may be lost. Does no I/O.
 
+use super::history;
 use super::plan::Plan;
 use crate::cli::outcome::{Failure, Kind};
+use rustchat_chat::ids::LogIndex;
+use rustchat_raft::node_id_of;
 use std::collections::BTreeSet;
 
 /// The result of comparing plans.
@@ -40,16 +43,16 @@ pub(super) fn choose(plans: &[Plan]) -> Result<Choice, Failure> {
     let current = |plan: &&Plan| plan.generation == generation;
     let key = |plan: &Plan| {
         // A merge replays the log for holders that were behind, so the longest one is the best.
-        let log_start = plan.snapshot.filter(|_| plan.history.is_some());
-        (plan.generation, plan.last, std::cmp::Reverse((log_start, plan.raft_id % 1000)))
+        let log_start = if plan.history.is_some() { plan.snapshot } else { None };
+        (plan.generation, plan.last, std::cmp::Reverse((log_start, node_id_of(plan.raft_id))))
     };
     let best = (0..plans.len()).max_by_key(|at| plans.get(*at).map(key)).unwrap_or_default();
-    let have: BTreeSet<u64> = plans.iter().filter(current).map(|plan| plan.raft_id).collect();
+    let present: BTreeSet<u64> = plans.iter().filter(current).map(|plan| plan.raft_id).collect();
     let voters = plans.get(best).map(|plan| plan.voters.clone()).unwrap_or_default();
-    let here = |set: &Vec<u64>| set.iter().filter(|id| have.contains(id)).count();
+    let here = |set: &Vec<u64>| set.iter().filter(|id| present.contains(id)).count();
     Ok(Choice {
         best,
-        missing: voters.iter().flatten().copied().filter(|id| !have.contains(id)).collect(),
+        missing: voters.iter().flatten().copied().filter(|id| !present.contains(id)).collect(),
         outdated: plans.iter().filter(|plan| !current(plan)).map(|plan| plan.id.clone()).collect(),
         majority: !voters.is_empty() && voters.iter().all(|set| 2 * here(set) > set.len()),
         // An entry is committed only if a majority of each set of voters has it.
@@ -57,10 +60,57 @@ pub(super) fn choose(plans: &[Plan]) -> Result<Choice, Failure> {
     })
 }
 
+pub(super) fn chosen<'a>(plans: &'a [Plan], choice: &Choice) -> Result<&'a Plan, Failure> {
+    plans.get(choice.best).ok_or_else(|| Failure::text(Kind::Refused, "there are no plans"))
+}
+
+/// What the administrator must know before the cluster continues with `best` alone.
+pub(super) fn warnings(plans: &[Plan], best: &Plan, choice: &Choice) -> Vec<String> {
+    let mut all = Vec::new();
+    let node_id = |id: &u64| node_id_of(*id).to_string();
+    let missing: Vec<_> = choice.missing.iter().map(node_id).collect();
+    let missing = missing.join(", ");
+    let is_whole = history::lost(plans, best).is_empty();
+    if choice.majority && !is_whole {
+        all.push("these servers are a majority: they can run without a recovery".to_owned());
+    } else if choice.majority {
+        all.push(
+            "these servers are a majority: start them as they are, nothing is lost; a recovery \
+             is not needed"
+                .to_owned(),
+        );
+    } else if choice.may_lose {
+        all.push(format!(
+            "no plan of servers {missing}: together they may have acknowledged messages after \
+             entry {}, which will be lost; if one of them can still be read, make its plan first",
+            best.last.map_or(LogIndex::ZERO, |at| at.index)
+        ));
+    } else if !missing.is_empty() && is_whole {
+        all.push(format!(
+            "no plan of servers {missing}: they were no majority, so every acknowledged message is \
+             in one of these plans, and nothing is lost"
+        ));
+    }
+    all.extend(history::warnings(plans, best));
+    if best.uncommitted() > 0 {
+        all.push(format!(
+            "{} entries at the end of the log are kept, although it is unknown whether they were \
+             committed",
+            best.uncommitted()
+        ));
+    }
+    if !choice.outdated.is_empty() {
+        all.push(format!(
+            "servers {} are of an earlier generation and were left behind by an earlier recovery",
+            choice.outdated.join(", ")
+        ));
+    }
+    all
+}
+
 #[cfg(test)]
 mod tests {
-    use super::super::history::{HeldHistory, warnings};
-    use super::super::plan::LogPosition;
+    use super::super::plan::{HeldHistory, LogPosition};
     use super::*;
 
     fn plan(node_id: u64, generation: u64, term: u64, index: u64, voters: &[u64]) -> Plan {
@@ -74,7 +124,7 @@ mod tests {
             history: None,
             id: node_id.to_string(),
             incarnation: node_id.to_string(),
-            last: Some(LogPosition { term, index }),
+            last: Some(LogPosition { term, index: LogIndex(index) }),
             members: Vec::new(),
             options: Vec::new(),
             raft_id: node_id,
@@ -105,7 +155,7 @@ mod tests {
 
     #[test]
     fn of_equals_the_one_whose_log_reaches_a_holder_that_is_behind_is_chosen() {
-        let at = |index| Some(LogPosition { term: 3, index });
+        let at = |index| Some(LogPosition { term: 3, index: LogIndex(index) });
         let sharded = |node_id, slots: &[u8], purged, last| Plan {
             applied: at(last),
             history: Some(HeldHistory { messages: vec![1; 256], slots: slots.to_vec() }),
@@ -114,8 +164,9 @@ mod tests {
         };
         let plans = [sharded(1, &[], 70, 90), sharded(2, &[], 30, 90), sharded(3, &[5], 10, 40)];
         assert_eq!(choose(&plans).unwrap().best, 1);
-        let warns =
-            |best| warnings(&plans, best).iter().any(|text| text.contains("further behind"));
+        let warns = |best| {
+            history::warnings(&plans, best).iter().any(|text| text.contains("further behind"))
+        };
         assert!(warns(&plans[0]) && !warns(&plans[1]));
     }
 

@@ -1,52 +1,10 @@
 //! Reports which parts of a sharded history the remaining servers hold, and how to merge them.
 
 use super::plan::Plan;
-use crate::cli::{shell, store};
-use rustchat_chat::command::Command;
-use rustchat_chat::shards::{SLOTS, Slot, Slots, ranges, slot_of};
-use rustchat_store::check::Survey;
-use serde::{Deserialize, Serialize};
+use crate::cli::shell;
+use rustchat_chat::shards::Slots;
 
-/// A server's part of a sharded history.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct HeldHistory {
-    /// The cluster's messages in each slot, as far as the server has applied them.
-    pub messages: Vec<u64>,
-    /// The slots that it holds at the end of its log.
-    pub slots: Vec<Slot>,
-}
-
-impl HeldHistory {
-    /// `None` if the history is not sharded.
-    pub(super) fn of(survey: &Survey) -> Option<Self> {
-        let mut shards = survey.state.shards().clone();
-        let pending = survey.entries.iter().filter(|e| Some(e.id) > survey.checkpoint.applied);
-        for command in pending.flat_map(|entry| store::commands(entry).unwrap_or_default().1) {
-            if let Command::Shards(command) = command {
-                shards.apply(&command);
-            }
-        }
-        let mut messages = vec![0; SLOTS];
-        for (id, last, space) in survey.state.histories() {
-            for (from, to) in ranges((space.removed_upto + 1, last)) {
-                messages[usize::from(slot_of(id, from))] += to - from + 1;
-            }
-        }
-        let slots = shards.held_by(survey.identity.raft_id).iter().collect();
-        shards.is_sharded().then_some(Self { messages, slots })
-    }
-
-    /// The size of these slots, for people.
-    pub(super) fn describe(&self, slots: Slots) -> String {
-        let sum = |slots: Slots| {
-            let counts = slots.iter().filter_map(|slot| self.messages.get(usize::from(slot)));
-            counts.copied().fold(0, u64::saturating_add)
-        };
-        format!("{} of {SLOTS} slots ({} of {} messages)", slots.len(), sum(slots), sum(Slots::ALL))
-    }
-}
-
-pub(super) fn held(plan: &Plan) -> Slots {
+pub(super) fn held_slots(plan: &Plan) -> Slots {
     plan.history.as_ref().map_or(Slots::ALL, |history| history.slots.iter().copied().collect())
 }
 
@@ -55,13 +13,13 @@ pub(super) fn held(plan: &Plan) -> Slots {
 pub(super) fn donors<'a>(plans: &'a [Plan], best: &Plan) -> Vec<&'a Plan> {
     let is_other =
         |plan: &&Plan| plan.generation == best.generation && plan.raft_id != best.raft_id;
-    let has_data = |plan: &&Plan| plan.applied.is_some() && held(best) != Slots::ALL;
+    let has_data = |plan: &&Plan| plan.applied.is_some() && held_slots(best) != Slots::ALL;
     plans.iter().filter(is_other).filter(has_data).collect()
 }
 
 /// The slots that none of the servers holds.
 pub(super) fn lost(plans: &[Plan], best: &Plan) -> Slots {
-    donors(plans, best).into_iter().fold(!held(best), |lost, plan| lost - held(plan))
+    donors(plans, best).into_iter().fold(!held_slots(best), |lost, plan| lost - held_slots(plan))
 }
 
 /// The slots whose holders are all further behind than the log of `best` reaches.
@@ -69,14 +27,14 @@ fn out_of_reach(plans: &[Plan], best: &Plan) -> Slots {
     let reached = donors(plans, best)
         .into_iter()
         .filter(|plan| plan.commit.max(plan.applied) >= best.snapshot);
-    reached.fold(!held(best) - lost(plans, best), |slots, plan| slots - held(plan))
+    reached.fold(!held_slots(best) - lost(plans, best), |slots, plan| slots - held_slots(plan))
 }
 
 pub(super) fn warnings(plans: &[Plan], best: &Plan) -> Vec<String> {
     let Some(history) = &best.history else { return Vec::new() };
     let mut all = Vec::new();
     let lost = lost(plans, best);
-    let elsewhere = !held(best) - lost;
+    let elsewhere = !held_slots(best) - lost;
     if !elsewhere.is_empty() {
         all.push(format!(
             "{} are only on the other remaining servers: merge their backups before any of them \

@@ -1,10 +1,16 @@
 //! The plan file: what one stopped server has. The files of all remaining servers are merged and
 //! compared.
 
-use super::history::HeldHistory;
+use crate::cli::data_location::{DataLocationArgs, refused};
+use crate::cli::data_owner::KeepOwner;
 use crate::cli::outcome::{Failure, Kind};
-use crate::cli::shell;
+use crate::cli::{shell, store};
+use rustchat_chat::command::Command;
+use rustchat_chat::ids::{LogIndex, NodeId, SeqRange};
+use rustchat_chat::shards::{SLOTS, Slot, Slots, ranges, slot_of};
 use rustchat_chat::text::printable_json;
+use rustchat_chat::time::rfc3339;
+use rustchat_os::clock::now_ms;
 use rustchat_raft::recovery;
 use rustchat_store::StoreError;
 use rustchat_store::check::{DataLocation, Survey};
@@ -22,7 +28,7 @@ const SCHEMA: u32 = 1;
 pub(super) struct LogPosition {
     /// Compared first: an entry of a later term replaces those of earlier terms.
     pub term: u64,
-    pub index: u64,
+    pub index: LogIndex,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -32,6 +38,45 @@ pub(super) struct PlannedMember {
     pub id: String,
     pub raft_id: u64,
     pub voter: bool,
+}
+
+/// A server's part of a sharded history.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct HeldHistory {
+    /// The cluster's messages in each slot, as far as the server has applied them.
+    pub messages: Vec<u64>,
+    /// The slots that it holds at the end of its log.
+    pub slots: Vec<Slot>,
+}
+
+impl HeldHistory {
+    /// `None` if the history is not sharded.
+    pub(super) fn of(survey: &Survey) -> Option<Self> {
+        let mut shards = survey.state.shards().clone();
+        let pending = survey.entries.iter().filter(|e| Some(e.id) > survey.checkpoint.applied);
+        for command in pending.flat_map(|entry| store::commands(entry).unwrap_or_default().1) {
+            if let Command::Shards(command) = command {
+                shards.apply(&command);
+            }
+        }
+        let mut messages = vec![0; SLOTS];
+        for (id, last, space) in survey.state.histories() {
+            for range in ranges(SeqRange::new(space.removed_upto + 1, last)) {
+                messages[usize::from(slot_of(id, range.from))] += range.count();
+            }
+        }
+        let slots = shards.held_by(survey.identity.raft_id).iter().collect();
+        shards.is_sharded().then_some(Self { messages, slots })
+    }
+
+    /// The size of these slots, for people.
+    pub(super) fn describe(&self, slots: Slots) -> String {
+        let sum = |slots: Slots| {
+            let counts = slots.iter().filter_map(|slot| self.messages.get(usize::from(slot)));
+            counts.copied().fold(0, u64::saturating_add)
+        };
+        format!("{} of {SLOTS} slots ({} of {} messages)", slots.len(), sum(slots), sum(Slots::ALL))
+    }
 }
 
 /// What a stopped server has. Fields are in alphabetical order, as in the file.
@@ -97,12 +142,16 @@ impl std::fmt::Display for LogPosition {
 }
 
 impl Plan {
-    /// Makes the plan from a `survey` of the data at `place`.
+    /// Makes the plan from a `survey` of the data at `location`.
     ///
     /// # Errors
     ///
     /// The data is damaged, or belongs to no cluster yet.
-    pub(super) fn of(place: &DataLocation, survey: &Survey, at: String) -> Result<Self, Failure> {
+    pub(super) fn of(
+        location: &DataLocation,
+        survey: &Survey,
+        at: String,
+    ) -> Result<Self, Failure> {
         if let Some(broken) = &survey.broken {
             let text = format!(
                 "this server's data is damaged and cannot be used for a recovery: {broken}"
@@ -132,14 +181,14 @@ impl Plan {
             generation: identity.generation.max(survey.meta.generation),
             history: HeldHistory::of(survey),
             id: identity.node_id.to_string(),
-            incarnation: identity.incarnation.iter().map(|byte| format!("{byte:02x}")).collect(),
+            incarnation: hex::encode(identity.incarnation),
             last: survey.bounds.last.map(Into::into),
             members,
             options: Vec::new(),
             raft_id: identity.raft_id,
             schema: SCHEMA,
             snapshot: survey.bounds.purged.map(Into::into),
-            store: match place {
+            store: match location {
                 DataLocation::Directory(_) => "embedded".to_owned(),
                 DataLocation::Database(_) => "mongodb".to_owned(),
             },
@@ -154,7 +203,7 @@ impl Plan {
     }
 
     /// The node ID as a number.
-    pub(super) fn node_id(&self) -> Result<u32, Failure> {
+    pub(super) fn node_id(&self) -> Result<NodeId, Failure> {
         let wrong =
             |_| Failure::text(Kind::Data, format!("the node ID {:?} is not a number", self.id));
         self.id.parse().map_err(wrong)
@@ -163,8 +212,8 @@ impl Plan {
     /// Number of entries that are not known to be committed.
     #[must_use]
     pub(super) fn uncommitted(&self) -> u64 {
-        let next = |at: Option<LogPosition>| at.map_or(0, |at| at.index + 1);
-        next(self.last).saturating_sub(next(self.commit))
+        let next = |at: Option<LogPosition>| at.map_or(LogIndex::ZERO, |at| at.index + 1);
+        next(self.last).since(next(self.commit))
     }
 
     /// Whether both plans describe the same data, regardless of when they were made.
@@ -227,4 +276,13 @@ impl From<recovery::RecoveryError> for Failure {
             recovery::RecoveryError::Store(error) => error.into(),
         }
     }
+}
+
+/// Makes the plan of a stopped server.
+pub(super) fn make_plan(args: &DataLocationArgs) -> Result<(Plan, Survey), Failure> {
+    let location = args.find()?;
+    let _owner = KeepOwner::of_data(&location);
+    let survey = rustchat_server::stopped_store::survey(&location).map_err(refused)?;
+    let plan = Plan::of(&location, &survey, rfc3339(now_ms()))?;
+    Ok((Plan { options: args.options(&location), ..plan }, survey))
 }

@@ -1,18 +1,19 @@
 //! `rustchat recover quorum`: makes one server the only voter of its cluster. Refuses if another
 //! server may have more, and copies the data before changing it.
 
-use super::plan::{self, Plan};
-use super::{choose, chosen, history, make_plan, warnings};
+use super::choice::{choose, chosen, warnings};
+use super::history;
+use super::plan::{self, Plan, make_plan};
 use crate::cli::backup::rollback;
-use crate::cli::chat_session::rfc3339;
-use crate::cli::outcome::End;
-use crate::cli::outcome::{Failure, Kind};
-use crate::cli::owner::KeepOwner;
-use crate::cli::place::{DataLocationArgs, refused};
-use crate::cli::wait_for;
+use crate::cli::data_location::{DataLocationArgs, refused};
+use crate::cli::data_owner::KeepOwner;
+use crate::cli::outcome::{End, Failure, Kind};
+use crate::cli::runtime::wait_for;
 use rustchat_chat::command::Command;
+use rustchat_chat::ids::NodeId;
 use rustchat_chat::shards::ShardCommand;
 use rustchat_chat::text::printable;
+use rustchat_chat::time::rfc3339;
 use rustchat_os::clock::now_ms;
 use rustchat_raft::recovery::{self, Recovered};
 use rustchat_server::mongo;
@@ -26,7 +27,7 @@ use tokio::task::spawn_blocking;
 
 pub(super) fn run(
     out: &mut impl Write,
-    place: &DataLocationArgs,
+    location: &DataLocationArgs,
     file: &Path,
     accepted: &str,
     bump: u64,
@@ -41,20 +42,20 @@ pub(super) fn run(
             best.cluster
         )));
     }
-    let (now, survey) = make_plan(place)?;
+    let (now, survey) = make_plan(location)?;
     check(&now, &plans, best)?;
     for warning in warnings(&plans, best, &choice) {
         writeln!(out, "warning: {}", printable(&warning))?;
     }
     out.flush()?;
-    let place = place.find()?;
-    let _owner = KeepOwner::of_data(&place);
+    let location = location.find()?;
+    let _owner = KeepOwner::of_data(&location);
     let mut done = None;
     wait_for(async {
-        done = Some(change(&place, &now, bump).await?);
+        done = Some(change(&location, &now, bump).await?);
         Ok(End::Done)
     })?;
-    let Some((copy, rescued)) = done else {
+    let Some((copy, recovered)) = done else {
         return Err(Failure::text(Kind::Bug, "the recovery did not run"));
     };
     let mut steps = Vec::new();
@@ -63,7 +64,7 @@ pub(super) fn run(
         steps = rollback::access(&state, &rfc3339(state.meta().last_at_ms));
     }
     steps.extend(history::steps(&plans, &now));
-    report(out, &now, &copy, &rescued, &steps)
+    report(out, &now, &copy, &recovered, &steps)
 }
 
 /// Checks that the plan describes this server's current data, and chooses this server.
@@ -93,16 +94,16 @@ fn check(now: &Plan, plans: &[Plan], best: &Plan) -> Result<(), Failure> {
 
 /// Copies the data, then changes it. Returns where the copy is.
 async fn change(
-    place: &DataLocation,
+    location: &DataLocation,
     now: &Plan,
     bump: u64,
 ) -> Result<(String, Recovered), Failure> {
-    let (store, copy) = open(place, now.node_id()?).await.map_err(refused)?;
+    let (store, copy) = open(location, now.node_id()?).await.map_err(refused)?;
     let changed = recover(store.as_ref(), now, bump).await;
     let closed = store.close().await;
-    let rescued = changed?;
+    let recovered = changed?;
     closed?;
-    Ok((copy, rescued))
+    Ok((copy, recovered))
 }
 
 async fn recover(store: &dyn Store, now: &Plan, bump: u64) -> Result<Recovered, Failure> {
@@ -120,8 +121,11 @@ async fn recover(store: &dyn Store, now: &Plan, bump: u64) -> Result<Recovered, 
     Ok(recovery::recover(store, generation, items, now_ms()).await?)
 }
 
-async fn open(place: &DataLocation, node_id: u32) -> Result<(Arc<dyn Store>, String), StoreError> {
-    match place {
+async fn open(
+    location: &DataLocation,
+    node_id: NodeId,
+) -> Result<(Arc<dyn Store>, String), StoreError> {
+    match location {
         DataLocation::Directory(dir) => {
             let dir = dir.clone();
             let opened = spawn_blocking(move || {
@@ -131,10 +135,10 @@ async fn open(place: &DataLocation, node_id: u32) -> Result<(Arc<dyn Store>, Str
             let (store, copy) = opened.await.map_err(std::io::Error::other)??;
             Ok((Arc::new(store), copy.display().to_string()))
         }
-        DataLocation::Database(place) => {
-            let copy = mongo::copy_aside(place).await?;
-            let place = mongo::DatabaseLocation { node_id, ..place.clone() };
-            Ok((mongo::open(&place).await?, copy))
+        DataLocation::Database(database) => {
+            let copy = mongo::copy_aside(database).await?;
+            let database = mongo::DatabaseLocation { node_id, ..database.clone() };
+            Ok((mongo::open(&database).await?, copy))
         }
     }
 }
@@ -143,15 +147,15 @@ fn report(
     out: &mut impl Write,
     now: &Plan,
     copy: &str,
-    rescued: &Recovered,
+    recovered: &Recovered,
     steps: &[String],
 ) -> Result<(), Failure> {
     let node_id = printable(&now.id);
     let generation = now.generation + 1;
     writeln!(out, "a copy of the old data is in {}", printable(copy))?;
     writeln!(out, "no deletion reaches it: delete it once the cluster has a new backup")?;
-    writeln!(out, "the log is kept up to entry {}", plan::LogPosition::from(rescued.last))?;
-    writeln!(out, "uncommitted entries kept: {}", rescued.uncommitted)?;
+    writeln!(out, "the log is kept up to entry {}", plan::LogPosition::from(recovered.last))?;
+    writeln!(out, "uncommitted entries kept: {}", recovered.uncommitted)?;
     writeln!(
         out,
         "server {node_id} is now the only voter of cluster {}, generation {generation}",

@@ -1,6 +1,7 @@
 //! Measures a disk with appends that are each followed by a sync.
 
-use super::{Finding, Subject, TestOptions};
+use super::args::TestOptions;
+use super::finding::{Finding, Subject};
 use crate::cli::archive::failed;
 use crate::cli::installed::Machine;
 use crate::cli::outcome::Failure;

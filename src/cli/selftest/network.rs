@@ -1,7 +1,8 @@
 //! Measures the network from this machine to each server in `nodes.conf`. Needs no leader.
 
-use super::{Finding, Subject, TestOptions};
-use crate::cli::args::TrustArgs;
+use super::args::TestOptions;
+use super::finding::{Finding, Subject};
+use crate::cli::connect_args::TrustArgs;
 use crate::cli::installed::Machine;
 use crate::cli::outcome::Failure;
 use crate::config::Node;
@@ -35,15 +36,15 @@ pub(super) async fn test(
 }
 
 async fn server(node: &Node, options: &TestOptions, security: Security) -> Vec<Finding> {
-    let found: Vec<SocketAddr> = match within(lookup_host((node.host.as_str(), node.client))).await
-    {
-        Ok(found) => found.collect(),
-        Err(why) => {
-            return vec![Finding::new("name", false, format!("cannot be looked up: {why}"))];
-        }
-    };
-    let peers: Vec<_> = found.iter().map(|at| SocketAddr::new(at.ip(), node.peer)).collect();
-    let (client, peer) = tokio::join!(connect(&found), connect(&peers));
+    let addresses: Vec<SocketAddr> =
+        match within(lookup_host((node.host.as_str(), node.client))).await {
+            Ok(addresses) => addresses.collect(),
+            Err(why) => {
+                return vec![Finding::new("name", false, format!("cannot be looked up: {why}"))];
+            }
+        };
+    let peers: Vec<_> = addresses.iter().map(|at| SocketAddr::new(at.ip(), node.peer)).collect();
+    let (client, peer) = tokio::join!(connect(&addresses), connect(&peers));
     let mut checks =
         vec![port("client_port", node.client, &client), port("peer_port", node.peer, &peer)];
     let answering = match client {
@@ -51,7 +52,8 @@ async fn server(node: &Node, options: &TestOptions, security: Security) -> Vec<F
             checks.extend(identity(node, address, security).await);
             Some(address)
         }
-        Err(why) => found.first().copied().filter(|_| why.kind() == ErrorKind::ConnectionRefused),
+        Err(why) if why.kind() == ErrorKind::ConnectionRefused => addresses.first().copied(),
+        Err(_) => None,
     };
     if let Some(address) = answering {
         checks.push(round_trips(address, options).await);
@@ -87,8 +89,8 @@ async fn identity(node: &Node, address: SocketAddr, security: Security) -> Vec<F
         let why = row.error.map(|(_, text)| text).unwrap_or_default();
         return vec![Finding::new("answer", false, why)];
     };
-    let text = format!("server {} of cluster {:?}", status.seat, status.cluster_name);
-    let answer = Finding::new("answer", status.seat == node.node_id, text);
+    let text = format!("server {} of cluster {:?}", status.node_id(), status.cluster_name);
+    let answer = Finding::new("answer", status.node_id() == node.node_id, text);
     let clock = row.skew_ms.map(|skew| {
         let off = Duration::from_millis(skew.unsigned_abs());
         // The server read its clock at some time during the request.

@@ -1,17 +1,18 @@
 //! Writes the directory of a new cluster: `nodes.conf`, keys, invitations and server archives.
 
+use super::files::{AUTHORITY, NODES, PUBLIC, SETTINGS};
+use super::invitations;
 use super::plan::Plan;
-use super::{AUTHORITY, NODES, PUBLIC, SETTINGS, invitations};
 use crate::cli::archive::{self, Files, PRIVATE, failed, write_new};
-use crate::cli::operate::new_code;
+use crate::cli::operate::codes::new_code;
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
 use crate::cli::output::output;
 use crate::cli::shell;
 use crate::config::SINGLE_CLIENT_PORT;
-use rustchat_chat::ids::ClusterId;
+use rustchat_chat::ids::{ClusterId, NodeId};
 use rustchat_net::tls::{self, Fingerprint};
 use rustchat_os::clock::now_ms;
-use rustchat_wire::message::place;
+use rustchat_wire::message::host_port;
 use std::fs::{self, DirBuilder};
 use std::io::{self, Write};
 use std::os::unix::fs::DirBuilderExt;
@@ -27,7 +28,7 @@ pub(super) fn run(plan: &Plan) -> Outcome {
     Ok(End::Done)
 }
 
-fn archive_name(plan: &Plan, node_id: u32) -> String {
+fn archive_name(plan: &Plan, node_id: NodeId) -> String {
     format!("{}-{node_id}.tar.gz", plan.cluster)
 }
 
@@ -48,7 +49,7 @@ fn write(plan: &Plan) -> Result<Fingerprint, Failure> {
         write_new(&keys.join(invitations::FILE), &hashes, PRIVATE)?;
         shared.insert(format!("keys/{}", invitations::FILE), hashes);
     }
-    for node_id in (1..).take(plan.hosts.len()) {
+    for node_id in (1..).map(NodeId).take(plan.hosts.len()) {
         let mut files = shared.clone();
         let own = fs::read(tls::make_node(&keys, node_id, false, now)?)?;
         files.insert(format!("keys/node-{node_id}.pem"), own);
@@ -65,12 +66,13 @@ fn report(plan: &Plan, key: Fingerprint) -> io::Result<()> {
     writeln!(out, "The files of cluster {:?} are in {}.", plan.cluster, shell::path(&plan.out))?;
     writeln!(out, "{} of {servers} servers may fail.", servers.saturating_sub(1) / 2)?;
     writeln!(out, "\n1. Copy each archive to its server, and run there as root:")?;
-    for (node_id, host) in (1..).zip(&plan.hosts) {
+    for (node_id, host) in (1..).map(NodeId).zip(&plan.hosts) {
         writeln!(out, "     rustchat setup install {}   # {host}", archive_name(plan, node_id))?;
     }
     writeln!(out, "   The cluster begins once all of its servers have started.")?;
     writeln!(out, "\n2. People connect with:")?;
-    let first = plan.hosts.first().map(|host| place(host, SINGLE_CLIENT_PORT)).unwrap_or_default();
+    let first =
+        plan.hosts.first().map(|host| host_port(host, SINGLE_CLIENT_PORT)).unwrap_or_default();
     writeln!(out, "     rustchat chat --server {} --fingerprint {key}", shell::word(&first))?;
     if plan.invitations == 0 {
         writeln!(out, "   Anybody may register until you run `rustchat registration invite`.")?;

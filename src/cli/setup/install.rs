@@ -1,8 +1,10 @@
 //! `rustchat setup install`: unpacks a server's archive, with the owners and modes that the service
 //! needs.
 
-use super::{AUTHORITY, NODES, PUBLIC, SETTINGS, invitations};
+use super::files::{AUTHORITY, NODES, PUBLIC, SETTINGS};
+use super::invitations;
 use crate::cli::archive::{self, Files, PRIVATE, failed, write_new};
+use crate::cli::installed::CONFIG_DIR;
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
 use crate::cli::output::output;
 use crate::cli::{service, shell};
@@ -26,8 +28,9 @@ pub(super) fn run(archive: &Path, into: &Path) -> Outcome {
     };
     let files = files.map_err(|why| wrong(why.to_string()))?;
     let server = describe(&files).map_err(wrong)?;
-    let is_service = into == Path::new(service::CONFIG_DIR);
-    let owner = service::user().filter(|_| is_service && rustix::process::geteuid().is_root());
+    let is_service = into == Path::new(CONFIG_DIR);
+    let is_root = rustix::process::geteuid().is_root();
+    let owner = if is_service && is_root { service::user() } else { None };
     write(&files, into, owner.as_ref())?;
     let mut out = output();
     writeln!(out, "{server} is installed in {}. Start it:", into.display())?;
@@ -83,7 +86,7 @@ fn write(files: &Files, into: &Path, owner: Option<&service::User>) -> Result<()
     for (name, path, bytes) in missing {
         let is_public = [NODES, SETTINGS, AUTHORITY].contains(&name.as_str());
         let file = write_new(&path, bytes, if is_public { PUBLIC } else { PRIVATE })?;
-        if let Some(owner) = owner.filter(|_| !is_public) {
+        if !is_public && let Some(owner) = owner {
             fchown(&file, Some(owner.uid), Some(owner.gid)).map_err(|why| failed(&path, &why))?;
         }
     }

@@ -43,3 +43,8 @@ fn parse(line: &str) -> Option<Invitation> {
     let code_hash = *blake3::Hash::from_hex(hash).ok()?.as_bytes();
     Some(Invitation { code_hash, expires_at_ms: expires.parse().ok()?, used: false })
 }
+
+pub(super) fn parse_count(text: &str) -> Result<usize, String> {
+    let count = text.parse().ok().filter(|count| *count <= limits::INVITATIONS);
+    count.ok_or_else(|| format!("write a number from 0 to {}", limits::INVITATIONS))
+}

@@ -1,10 +1,11 @@
 //! The description of a new cluster, from options and questions, and its configuration files.
 
-use super::{NODES, SetupArgs};
+use super::args::SetupArgs;
+use super::files::NODES;
+use super::invitations::parse_count;
 use crate::cli::outcome::Failure;
 use crate::config::{self, ConfigError, SINGLE_ADMIN_PORT, SINGLE_CLIENT_PORT, SINGLE_PEER_PORT};
-use rustchat_chat::ids::ClusterId;
-use rustchat_chat::limits;
+use rustchat_chat::ids::{ClusterId, NodeId};
 use rustchat_chat::text::printable;
 use std::io::{self, IsTerminal, Write};
 use std::net::IpAddr;
@@ -46,7 +47,7 @@ impl Plan {
         };
         let question = "Number of invitations (0: anybody may register)";
         let invitations = match args.invitations {
-            None if asks => ask(question, &DEFAULT_INVITATIONS.to_string(), invitations)?,
+            None if asks => ask(question, &DEFAULT_INVITATIONS.to_string(), parse_count)?,
             given => given.unwrap_or(DEFAULT_INVITATIONS),
         };
         let out = args.out.clone().unwrap_or_else(|| format!("rustchat-{cluster}").into());
@@ -66,7 +67,7 @@ impl Plan {
     }
 
     /// The commented example, with this server's values.
-    pub(super) fn settings(&self, node_id: u32) -> String {
+    pub(super) fn settings(&self, node_id: NodeId) -> String {
         let data = self.data.join(&self.cluster).join(node_id.to_string());
         let line = |line: &str| match line.split_once(" = ") {
             Some(("# node", _)) => format!("node = {node_id}\n"),
@@ -129,11 +130,6 @@ fn hosts(text: &str) -> Result<Vec<String>, String> {
         }
         _ => Ok(all),
     }
-}
-
-pub(super) fn invitations(text: &str) -> Result<usize, String> {
-    let count = text.parse().ok().filter(|count| *count <= limits::INVITATIONS);
-    count.ok_or_else(|| format!("write a number from 0 to {}", limits::INVITATIONS))
 }
 
 /// Repeats the question until the answer is valid.

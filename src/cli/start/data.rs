@@ -2,7 +2,7 @@
 //! mounted, or a loss. Only a first start may initialize a cluster.
 
 use super::Unready;
-use crate::cli::effective::Effective;
+use crate::cli::effective_config::Effective;
 use crate::cli::outcome::Failure;
 use crate::config::StoreUrl;
 use crate::config::founded::{self, Founded};
@@ -43,7 +43,7 @@ struct FoundingFacts {
     /// What the keys say about the cluster, and the age of the keys.
     keys: Option<(Origin, Duration)>,
     /// The record of the cluster that this server wrote when it had data, and its file.
-    noted: Option<(Founded, PathBuf)>,
+    record: Option<(Founded, PathBuf)>,
     /// Mount point of the file system on which the data directory would be created now.
     mount: Option<PathBuf>,
     /// Another directory with data of this server, and the name of the cluster it belongs to.
@@ -70,7 +70,7 @@ pub(crate) fn find(running: &Effective, new: bool, rejoin: bool) -> Result<Data,
     }
     let now = SystemTime::now();
     let data = founded::absolute(dir);
-    let noted = noted(running);
+    let record = read_record(running);
     let facts = FoundingFacts {
         servers: running.nodes.nodes.len(),
         new,
@@ -78,9 +78,9 @@ pub(crate) fn find(running: &Effective, new: bool, rejoin: bool) -> Result<Data,
         named,
         keys: tls::origin_of(&running.keys.value).map(|origin| (origin, origin.age(now))),
         mount: founded::mount_of(dir),
-        elsewhere: elsewhere(running, noted.as_ref().map(|(noted, _)| noted)),
+        elsewhere: elsewhere(running, record.as_ref().map(|(record, _)| record)),
         cluster_name: running.nodes.cluster.clone(),
-        noted,
+        record,
         data,
     };
     decide(&facts, embedded, known)
@@ -140,12 +140,12 @@ pub(crate) fn check(running: &Effective) -> Result<Vec<String>, Failure> {
         }
         Ok(_) => {}
         Err(Unready::Late(why)) => warnings.push(why),
-        // Only a warning: the configuration may be right, and the data in the wrong place.
+        // Only a warning: the configuration may be right, and the data in the wrong directory.
         Err(Unready::Wrong(why)) => warnings.push(why.to_string()),
     }
     let dir = &running.data.value;
-    let wanted = Access::READ_OK | Access::WRITE_OK | Access::EXEC_OK;
-    if is_embedded(running) && dir.is_dir() && rustix::fs::access(dir, wanted).is_err() {
+    let access = Access::READ_OK | Access::WRITE_OK | Access::EXEC_OK;
+    if is_embedded(running) && dir.is_dir() && rustix::fs::access(dir, access).is_err() {
         let uid = rustix::process::getuid().as_raw();
         let dir = dir.display();
         let text = format!("user {uid} may not write the data in {dir}: chown -R {uid} {dir}");
@@ -159,7 +159,7 @@ fn has_entries(dir: &Path) -> bool {
 }
 
 /// The files in which this server records that its cluster exists.
-fn notes(running: &Effective) -> Vec<PathBuf> {
+fn record_files(running: &Effective) -> Vec<PathBuf> {
     let mut files = Vec::new();
     let secured = !running.settings.insecure_plain.value;
     if secured {
@@ -172,26 +172,26 @@ fn notes(running: &Effective) -> Vec<PathBuf> {
     files
 }
 
-fn noted(running: &Effective) -> Option<(Founded, PathBuf)> {
+fn read_record(running: &Effective) -> Option<(Founded, PathBuf)> {
     let key = tls::authority_of(&running.keys.value).ok().map(|key| key.to_string());
     // A record with another key belongs to an earlier cluster.
-    let ours = |noted: &Founded| key.as_ref().is_none_or(|key| *key == noted.key);
+    let ours = |record: &Founded| key.as_ref().is_none_or(|key| *key == record.key);
     let found = |file: PathBuf| Some((Founded::read(&file).filter(ours)?, file));
-    notes(running).into_iter().find_map(found)
+    record_files(running).into_iter().find_map(found)
 }
 
 /// Records that the cluster exists, and where its data is.
-pub(crate) fn note(running: &Effective, cluster: ClusterId) {
+pub(crate) fn write_record(running: &Effective, cluster: ClusterId) {
     let key = tls::authority_of(&running.keys.value).map(|key| key.to_string());
-    let noted = Founded {
+    let record = Founded {
         cluster: running.nodes.cluster.clone(),
         cluster_id: cluster.to_string(),
         key: key.unwrap_or_default(),
         data: location(running),
-        mount: founded::mount_of(&running.data.value).filter(|_| is_embedded(running)),
+        mount: if is_embedded(running) { founded::mount_of(&running.data.value) } else { None },
     };
-    for file in notes(running) {
-        if let Err(why) = noted.write(&file) {
+    for file in record_files(running) {
+        if let Err(why) = record.write(&file) {
             // Not a warning: the directory of the keys may be read-only on purpose.
             tracing::debug!(file = %file.display(), %why, "cannot record that the cluster exists");
         }
@@ -200,16 +200,16 @@ pub(crate) fn note(running: &Effective, cluster: ClusterId) {
 
 /// Finds data of this server in another directory: the one it recorded, or the one for the name
 /// that the cluster had when its keys were made.
-fn elsewhere(running: &Effective, noted: Option<&Founded>) -> Option<(PathBuf, String)> {
+fn elsewhere(running: &Effective, record: Option<&Founded>) -> Option<(PathBuf, String)> {
     let own = founded::absolute(&running.data.value);
-    let of_note = noted.map(|noted| (noted.data.clone(), noted.cluster.clone()));
+    let recorded = record.map(|record| (record.data.clone(), record.cluster.clone()));
     let named = || {
         let name = tls::cluster_of(&running.keys.value)?;
         let node_id = own.file_name()?;
         Some((own.parent()?.parent()?.join(&name).join(node_id), name))
     };
     let is_there = |(dir, _): &(PathBuf, String)| *dir != own && dir.join("identity").exists();
-    of_note.filter(is_there).or_else(|| named().filter(is_there))
+    recorded.filter(is_there).or_else(|| named().filter(is_there))
 }
 
 fn decide(facts: &FoundingFacts, embedded: bool, known: Data) -> Result<Data, Unready> {
@@ -219,10 +219,10 @@ fn decide(facts: &FoundingFacts, embedded: bool, known: Data) -> Result<Data, Un
     let shown = data.display();
     let alone = *servers == 1 && embedded;
     let of_keys = facts.keys.map(|(origin, _)| origin.cluster);
-    let noted = facts.noted.as_ref();
+    let record = facts.record.as_ref();
     if embedded
         && !new
-        && let Some((Founded { mount: Some(mount), .. }, file)) = noted
+        && let Some((Founded { mount: Some(mount), .. }, file)) = record
         && facts.mount.as_ref().is_some_and(|now| now != mount)
     {
         return Err(Unready::Late(format!(
@@ -237,7 +237,7 @@ fn decide(facts: &FoundingFacts, embedded: bool, known: Data) -> Result<Data, Un
     }
     if *new {
         // Never reuse a cluster ID that clients know for a new, empty history.
-        let id = of_keys.filter(|_| noted.is_none());
+        let id = if record.is_none() { of_keys } else { None };
         return match named {
             Some(named) if id != Some(*named) => Err(Unready::Wrong(Failure::config(
                 "--new starts a new cluster, but nodes.conf has the ID of the old one: remove the \
@@ -246,14 +246,14 @@ fn decide(facts: &FoundingFacts, embedded: bool, known: Data) -> Result<Data, Un
             _ => Ok(Data { cluster: None, id: id.map(ClusterId), ..known }),
         };
     }
-    if let Some((there, name)) = facts.elsewhere.as_ref().filter(|_| embedded) {
+    if embedded && let Some((there, name)) = &facts.elsewhere {
         return Err(Unready::Wrong(Failure::config(moved(facts, there, name))));
     }
     let advice = "bring the data back, or start a new, empty cluster with `rustchat serve --new`";
-    if let Some((noted, _)) = noted {
-        let cluster = &noted.cluster;
-        let id = &noted.cluster_id;
-        let old = noted.data.display();
+    if let Some((record, _)) = record {
+        let cluster = &record.cluster;
+        let id = &record.cluster_id;
+        let old = record.data.display();
         let lost = format!(
             "there is no data in {shown}, but this server belongs to cluster {cluster:?} ({id}) and \
              had its data in {old}"
@@ -312,15 +312,15 @@ mod tests {
         Some((tls::origin_of(dir.path()).unwrap(), days * Duration::from_secs(24 * 3600)))
     }
 
-    fn noted() -> Option<(Founded, PathBuf)> {
-        let noted = Founded {
+    fn founded_record() -> Option<(Founded, PathBuf)> {
+        let record = Founded {
             cluster: "west".into(),
             cluster_id: "7".repeat(32),
             key: "k".into(),
             data: "/srv/west/1".into(),
             mount: Some("/srv".into()),
         };
-        Some((noted, "/keys/node-1.founded".into()))
+        Some((record, "/keys/node-1.founded".into()))
     }
 
     /// The decision in one word: who may initialize the cluster, or the kind of error.
@@ -359,10 +359,14 @@ mod tests {
                 FoundingFacts { keys: fresh, named: Some([1; 16]), ..three.clone() },
                 "others",
             ),
-            ("it had data", FoundingFacts { noted: noted(), ..three.clone() }, "nobody"),
+            ("it had data", FoundingFacts { record: founded_record(), ..three.clone() }, "nobody"),
             (
                 "not mounted",
-                FoundingFacts { noted: noted(), mount: Some("/".into()), ..three.clone() },
+                FoundingFacts {
+                    record: founded_record(),
+                    mount: Some("/".into()),
+                    ..three.clone()
+                },
                 "late",
             ),
             ("renamed", FoundingFacts { elsewhere: elsewhere.clone(), ..three.clone() }, "wrong"),
@@ -370,10 +374,10 @@ mod tests {
             ("alone, id", FoundingFacts { keys: fresh, named: id, ..one.clone() }, "all"),
             ("alone, old keys", FoundingFacts { keys: keys(30), ..one.clone() }, "all"),
             ("alone, another id", FoundingFacts { named: Some([1; 16]), ..one.clone() }, "late"),
-            ("alone, had data", FoundingFacts { noted: noted(), ..one.clone() }, "late"),
+            ("alone, had data", FoundingFacts { record: founded_record(), ..one.clone() }, "late"),
             (
                 "rejoins",
-                FoundingFacts { noted: noted(), rejoin: true, ..three.clone() },
+                FoundingFacts { record: founded_record(), rejoin: true, ..three.clone() },
                 "majority",
             ),
         ] {
@@ -392,7 +396,7 @@ mod tests {
         let facts =
             FoundingFacts { servers: 1, new: true, keys: keys(0), ..FoundingFacts::default() };
         assert!(decide(&facts, true, known()).unwrap().id.is_some());
-        let lost = FoundingFacts { noted: noted(), ..facts };
+        let lost = FoundingFacts { record: founded_record(), ..facts };
         assert_eq!(decide(&lost, true, known()).unwrap().id, None);
     }
 }

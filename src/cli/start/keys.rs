@@ -2,8 +2,9 @@
 //! them if this machine has the cluster's key.
 
 use super::Unready;
-use crate::cli::effective::Effective;
+use crate::cli::effective_config::Effective;
 use crate::cli::outcome::{Failure, Kind};
+use rustchat_chat::ids::NodeId;
 use rustchat_net::tls::{self, Identity, KeysError, Validity};
 use std::fs;
 use std::io::ErrorKind;
@@ -36,7 +37,7 @@ pub(crate) fn of_server(
     let now = SystemTime::now();
     match identity.renew(alone, now).and_then(|made| Ok(made && identity.reload()?)) {
         Ok(false) => {}
-        Ok(true) => tracing::info!(until = identity.keys().dates().1, "certificate renewed"),
+        Ok(true) => tracing::info!(until = identity.keys().last_valid_day(), "certificate renewed"),
         Err(why) => tracing::warn!(%why, "cannot renew the certificate"),
     }
     if let Some(why) = open_to_others(&file) {
@@ -50,10 +51,11 @@ pub(crate) fn of_server(
             "this machine's clock says {}, but the key in {file} is valid from {} on: is the clock \
              set yet?",
             tls::today(now),
-            keys.dates().0
+            keys.first_valid_day()
         ))),
         Validity::NotYet | Validity::Expired => {
-            let (from, until) = keys.dates();
+            let from = keys.first_valid_day();
+            let until = keys.last_valid_day();
             tracing::error!(
                 "nobody can connect: the certificate in {file} is valid from {from} until {until}. \
                  `rustchat keys node {node_id} --renew` creates a new one"
@@ -64,7 +66,7 @@ pub(crate) fn of_server(
     }
 }
 
-fn make(running: &Effective, dir: &Path, node_id: u32) -> Result<(), KeysError> {
+fn make(running: &Effective, dir: &Path, node_id: NodeId) -> Result<(), KeysError> {
     let now = SystemTime::now();
     match tls::make_keys(dir, &running.nodes.cluster, now) {
         Ok(_) | Err(KeysError::Exists(_)) => {}
@@ -86,7 +88,8 @@ pub(crate) fn check(running: &Effective) -> Result<Vec<String>, Failure> {
     }
     let identity = Identity::load(&file, node_id).map_err(|why| failure(why, node_id))?;
     let keys = identity.keys();
-    let (from, until) = keys.dates();
+    let from = keys.first_valid_day();
+    let until = keys.last_valid_day();
     let mut warnings: Vec<String> = open_to_others(&file).into_iter().collect();
     let file = file.display();
     match keys.validity(SystemTime::now()) {
@@ -110,7 +113,7 @@ fn open_to_others(file: &Path) -> Option<String> {
     })
 }
 
-fn unready(why: KeysError, had_data: bool, node_id: u32) -> Unready {
+fn unready(why: KeysError, had_data: bool, node_id: NodeId) -> Unready {
     match why {
         KeysError::Missing(file) if had_data => Unready::Late(format!(
             "{} is missing, though this server ran before: is its disk mounted?",
@@ -121,7 +124,7 @@ fn unready(why: KeysError, had_data: bool, node_id: u32) -> Unready {
     }
 }
 
-fn failure(why: KeysError, node_id: u32) -> Failure {
+fn failure(why: KeysError, node_id: NodeId) -> Failure {
     match why {
         KeysError::Missing(file) => Failure::text(
             Kind::Config,

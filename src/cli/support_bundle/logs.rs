@@ -134,12 +134,12 @@ fn of_json(line: &str) -> Option<(u64, String)> {
     if is_safe(target) && all.get("audit").is_none() {
         return Some((at_ms, line.to_owned()));
     }
-    let mut kept =
+    let mut redacted =
         json!({ "ts": all["ts"], "level": all["level"], "target": target, "msg": LEFT_OUT });
     if target == PANICS {
-        kept["place"] = all["place"].clone();
+        redacted["place"] = all["place"].clone();
     }
-    Some((at_ms, kept.to_string()))
+    Some((at_ms, redacted.to_string()))
 }
 
 /// Reads `TIME LEVEL target: text`. A library's span and its fields may precede the target.
@@ -148,12 +148,12 @@ fn of_text(line: &str) -> Option<(u64, String)> {
     let time = words.next()?;
     let level = words.next()?.parse::<tracing::Level>().ok()?;
     let target = words.next()?.split('{').next()?.trim_end_matches(':');
-    let kept = if is_safe(target) && !line.contains(" audit=") {
+    let safe = if is_safe(target) && !line.contains(" audit=") {
         line.to_owned()
     } else {
         format!("{time} {level} {target}: {LEFT_OUT}")
     };
-    Some((time_ms(time)?, kept))
+    Some((time_ms(time)?, safe))
 }
 
 #[cfg(test)]

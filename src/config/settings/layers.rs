@@ -1,24 +1,14 @@
 //! Collects the settings as text from the file, the environment and flags. Each source overrides
 //! the one before.
 
-use super::{Given, OTHER_VARIABLES, Origin, Sources, TEST_VARIABLES};
+use super::sources::{FILE_VARIABLE, Sources};
+use crate::config::chat_settings;
+use crate::config::error::{ConfigError, Given, Origin};
 use crate::config::toml_table::{Source, Table, nearest};
-use crate::config::{ConfigError, chat_settings};
+use crate::config::values::{Kind, names, values, variable};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use toml::de::DeValue;
-
-/// The type of a key's value in the file.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(in crate::config) enum Kind {
-    Number,
-    Switch,
-    Text,
-    /// A string with a unit, or an integer.
-    Amount,
-    /// A list of strings. In the environment and flags, one text with commas.
-    List,
-}
 
 /// All keys and their types. A dot separates the table from its key.
 const TABLE: [(&str, Kind); 26] = [
@@ -60,12 +50,19 @@ pub const KEYS: [&str; TABLE.len()] = {
 };
 /// Another variable for `log.level`, which all commands read.
 const LOG_VARIABLE: &str = "RUSTCHAT_LOG";
-
-/// The environment variable for a key, such as `RUSTCHAT_LOG__LEVEL` for `log.level`.
-#[must_use]
-pub fn variable(key: &str) -> String {
-    format!("RUSTCHAT_{}", key.replace('.', "__").to_uppercase())
-}
+/// Variables that other commands read, and that must not cause a warning.
+const OTHER_VARIABLES: [&str; 8] = [
+    FILE_VARIABLE,
+    "RUSTCHAT_CHAT_CONFIG",
+    "RUSTCHAT_DISCOVERY",
+    "RUSTCHAT_STATE",
+    "RUSTCHAT_OPERATOR",
+    "RUSTCHAT_OPERATOR_PASSWORD_FILE",
+    "RUSTCHAT_OPERATOR_SERVER",
+    "RUSTCHAT_OPERATOR_FINGERPRINT",
+];
+/// Prefix of the variables for tests, which servers started by a test inherit.
+const TEST_VARIABLES: &str = "RUSTCHAT_TEST_";
 
 struct Raw {
     text: String,
@@ -81,11 +78,11 @@ pub(super) struct Layers {
     /// Directory of the configuration file. Relative paths in the file start here.
     base: PathBuf,
     /// Errors in the order in which they were found.
-    pub wrong: Vec<ConfigError>,
+    pub errors: Vec<ConfigError>,
 }
 
 impl Layers {
-    /// Reads all sources. Errors are collected in `wrong`.
+    /// Reads all sources. Errors are collected in `errors`.
     pub(super) fn gather(sources: &Sources) -> Self {
         let mut layers = Self::default();
         if let Some(file) = sources.file() {
@@ -122,12 +119,12 @@ impl Layers {
             Ok(bytes) => bytes,
             Err(why) => {
                 let text = why.to_string();
-                return self.wrong.push(ConfigError::File { file: name, text });
+                return self.errors.push(ConfigError::File { file: name, text });
             }
         };
         match crate::config::nodes::decode(&name, &bytes) {
             Ok(text) => self.text(&name, &text),
-            Err(why) => self.wrong.push(why),
+            Err(why) => self.errors.push(why),
         }
     }
 
@@ -135,7 +132,7 @@ impl Layers {
         let source = Source { file, text };
         let root = match source.parse() {
             Ok(root) => root,
-            Err(why) => return self.wrong.push(why),
+            Err(why) => return self.errors.push(why),
         };
         let root = Table { source, title: "the configuration", entries: root.get_ref(), at: 0 };
         self.table(&root, "");
@@ -144,7 +141,7 @@ impl Layers {
             Some((DeValue::Table(entries), span)) => {
                 self.table(&Table { source, title: "[log]", entries, at: span.start }, "log.");
             }
-            Some((_, span)) => self.wrong.push(source.wrong(
+            Some((_, span)) => self.errors.push(source.error(
                 span.start,
                 "\"log\" is a table; write [log], with its keys in lines below",
             )),
@@ -157,8 +154,8 @@ impl Layers {
         if prefix.is_empty() {
             known.push("log");
         }
-        self.wrong.extend(table.unknown(&known));
-        for (key, given) in values(table, prefix, &TABLE, &mut self.wrong) {
+        self.errors.extend(table.unknown(&known));
+        for (key, given) in values(table, prefix, &TABLE, &mut self.errors) {
             self.set(key, given.value, given.origin, 1);
         }
     }
@@ -171,8 +168,8 @@ impl Layers {
     /// Records an error about a key, with the origin of its value.
     pub(super) fn complain(&mut self, key: &str, text: &str) {
         let origin = self.raw.get(key).map_or(&Origin::Default, |raw| &raw.origin);
-        let complaint = origin.wrong(text);
-        self.wrong.push(complaint);
+        let complaint = origin.error(text);
+        self.errors.push(complaint);
     }
 
     /// The value of a key, parsed by `parse`; `None` if it is unset or invalid. Records errors.
@@ -189,8 +186,8 @@ impl Layers {
         match read {
             Ok(value) => Some(Given { value, origin: raw.origin.clone() }),
             Err(why) => {
-                let complaint = raw.origin.wrong(format!("{key}: {why}"));
-                self.wrong.push(complaint);
+                let complaint = raw.origin.error(format!("{key}: {why}"));
+                self.errors.push(complaint);
                 None
             }
         }
@@ -239,65 +236,4 @@ fn near<'k>(name: &str, known: &[&'k str]) -> Option<&'k str> {
     let all: Vec<&str> = lower.iter().map(String::as_str).collect();
     let found = nearest(name, &all)?;
     known.iter().find(|name| name.to_lowercase() == found).copied()
-}
-
-/// The keys that a table may have. `prefix` is its name with a dot, or empty for the top level.
-pub(in crate::config) fn names(keys: &[(&'static str, Kind)], prefix: &str) -> Vec<&'static str> {
-    let below = keys.iter().filter_map(|(key, _)| key.strip_prefix(prefix));
-    below.filter(|name| !name.contains('.')).collect()
-}
-
-/// The values of a table as strings, by their full keys. Values of the wrong type are errors.
-pub(in crate::config) fn values(
-    table: &Table<'_>,
-    prefix: &str,
-    keys: &[(&'static str, Kind)],
-    wrong: &mut Vec<ConfigError>,
-) -> Vec<(&'static str, Given<String>)> {
-    let mut found = Vec::new();
-    for (key, kind) in keys {
-        let name = key.strip_prefix(prefix).filter(|name| !name.contains('.'));
-        let Some((name, (value, span))) = name.and_then(|name| Some((name, table.get(name)?)))
-        else {
-            continue;
-        };
-        match scalar(value, *kind) {
-            Some(value) => {
-                let file = table.source.file.to_owned();
-                let line = table.source.line(span.start);
-                found.push((*key, Given { value, origin: Origin::Line { file, line } }));
-            }
-            None => {
-                let text = format!("{name:?} must be {}", example(*kind));
-                wrong.push(table.source.wrong(span.start, text));
-            }
-        }
-    }
-    found
-}
-
-/// Converts a value to the text that it would have in the environment.
-fn scalar(value: &DeValue<'_>, kind: Kind) -> Option<String> {
-    match (value, kind) {
-        (DeValue::String(text), Kind::Text | Kind::Amount) => Some(text.to_string()),
-        (DeValue::Boolean(on), Kind::Switch) => Some(on.to_string()),
-        (DeValue::Integer(number), Kind::Number | Kind::Amount) => {
-            u64::from_str_radix(number.as_str(), number.radix()).ok().map(|n| n.to_string())
-        }
-        (DeValue::Array(list), Kind::List) => {
-            let texts = list.iter().map(|item| item.get_ref().as_str().map(str::to_owned));
-            texts.collect::<Option<Vec<_>>>().map(|texts| texts.join(","))
-        }
-        _ => None,
-    }
-}
-
-fn example(kind: Kind) -> &'static str {
-    match kind {
-        Kind::Number => "a whole number without quotes",
-        Kind::Switch => "true or false",
-        Kind::Text => "a text in quotes",
-        Kind::List => "a list of texts in quotes, such as [\"a\", \"b\"]",
-        Kind::Amount => "a text with a unit in quotes, or a whole number",
-    }
 }

@@ -3,91 +3,24 @@
 
 mod layers;
 mod level;
+mod sources;
 
-use super::{ConfigError, StoreUrl};
+use super::error::ConfigError;
+pub use super::error::{Given, Origin};
+use super::store_url::StoreUrl;
+use super::values::switch;
+pub use super::values::variable;
+pub use layers::KEYS;
 use layers::Layers;
-pub use layers::{KEYS, variable};
-pub(super) use layers::{Kind, names, values};
+use rustchat_chat::ids::NodeId;
 use rustchat_chat::{limits, units};
-use std::fmt;
+pub use sources::{DEFAULT_FILE, Sources};
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-/// The configuration file that is read by default, if it exists.
-pub const DEFAULT_FILE: &str = "/etc/rustchat/rustchat.toml";
-/// The variable with the path of the configuration file.
-pub(crate) const FILE_VARIABLE: &str = "RUSTCHAT_CONFIG";
 /// The systemd credential with the database URL.
 pub(crate) const STORE_CREDENTIAL: &str = "store";
-/// Variables that other commands read, and that must not cause a warning.
-const OTHER_VARIABLES: [&str; 8] = [
-    FILE_VARIABLE,
-    "RUSTCHAT_CHAT_CONFIG",
-    "RUSTCHAT_DISCOVERY",
-    "RUSTCHAT_STATE",
-    "RUSTCHAT_OPERATOR",
-    "RUSTCHAT_OPERATOR_PASSWORD_FILE",
-    "RUSTCHAT_OPERATOR_SERVER",
-    "RUSTCHAT_OPERATOR_FINGERPRINT",
-];
-/// Prefix of the variables for tests, which servers started by a test inherit.
-const TEST_VARIABLES: &str = "RUSTCHAT_TEST_";
-
-/// The source of a value.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Origin {
-    Flag(String),
-    Variable(String),
-    Line {
-        /// The path, as given.
-        file: String,
-        /// From 1.
-        line: usize,
-    },
-    /// A credential that systemd passes to the service.
-    Credential(String),
-    Default,
-}
-
-impl fmt::Display for Origin {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Flag(name) => write!(f, "flag {name}"),
-            Self::Variable(name) => write!(f, "env {name}"),
-            Self::Line { file, line } => write!(f, "{file}:{line}"),
-            Self::Credential(name) => write!(f, "credential {name}"),
-            Self::Default => write!(f, "default"),
-        }
-    }
-}
-
-impl Origin {
-    /// An error about the value from this origin.
-    #[must_use]
-    pub fn wrong(&self, text: impl Into<String>) -> ConfigError {
-        let text = text.into();
-        match self {
-            Self::Line { file, line } => {
-                ConfigError::Line { file: file.clone(), line: *line, text }
-            }
-            other => ConfigError::Setting { origin: other.clone(), text },
-        }
-    }
-}
-
-/// A value and its origin.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Given<T> {
-    pub value: T,
-    pub origin: Origin,
-}
-
-impl<T> Given<T> {
-    pub(crate) fn default_of(value: T) -> Self {
-        Self { value, origin: Origin::Default }
-    }
-}
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum LogFormat {
@@ -128,7 +61,7 @@ pub struct Settings {
     /// The configuration file that was read.
     pub file: Option<PathBuf>,
     /// Node ID, 1 to 999.
-    pub node: Option<Given<u32>>,
+    pub node: Option<Given<NodeId>>,
     /// Path of `nodes.conf`.
     pub nodes: Option<Given<PathBuf>>,
     pub data: Option<Given<PathBuf>>,
@@ -170,33 +103,7 @@ pub struct Settings {
     pub warnings: Vec<String>,
 }
 
-/// Where settings are read from.
-#[derive(Clone, Debug, Default)]
-pub struct Sources {
-    /// The configuration file named by a flag.
-    pub file: Option<PathBuf>,
-    /// Key and value of every flag in use, such as `log.level` and `debug`.
-    pub flags: Vec<(&'static str, String)>,
-    /// All environment variables; those without our prefix are ignored.
-    pub environment: Vec<(String, String)>,
-}
-
 impl Sources {
-    /// A variable of the environment. Empty counts as unset.
-    fn variable(&self, name: &str) -> Option<&str> {
-        let found = self.environment.iter().find(|(n, value)| n == name && !value.is_empty());
-        found.map(|(_, value)| value.as_str())
-    }
-
-    /// The configuration file: from the flag, else the variable, else the default file if it
-    /// exists.
-    #[must_use]
-    pub fn file(&self) -> Option<PathBuf> {
-        let named = self.file.clone().or_else(|| self.variable(FILE_VARIABLE).map(PathBuf::from));
-        let usual = || Some(PathBuf::from(DEFAULT_FILE)).filter(|file| file.is_file());
-        named.or_else(usual)
-    }
-
     /// The path of `nodes.conf`, even if other settings are invalid.
     #[must_use]
     pub fn nodes(&self) -> Option<Given<PathBuf>> {
@@ -206,8 +113,8 @@ impl Sources {
     /// Reads and checks all settings. Returns all errors, each with its file and line, variable or
     /// flag.
     pub fn load(&self) -> Result<Settings, Vec<ConfigError>> {
-        let (settings, wrong) = self.load_valid();
-        if wrong.is_empty() { Ok(settings) } else { Err(wrong) }
+        let (settings, errors) = self.load_valid();
+        if errors.is_empty() { Ok(settings) } else { Err(errors) }
     }
 
     /// The settings with defaults in place of the invalid ones, and the errors.
@@ -215,9 +122,9 @@ impl Sources {
         let mut layers = Layers::gather(self);
         let settings = read(&mut layers, self);
         check_gateways(&mut layers, &settings);
-        let mut wrong = layers.wrong;
-        wrong.dedup();
-        (settings, wrong)
+        let mut errors = layers.errors;
+        errors.dedup();
+        (settings, errors)
     }
 }
 
@@ -298,9 +205,7 @@ fn check_gateways(layers: &mut Layers, settings: &Settings) {
 fn store(layers: &mut Layers, sources: &Sources) -> Option<Given<StoreUrl>> {
     let url = layers.rank("store");
     let file = layers.rank("store_file");
-    if let (Some(a), Some(b)) = (url, file)
-        && a == b
-    {
+    if url.is_some() && url == file {
         let text = "\"store\" and \"store_file\" are both set; leave one out";
         layers.complain("store_file", text);
         return None;
@@ -333,15 +238,15 @@ fn secret(layers: &mut Layers, file: &Path, origin: Origin) -> Option<Given<Stor
     match parsed {
         Ok(value) => Some(Given { value, origin }),
         Err(why) => {
-            layers.wrong.push(origin.wrong(format!("{}: {why}", file.display())));
+            layers.errors.push(origin.error(format!("{}: {why}", file.display())));
             None
         }
     }
 }
 
-fn node_id(text: &str) -> Result<u32, String> {
+fn node_id(text: &str) -> Result<NodeId, String> {
     let node_id = text.parse().ok().filter(|node_id| (1..=limits::MAX_NODE_ID).contains(node_id));
-    node_id.ok_or_else(|| {
+    node_id.map(NodeId).ok_or_else(|| {
         format!("{text:?} is not a node ID; write a number from 1 to {}", limits::MAX_NODE_ID)
     })
 }
@@ -374,14 +279,6 @@ fn repair_after(text: &str) -> Result<Duration, String> {
 fn move_rate(text: &str) -> Result<u64, String> {
     let rate = units::size(text.strip_suffix("/s").unwrap_or(text)).ok().filter(|n| *n >= 1024);
     rate.ok_or_else(|| format!("{text:?} is not a rate; write it like 8MiB/s, at least 1KiB/s"))
-}
-
-pub(crate) fn switch(text: &str) -> Result<bool, String> {
-    match text {
-        "true" | "1" => Ok(true),
-        "false" | "0" => Ok(false),
-        _ => Err(format!("{text:?} is neither true nor false")),
-    }
 }
 
 fn admin(text: &str) -> Result<Option<SocketAddr>, String> {
@@ -423,9 +320,9 @@ fn links(text: &str) -> Result<Vec<String>, String> {
         let parts = text.rsplit_once(':').filter(|(host, _)| !host.is_empty());
         parts.is_some_and(|(_, port)| port.parse::<u16>().is_ok_and(|port| port > 0))
     };
-    if let Some(wrong) = all.iter().find(|address| !is_address(address)) {
+    if let Some(invalid) = all.iter().find(|address| !is_address(address)) {
         let text = "a server of another cluster is written HOST:PORT, with its port for clients";
-        return Err(format!("{wrong:?}: {text}"));
+        return Err(format!("{invalid:?}: {text}"));
     }
     match all.len() {
         0..=limits::LINKS => Ok(all),

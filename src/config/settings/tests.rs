@@ -102,13 +102,13 @@ fn flags_win_over_the_environment_over_the_file_over_the_default() {
         let name = variable(key);
         let at = Origin::Line { file: file.path().display().to_string(), line: 3 };
         let mut sources = sources(Some(&file), &[]);
-        let says = |sources: &Sources| value(&sources.load().unwrap(), key);
-        assert_eq!(says(&sources), (in_file.replace(['"', '[', ']', ' '], ""), at), "{key}");
+        let loaded = |sources: &Sources| value(&sources.load().unwrap(), key);
+        assert_eq!(loaded(&sources), (in_file.replace(['"', '[', ']', ' '], ""), at), "{key}");
         sources.environment = vec![(name.clone(), in_env.to_owned())];
-        assert_eq!(says(&sources), (in_env.to_owned(), Origin::Variable(name)), "{key}");
+        assert_eq!(loaded(&sources), (in_env.to_owned(), Origin::Variable(name)), "{key}");
         sources.flags = vec![(key, in_flag.to_owned())];
         let flag = format!("--{}", key.replace(['.', '_'], "-"));
-        assert_eq!(says(&sources), (in_flag.to_owned(), Origin::Flag(flag)), "{key}");
+        assert_eq!(loaded(&sources), (in_flag.to_owned(), Origin::Flag(flag)), "{key}");
     }
     let broken = sources(None, &[("RUSTCHAT_DATA", "/a\u{fffd}")]);
     assert_eq!(complaints(&broken), ["env RUSTCHAT_DATA: data: it is not UTF-8"]);
@@ -122,7 +122,7 @@ fn all_errors_are_reported_together_with_their_source() {
         "nod = 1\ninsecure_plain = \"yes\"\nshutdown_grace = \"soon\"\n\
          [log]\nlevel = \"debgu\"\nkeap = 2\n[sever]\n",
     );
-    let said = complaints(&sources(Some(&file), &[("RUSTCHAT_ADMIN", "7301")]));
+    let messages = complaints(&sources(Some(&file), &[("RUSTCHAT_ADMIN", "7301")]));
     let at = |line: usize| format!("{}:{line}: ", file.path().display());
     let expected = [
         (at(1), "unknown key \"nod\" in the configuration; did you mean \"node\"?"),
@@ -133,11 +133,11 @@ fn all_errors_are_reported_together_with_their_source() {
         (at(7), "unknown key \"sever\""),
         ("env RUSTCHAT_ADMIN: ".to_owned(), "127.0.0.1:7301"),
     ];
-    for (place, words) in &expected {
-        let found = said.iter().any(|line| line.starts_with(place) && line.contains(words));
-        assert!(found, "{place}{words} is not in {said:#?}");
+    for (prefix, words) in &expected {
+        let found = messages.iter().any(|line| line.starts_with(prefix) && line.contains(words));
+        assert!(found, "{prefix}{words} is not in {messages:#?}");
     }
-    assert_eq!(said.len(), expected.len(), "{said:#?}");
+    assert_eq!(messages.len(), expected.len(), "{messages:#?}");
 }
 
 #[test]
@@ -174,24 +174,24 @@ fn paths_are_relative_to_the_file() {
 fn a_secret_comes_from_a_file_or_a_credential_and_is_never_shown() {
     let dir = tempfile::tempdir().unwrap();
     let url = "mongodb://alice:secret@db.example/";
-    let kept = dir.path().join(STORE_CREDENTIAL);
-    std::fs::write(&kept, format!("{url}\n")).unwrap();
+    let secret_file = dir.path().join(STORE_CREDENTIAL);
+    std::fs::write(&secret_file, format!("{url}\n")).unwrap();
     let given = StoreUrl::Mongo(url.to_owned());
-    let kept = kept.to_str().unwrap();
+    let secret_file = secret_file.to_str().unwrap();
     let dir = dir.path().to_str().unwrap();
     let store = |env: &[(&str, &str)]| sources(None, env).load().unwrap().store.unwrap();
-    let named = store(&[("RUSTCHAT_STORE_FILE", kept)]);
+    let named = store(&[("RUSTCHAT_STORE_FILE", secret_file)]);
     assert_eq!(named.value, given);
     let handed = store(&[("CREDENTIALS_DIRECTORY", dir)]);
     assert_eq!((handed.value, handed.origin.to_string()), (given, "credential store".to_owned()));
     let nearer = store(&[("CREDENTIALS_DIRECTORY", dir), ("RUSTCHAT_STORE", "embedded")]);
     assert_eq!(nearer.value, StoreUrl::Embedded);
 
-    let both = [("RUSTCHAT_STORE_FILE", kept), ("RUSTCHAT_STORE", "embedded")];
+    let both = [("RUSTCHAT_STORE_FILE", secret_file), ("RUSTCHAT_STORE", "embedded")];
     assert!(complaints(&sources(None, &both))[0].contains("both set"));
-    std::fs::write(kept, "postgres://alice:secret@db.example/").unwrap();
-    let said = complaints(&sources(None, &[("RUSTCHAT_STORE_FILE", kept)]));
-    assert!(said[0].contains("first line") && !said[0].contains("secret"), "{said:?}");
+    std::fs::write(secret_file, "postgres://alice:secret@db.example/").unwrap();
+    let messages = complaints(&sources(None, &[("RUSTCHAT_STORE_FILE", secret_file)]));
+    assert!(messages[0].contains("first line") && !messages[0].contains("secret"), "{messages:?}");
 }
 
 #[test]

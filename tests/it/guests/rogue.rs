@@ -5,14 +5,14 @@ use crate::harness::Cluster;
 use async_trait::async_trait;
 use bytes::Bytes;
 use rustchat::chat::command::Command;
-use rustchat::chat::ids::{ClusterId, UserId};
+use rustchat::chat::ids::{ClusterId, NodeId, UserId};
 use rustchat::chat::link::{Link, LinkNumber};
 use rustchat::chat::name::UserName;
 use rustchat::federation::{LocalCluster, LocalIdentity, dial};
 use rustchat::limits;
 use rustchat::tls::{self, Fingerprint, Identity, NodeKeys, Stream};
 use rustchat::wire::client::{decode_client, encode_server};
-use rustchat::wire::connection::{Reader, Writer, frames, whole};
+use rustchat::wire::connection::{Reader, Writer, frames, into_stream};
 use rustchat::wire::link::{LinkAnswer, LinkAsk};
 use rustchat::wire::message::{
     ClientMsg, DeviceCertificate, Purpose, ServerAddress, ServerMsg, Welcome, Where,
@@ -64,7 +64,7 @@ impl Rogue {
     /// Uses the key of west's first server on an address of its own, and relays to east's first
     /// server.
     pub fn start(west: &Cluster, east: &Cluster) -> Self {
-        let file = tls::node_file(&west.home().join("keys"), 1);
+        let file = tls::node_file(&west.home().join("keys"), NodeId(1));
         let runtime = tokio::runtime::Builder::new_multi_thread()
             .worker_threads(1)
             .enable_all()
@@ -73,7 +73,7 @@ impl Rogue {
         let host: Ipv4Addr = west.elsewhere(1);
         let listener = runtime.block_on(TcpListener::bind((host, 7101))).unwrap();
         let keys = Arc::new(Keys {
-            identity: Identity::load(&file, 1).unwrap(),
+            identity: Identity::load(&file, NodeId(1)).unwrap(),
             west: id_of(west),
             east: (east.address(1).to_string(), east.fingerprint().parse().unwrap(), id_of(east)),
             own: listener.local_addr().unwrap(),
@@ -151,7 +151,7 @@ impl Keys {
         let answer = line.ask(&LinkAsk::Relay(user), limits::LINK_ANSWER).await.ok()?;
         assert_eq!(answer, LinkAnswer::Relayed);
         let conn = line.into_conn();
-        whole(conn.reader, conn.writer).await.ok()
+        into_stream(conn.reader, conn.writer).await.ok()
     }
 }
 
@@ -188,7 +188,7 @@ async fn serve(keys: &Arc<Keys>, stream: TcpStream) -> Option<()> {
     let home = keys.way(certificate.user).await?;
     *keys.seen.lock().unwrap() = Seen { visit, certificate, signature, ..Seen::default() };
     say(&mut writer, &ServerMsg::Visiting).await?;
-    let guest = whole(reader, writer).await.ok()?;
+    let guest = into_stream(reader, writer).await.ok()?;
     let (from, back) = guest.split();
     let (answers, to) = home.split();
     tokio::select! {
@@ -240,7 +240,7 @@ impl LocalCluster for Keys {
             cluster: self.west,
             name: "west".to_owned(),
             generation: 1,
-            node_id: 1,
+            node_id: NodeId(1),
             features: 0,
         })
     }

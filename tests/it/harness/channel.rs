@@ -2,6 +2,7 @@
 //! if the cluster has no TLS.
 
 use crate::support::subnet::Subnet;
+use parking_lot::Mutex;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::crypto::ring::default_provider;
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
@@ -9,14 +10,14 @@ use rustls::{ClientConfig, ClientConnection, DigitallySignedStruct, SignatureSch
 use std::collections::BTreeSet;
 use std::io::{self, Read, Write};
 use std::net::{IpAddr, TcpStream};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 /// Addresses of servers without TLS.
 static PLAIN: Mutex<BTreeSet<IpAddr>> = Mutex::new(BTreeSet::new());
 
 /// Records that the servers in this subnet have no TLS.
 pub fn without_tls(subnet: &Subnet) {
-    let mut plain = PLAIN.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut plain = PLAIN.lock();
     plain.extend(
         (1..=9).flat_map(|node_id| [subnet.host(node_id), subnet.front(node_id)]).map(IpAddr::from),
     );
@@ -30,7 +31,7 @@ pub enum Channel {
 impl Channel {
     /// Uses TLS if the server does.
     pub fn over(stream: TcpStream) -> io::Result<Self> {
-        let plain = PLAIN.lock().unwrap_or_else(PoisonError::into_inner);
+        let plain = PLAIN.lock();
         if plain.contains(&stream.peer_addr()?.ip()) {
             return Ok(Self::Plain(stream));
         }

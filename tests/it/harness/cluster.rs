@@ -8,6 +8,7 @@ use super::proxy::Proxies;
 use super::stores::Stores;
 use crate::support::subnet::Subnet;
 use crate::support::wait::wait_until;
+use rustchat::chat::ids::NodeId;
 use rustchat::chat::state::FORMAT;
 use rustchat::client::security::Security;
 use rustchat::client::status::status;
@@ -208,7 +209,8 @@ impl Cluster {
         .unwrap();
         std::fs::write(&conf, text).unwrap();
         if !self.plain {
-            tls::make_node(&self.home().join("keys"), node_id, false, SystemTime::now()).unwrap();
+            tls::make_node(&self.home().join("keys"), NodeId(node_id), false, SystemTime::now())
+                .unwrap();
         }
         let node = Node::new(node_id, self.home(), &conf, &[], &self.environment());
         self.nodes.entry(node_id).or_insert(node)
@@ -409,7 +411,7 @@ impl Cluster {
 
     /// The status, if the cluster has no problem. The disk of the machine that runs the tests may
     /// be nearly full.
-    pub fn well(&self) -> Option<Value> {
+    pub fn status_if_healthy(&self) -> Option<Value> {
         let json = self.status_json();
         let only_disk = json["reasons"] == serde_json::json!(["disk_low"]);
         (json["verdict"] == "healthy" || only_disk).then_some(json)
@@ -457,7 +459,7 @@ impl Cluster {
     /// require.
     #[track_caller]
     pub fn healthy(&self) -> NodeStatus {
-        wait_until(LEADER, "all is well", || self.well());
+        wait_until(LEADER, "all is well", || self.status_if_healthy());
         self.leader()
     }
 
@@ -514,7 +516,7 @@ fn make_keys(home: &std::path::Path, name: &str, n: u32) {
     let now = SystemTime::now();
     tls::make_keys(&dir, name, now).unwrap();
     for node_id in 1..=n {
-        tls::make_node(&dir, node_id, false, now).unwrap();
+        tls::make_node(&dir, NodeId(node_id), false, now).unwrap();
     }
 }
 

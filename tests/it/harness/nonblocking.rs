@@ -68,16 +68,16 @@ impl Drop for NonblockingClient {
 }
 
 /// Raises the limit of open files, for this process and those it starts.
-pub fn allow_files(wanted: u64) {
+pub fn allow_files(count: u64) {
     use rustix::process::{Resource, getrlimit, setrlimit};
     let mut limit = getrlimit(Resource::Nofile);
-    if limit.current.is_some_and(|now| now < wanted) {
-        limit.current = Some(limit.maximum.map_or(wanted, |most| most.min(wanted)));
+    if limit.current.is_some_and(|now| now < count) {
+        limit.current = Some(limit.maximum.map_or(count, |most| most.min(count)));
         setrlimit(Resource::Nofile, limit).unwrap();
     }
     let now = getrlimit(Resource::Nofile).current;
     assert!(
-        now.is_none_or(|now| now >= wanted),
-        "this test needs {wanted} open files, and at most {now:?} are allowed (ulimit -Hn)"
+        now.is_none_or(|now| now >= count),
+        "this test needs {count} open files, and at most {now:?} are allowed (ulimit -Hn)"
     );
 }

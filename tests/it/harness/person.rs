@@ -3,11 +3,12 @@
 use super::node::{PROGRAM, program, program_at};
 use super::pty::Terminal;
 use crate::support::wait::wait_until;
+use parking_lot::Mutex;
 use serde_json::Value;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::thread::JoinHandle;
 use std::time::Duration;
 
@@ -201,9 +202,9 @@ impl Person {
         let output = self.run(&["--send", to, "--json"], lines);
         let (out, err) = texts(&output);
         assert!(output.status.success(), "{} to {to}: {}: {err}", self.name, output.status);
-        let said: Vec<_> = out.lines().map(PrintedMessage::read).collect();
-        assert_eq!(said.len(), lines.len(), "{} to {to}: {out}{err}", self.name);
-        said
+        let messages: Vec<_> = out.lines().map(PrintedMessage::read).collect();
+        assert_eq!(messages.len(), lines.len(), "{} to {to}: {out}{err}", self.name);
+        messages
     }
 
     /// Registers without sending anything.
@@ -302,7 +303,7 @@ impl ChatProcess {
             let lines = BufReader::new(stdout).lines().map_while(Result::ok);
             // Changes of a room, such as joins, are not messages.
             for line in lines.filter(|line| !line.contains("\"note\":")) {
-                sink.lock().unwrap_or_else(PoisonError::into_inner).push(line);
+                sink.lock().push(line);
             }
         });
         let what = format!("{}'s {kind}", person.name);
@@ -310,8 +311,8 @@ impl ChatProcess {
     }
 
     /// The messages printed so far.
-    pub fn said(&self) -> Vec<PrintedMessage> {
-        let lines = self.lines.lock().unwrap_or_else(PoisonError::into_inner);
+    pub fn messages(&self) -> Vec<PrintedMessage> {
+        let lines = self.lines.lock();
         lines.iter().map(|line| PrintedMessage::read(line)).collect()
     }
 
@@ -319,8 +320,8 @@ impl ChatProcess {
     #[track_caller]
     pub fn wait_for(&self, count: usize, deadline: Duration) -> Vec<PrintedMessage> {
         wait_until(deadline, &format!("{} has {count} messages", self.what), || {
-            let said = self.lines.lock().unwrap_or_else(PoisonError::into_inner).len();
-            (said >= count).then(|| self.said())
+            let printed = self.lines.lock().len();
+            (printed >= count).then(|| self.messages())
         })
     }
 
@@ -331,7 +332,7 @@ impl ChatProcess {
         let status = wait_until(deadline, &what, || self.child.0.try_wait().unwrap());
         assert!(status.success(), "{}: {status}", self.what);
         self.reader.take().unwrap().join().unwrap();
-        self.said()
+        self.messages()
     }
 
     /// Waits until the process ends by itself with an error.

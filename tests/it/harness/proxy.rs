@@ -3,14 +3,15 @@
 //! be cut, or kept open without forwarding anything.
 
 use crate::support::subnet::Subnet;
+use parking_lot::{Mutex, MutexGuard};
 use rustchat::wire::framing::Decoder;
 use rustchat::wire::peer::{MessageKind, PeerFrame, PeerHello};
 use rustchat::wire::raft::VoteAnswer;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{ErrorKind, Read, Write};
 use std::net::{Shutdown, SocketAddr, TcpListener, TcpStream};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 /// How often a blocked connection checks whether its path has changed.
@@ -58,7 +59,7 @@ struct ProxyState {
 
 impl ProxyShared {
     fn state(&self) -> MutexGuard<'_, ProxyState> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock()
     }
 
     fn path(&self, from: u32, to: u32) -> Path {
@@ -246,7 +247,7 @@ struct Reader {
 
 impl Link {
     fn dialler(&self) -> Option<u32> {
-        *self.dialler.lock().unwrap_or_else(PoisonError::into_inner)
+        *self.dialler.lock()
     }
 
     /// The current path. It is open until the handshake tells which servers are connected.
@@ -312,9 +313,8 @@ impl Link {
             if reader.hellos > 0 {
                 reader.hellos -= 1;
                 if forth && let Ok(hello) = PeerHello::decode(&frame) {
-                    *self.dialler.lock().unwrap_or_else(PoisonError::into_inner) =
-                        Some(hello.node_id);
-                    self.shared.state().open.insert((hello.node_id, self.listener, self.number));
+                    *self.dialler.lock() = Some(hello.node_id.0);
+                    self.shared.state().open.insert((hello.node_id.0, self.listener, self.number));
                 }
                 continue;
             }

@@ -1,11 +1,12 @@
 //! Runs the program in a terminal emulator, and reads the screen.
 
 use crate::support::wait::{SLOWDOWN, wait_until};
+use parking_lot::Mutex;
 use portable_pty::{Child, CommandBuilder, MasterPty, PtySize, native_pty_system};
 use std::ffi::OsStr;
 use std::io::{Read, Write};
 use std::path::Path;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::thread::JoinHandle;
 use std::time::Duration;
 
@@ -88,8 +89,8 @@ impl Terminal {
             let mut rest = Vec::new();
             while let Ok(count @ 1..) = output.read(&mut bytes) {
                 let new = &bytes[..count];
-                copy.lock().unwrap_or_else(PoisonError::into_inner).extend_from_slice(new);
-                sink.lock().unwrap_or_else(PoisonError::into_inner).process(&whole(&mut rest, new));
+                copy.lock().extend_from_slice(new);
+                sink.lock().process(&whole(&mut rest, new));
             }
         });
         let input = pair.master.take_writer().unwrap();
@@ -98,17 +99,17 @@ impl Terminal {
 
     /// The text on the screen.
     pub fn text(&self) -> String {
-        self.screen.lock().unwrap_or_else(PoisonError::into_inner).screen().contents()
+        self.screen.lock().screen().contents()
     }
 
     /// All bytes that the program has written.
     pub fn written(&self) -> Vec<u8> {
-        self.written.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.written.lock().clone()
     }
 
     /// Whether any cell has a colour of its own.
     pub fn is_coloured(&self) -> bool {
-        let screen = self.screen.lock().unwrap_or_else(PoisonError::into_inner);
+        let screen = self.screen.lock();
         let (rows, cols) = screen.screen().size();
         let mut cells = (0..rows).flat_map(|row| (0..cols).map(move |col| (row, col)));
         cells.any(|(row, col)| {
@@ -122,7 +123,7 @@ impl Terminal {
 
     /// Whether the program uses the alternate screen.
     pub fn is_full_screen(&self) -> bool {
-        self.screen.lock().unwrap_or_else(PoisonError::into_inner).screen().alternate_screen()
+        self.screen.lock().screen().alternate_screen()
     }
 
     /// Waits until the screen shows `part`.
@@ -140,7 +141,7 @@ impl Terminal {
     /// Changes the size of the terminal.
     pub fn resize(&self, cols: u16, rows: u16) {
         let size = PtySize { rows, cols, pixel_width: 0, pixel_height: 0 };
-        let mut screen = self.screen.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut screen = self.screen.lock();
         screen.screen_mut().set_size(rows, cols);
         self.master.resize(size).unwrap();
     }
@@ -157,7 +158,8 @@ impl Terminal {
     /// Waits until the program has ended and all its output is shown. Returns its exit code.
     #[track_caller]
     pub fn ended(&mut self, deadline: Duration) -> u32 {
-        let ended = || self.child.try_wait().unwrap().filter(|_| self.reader.is_finished());
+        let ended =
+            || if self.reader.is_finished() { self.child.try_wait().unwrap() } else { None };
         wait_until(deadline, "the program in the terminal ends", ended).exit_code()
     }
 }

@@ -31,12 +31,12 @@ impl Stores {
 
     /// An empty database for this server, if it is to have one.
     pub fn fresh(self, node_id: u32) -> Option<String> {
-        let wanted = match self {
+        let has_database = match self {
             Self::Embedded => false,
             Self::Mongo => true,
             Self::Mixed => node_id == 1,
         };
-        wanted.then(|| fresh_database(&format!("it_{node_id}")))
+        has_database.then(|| fresh_database(&format!("it_{node_id}")))
     }
 }
 

@@ -47,8 +47,11 @@ fn a_pipe_sends_texts_and_objects_and_goes_on_after_mistakes() {
     let (_cluster, alice, bot) = start(1);
     bot.send("#ops", &["my own"]);
     let id = alice.send("#ops", &["question"]).remove(0).id;
-    let said = ends(&bot.run(&["--tail", "#ops", "--pipe", "--count", "1"], &["{plain"]), 0);
-    assert!(said.contains("alice → #ops: question") && !said.contains("helper →"), "{said}");
+    let printed = ends(&bot.run(&["--tail", "#ops", "--pipe", "--count", "1"], &["{plain"]), 0);
+    assert!(
+        printed.contains("alice → #ops: question") && !printed.contains("helper →"),
+        "{printed}"
+    );
 
     let lines = [
         json!({ "txt": "misspelled" }).to_string(),
@@ -59,8 +62,11 @@ fn a_pipe_sends_texts_and_objects_and_goes_on_after_mistakes() {
         "last".to_owned(),
     ];
     let pipe = ["--tail", "#ops", "--pipe", "--json"];
-    let said = ends(&bot.run(&pipe, &lines.each_ref().map(String::as_str)), 65);
-    assert!(said.contains("line 1 was not sent") && said.contains("line 2 was not sent"), "{said}");
+    let printed = ends(&bot.run(&pipe, &lines.each_ref().map(String::as_str)), 65);
+    assert!(
+        printed.contains("line 1 was not sent") && printed.contains("line 2 was not sent"),
+        "{printed}"
+    );
     let found = ends(&alice.run(&["--tail", "helper", "--count", "2"], &[]), 0);
     assert!(found.matches('x').count() >= 20_000);
     let exported = ends(&alice.command("export", &["#ops", "--format", "json"]), 0);
@@ -105,7 +111,10 @@ fn running_scripts_write_to_the_present_owner_of_a_name() {
     let reading = alice.tail();
     cluster.person("oncall").known().send("alice", &["before"]);
     let from = |text: &str| {
-        wait_until(SOON, text, || reading.said().into_iter().find(|said| said.text == text)).from
+        wait_until(SOON, text, || {
+            reading.messages().into_iter().find(|message| message.text == text)
+        })
+        .from
     };
     assert_eq!(from("before"), "oncall");
     cluster.done(&["user", "rename", "oncall", "former"]);
@@ -123,7 +132,7 @@ fn running_scripts_write_to_the_present_owner_of_a_name() {
 }
 
 #[test]
-#[ignore = "needs Python: tests/all"]
+#[ignore = "needs Python's protobuf: tests/all"]
 fn the_example_answers_before_and_after_its_server_dies() {
     let (mut cluster, alice, bot) = start(1);
     let chat = bot.chat(&["--count", "3"]);
@@ -136,8 +145,9 @@ fn the_example_answers_before_and_after_its_server_dies() {
     let reading = alice.tail();
     let answers = |count: usize| {
         wait_until(SOON, "the bot answers", || {
-            let own = reading.said().into_iter().filter(|said| said.from == "helper");
-            Some(own.map(|said| said.text).collect::<Vec<_>>()).filter(|all| all.len() >= count)
+            let own = reading.messages().into_iter().filter(|message| message.from == "helper");
+            Some(own.map(|message| message.text).collect::<Vec<_>>())
+                .filter(|all| all.len() >= count)
         })
     };
     alice.send("#ops", &["hello", "!ping"]);

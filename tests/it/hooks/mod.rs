@@ -60,10 +60,10 @@ impl Hooked {
     fn texts(&self, node_id: u32) -> Vec<String> {
         self.deliver(node_id, "the end");
         wait_until(SOON, "the last post arrives", || {
-            let mut said = self.reader.said();
-            assert!(said.iter().all(|said| said.from == "alerts"), "{said:?}");
-            said.pop().filter(|last| last.text == "the end")?;
-            Some(said.into_iter().map(|said| said.text).collect())
+            let mut messages = self.reader.messages();
+            assert!(messages.iter().all(|message| message.from == "alerts"), "{messages:?}");
+            messages.pop().filter(|last| last.text == "the end")?;
+            Some(messages.into_iter().map(|message| message.text).collect())
         })
     }
 }

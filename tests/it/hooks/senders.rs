@@ -32,8 +32,8 @@ fn curl_posts_over_tls_before_and_after_a_renewal() {
     issue("second");
     wait_until(SOON, "the new certificate is in use", || post_trusting("second"));
     assert_eq!(post_trusting("first"), None);
-    let said = hooked.reader.wait_for(2, SOON);
-    assert!(said.iter().map(|said| &said.text).eq(["first", "second"]), "{said:?}");
+    let messages = hooked.reader.wait_for(2, SOON);
+    assert!(messages.iter().map(|message| &message.text).eq(["first", "second"]), "{messages:?}");
 }
 
 /// Runs a program with this configuration, in JSON, which is YAML too.

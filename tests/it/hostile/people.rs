@@ -19,8 +19,8 @@ const TOGETHER: usize = 8;
 
 /// An attack between two marker words, by which it is found again.
 fn marked((n, attack): (usize, Attack)) -> Vec<u8> {
-    let room = limits::BODY_BYTES - 20;
-    let bytes = &attack.bytes[..attack.bytes.len().min(room)];
+    let capacity = limits::BODY_BYTES - 20;
+    let bytes = &attack.bytes[..attack.bytes.len().min(capacity)];
     [format!("k{n}k ").as_bytes(), bytes, format!(" e{n}e").as_bytes()].concat()
 }
 
@@ -177,12 +177,12 @@ fn programs_get_hostile_texts_whole_and_terminals_get_them_escaped() {
     let lines = sent.iter().filter_map(|bytes| std::str::from_utf8(bytes).ok());
     let lines: Vec<_> = lines.filter(|line| !line.contains(['\n', '\r'])).collect();
     let output = bob.run(&["--send", "alice", "--json"], &lines);
-    let (said, err) = texts(&output);
+    let (printed, err) = texts(&output);
     assert!(output.status.success(), "{err}");
     assert_eq!(terminal::lines(&output.stdout), Ok(()));
     assert_eq!(terminal::lines(&output.stderr), Ok(()));
-    assert_eq!(said.lines().count(), lines.len());
-    for (line, text) in said.lines().zip(&lines) {
+    assert_eq!(printed.lines().count(), lines.len());
+    for (line, text) in printed.lines().zip(&lines) {
         let line: serde_json::Value = serde_json::from_str(line).unwrap();
         assert_eq!(line["text"], **text);
     }

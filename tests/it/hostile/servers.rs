@@ -223,7 +223,7 @@ fn a_hostile_login_refusal_is_displayed_harmlessly() {
 /// Without a screen, the reason is printed once, to standard error.
 #[test]
 fn a_script_is_told_why_it_is_not_let_in_in_one_line() {
-    let wanted: [(_, &[&str]); 5] = [
+    let cases: [(_, &[&str]); 5] = [
         (Behaviour::GoAway, &[]),
         (Behaviour::Elsewhere, &[]),
         (Behaviour::Redirect, &[]),
@@ -231,7 +231,7 @@ fn a_script_is_told_why_it_is_not_let_in_in_one_line() {
         // This server belongs to another cluster than the requested one.
         (Behaviour::Open, &["--cluster", "west"]),
     ];
-    for (behaviour, more) in wanted {
+    for (behaviour, more) in cases {
         let home = TempDir::new().unwrap();
         let fake = Fake::start(behaviour);
         let mut words = fake.chat(home.path());
@@ -239,14 +239,14 @@ fn a_script_is_told_why_it_is_not_let_in_in_one_line() {
         let err = home.path().join("err");
         let mut command = rustchat(home.path(), &words);
         let mut child = Running::start(command.stderr(File::create(&err).unwrap()));
-        let said = wait_until(SOON, &format!("{behaviour:?}: it says why"), || {
-            let said = std::fs::read(&err).unwrap();
-            said.ends_with(b"\n").then_some(said)
+        let printed = wait_until(SOON, &format!("{behaviour:?}: it says why"), || {
+            let printed = std::fs::read(&err).unwrap();
+            printed.ends_with(b"\n").then_some(printed)
         });
         signal(child.0.id(), "TERM");
         child.ended();
-        assert_eq!(terminal::lines(&said), Ok(()), "{behaviour:?}");
-        let text = String::from_utf8(said).unwrap();
+        assert_eq!(terminal::lines(&printed), Ok(()), "{behaviour:?}");
+        let text = String::from_utf8(printed).unwrap();
         assert_eq!(text.lines().count(), 1, "{behaviour:?}: {text}");
         // These answers contain no text that is shown.
         let silent = [Behaviour::Refuse, Behaviour::Elsewhere].contains(&behaviour);
@@ -256,10 +256,10 @@ fn a_script_is_told_why_it_is_not_let_in_in_one_line() {
 
 /// Answers discovery requests for two clusters with hostile names.
 fn answer(home: &Path) {
-    let place = Subnet::take();
+    let subnet = Subnet::take();
     let socket = Socket::new(Domain::IPV4, Type::DGRAM, None).unwrap();
     socket.set_reuse_address(true).unwrap();
-    let all = SocketAddr::from((Ipv4Addr::UNSPECIFIED, place.discovery));
+    let all = SocketAddr::from((Ipv4Addr::UNSPECIFIED, subnet.discovery));
     socket.bind(&all.into()).unwrap();
     let socket: UdpSocket = socket.into();
     socket.set_read_timeout(Some(SOON)).unwrap();
@@ -284,7 +284,7 @@ fn answer(home: &Path) {
             }
         }
     });
-    let port = place.discovery.to_string();
+    let port = subnet.discovery.to_string();
     for words in [&["status"][..], &["events"], &["dash", "--once"]] {
         let words = [words, &["--discovery", &port, PLAIN]].concat();
         let words: Vec<_> = words.into_iter().map(str::to_owned).collect();
@@ -296,7 +296,7 @@ fn answer(home: &Path) {
     }
     // Any datagram that is not a request ends the thread.
     let end = UdpSocket::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
-    end.send_to(b"end", (Ipv4Addr::LOCALHOST, place.discovery)).unwrap();
+    end.send_to(b"end", (Ipv4Addr::LOCALHOST, subnet.discovery)).unwrap();
     answering.join().unwrap();
 }
 

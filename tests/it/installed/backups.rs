@@ -5,7 +5,7 @@ use crate::operators::get;
 use std::fs;
 
 fn last_success(site: &Site) -> f64 {
-    let (_, metrics) = get((site.place.host(1), 7301).into(), "/metrics").unwrap();
+    let (_, metrics) = get((site.subnet.host(1), 7301).into(), "/metrics").unwrap();
     let name = "rustchat_backup_last_success_timestamp_seconds ";
     metrics.lines().find_map(|line| line.strip_prefix(name)).unwrap().parse().unwrap()
 }
@@ -19,7 +19,7 @@ fn the_newest_are_kept_and_only_verified_ones_count() {
     assert_eq!(last_success(&site), 0.0);
     site.shows(1, "status", "last backup: none known");
     let made = [(); 3].map(|()| site.run(1, 0, "backup create --dir all --keep 2"));
-    let made = made.map(|said| said.split_once(": ok").unwrap().0.to_owned());
+    let made = made.map(|message| message.split_once(": ok").unwrap().0.to_owned());
     site.run(1, 0, "backup create --dir offline");
     site.run(1, 0, "backup create --dir offline --keep 1 --stale-ok");
     assert_eq!(fs::read_dir(site.path("offline")).unwrap().count(), 2, "a stale one replaces none");

@@ -20,23 +20,26 @@ const SOON: Duration = Duration::from_secs(30);
 
 struct Site {
     servers: BTreeMap<u32, Child>,
-    place: Subnet,
+    subnet: Subnet,
     home: TempDir,
 }
 
 impl Site {
     /// Sets up and installs `n` servers, but starts none. Their data path contains a space.
     fn of(n: u32, invitations: &str) -> Self {
-        let site =
-            Self { servers: BTreeMap::new(), place: Subnet::take(), home: TempDir::new().unwrap() };
-        let hosts: Vec<_> = (1..=n).map(|node_id| site.place.host(node_id).to_string()).collect();
+        let site = Self {
+            servers: BTreeMap::new(),
+            subnet: Subnet::take(),
+            home: TempDir::new().unwrap(),
+        };
+        let hosts: Vec<_> = (1..=n).map(|node_id| site.subnet.host(node_id).to_string()).collect();
         let mut setup = program(site.home.path());
         setup.args(["setup", "--cluster", "west", "--hosts", &hosts.join(",")]);
         setup.args([
             "--invitations",
             invitations,
             "--discovery",
-            &site.place.discovery.to_string(),
+            &site.subnet.discovery.to_string(),
         ]);
         ends(&setup.arg("--data").arg(site.path("the data")).output().unwrap(), 0);
         for id in 1..=n {
@@ -101,7 +104,7 @@ impl Site {
     }
 
     fn person(&self, name: &str) -> Person {
-        Person::new(name, self.home.path(), ("west", self.place.discovery), false)
+        Person::new(name, self.home.path(), ("west", self.subnet.discovery), false)
     }
 
     fn first_code(&self) -> String {

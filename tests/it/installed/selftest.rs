@@ -15,8 +15,8 @@ fn a_slow_disk_is_not_good_enough() {
         command.args(["selftest", "disk", "--duration", "100ms"]).args(options.split(' '));
         ends(&command.output().unwrap(), code)
     };
-    let said = test(".", 1);
-    assert!(said.contains("[-]sync") && said.contains("[-]write"), "{said}");
+    let printed = test(".", 1);
+    assert!(printed.contains("[-]sync") && printed.contains("[-]write"), "{printed}");
     let json: Value = serde_json::from_str(&test("--max-p99 5m --min-rate 1 --json", 0)).unwrap();
     assert!(json["tested"][0]["checks"][1]["measured"]["p50_seconds"].as_f64().unwrap() >= 0.11);
     test("nowhere", 64);
@@ -27,13 +27,16 @@ fn a_slow_disk_is_not_good_enough() {
 fn the_network_test_names_a_closed_port_and_a_wrong_key() {
     let mut site = Site::of(1, "0");
     let test = "selftest network --duration 100ms --max-p99 1m";
-    let said = site.run(1, 1, test);
-    assert!(said.contains("[-]client_port") && said.contains("[+]round_trip"), "{said}");
+    let printed = site.run(1, 1, test);
+    assert!(printed.contains("[-]client_port") && printed.contains("[+]round_trip"), "{printed}");
     site.start(&[1]);
     assert!(site.run(1, 0, test).contains("[+]clock"));
-    let said = site.run(1, 1, &format!("{test} --fingerprint SHA256:{}", "A".repeat(43)));
-    assert!(said.contains("[-]answer"), "{said}");
+    let printed = site.run(1, 1, &format!("{test} --fingerprint SHA256:{}", "A".repeat(43)));
+    assert!(printed.contains("[-]answer"), "{printed}");
     site.edit("etc-1/nodes.conf", "7201", "7299");
-    let said = site.run(1, 1, test);
-    assert!(said.contains("[-]peer_port 7299") && said.contains("[+]client_port"), "{said}");
+    let printed = site.run(1, 1, test);
+    assert!(
+        printed.contains("[-]peer_port 7299") && printed.contains("[+]client_port"),
+        "{printed}"
+    );
 }

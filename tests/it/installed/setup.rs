@@ -10,7 +10,7 @@ use std::process::Command;
 #[test]
 fn three_archives_make_a_cluster_that_commands_find_also_in_an_outage() {
     let mut site = Site::of(3, "2");
-    let admin = format!("admin = \"{}:7999\" #", site.place.host(3));
+    let admin = format!("admin = \"{}:7999\" #", site.subnet.host(3));
     site.edit("etc-3/rustchat.toml", "# admin =", &admin);
     site.start(&[1, 2, 3]);
     site.shows(2, "status", "registration: invite");
@@ -20,7 +20,7 @@ fn three_archives_make_a_cluster_that_commands_find_also_in_an_outage() {
     ends(&alice.run(&["--send", "alice"], &["uninvited"]), 77);
     ends(&alice.run(&["--send", "alice", "--invite", &code], &["invited"]), 0);
     ends(&bob.run(&["--send", "bob", "--invite", &code], &["used up"]), 77);
-    site.shows(3, "health", &format!("[+]answer {}:7101", site.place.host(3)));
+    site.shows(3, "health", &format!("[+]answer {}:7101", site.subnet.host(3)));
     site.shows(3, "keys show", "server 3: valid until");
     site.shows(3, "registration open", "anybody");
     site.shows(3, "status", "registration: open to anybody");

@@ -10,7 +10,7 @@ fn planted_secrets_stay_out_of_the_bundle() {
     let settings = "etc-1/rustchat.toml";
     let log = "[log]\ndir = \"logs\"\nlevel = \"debug,rustchat=trace\" # PLANTED comment";
     site.edit(settings, "[log]", log);
-    site.edit(settings, "# hooks =", &format!("hooks = \"{}:7443\" #", site.place.host(1)));
+    site.edit(settings, "# hooks =", &format!("hooks = \"{}:7443\" #", site.subnet.host(1)));
     site.start(&[1]);
     let first_line = |words: &str| site.run(1, 0, words).lines().next().unwrap().to_owned();
     let mut secrets = vec!["PLANTED".to_owned(), site.first_code(), first_line("invite")];
@@ -22,7 +22,7 @@ fn planted_secrets_stay_out_of_the_bundle() {
     site.run(1, 0, "rooms create ops --topic PLANTED-topic");
     let url = first_line("hook add #ops --name alerts");
     let path = &url[url.find("/hooks/").unwrap()..];
-    crate::operators::get((site.place.host(1), 7443).into(), path).unwrap();
+    crate::operators::get((site.subnet.host(1), 7443).into(), path).unwrap();
     secrets.push(path.rsplit('/').next().unwrap().to_owned());
     let key = fs::read_to_string(site.path("etc-1/keys/node-1.pem")).unwrap();
     secrets

@@ -26,8 +26,8 @@ fn a_server_that_is_scraped_from_outside_takes_commands_and_reports_its_disk() {
     site.run(1, 0, "backup create --out west.backup");
     fs::write(site.path("the data/ballast"), vec![0; 50 << 20]).unwrap();
     site.shows(1, "events --kind disk", "full");
-    let said = site.run(1, 1, "selftest disk");
-    assert!(said.contains("[-]space") && said.contains("[-]durable"), "{said}");
+    let printed = site.run(1, 1, "selftest disk");
+    assert!(printed.contains("[-]space") && printed.contains("[-]durable"), "{printed}");
     site.stop(1);
     inside::sh(&format!("umount '{data}'"));
 }

@@ -1,6 +1,6 @@
 //! Clients that break the rules harm nobody else.
 
-use super::socket::{Irc, said};
+use super::socket::{Irc, privmsg_texts};
 use super::{add_token, address, start};
 
 #[test]
@@ -49,7 +49,7 @@ fn bad_lines_are_refused_and_no_text_forges_a_line() {
     eve.send("PRIVMSG bob :\x01DCC SEND x\x01\n:alice!a@b PRIVMSG bob :\x1b[2J");
     assert_eq!(bob.expect(" PRIVMSG "), ":eve!eve@rustchat PRIVMSG bob :␛[2J");
     alice.send("bob", &["\x01VERSION\x01\rERROR :forged"]);
-    assert_eq!(said(&bob.until("forged")), ["␁VERSION␁␍ERROR :forged"]);
+    assert_eq!(privmsg_texts(&bob.until("forged")), ["␁VERSION␁␍ERROR :forged"]);
 }
 
 #[test]
@@ -66,6 +66,6 @@ fn a_flood_arrives_whole_and_a_client_that_does_not_read_delays_nobody() {
     all.iter().for_each(|text| flooder.send(&format!("PRIVMSG #ops :{text}")));
     flooder.send("QUIT");
     for irc in [&mut reader, &mut slow] {
-        assert!(said(&irc.until(&all[2_999])) == all);
+        assert!(privmsg_texts(&irc.until(&all[2_999])) == all);
     }
 }

@@ -7,7 +7,7 @@ use crate::harness::{Cluster, LEADER, Person, ends, program, texts, wait_until};
 use crate::hooks::create_ops;
 use base64::Engine;
 use serde_json::Value;
-use socket::{Irc, said, tag};
+use socket::{Irc, privmsg_texts, tag};
 use std::net::SocketAddr;
 use std::process::Output;
 
@@ -88,16 +88,17 @@ fn messages_are_the_same_in_irc_and_in_rustchat() {
     let long = "wörd ".repeat(200) + "end";
     let id = alice.send("#ops", &[&long]).remove(0).id;
     assert_eq!(tag(&bob.expect(" draft/multiline #ops"), "msgid"), id);
-    assert_eq!(said(&old.until("end")).concat(), long);
+    assert_eq!(privmsg_texts(&old.until("end")).concat(), long);
 
     let lines = "@batch=b PRIVMSG alice :\x02one\x02\n@batch=b PRIVMSG alice two";
     let batch = format!("@label=1 BATCH +b draft/multiline alice\n{lines}\nBATCH -b");
     let echoed = tag(&bob.ask(&batch, "label=1"), "msgid");
     let reading = alice.tail();
-    let got =
-        wait_until(LEADER, "alice has it", || reading.said().into_iter().find(|m| m.id == echoed));
+    let got = wait_until(LEADER, "alice has it", || {
+        reading.messages().into_iter().find(|m| m.id == echoed)
+    });
     assert_eq!((got.from.as_str(), got.text.as_str()), ("bob", "one\ntwo"));
-    assert_eq!(said(&old.until("alice :two")), ["one", "two"]);
+    assert_eq!(privmsg_texts(&old.until("alice :two")), ["one", "two"]);
 
     bob.ask(&format!("@+reply={id};+draft/react=👍 TAGMSG #ops"), "+draft/react=👍");
     old.expect("#ops :\x01ACTION reacted 👍\x01");
@@ -126,7 +127,7 @@ fn neither_a_mode_nor_an_old_name_opens_a_private_room() {
 fn history(irc: &mut Irc, request: &str) -> (Vec<String>, Vec<String>) {
     irc.ask(&format!("CHATHISTORY {request}"), " chathistory ");
     let lines = irc.until(" BATCH -");
-    (said(&lines).into_iter().map(str::to_owned).collect(), lines)
+    (privmsg_texts(&lines).into_iter().map(str::to_owned).collect(), lines)
 }
 
 #[test]
@@ -176,7 +177,7 @@ fn moderators_run_a_private_room() {
     eve.ask("KICK #war bob", " 482 ");
     bob.ask("MODE #war +v eve", " MODE #war +v eve");
     eve.ask("PART #war\nJOIN #war\nPRIVMSG #war :thanks", " 353 eve @ #war :@bob +eve");
-    assert_eq!(said(&bob.until("thanks")), ["thanks"]);
+    assert_eq!(privmsg_texts(&bob.until("thanks")), ["thanks"]);
     bob.send("KICK #war eve :too loud");
     eve.expect(":bob!bob@rustchat KICK #war eve :too loud");
     bob.ask("MODE #war -i+b *!*eve@rustchat\nMODE #war b", " 367 bob #war eve!*@*");
@@ -204,9 +205,9 @@ fn a_device_gets_what_it_has_not_confirmed() {
     let mut relay = Irc::log_in(at, "alice", &relay, "echo-message");
     // This also marks the conversation as read, which must not affect the laptop's replay.
     relay.send("PRIVMSG bob :answered");
-    assert_eq!(said(&relay.until(":answered")), ["answered"]);
+    assert_eq!(privmsg_texts(&relay.until(":answered")), ["answered"]);
     let mut irc = Irc::log_in(at, "alice", &laptop, "");
-    assert_eq!(said(&irc.until(":answered")), ["missed", "answered"]);
+    assert_eq!(privmsg_texts(&irc.until(":answered")), ["missed", "answered"]);
 }
 
 #[test]

@@ -91,7 +91,7 @@ pub(crate) fn tag(line: &str, name: &str) -> String {
 }
 
 /// The texts of the `PRIVMSG` among these lines.
-pub(crate) fn said(lines: &[String]) -> Vec<&str> {
+pub(crate) fn privmsg_texts(lines: &[String]) -> Vec<&str> {
     lines
         .iter()
         .filter_map(|line| Some(line.split_once(" PRIVMSG ")?.1.split_once(" :")?.1))

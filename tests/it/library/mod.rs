@@ -8,5 +8,7 @@
 mod uses;
 
 mod conversation;
+mod example;
+mod paths;
 mod v0_1_0;
 mod v0_2_0;

@@ -4,7 +4,7 @@ use super::peer::Peer;
 use super::{Clusters, SOON};
 use crate::harness::{Cluster, Raw, wait_until};
 use rustchat::chat::command::Target;
-use rustchat::chat::ids::{ClusterId, DeviceId, UserId};
+use rustchat::chat::ids::{ClusterId, DeviceId, NodeId, UserId};
 use rustchat::chat::link::Export;
 use rustchat::tls::{Identity, connect, node_file};
 use rustchat::wire::client::{decode_server, encode_client};
@@ -80,16 +80,18 @@ impl LinkClient {
 }
 
 fn hello(cluster: ClusterId, keys: &Peer, text: &[u8]) -> LinkAsk {
-    let identity = Identity::load(&node_file(&keys.home.path().join("keys"), 1), 1).unwrap();
+    let identity =
+        Identity::load(&node_file(&keys.home.path().join("keys"), NodeId(1)), NodeId(1)).unwrap();
     let signature = bytes::Bytes::copy_from_slice(&identity.keys().hint.sign(text));
     let name = "rogue".to_owned();
     LinkAsk::Hello(LinkHello {
-        versions: (1, 1),
+        min_version: 1,
+        max_version: 1,
         cluster,
         name,
         generation: 1,
         features: 0,
-        node_id: 1,
+        node_id: NodeId(1),
         signature,
     })
 }
@@ -222,7 +224,7 @@ fn a_greedy_cluster_holds_up_nobody_here() {
         eprintln!("acknowledged after p50/p99: quiet {quiet:?}, with a greedy cluster {greedy:?}");
         alice.send("bob", &["done"]);
         wait_until(SOON, "local messages arrive", || {
-            tail.said().iter().any(|said| said.text == "done").then_some(())
+            tail.messages().iter().any(|message| message.text == "done").then_some(())
         });
         drop(ends);
     });

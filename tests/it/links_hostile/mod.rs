@@ -7,7 +7,7 @@ mod peer;
 use crate::harness::{ChatProcess, Cluster, Person, PrintedMessage, Raw, wait_until};
 use peer::{Act, Peer, refused};
 use rustchat::chat::ids::{ClusterId, DeviceId, UserId};
-use rustchat::chat::link::{Export, Marks, Messages};
+use rustchat::chat::link::{Export, MarkedMessage, Marks, Messages};
 use rustchat::chat::message::Body;
 use rustchat::wire::link::{Exports, LinkAnswer, LinkReason};
 use serde_json::Value;
@@ -72,9 +72,9 @@ impl Clusters {
     #[track_caller]
     fn hears(&self, lines: &[&str]) {
         wait_until(SOON, &format!("bob hears {lines:?}"), || {
-            (of(&self.tail.said(), "mallory@rogue").len() >= lines.len()).then_some(())
+            (of(&self.tail.messages(), "mallory@rogue").len() >= lines.len()).then_some(())
         });
-        assert_eq!(of(&self.tail.said(), "mallory@rogue"), lines);
+        assert_eq!(of(&self.tail.messages(), "mallory@rogue"), lines);
     }
 
     /// Checks that messages from the honest cluster still arrive.
@@ -82,7 +82,7 @@ impl Clusters {
     fn others_go_on(&self, text: &str) {
         self.alice.send("bob@west", &[text]);
         wait_until(SOON, "the honest cluster's message comes", || {
-            of(&self.tail.said(), "alice@east").contains(&text.to_owned()).then_some(())
+            of(&self.tail.messages(), "alice@east").contains(&text.to_owned()).then_some(())
         });
     }
 
@@ -91,8 +91,12 @@ impl Clusters {
     }
 }
 
-fn of(said: &[PrintedMessage], by: &str) -> Vec<String> {
-    said.iter().filter(|said| said.from == by).map(|said| said.text.clone()).collect()
+fn of(messages: &[PrintedMessage], by: &str) -> Vec<String> {
+    messages
+        .iter()
+        .filter(|message| message.from == by)
+        .map(|message| message.text.clone())
+        .collect()
 }
 
 /// Each forged export breaks a rule. The honest ones between them are accepted.
@@ -128,8 +132,18 @@ fn forged_exports_are_rejected_and_the_rest_are_accepted() {
         Messages { first_number: u64::MAX, ..says(50, "number 2^64 - 1") },
     ];
     let marks = [
-        Marks { reader: bob, writer: bob, delivered: None, read: Some((device, 1)) },
-        Marks { reader: rogue.user(77), writer: bob, delivered: None, read: Some((device, 1)) },
+        Marks {
+            reader: bob,
+            writer: bob,
+            delivered: None,
+            read: Some(MarkedMessage { device, number: 1 }),
+        },
+        Marks {
+            reader: rogue.user(77),
+            writer: bob,
+            delivered: None,
+            read: Some(MarkedMessage { device, number: 1 }),
+        },
     ];
     rogue.tell(Export::Messages(says(1, "honest 1")));
     let count = forged.len() + marks.len();

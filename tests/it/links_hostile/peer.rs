@@ -1,7 +1,8 @@
 //! A fake cluster inside the test process. It has its own keys and proves them, speaks the protocol
 //! between clusters, and answers each pull as the scenario says.
 
-use rustchat::chat::ids::{ClusterId, DeviceId, UserId};
+use parking_lot::{Mutex, MutexGuard};
+use rustchat::chat::ids::{ClusterId, DeviceId, NodeId, UserId};
 use rustchat::chat::link::{ChainHash, Export, Messages, chain_hash};
 use rustchat::chat::message::Body;
 use rustchat::tls::{Fingerprint, Identity, Server, WriteHalf, make_keys, make_node, node_file};
@@ -12,7 +13,7 @@ use rustchat::wire::link::{
 };
 use rustchat::wire::message::{ClientMsg, ClusterState, ServerMsg, Welcome};
 use std::net::SocketAddr;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 use tempfile::TempDir;
 use tokio::io::AsyncWriteExt;
@@ -63,7 +64,7 @@ pub struct Peer {
 }
 
 fn lock(told: &Mutex<PeerState>) -> MutexGuard<'_, PeerState> {
-    told.lock().unwrap_or_else(PoisonError::into_inner)
+    told.lock()
 }
 
 impl Peer {
@@ -73,8 +74,8 @@ impl Peer {
         let dir = home.path().join("keys");
         let now = SystemTime::now();
         let key = make_keys(&dir, name, now).unwrap();
-        make_node(&dir, 1, false, now).unwrap();
-        let identity = Identity::load(&node_file(&dir, 1), 1).unwrap();
+        make_node(&dir, NodeId(1), false, now).unwrap();
+        let identity = Identity::load(&node_file(&dir, NodeId(1)), NodeId(1)).unwrap();
         let server = Server::new(&identity).unwrap();
         let told = Arc::new(Mutex::new(PeerState {
             act: Act::Honest,

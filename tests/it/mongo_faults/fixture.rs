@@ -141,8 +141,10 @@ impl Servers {
             self.comes_back(node_id);
         }
         self.cluster.same_state();
-        let sent: Vec<_> =
-            sent.iter().map(|said| (i64::try_from(said.seq).unwrap(), said.text.clone())).collect();
+        let sent: Vec<_> = sent
+            .iter()
+            .map(|message| (i64::try_from(message.seq).unwrap(), message.text.clone()))
+            .collect();
         for node_id in self.cluster.node_ids() {
             let what = format!("the database of {node_id} has all messages");
             // The database is written after the commit. While it is, a query by `read` may return a
@@ -197,7 +199,7 @@ impl Chat {
     #[track_caller]
     pub fn flows(&self) {
         assert!(!self.sender.is_finished(), "alice has stopped");
-        let seen = self.tail.said().len();
+        let seen = self.tail.messages().len();
         self.tail.wait_for(seen + 3 * LINES, FLOW);
     }
 
@@ -206,10 +208,10 @@ impl Chat {
     pub fn end(self) -> Vec<PrintedMessage> {
         self.enough.store(true, Ordering::Relaxed);
         let sent = self.sender.join().unwrap();
-        let said = self.tail.wait_for(sent.len(), FLOW);
-        assert_eq!(said, sent, "what bob has seen, and what alice was told");
+        let messages = self.tail.wait_for(sent.len(), FLOW);
+        assert_eq!(messages, sent, "what bob has seen, and what alice was told");
         let lines: Vec<_> = (1..=sent.len()).map(|n| format!("line {n}")).collect();
-        let texts: Vec<_> = self.tail.end().into_iter().map(|said| said.text).collect();
+        let texts: Vec<_> = self.tail.end().into_iter().map(|message| message.text).collect();
         assert_eq!(texts, lines, "what bob has seen, and what alice has written");
         sent
     }

@@ -39,8 +39,10 @@ fn delayed_database_writes_are_invisible_to_users() {
     cluster.start_all();
     cluster.leader();
     cluster.same_state();
-    let sent: Vec<_> =
-        sent.iter().map(|said| (i64::try_from(said.seq).unwrap(), said.text.clone())).collect();
+    let sent: Vec<_> = sent
+        .iter()
+        .map(|message| (i64::try_from(message.seq).unwrap(), message.text.clone()))
+        .collect();
     for uri in &databases {
         let found = wait_until(SOON, "every database has all messages", || {
             let mut found = messages(uri, "bob");

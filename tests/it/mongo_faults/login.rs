@@ -32,11 +32,11 @@ fn a_login_that_fails_for_a_while_ends_nothing() {
     cluster.leader();
 
     line.lock(Some(FAILED));
-    let said = wait_until(GIVES_UP, "it says that its database is away", || {
+    let printed = wait_until(GIVES_UP, "it says that its database is away", || {
         assert!(cluster.node(1).runs(), "it has ended: {}", cluster.node(1).wrote("log"));
         why(&cluster).filter(|why| !why.is_empty())
     });
-    assert!(said.contains("user or password") && !said.contains(PASSWORD), "{said}");
+    assert!(printed.contains("user or password") && !printed.contains(PASSWORD), "{printed}");
     line.lock(None);
     wait_until(BACK, "it is ready again", || {
         assert!(cluster.node(1).runs(), "it has ended: {}", cluster.node(1).wrote("log"));

@@ -24,49 +24,49 @@ fn refused(address: SocketAddr) -> (Option<i32>, String) {
     cluster.up(1);
     let code = cluster.node(1).ended(ENDS).code();
     let log = cluster.node(1).wrote("log");
-    for said in [&log, &cluster.node(1).wrote("out")] {
-        assert!(!said.contains(PASSWORD), "the password is said: {said}");
-        assert!(!said.contains("panicked"), "{said}");
+    for message in [&log, &cluster.node(1).wrote("out")] {
+        assert!(!message.contains(PASSWORD), "the password is said: {message}");
+        assert!(!message.contains("panicked"), "{message}");
     }
-    let said = log.lines().rev().find(|line| line.starts_with("rustchat: "));
-    (code, said.unwrap_or_else(|| panic!("no reason in {log}")).to_owned())
+    let printed = log.lines().rev().find(|line| line.starts_with("rustchat: "));
+    (code, printed.unwrap_or_else(|| panic!("no reason in {log}")).to_owned())
 }
 
 #[test]
 fn a_wrong_password_is_said_to_be_wrong() {
     let server = ScriptedServer::start(Script::RefusesLogins);
-    let (code, said) = refused(server.address());
-    assert_eq!(code, Some(CONFIG), "{said}");
-    assert!(said.contains("user or password") && said.contains("--store"), "{said}");
+    let (code, printed) = refused(server.address());
+    assert_eq!(code, Some(CONFIG), "{printed}");
+    assert!(printed.contains("user or password") && printed.contains("--store"), "{printed}");
 }
 
 #[test]
 fn an_old_version_is_said_to_be_too_old() {
     let server = ScriptedServer::start(Script::OldVersion);
-    let (code, said) = refused(server.address());
-    assert_eq!(code, Some(CONFIG), "{said}");
-    assert!(said.contains("too old") && said.contains("4.4"), "{said}");
+    let (code, printed) = refused(server.address());
+    assert_eq!(code, Some(CONFIG), "{printed}");
+    assert!(printed.contains("too old") && printed.contains("4.4"), "{printed}");
 }
 
 /// An address without a listener, and one that accepts connections but never answers.
 #[test]
 fn a_database_that_cannot_be_reached_at_the_first_start_is_named() {
-    let place = Subnet::take();
-    let nobody: SocketAddr = (place.host(9), 27017).into();
-    let listener = std::net::TcpListener::bind((place.host(8), 27017)).unwrap();
+    let subnet = Subnet::take();
+    let nobody: SocketAddr = (subnet.host(9), 27017).into();
+    let listener = std::net::TcpListener::bind((subnet.host(8), 27017)).unwrap();
     let silent = listener.local_addr().unwrap();
     for address in [nobody, silent] {
-        let (code, said) = refused(address);
-        assert_eq!(code, Some(UNAVAILABLE), "{said}");
-        assert!(said.contains(&address.to_string()), "{address} is not named: {said}");
+        let (code, printed) = refused(address);
+        assert_eq!(code, Some(UNAVAILABLE), "{printed}");
+        assert!(printed.contains(&address.to_string()), "{address} is not named: {printed}");
     }
 }
 
 /// A server can be stopped while its database does not answer, and that is not a failure.
 #[test]
 fn a_server_that_waits_for_its_database_can_be_stopped() {
-    let place = Subnet::take();
-    let silent = std::net::TcpListener::bind((place.host(8), 27017)).unwrap();
+    let subnet = Subnet::take();
+    let silent = std::net::TcpListener::bind((subnet.host(8), 27017)).unwrap();
     let url = format!("mongodb://{}/west", silent.local_addr().unwrap());
     let mut cluster = Cluster::setup().store(1, &url).of(1);
     cluster.up(1);

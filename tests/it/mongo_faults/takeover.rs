@@ -19,14 +19,14 @@ const TAKES: Duration = Duration::from_secs(30);
 struct Second {
     child: Child,
     log: PathBuf,
-    _place: Subnet,
+    _subnet: Subnet,
 }
 
 impl Second {
     fn start(servers: &Servers, node_id: u32) -> Self {
         let home = servers.cluster.home().join("second");
         std::fs::create_dir_all(&home).unwrap();
-        let place = Subnet::take();
+        let subnet = Subnet::take();
         let mut conf = std::fs::read_to_string(servers.cluster.conf()).unwrap();
         for other in servers.others(node_id) {
             // Bypasses the proxies, so that they see none of its traffic.
@@ -35,7 +35,7 @@ impl Second {
             conf = conf.replace(&format!("host = \"{host}\""), &format!("host = \"{own}\""));
         }
         let own = servers.cluster.address(node_id).ip();
-        let listen = format!("listen = \"{}\"", place.host(node_id));
+        let listen = format!("listen = \"{}\"", subnet.host(node_id));
         let conf = conf.replace(&format!("listen = \"{own}\""), &listen);
         std::fs::write(home.join("nodes.conf"), conf).unwrap();
         let log = home.join("log");
@@ -46,7 +46,7 @@ impl Second {
         command.env("RUSTCHAT_LOG", "error,rustchat=debug");
         command.stdin(Stdio::piped()).stdout(Stdio::null());
         command.stderr(std::fs::File::create(&log).unwrap());
-        Self { child: command.spawn().unwrap(), log, _place: place }
+        Self { child: command.spawn().unwrap(), log, _subnet: subnet }
     }
 
     fn wrote(&self) -> String {
@@ -70,9 +70,9 @@ fn a_second_process_is_refused_and_the_first_goes_on() {
     let pid = servers.cluster.node(leader.node_id).pid().to_string();
     let mut second = Second::start(&servers, leader.node_id);
     let code = wait_until(TAKES, "the second one ends", || second.child.try_wait().unwrap()).code();
-    let said = second.wrote();
-    assert_eq!(code, Some(CONFIG), "{said}");
-    assert!(said.contains(&format!("pid {pid}")) && said.contains("host"), "{said}");
+    let printed = second.wrote();
+    assert_eq!(code, Some(CONFIG), "{printed}");
+    assert!(printed.contains(&format!("pid {pid}")) && printed.contains("host"), "{printed}");
     chat.flows();
     let now = servers.cluster.leader();
     assert_eq!((now.node_id, now.term), (leader.node_id, leader.term));
@@ -113,9 +113,9 @@ fn a_stalled_process_whose_database_was_taken_over_exits_without_answering() {
     });
     servers.way(node_id).set(Flow::Open);
     let code = servers.cluster.node(node_id).ended(TAKES).code();
-    let said = servers.cluster.node(node_id).wrote("log");
-    assert_eq!(code, Some(CONFIG), "{said}");
-    assert!(said.contains("another rustchat process"), "{said}");
+    let printed = servers.cluster.node(node_id).wrote("log");
+    assert_eq!(code, Some(CONFIG), "{printed}");
+    assert!(printed.contains("another rustchat process"), "{printed}");
     assert_eq!(servers.cluster.paths().answers_of(node_id), before, "it has answered");
 
     assert!(second.child.try_wait().unwrap().is_none(), "the second one goes on");

@@ -1,6 +1,6 @@
 //! A host on the network that claims to lead a cluster, and listens for clients that believe it.
 
-use rustchat::chat::ids::ClusterId;
+use rustchat::chat::ids::{ClusterId, NodeId};
 use rustchat::tls::{NodeKeys, make_keys, make_node, node_file};
 use rustchat::wire::discovery::{Answer, decode_question, encode_answer};
 use rustchat::wire::message::ServerAddress;
@@ -35,8 +35,8 @@ impl Rogue {
         let dir = tempfile::tempdir().unwrap();
         let now = SystemTime::now();
         make_keys(dir.path(), "hosts", now).unwrap();
-        make_node(dir.path(), 1, false, now).unwrap();
-        let text = std::fs::read_to_string(node_file(dir.path(), 1)).unwrap();
+        make_node(dir.path(), NodeId(1), false, now).unwrap();
+        let text = std::fs::read_to_string(node_file(dir.path(), NodeId(1))).unwrap();
         let leader = ServerAddress { seat: 1, host: address.to_owned(), client: 7101, peer: 7201 };
         let answer = Answer {
             version: 1,
@@ -48,7 +48,7 @@ impl Rogue {
             members: Vec::new(),
             signer: None,
         };
-        let keys = signed.then(|| NodeKeys::parse(&text, 1).unwrap());
+        let keys = signed.then(|| NodeKeys::parse(&text, NodeId(1)).unwrap());
         let one = Arc::clone(&heard);
         let two = Arc::clone(&heard);
         // The sockets are open before the first client asks.

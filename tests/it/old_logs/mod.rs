@@ -6,6 +6,7 @@
 //! commands, in hexadecimal.
 
 use flate2::read::GzDecoder;
+use rustchat::chat::ids::LogIndex;
 use rustchat::chat::state::State;
 use rustchat::wire::log::decode_command;
 use rustchat::wire::stored::{next_hash, rows};
@@ -32,7 +33,8 @@ fn logs_of_format_5_give_unchanged_rows() {
             let commands: Vec<_> =
                 words.map(|command| decode_command(bytes(command).into()).unwrap()).collect();
             let writes = state.apply(at_ms, &commands).writes;
-            let written: Vec<_> = writes.iter().flat_map(|write| rows(index, write)).collect();
+            let written: Vec<_> =
+                writes.iter().flat_map(|write| rows(LogIndex(index), write)).collect();
             hash = next_hash(&hash, &written);
             assert!(hash.starts_with(&expected), "log {seed}, entry {index}: {commands:?}");
             entries += 1;

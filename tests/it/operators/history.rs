@@ -21,8 +21,8 @@ fn events_survive_a_restart_of_all_servers() {
     let code = cluster.done(&["invite"]).trim().to_owned();
     cluster.done(&["registration", "closed"]);
     assert!(cluster.done(&["registration"]).starts_with("closed: "));
-    let (_, said) = crate::harness::texts(&cluster.rustchat(&["invite"]));
-    assert!(said.contains("registration is closed"), "{said}");
+    let (_, printed) = crate::harness::texts(&cluster.rustchat(&["invite"]));
+    assert!(printed.contains("registration is closed"), "{printed}");
     let other = super::follower(&cluster).to_string();
     cluster.done(&["leader", "transfer", &other]);
     for node_id in cluster.node_ids() {
@@ -49,11 +49,11 @@ fn events_survive_a_restart_of_all_servers() {
         assert!(!cluster.log(node_id).contains(&code), "the code is nobody's business");
     }
     // Requested changes of the leader are no sign of a problem.
-    wait_until(SOON, "all is well", || cluster.well());
+    wait_until(SOON, "all is well", || cluster.status_if_healthy());
     let waited = cluster.rustchat(&["status", "--wait", "healthy", "--within", "20s"]);
     let (out, err) = crate::harness::texts(&waited);
     assert!(!err.contains("flapping") && !out.contains("flapping"), "{out} {err}");
     cluster.kill(3);
-    let said = cluster.fails(75, &["status", "--wait", "healthy", "--within", "1s"]);
-    assert!(said.contains("voter_down"), "it says why: {said}");
+    let printed = cluster.fails(75, &["status", "--wait", "healthy", "--within", "1s"]);
+    assert!(printed.contains("voter_down"), "it says why: {printed}");
 }

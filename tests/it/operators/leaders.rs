@@ -11,8 +11,8 @@ fn a_successful_transfer_means_that_the_target_leads() {
     let cluster = Cluster::start(3);
     let before = cluster.healthy();
     let to = follower(&cluster);
-    let said = cluster.done(&["leader", "transfer", &to.to_string()]);
-    assert!(said.starts_with(&format!("server {to} leads in term ")), "{said}");
+    let printed = cluster.done(&["leader", "transfer", &to.to_string()]);
+    assert!(printed.starts_with(&format!("server {to} leads in term ")), "{printed}");
     // The last server may hear of the new leader a moment later.
     let after = cluster.leader();
     assert_eq!(after.node_id, to);
@@ -20,10 +20,10 @@ fn a_successful_transfer_means_that_the_target_leads() {
     let shown = cluster.done(&["leader", "show"]);
     assert!(shown.starts_with(&format!("n{to} leads in term {}", after.term)), "{shown}");
 
-    let said = cluster.fails(5, &["leader", "transfer", &to.to_string()]);
-    assert!(said.contains("is already the leader"), "{said}");
-    let said = cluster.fails(5, &["leader", "transfer", "9"]);
-    assert!(said.contains("server 9 is not a voter"), "{said}");
+    let printed = cluster.fails(5, &["leader", "transfer", &to.to_string()]);
+    assert!(printed.contains("is already the leader"), "{printed}");
+    let printed = cluster.fails(5, &["leader", "transfer", "9"]);
+    assert!(printed.contains("server 9 is not a voter"), "{printed}");
 
     cluster.done(&["leader", "step-down"]);
     assert_ne!(cluster.leader().node_id, to);
@@ -44,21 +44,21 @@ fn without_a_majority_orders_are_not_done_and_questions_are_answered() {
     wait_until(SOON, "nobody leads", || {
         (cluster.rustchat(&["leader", "show"]).status.code() == Some(2)).then_some(())
     });
-    let said = cluster.fails(2, &["leader", "show"]);
-    assert!(said.contains(&format!("n{leader} led in term")), "{said}");
+    let printed = cluster.fails(2, &["leader", "show"]);
+    assert!(printed.contains(&format!("n{leader} led in term")), "{printed}");
     let list = cluster.done(&["member", "list"]);
     assert_eq!(list.lines().count(), 4, "{list}");
     assert_eq!(list.matches("unreachable").count(), 2, "{list}");
     for order in [&["member", "remove", "--yes", "2"][..], &["leader", "step-down"]] {
-        let said = cluster.fails(75, order);
-        assert!(said.contains("no leader"), "{said}");
+        let printed = cluster.fails(75, order);
+        assert!(printed.contains("no leader"), "{printed}");
     }
     gone.iter().for_each(|node_id| cluster.up(*node_id));
     cluster.leader();
     assert_eq!(cluster.done(&["member", "list"]).matches(" yes ").count(), 3);
     cluster.node_ids().iter().for_each(|node_id| cluster.kill(*node_id));
-    let said = cluster.fails(3, &["member", "remove", "--yes", "2"]);
-    assert!(said.contains("no server on this machine takes admin commands"), "{said}");
+    let printed = cluster.fails(3, &["member", "remove", "--yes", "2"]);
+    assert!(printed.contains("no server on this machine takes admin commands"), "{printed}");
 }
 
 #[test]
@@ -75,9 +75,9 @@ fn a_drained_server_sends_its_clients_elsewhere_and_leads_no_more() {
     // Bob's client has to move if it is connected to one of these.
     let other = follower(&cluster);
     for node_id in [other, leader] {
-        let said = cluster.done(&["drain", &node_id.to_string(), "--wait"]);
-        assert!(said.contains(&format!("server {node_id} is drained")), "{said}");
-        assert!(said.contains("you can stop it"), "{said}");
+        let printed = cluster.done(&["drain", &node_id.to_string(), "--wait"]);
+        assert!(printed.contains(&format!("server {node_id} is drained")), "{printed}");
+        assert!(printed.contains("you can stop it"), "{printed}");
         let (code, body) = get(cluster.admin(node_id), "/readyz").unwrap();
         assert_eq!(code, 503);
         assert!(body.contains("[-]draining yes"), "{body}");
@@ -95,7 +95,7 @@ fn a_drained_server_sends_its_clients_elsewhere_and_leads_no_more() {
     assert_eq!(own["sessions"], 0, "{own}");
     assert!(own["reasons"].to_string().contains("\"draining\""), "{own}");
     cluster.done(&["undrain", &leader.to_string()]);
-    wait_until(SOON, "all is well again", || cluster.well());
+    wait_until(SOON, "all is well again", || cluster.status_if_healthy());
     tail.end();
 }
 
@@ -111,13 +111,13 @@ fn a_server_that_the_majority_needs_is_not_drained() {
         let output = cluster.rustchat(&["drain", &node_id.to_string(), "--dry-run"]);
         (output.status.code() == Some(5)).then_some(())
     });
-    let said = cluster.fails(5, &["drain", &node_id.to_string()]);
-    assert!(said.contains("there would be no majority"), "{said}");
+    let printed = cluster.fails(5, &["drain", &node_id.to_string()]);
+    assert!(printed.contains("there would be no majority"), "{printed}");
     cluster.up(third);
-    let said = wait_until(SOON, "with all of them it is done", || {
+    let printed = wait_until(SOON, "with all of them it is done", || {
         let output = cluster.rustchat(&["drain", &node_id.to_string(), "--dry-run"]);
         output.status.success().then(|| crate::harness::texts(&output).0)
     });
-    assert!(said.contains("would be drained"), "{said}");
-    wait_until(SOON, "nothing was done", || cluster.well());
+    assert!(printed.contains("would be drained"), "{printed}");
+    wait_until(SOON, "nothing was done", || cluster.status_if_healthy());
 }

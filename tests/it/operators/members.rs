@@ -14,29 +14,29 @@ fn a_fourth_server_is_added_promoted_and_removed() {
     alice.send("alice", &["before"]);
     cluster.extra(4);
     let host = cluster.host(4).to_string();
-    let said = cluster.done(&["member", "add", "4", &host, "--dry-run"]);
-    assert!(said.contains("dry run, nothing was changed: 3 voters, 2 needed"), "{said}");
+    let printed = cluster.done(&["member", "add", "4", &host, "--dry-run"]);
+    assert!(printed.contains("dry run, nothing was changed: 3 voters, 2 needed"), "{printed}");
     assert!(!cluster.done(&["member", "list"]).contains("n4"), "nothing was done");
 
-    let said = cluster.done(&["member", "add", "4", &host]);
-    assert!(said.contains("server 4 is a learner"), "{said}");
+    let printed = cluster.done(&["member", "add", "4", &host]);
+    assert!(printed.contains("server 4 is a learner"), "{printed}");
     let list = cluster.done(&["member", "list"]);
     assert!(list.contains("n4   learner") && list.contains("waits for `member promote`"), "{list}");
-    let said = cluster.fails(5, &["member", "promote", "4"]);
-    assert!(said.contains("server 4 is not connected"), "{said}");
+    let printed = cluster.fails(5, &["member", "promote", "4"]);
+    assert!(printed.contains("server 4 is not connected"), "{printed}");
     let json = cluster.status_json();
     assert_eq!(json["quorum"]["voters"], 3, "{json}");
 
     cluster.node(4).start(&["--rejoin"]);
-    let said = wait_until(SOON, "it has caught up and is promoted", || {
+    let printed = wait_until(SOON, "it has caught up and is promoted", || {
         let output = cluster.rustchat(&["member", "promote", "4"]);
         output.status.success().then(|| crate::harness::texts(&output).0)
     });
-    assert!(said.contains("server 4 votes: 4 voters, 3 needed, 4 up"), "{said}");
+    assert!(printed.contains("server 4 votes: 4 voters, 3 needed, 4 up"), "{printed}");
     let state = cluster.same_state();
     assert_eq!(state.len(), 4);
     wait_until(SOON, "all is well with four", || {
-        cluster.well().filter(|json| json["quorum"]["voters"] == 4)
+        cluster.status_if_healthy().filter(|json| json["quorum"]["voters"] == 4)
     });
     // The fourth server is a full voter: without one of the others, the remaining three continue.
     cluster.kill(1);
@@ -47,10 +47,10 @@ fn a_fourth_server_is_added_promoted_and_removed() {
     cluster.healthy();
     cluster.same_state();
 
-    let said = cluster.fails(64, &["member", "remove", "4"]);
-    assert!(said.contains("add --yes"), "{said}");
-    let said = cluster.done(&["member", "remove", "4", "--yes"]);
-    assert!(said.contains("server 4 is no longer a member"), "{said}");
+    let printed = cluster.fails(64, &["member", "remove", "4"]);
+    assert!(printed.contains("add --yes"), "{printed}");
+    let printed = cluster.done(&["member", "remove", "4", "--yes"]);
+    assert!(printed.contains("server 4 is no longer a member"), "{printed}");
     let status = cluster.node(4).ended(SOON);
     assert_eq!(status.code(), Some(65), "{}", cluster.node(4).wrote("log"));
     assert!(cluster.node(4).wrote("log").contains("is no longer a member; to add it again"));
@@ -70,8 +70,8 @@ fn a_member_with_a_wrong_address_changes_no_majority() {
     assert_eq!(json["quorum"]["voters"], 3, "{json}");
     assert_eq!(json["quorum"]["needed"], 2);
     alice.send("alice", &["writes go on"]);
-    let said = cluster.fails(5, &["member", "add", "5", "127.0.0.9"]);
-    assert!(said.contains("server 5 already exists"), "{said}");
+    let printed = cluster.fails(5, &["member", "add", "5", "127.0.0.9"]);
+    assert!(printed.contains("server 5 already exists"), "{printed}");
     cluster.done(&["member", "remove", "5", "--yes"]);
     alice.send("alice", &["and on"]);
 }
@@ -89,27 +89,27 @@ fn a_member_that_the_majority_needs_is_not_removed_and_a_dead_one_is() {
         let output = cluster.rustchat(&["member", "remove", "--dry-run", &needed]);
         (output.status.code() == Some(5)).then_some(())
     });
-    let said = cluster.fails(5, &["member", "remove", "--yes", &needed]);
-    assert!(said.contains("there would be no majority"), "{said}");
-    let said = cluster.done(&["member", "remove", "--yes", &others[0].to_string()]);
-    assert!(said.contains("is no longer a member"), "{said}");
+    let printed = cluster.fails(5, &["member", "remove", "--yes", &needed]);
+    assert!(printed.contains("there would be no majority"), "{printed}");
+    let printed = cluster.done(&["member", "remove", "--yes", &others[0].to_string()]);
+    assert!(printed.contains("is no longer a member"), "{printed}");
     let json = cluster.status_json();
     assert_eq!(json["quorum"]["voters"], 2, "{json}");
     // Either of two servers can be removed. The other one is then a cluster of one.
-    let said = cluster.done(&["member", "remove", "--yes", &leader.to_string()]);
-    assert!(said.contains("is no longer a member"), "{said}");
+    let printed = cluster.done(&["member", "remove", "--yes", &leader.to_string()]);
+    assert!(printed.contains("is no longer a member"), "{printed}");
     // The removed server may still accept connections.
     let admin = cluster.admin(others[1]).to_string();
-    let said = cluster.fails(5, &["member", "remove", "--yes", &needed, "--admin", &admin]);
-    assert!(said.contains("the only voter"), "{said}");
+    let printed = cluster.fails(5, &["member", "remove", "--yes", &needed, "--admin", &admin]);
+    assert!(printed.contains("the only voter"), "{printed}");
 }
 
 #[test]
 fn the_leader_is_removed_after_it_has_handed_over() {
     let mut cluster = Cluster::start(3);
     let leader = cluster.healthy().node_id;
-    let said = cluster.done(&["member", "remove", "--yes", &leader.to_string()]);
-    assert!(said.contains(&format!("server {leader} is no longer a member")), "{said}");
+    let printed = cluster.done(&["member", "remove", "--yes", &leader.to_string()]);
+    assert!(printed.contains(&format!("server {leader} is no longer a member")), "{printed}");
     assert_eq!(cluster.node(leader).ended(SOON).code(), Some(65));
     let left: Vec<u32> =
         cluster.node_ids().into_iter().filter(|node_id| *node_id != leader).collect();
@@ -129,8 +129,11 @@ fn an_order_that_is_not_committed_is_not_called_done() {
     let host = cluster.host(1).to_string();
     cluster.paths().part(&[old], 3, Path::Swallow);
     let order = ["member", "add", "7", &host, "--client", "1", "--peer", "2", "--admin", &admin];
-    let said = cluster.fails(75, &order);
-    assert!(said.contains("not committed in time") || said.contains("no leader"), "{said}");
+    let printed = cluster.fails(75, &order);
+    assert!(
+        printed.contains("not committed in time") || printed.contains("no leader"),
+        "{printed}"
+    );
     let others: Vec<u32> =
         cluster.node_ids().into_iter().filter(|node_id| *node_id != old).collect();
     wait_until(SOON, "the other two have a leader", || cluster.agreed_among(&others));

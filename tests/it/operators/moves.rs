@@ -76,14 +76,14 @@ fn a_server_with_a_new_address_is_found_and_the_address_is_stored() {
     wait_until(SOON, "the log names the command", || {
         cluster.log(1).contains(&command).then_some(())
     });
-    let said = cluster.fails(5, &["member", "add", "3", &host.to_string()]);
-    assert!(said.contains(&command), "{said}");
-    let said = cluster.fails(5, &["member", "address", "9", &host.to_string()]);
-    assert!(said.contains("there is no server 9"), "{said}");
-    let said = cluster.done(&["member", "address", "3", &host.to_string()]);
-    assert!(said.contains(&format!("server 3 is now at {host}:")), "{said}");
-    let said = cluster.done(&["member", "address", "3", &host.to_string()]);
-    assert!(said.contains("nothing was changed"), "{said}");
+    let printed = cluster.fails(5, &["member", "add", "3", &host.to_string()]);
+    assert!(printed.contains(&command), "{printed}");
+    let printed = cluster.fails(5, &["member", "address", "9", &host.to_string()]);
+    assert!(printed.contains("there is no server 9"), "{printed}");
+    let printed = cluster.done(&["member", "address", "3", &host.to_string()]);
+    assert!(printed.contains(&format!("server 3 is now at {host}:")), "{printed}");
+    let printed = cluster.done(&["member", "address", "3", &host.to_string()]);
+    assert!(printed.contains("nothing was changed"), "{printed}");
     assert!(cluster.done(&["member", "list"]).contains(&host.to_string()));
     // The new address is in the log now, so that servers with the old files find it after a
     // restart.
@@ -99,8 +99,8 @@ fn a_server_with_a_new_address_is_found_and_the_address_is_stored() {
 fn an_unresolvable_host_is_added_only_when_forced() {
     let cluster = Cluster::start(3);
     cluster.healthy();
-    let said = cluster.fails(5, &["member", "add", "4", "no.such.host.invalid"]);
-    assert!(said.contains("--unresolved"), "{said}");
+    let printed = cluster.fails(5, &["member", "add", "4", "no.such.host.invalid"]);
+    assert!(printed.contains("--unresolved"), "{printed}");
     cluster.done(&["member", "add", "4", "no.such.host.invalid", "--unresolved"]);
     assert!(cluster.done(&["member", "list"]).contains("no.such.host.invalid"));
 }
@@ -164,6 +164,6 @@ fn moves_under_load(mut cluster: Cluster, node_id: u32, conf: &Path, address: &[
     writer.more(20);
     let (sent, _) = writer.end();
     tail.wait_for(sent.len(), SOON);
-    let got: Vec<_> = tail.end().into_iter().map(|said| said.text).collect();
+    let got: Vec<_> = tail.end().into_iter().map(|message| message.text).collect();
     assert_eq!(got, sent, "bob has every line once and in order");
 }

@@ -35,8 +35,11 @@ fn probes_distinguish_liveness_from_readiness_and_give_reasons() {
     let (code, _) = get(cluster.admin(leader), "/readyz?local").unwrap();
     assert_eq!(code, 200, "for itself it is well");
     let address = cluster.address(leader).to_string();
-    let said = cluster.fails(2, &["health", "--node", &address]);
-    assert!(said.contains("[-]leader none for ") && said.contains("[+]storage ok"), "{said}");
+    let printed = cluster.fails(2, &["health", "--node", &address]);
+    assert!(
+        printed.contains("[-]leader none for ") && printed.contains("[+]storage ok"),
+        "{printed}"
+    );
 }
 
 #[test]

@@ -113,7 +113,7 @@ fn restart_all(drains: bool) {
         writer.more(50);
         cluster.up(node_id);
         wait_until(SOON, "the server has caught up", || {
-            let json = cluster.well()?;
+            let json = cluster.status_if_healthy()?;
             let node = json["nodes"].as_array()?.iter().find(|n| n["id"] == id)?;
             let near = node["lag_entries"].as_u64().is_some_and(|lag| lag < 64);
             near.then_some(())
@@ -123,7 +123,7 @@ fn restart_all(drains: bool) {
     let (sent, longest) = writer.end();
     eprintln!("the longest wait for an acknowledgement: {longest:?}");
     tail.wait_for(sent.len(), Duration::from_secs(60));
-    let got: Vec<_> = tail.end().into_iter().map(|said| said.text).collect();
+    let got: Vec<_> = tail.end().into_iter().map(|message| message.text).collect();
     assert_eq!(got, sent, "bob has every line once and in order");
     cluster.leader();
     let leaders = elected(&mut cluster) - before;

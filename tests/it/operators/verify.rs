@@ -4,10 +4,11 @@ use super::get;
 use crate::harness::{Cluster, Stores, texts, wait_until};
 use bytes::Bytes;
 use rustchat::chat::command::Command;
+use rustchat::chat::ids::{LogIndex, NodeId};
 use rustchat::chat::message::Body;
 use rustchat::chat::write::{Registration, Write};
 use rustchat::store::record::{LogEntry, LogId, Table};
-use rustchat::store::{Store, embedded};
+use rustchat::store::{Lifecycle, LogStore, Store, embedded};
 use rustchat::wire::raft::{Batch, Payload};
 use rustchat::wire::{log, stored};
 use serde_json::Value;
@@ -43,7 +44,7 @@ fn tamper(cluster: &mut Cluster, node_id: u32, change: impl AsyncFnOnce(&dyn Sto
     cluster.signal(node_id, "TERM");
     cluster.node(node_id).ended(SOON);
     tokio::runtime::Runtime::new().unwrap().block_on(async {
-        let store = embedded::open(&cluster.node(node_id).data, node_id, None).unwrap();
+        let store = embedded::open(&cluster.node(node_id).data, NodeId(node_id), None).unwrap();
         change(&store).await;
         store.close().await.unwrap();
     });
@@ -105,7 +106,7 @@ fn changed_rows_are_found_on_their_server_until_its_data_is_replaced() {
     tamper(&mut cluster, 3, async |store| {
         let checkpoint = store.checkpoint();
         let upto = checkpoint.applied.unwrap().index;
-        let (mut rows, _) = store.export(None, upto, 1 << 20).await.unwrap().unwrap();
+        let mut rows = store.export(None, upto, 1 << 20).await.unwrap().unwrap().rows;
         for row in rows.iter_mut().filter(|row| row.table == Table::History) {
             let (mut runs, index) = stored::decode_runs(row.value.clone()).unwrap();
             runs[0].bodies[0] = Body::text("pay 99".to_owned());
@@ -123,7 +124,7 @@ fn changed_rows_are_found_on_their_server_until_its_data_is_replaced() {
         store.install(checkpoint, state).await.unwrap();
     });
     let found = verify_all(&cluster);
-    let differs = |place: usize| found["nodes"][place]["differs"].to_string();
+    let differs = |position: usize| found["nodes"][position]["differs"].to_string();
     assert_eq!([differs(0), differs(1)], ["[]", "[]"], "{found:#}");
     for part in ["users in memory", "users in the store", "messages of log entries"] {
         assert!(differs(2).contains(part), "{part}: {found:#}");
@@ -136,7 +137,7 @@ fn changed_rows_are_found_on_their_server_until_its_data_is_replaced() {
     let data = cluster.node(3).data.clone();
     std::fs::rename(&data, data.with_extension("diverged")).unwrap();
     cluster.node(3).start(&["--rejoin"]);
-    wait_until(SOON, "all is well", || cluster.well());
+    wait_until(SOON, "all is well", || cluster.status_if_healthy());
     assert_eq!(verify_all(&cluster)["verdict"], "equal");
 }
 
@@ -149,7 +150,7 @@ fn a_server_that_applied_other_writes_notices_it_by_itself() {
         let mut checkpoint = store.checkpoint();
         checkpoint.hash[0] ^= 1;
         let state = store.load().await.unwrap();
-        let rows = state.iter().flat_map(|write| stored::rows(0, write)).collect();
+        let rows = state.iter().flat_map(|write| stored::rows(LogIndex(0), write)).collect();
         store.begin_import(true).await.unwrap();
         store.install(checkpoint, rows).await.unwrap();
     });
@@ -165,7 +166,7 @@ async fn append(store: &dyn Store, items: Vec<Bytes>) -> u64 {
     let id = LogId { index: last.index + 1, ..last };
     let payload = Payload::Batch(Batch { at_ms: 1, items }.encode()).encode();
     store.append(vec![LogEntry { id, payload }], Box::new(Result::unwrap)).await.unwrap();
-    id.index
+    id.index.0
 }
 
 /// Three servers whose logs end with an entry that closes the registration. On the `damaged` ones
@@ -179,7 +180,8 @@ fn with_poison(damaged: &[u32]) -> (Cluster, u64) {
     cluster.kill_all();
     let set = |registration| log::encode_command(&Command::SetRegistration(registration));
     let index = tokio::runtime::Runtime::new().unwrap().block_on(async {
-        let stores = [1, 2, 3].map(|id| embedded::open(&cluster.node(id).data, id, None).unwrap());
+        let stores =
+            [1, 2, 3].map(|id| embedded::open(&cluster.node(id).data, NodeId(id), None).unwrap());
         let longest = stores.iter().max_by_key(|store| store.bounds().last).unwrap();
         let end = longest.bounds().last.unwrap().index + 1;
         for (store, id) in stores.iter().zip(1..) {
@@ -191,7 +193,7 @@ fn with_poison(damaged: &[u32]) -> (Cluster, u64) {
         for store in stores {
             store.close().await.unwrap();
         }
-        end
+        end.0
     });
     cluster.start_all();
     (cluster, index)

@@ -49,11 +49,11 @@ fn keys_devices_messages_and_backups_still_open() {
         assert_eq!(unread.len(), 1, "{unread:?}");
         assert_eq!(unread[0].from, "alice");
         // The device's stored token is still valid.
-        let said = alice.without_password().send("bob", &["after the upgrade"]);
-        assert_eq!(said[0].seq, STORED + 1, "every stored message is there");
+        let printed = alice.without_password().send("bob", &["after the upgrade"]);
+        assert_eq!(printed[0].seq, STORED + 1, "every stored message is there");
         let tail = bob.tail();
         let heard = wait_until(SOON, "bob hears it", || {
-            tail.said().into_iter().find(|said| said.seq == STORED + 1)
+            tail.messages().into_iter().find(|message| message.seq == STORED + 1)
         });
         assert_eq!(heard.text, "after the upgrade");
         tail.end();

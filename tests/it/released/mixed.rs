@@ -60,12 +60,12 @@ fn a_linked_cluster_of_the_first_release_gets_no_rooms() {
     assert!(!output.status.success() && why.contains("too old to share rooms"), "{output:?}");
     alice.send("#ops", &["at home"]);
     alice.send("bob@east", &["after"]);
-    let heard: Vec<_> = tail.wait_for(2, SOON).into_iter().map(|said| said.text).collect();
+    let heard: Vec<_> = tail.wait_for(2, SOON).into_iter().map(|message| message.text).collect();
     assert_eq!(heard, ["before", "after"]);
     bob.send("alice@west", &["I hear you"]);
     let tail = alice.tail();
     wait_until(SOON, "alice hears him", || {
-        tail.said().iter().any(|said| said.text == "I hear you").then_some(())
+        tail.messages().iter().any(|message| message.text == "I hear you").then_some(())
     });
 }
 

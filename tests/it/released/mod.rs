@@ -1,9 +1,6 @@
 //! Earlier releases stay compatible: their servers and clients work in one cluster with the current
 //! ones, and their stored data can be read. `RUSTCHAT_TEST_RELEASED` names a directory with
 //! `COMMIT/rustchat` and `COMMIT/data` for each release; `tests/all` sets it.
-//!
-//! Every test that needs a release is ignored and has `released` in its path. One that needs stored
-//! data has `released::data`. By these names `tests/all` says what it has to leave out.
 
 mod data;
 mod mixed;

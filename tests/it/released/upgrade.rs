@@ -51,13 +51,17 @@ fn servers_are_upgraded_one_by_one_while_people_write_and_one_goes_back() {
         let program = old;
         let (old, new): (Vec<_>, Vec<_>) =
             texts.into_iter().partition(|text| text.ends_with("old"));
-        let heard = |said: Vec<crate::harness::PrintedMessage>, from: &str| -> Vec<String> {
-            said.into_iter().filter(|said| said.from == from).map(|said| said.text).collect()
+        let heard = |printed: Vec<crate::harness::PrintedMessage>, from: &str| -> Vec<String> {
+            printed
+                .into_iter()
+                .filter(|message| message.from == from)
+                .map(|message| message.text)
+                .collect()
         };
         // Each tail also prints what its own user has sent.
         wait_until(SOON, "both have the other's last message", || {
-            let has_old = heard(tail.said(), "alice").last() == old.last();
-            (has_old && heard(old_tail.said(), "bob").last() == new.last()).then_some(())
+            let has_old = heard(tail.messages(), "alice").last() == old.last();
+            (has_old && heard(old_tail.messages(), "bob").last() == new.last()).then_some(())
         });
         assert_eq!(heard(tail.end(), "alice"), old);
         assert_eq!(heard(old_tail.end(), "bob"), new);
@@ -104,8 +108,8 @@ fn downgrades_by_a_backup(cluster: &mut Cluster, old: &Path, backup: &Path) {
     let mut restore = Command::new(old);
     restore.env_clear().current_dir(cluster.home()).env("RUSTCHAT_CONFIG", "/dev/null");
     restore.args(["backup", "restore", "--move-aside", "--node", "1", "--data"]);
-    let said = ends(&restore.arg(&cluster.node(1).data).arg(backup).output().unwrap(), 0);
-    assert!(said.contains("2 users"), "{said}");
+    let printed = ends(&restore.arg(&cluster.node(1).data).arg(backup).output().unwrap(), 0);
+    assert!(printed.contains("2 users"), "{printed}");
     cluster.node(1).runs_on(old);
     cluster.up(1);
     cluster.leader_among(&[1]);

@@ -4,9 +4,10 @@ use super::snapshots::caught_up;
 use super::{History, SOON, Sharded};
 use crate::harness::{Stores, ends, over_every_store, texts, wait_until};
 use rustchat::chat::command::Target;
+use rustchat::chat::ids::{LogIndex, NodeId};
 use rustchat::chat::message::Body;
-use rustchat::store::Store;
 use rustchat::store::record::Table;
+use rustchat::store::{Lifecycle, SnapshotStore};
 use rustchat::wire::stored;
 use serde_json::Value;
 use std::io::{BufRead, BufReader, Write};
@@ -124,8 +125,8 @@ fn partial_backups_are_marked_and_add_up_to_a_whole_cluster(stores: Stores) {
     history.delete_oldest(&cluster, 1);
     let newer = path(&cluster, "stale.backup");
     wait_until(SOON, "the missing holder is the reason", || {
-        let said = ends(&create(&cluster, 1, &newer, &[]), UNAVAILABLE);
-        said.contains("no holder answers").then_some(())
+        let printed = ends(&create(&cluster, 1, &newer, &[]), UNAVAILABLE);
+        printed.contains("no holder answers").then_some(())
     });
     has(&ends(&create(&cluster, 1, &newer, &["--stale-ok"]), 0), ": partial, ");
     has(&ends(&run(&cluster, &["backup", "verify", &newer]), 0), ": partial, ");
@@ -162,11 +163,12 @@ fn a_recovery_keeps_what_other_survivors_a_backup_and_the_log_have(stores: Store
     let [one, two, plan] = ["n1.plan", "n2.plan", "merged.plan"].map(|name| path(&cluster, name));
     ends(&cluster.node(1).tool(&["recover", "plan", "--out", &one]), 0);
     has(&ends(&cluster.node(2).tool(&["recover", "plan", "--out", &two]), 0), "of 256 slots");
-    let said = ends(&run(&cluster, &["recover", "plan", "--out", &plan, "--merge", &one, &two]), 0);
-    has(&said, &format!("warning: {lost} of 256 slots"));
-    has(&said, "on server 2: rustchat backup create");
-    assert!(!said.contains("nothing is lost"), "{said}");
-    let id = said.split_whitespace().skip_while(|word| *word != "--accept-data-loss").nth(1);
+    let printed =
+        ends(&run(&cluster, &["recover", "plan", "--out", &plan, "--merge", &one, &two]), 0);
+    has(&printed, &format!("warning: {lost} of 256 slots"));
+    has(&printed, "on server 2: rustchat backup create");
+    assert!(!printed.contains("nothing is lost"), "{printed}");
+    let id = printed.split_whitespace().skip_while(|word| *word != "--accept-data-loss").nth(1);
     let recover = ["recover", "quorum", "--plan", &plan, "--accept-data-loss", id.unwrap()];
     has(&ends(&cluster.node(1).tool(&recover), 0), "rustchat backup merge");
 
@@ -193,8 +195,9 @@ fn verify_finds_the_one_damaged_copy_of_three() {
     cluster.eventually(&["verify"]);
     cluster.stop_and_dump(4);
     tokio::runtime::Runtime::new().unwrap().block_on(async {
-        let store = rustchat::store::embedded::open(&cluster.node(4).data, 4, None).unwrap();
-        let (rows, _) = store.export(None, u64::MAX, 1 << 20).await.unwrap().unwrap();
+        let store =
+            rustchat::store::embedded::open(&cluster.node(4).data, NodeId(4), None).unwrap();
+        let rows = store.export(None, LogIndex::MAX, 1 << 20).await.unwrap().unwrap().rows;
         let mut row = rows.into_iter().rfind(|row| row.table == Table::History).unwrap();
         let (mut runs, index) = stored::decode_runs(row.value).unwrap();
         runs[0].bodies[0] = Body::text("changed".to_owned());

@@ -2,7 +2,7 @@
 
 use super::SOON;
 use crate::harness::{Cluster, Setup, ends, wait_until};
-use rustchat::chat::ids::ConversationId;
+use rustchat::chat::ids::{ConversationId, Seq};
 use rustchat::chat::shards::{Slots, slot_of};
 use rustchat::wire::shard_status::{HolderView, ShardStatus};
 use std::collections::BTreeMap;
@@ -125,7 +125,7 @@ impl Sharded {
     /// The servers that hold a message.
     pub fn holders(&self, conversation: ConversationId, seq: u64) -> Vec<u32> {
         let servers = self.map().servers;
-        let slot = slot_of(conversation, seq);
+        let slot = slot_of(conversation, Seq(seq));
         servers.iter().filter(|one| one.held.contains(slot)).map(|one| one.node_id).collect()
     }
 

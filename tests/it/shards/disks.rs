@@ -3,6 +3,7 @@
 use super::cluster::Stored;
 use super::{History, SOON, Sharded};
 use crate::harness::wait_until;
+use rustchat::chat::ids::Seq;
 use rustchat::chat::message::KIND_DELETION;
 use rustchat::chat::shards::{Slots, slot_of};
 use rustchat::limits;
@@ -20,19 +21,24 @@ pub fn assert_as_planned(cluster: &mut Sharded, history: &History) {
     });
     cluster.same_state();
     for (node_id, stored) in cluster.stop_and_dump_all() {
-        let held = map.server(node_id).unwrap().held;
-        assert_complete(node_id, &stored, held, history);
-        assert_eq!(count_surplus(&stored, held, history), 0, "surplus texts on server {node_id}");
+        let held_slots = map.server(node_id).unwrap().held;
+        assert_complete(node_id, &stored, held_slots, history);
+        assert_eq!(
+            count_surplus(&stored, held_slots, history),
+            0,
+            "surplus texts on server {node_id}"
+        );
     }
 }
 
-fn has_dropped(log: &str, plan: u64, kept: Slots) -> bool {
+fn has_dropped(log: &str, plan: u64, remaining: Slots) -> bool {
     let lines = log.lines().filter(|line| line.contains("shards.dropped"));
     let mut events = lines.flat_map(serde_json::from_str::<Value>);
-    kept == Slots::ALL || events.any(|event| event["plan"] == plan && event["kept"] == kept.len())
+    remaining == Slots::ALL
+        || events.any(|event| event["plan"] == plan && event["kept"] == remaining.len())
 }
 
-fn assert_complete(node_id: u32, stored: &Stored, held: Slots, history: &History) {
+fn assert_complete(node_id: u32, stored: &Stored, held_slots: Slots, history: &History) {
     for (key, (_, body)) in &history.messages {
         let expected = match body.kind {
             KIND_DELETION => "deletes",
@@ -40,13 +46,15 @@ fn assert_complete(node_id: u32, stored: &Stored, held: Slots, history: &History
         };
         match stored.get(key) {
             Some(content) => assert!(content.contains(expected), "{key:?} on {node_id}: {content}"),
-            None => assert!(!held.contains(slot_of(key.0, key.1)), "{node_id} lacks {key:?}"),
+            None => {
+                assert!(!held_slots.contains(slot_of(key.0, Seq(key.1))), "{node_id} lacks {key:?}")
+            }
         }
     }
 }
 
 /// Texts of other slots, and those that retention has removed from the history.
-fn count_surplus(stored: &Stored, held: Slots, history: &History) -> usize {
+fn count_surplus(stored: &Stored, held_slots: Slots, history: &History) -> usize {
     // A row that crosses the border of a range belongs to both slots.
     let row = 2 * limits::ENTRY_MESSAGES as u64;
     let texts = stored.iter().filter(|(_, content)| content.starts_with("text "));
@@ -54,7 +62,7 @@ fn count_surplus(stored: &Stored, held: Slots, history: &History) -> usize {
         let near = (seq.saturating_sub(row).max(1), seq + row);
         let is_removed =
             history.rooms.contains(&room) && !history.messages.contains_key(&(room, seq));
-        held.touches(room, near) && !is_removed
+        held_slots.touches(room, near) && !is_removed
     };
     texts.filter(|(key, _)| !is_kept(key)).count()
 }

@@ -5,6 +5,7 @@ use super::cluster::Settings;
 use super::disks::assert_as_planned;
 use super::{History, SOON, Sharded};
 use crate::harness::{Cluster, Path, wait_until};
+use rustchat::chat::ids::Seq;
 use rustchat::chat::shards::{Slots, slot_of};
 
 pub const SHORT_LOG: Settings = &[("snapshot_log_bytes", "32KiB")];
@@ -128,15 +129,17 @@ fn after_a_repair_the_other_original_copy_can_be_lost_too() {
 fn a_loss_of_all_copies_is_reported_and_costs_no_other_message() {
     let mut cluster = Sharded::start_with(Cluster::setup(), &[1, 1, 1], 1, SHORT_LOG);
     let mut history = History::fill(&cluster, 24, 1);
-    let held = cluster.part(3).held;
+    let held_slots = cluster.part(3).held;
     let first = history.messages.clone();
     outgrow_the_log(&cluster, &mut history, 1);
     let earlier = history.messages.clone();
     cluster.lose_disk(3);
-    wait_until(SOON, "the loss is noticed", || (cluster.map().unreachable() == held).then_some(()));
+    wait_until(SOON, "the loss is noticed", || {
+        (cluster.map().unreachable() == held_slots).then_some(())
+    });
     cluster.node(3).start(&["--rejoin"]);
     let lost = cluster.settled().incomplete;
-    assert!((lost - held).is_empty(), "only its own slots are lost");
+    assert!((lost - held_slots).is_empty(), "only its own slots are lost");
     assert_eq!(cluster.status_json()["shards"]["lost_slots"], lost.len());
     history.write(&cluster, 3, 2);
     for node_id in cluster.node_ids() {
@@ -144,7 +147,8 @@ fn a_loss_of_all_copies_is_reported_and_costs_no_other_message() {
         served.retain(|_, (_, body)| body.has_content());
         assert!(first.keys().any(|key| !served.contains_key(key)), "messages were lost");
         for (key, message) in &history.messages {
-            let may_be_lost = earlier.contains_key(key) && lost.contains(slot_of(key.0, key.1));
+            let may_be_lost =
+                earlier.contains_key(key) && lost.contains(slot_of(key.0, Seq(key.1)));
             let is_right = served.get(key).map_or(may_be_lost, |served| served == message);
             assert!(is_right, "{key:?} at server {node_id}: {:?}", served.get(key));
         }

@@ -14,8 +14,11 @@ fn wait_for_progress(cluster: &Sharded, receiver: u32) {
     wait_until(SOON, "the receiver copies", || copied().filter(|bytes| *bytes > before));
     let part = cluster.part(receiver);
     assert!(!(part.wanted - part.held).is_empty(), "the move is still under way");
-    let wanted = cluster.map().planned_copies as usize;
-    assert!(cluster.copies().0 >= wanted, "a copy was given up before the new one was made");
+    let planned_copies = cluster.map().planned_copies as usize;
+    assert!(
+        cluster.copies().0 >= planned_copies,
+        "a copy was given up before the new one was made"
+    );
 }
 
 /// Everything on server 1 moves to server 3, at a rate at which that would take minutes.

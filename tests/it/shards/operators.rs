@@ -31,8 +31,8 @@ pub fn is_refused(cluster: &Cluster, words: &[&str], why: &str) {
     wait_until(SOON, why, || {
         let output = cluster.rustchat(words);
         assert!(!output.status.success(), "{words:?} was carried out");
-        let said = String::from_utf8_lossy(&output.stderr);
-        (output.status.code() == Some(5) && said.contains(why)).then_some(())
+        let printed = String::from_utf8_lossy(&output.stderr);
+        (output.status.code() == Some(5) && printed.contains(why)).then_some(())
     });
 }
 
@@ -41,14 +41,17 @@ fn missing_copies_are_reported_until_they_are_repaired() {
     let mut cluster = Sharded::start(&[1, 1, 1], 2);
     History::fill(&cluster, 12, 5);
     has(&cluster.done(&["status", "--wait", "settled"]), "256 slots, 2 copies of each\n");
-    let held = cluster.part(3).held.len();
-    assert_eq!(metric(&cluster, 3, "held_slots"), u64::from(held));
+    let slot_count = cluster.part(3).held.len();
+    assert_eq!(metric(&cluster, 3, "held_slots"), u64::from(slot_count));
 
     cluster.kill(3);
     cluster.leader();
     status_with(&cluster, "last_copy");
     let shards = &status_with(&cluster, "copies_missing")["shards"];
-    assert_eq!((&shards["missing_copies"], &shards["settled"]), (&json!(held), &json!(false)));
+    assert_eq!(
+        (&shards["missing_copies"], &shards["settled"]),
+        (&json!(slot_count), &json!(false))
+    );
     wait_until(SOON, "server 1 keeps its log, and is ready", || {
         let (code, checks) = get(cluster.admin(1), "/readyz").unwrap();
         let keeps_log = metric(&cluster, 1, "log_held_for") == 3;
@@ -57,7 +60,7 @@ fn missing_copies_are_reported_until_they_are_repaired() {
     let (code, checks) = get(cluster.admin(1), "/readyz?copies").unwrap();
     assert_eq!(code, 503);
     has(&String::from_utf8_lossy(&cluster.rustchat(&["status"]).stdout), "until n3 is back");
-    has(&checks, &format!("[-]copies {held} missing"));
+    has(&checks, &format!("[-]copies {slot_count} missing"));
     is_refused(&cluster, &["member", "remove", "2", "--yes"], "no majority");
     assert!(!cluster.part(2).is_leaving);
 
@@ -73,8 +76,8 @@ fn a_drain_does_not_count_on_copies_of_drained_servers() {
     cluster.eventually(&["drain", "1"]);
     wait_until(SOON, "the drain of the other holder is refused", || {
         let output = cluster.rustchat(&["drain", "2", "--dry-run"]);
-        let said = String::from_utf8_lossy(&output.stderr);
-        (output.status.code() == Some(5) && said.contains("last live copy of 256")).then_some(())
+        let printed = String::from_utf8_lossy(&output.stderr);
+        (output.status.code() == Some(5) && printed.contains("last live copy of 256")).then_some(())
     });
     has(&cluster.eventually(&["drain", "2", "--force"]), "server 2 is drained");
 }
@@ -123,11 +126,17 @@ fn a_server_that_is_only_cut_off_from_the_asked_one_is_not_called_down() {
 #[test]
 fn a_dead_server_with_a_last_copy_is_removed_only_with_consent() {
     let mut cluster = Sharded::start(&[1, 1, 1], 1);
-    let held = cluster.part(3).held.len();
+    let slot_count = cluster.part(3).held.len();
     cluster.kill(3);
     cluster.leader();
-    assert_eq!(status_with(&cluster, "history_unreachable")["shards"]["unreachable_slots"], held);
+    assert_eq!(
+        status_with(&cluster, "history_unreachable")["shards"]["unreachable_slots"],
+        slot_count
+    );
     is_refused(&cluster, &["member", "remove", "3", "--yes"], "add --accept-loss");
     cluster.eventually(&["member", "remove", "3", "--yes", "--accept-loss"]);
-    has(&cluster.done(&["status", "--wait", "settled"]), &format!("lost: {held} of 256 slots"));
+    has(
+        &cluster.done(&["status", "--wait", "settled"]),
+        &format!("lost: {slot_count} of 256 slots"),
+    );
 }

@@ -10,8 +10,11 @@ fn messages_have_the_configured_copies_and_a_long_room_is_split() {
     let mut cluster = Sharded::start(&[3, 2, 1, 2, 0], 2);
     assert_eq!(cluster.copies(), (2, 2));
     for (node_id, share) in (1..).zip([192_u32, 128, 64, 128, 0]) {
-        let held = cluster.part(node_id).held.len();
-        assert!(held.abs_diff(share) * 100 <= share * 15, "server {node_id} has {held} slots");
+        let slot_count = cluster.part(node_id).held.len();
+        assert!(
+            slot_count.abs_diff(share) * 100 <= share * 15,
+            "server {node_id} has {slot_count} slots"
+        );
     }
     let mut history = History::fill(&cluster, 32, 5);
     let is_split =

@@ -4,7 +4,7 @@ use super::history::fetch;
 use super::{History, SOON, Sharded};
 use crate::edits::change;
 use crate::harness::{Raw, ends, texts, wait_until};
-use crate::irc::socket::{Irc, said};
+use crate::irc::socket::{Irc, privmsg_texts};
 use rustchat::chat::command::Target;
 use rustchat::chat::event::Outcome;
 use rustchat::chat::ids::{ConversationId, DeviceId, MessageId};
@@ -131,7 +131,7 @@ fn a_server_without_history_serves_a_room_of_several_ranges() {
     let mut irc = Irc::log_in(irc, "alice", PASSWORD, CAPS);
     irc.expect(" 376 ");
     irc.send(&format!("CHATHISTORY LATEST #r{:03} * 10", (at + 1) % 16));
-    assert_eq!(said(&irc.until("BATCH -")).len(), 2);
+    assert_eq!(privmsg_texts(&irc.until("BATCH -")).len(), 2);
 }
 
 #[test]
@@ -144,11 +144,11 @@ fn a_server_without_the_messages_hides_the_changes_of_hidden_and_deleted_ones() 
     crate::rooms::create(&cluster, &["board", "--private", "--owner", "alice"]);
     let hidden = alice.send("#board", &["a secret"]);
     cluster.done(&["rooms", "role", "board", "bob", "member"]);
-    let said = alice.send("#board", &["helo", "oops"]);
+    let sent = alice.send("#board", &["helo", "oops"]);
     change(&alice, "#board", &["--edit", &hidden[0].id], &["a better secret"]);
-    change(&alice, "#board", &["--edit", &said[0].id], &["hello"]);
-    change(&alice, "#board", &["--react", &said[1].id], &["secret"]);
-    let deletion = change(&alice, "#board", &["--delete", &said[1].id], &[]);
+    change(&alice, "#board", &["--edit", &sent[0].id], &["hello"]);
+    change(&alice, "#board", &["--react", &sent[1].id], &["secret"]);
+    let deletion = change(&alice, "#board", &["--delete", &sent[1].id], &[]);
     cluster.same_state();
 
     let mut irc = Irc::log_in(restart_with_irc(&mut cluster), "bob", "the password of bob", CAPS);

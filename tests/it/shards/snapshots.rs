@@ -3,6 +3,7 @@
 
 use super::{History, SOON, Sharded};
 use crate::harness::{Stores, over_every_store, wait_until};
+use rustchat::chat::ids::Seq;
 use rustchat::chat::shards::slot_of;
 
 over_every_store!(a_leader_gathers_what_it_does_not_hold);
@@ -59,10 +60,10 @@ fn a_leader_gathers_what_it_does_not_hold(stores: Stores) {
     cluster.kill(1);
     history.check(&cluster, 2);
     for node_id in [2, 3] {
-        let held = cluster.part(node_id).held;
+        let held_slots = cluster.part(node_id).held;
         let stored = cluster.stop_and_dump(node_id);
         for (key, _) in history.messages.iter().filter(|(_, (_, body))| body.has_content()) {
-            let is_held = held.contains(slot_of(key.0, key.1));
+            let is_held = held_slots.contains(slot_of(key.0, Seq(key.1)));
             assert_eq!(stored.contains_key(key), is_held, "{key:?} on server {node_id}");
         }
     }

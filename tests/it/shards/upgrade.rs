@@ -38,8 +38,8 @@ fn five_released_servers_share_their_history_once_the_last_one_is_upgraded() {
     let (sent, _) = writer.end();
     let from_alice = history.messages.len() / to.len();
     tail.wait_for(sent.len() + from_alice, SOON);
-    let heard = tail.end().into_iter().filter(|said| said.from == "carol");
-    assert_eq!(heard.map(|said| said.text).collect::<Vec<_>>(), sent);
+    let heard = tail.end().into_iter().filter(|message| message.from == "carol");
+    assert_eq!(heard.map(|message| message.text).collect::<Vec<_>>(), sent);
     history.check_all(&cluster);
     assert_as_planned(&mut cluster, &history);
 }

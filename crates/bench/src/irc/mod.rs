@@ -13,6 +13,7 @@ use connection::IrcConnection;
 use futures::{StreamExt, TryStreamExt, stream};
 use hdrhistogram::Histogram;
 use rustchat_chat::command::Target;
+use rustchat_chat::ids::NodeId;
 use rustchat_chat::refusal::Refusal;
 use rustchat_client::ClientError;
 use rustchat_gateways::irc::token::DeviceToken;
@@ -139,7 +140,8 @@ async fn through_gateway(plan: &Plan, irc: &IrcPlan) -> anyhow::Result<Figures> 
     let token = token(&to).await?;
     to.client.close().await;
     let mut gateways = (1..).zip(&irc.gateways);
-    let (_, gateway) = gateways.find(|(id, _)| *id == to.node_id).context("no such server")?;
+    let (_, gateway) =
+        gateways.find(|(id, _)| NodeId(*id) == to.node_id).context("no such server")?;
     let key = plan.finding.security.expected;
     let receiver = IrcConnection::log_in(gateway, key, &to.name, Some(&token)).await?;
     let mut sender = Sender::new(from, vec![Target::User(to.user)], plan.size)?;

@@ -1,8 +1,9 @@
 //! Control over the servers that a job measures. The caller, who starts the servers, provides it.
 
-use crate::measure::{STATUS_TIME, statuses_of};
+use crate::statuses::{STATUS_TIME, statuses_of};
 use anyhow::{Context, bail};
 use async_trait::async_trait;
+use rustchat_chat::ids::{LogIndex, NodeId};
 use rustchat_client::Finding;
 use rustchat_net::security::Security;
 use rustchat_net::status::status;
@@ -32,31 +33,31 @@ pub trait ClusterControl: Send {
     ///
     /// # Errors
     /// There is no such server, or it cannot be killed.
-    fn kill(&mut self, node_id: u32) -> anyhow::Result<()>;
+    fn kill(&mut self, node_id: NodeId) -> anyhow::Result<()>;
 
     /// Restarts a server with its data.
     ///
     /// # Errors
     /// The server still runs, or cannot be started.
-    fn restart(&mut self, node_id: u32) -> anyhow::Result<()>;
+    fn restart(&mut self, node_id: NodeId) -> anyhow::Result<()>;
 
     /// Transfers leadership to this server. Returns when it leads.
     ///
     /// # Errors
     /// The transfer was refused, or its result is unknown.
-    async fn transfer(&mut self, to: u32) -> anyhow::Result<()>;
+    async fn transfer(&mut self, to: NodeId) -> anyhow::Result<()>;
 
     /// A server's disk usage, in bytes.
     ///
     /// # Errors
     /// The disk usage cannot be determined.
-    fn disk_bytes(&self, node_id: u32) -> anyhow::Result<u64>;
+    fn disk_bytes(&self, node_id: NodeId) -> anyhow::Result<u64>;
 
     /// The same by kind of file, without the holes in sparse files.
     ///
     /// # Errors
     /// The disk usage cannot be determined.
-    fn disk_use(&self, node_id: u32) -> anyhow::Result<DiskUse>;
+    fn disk_use(&self, node_id: NodeId) -> anyhow::Result<DiskUse>;
 
     /// Starts another server. Returns its client address once it is a voter.
     ///
@@ -73,14 +74,14 @@ pub trait ClusterControl: Send {
 }
 
 /// Waits for a leader and returns its node ID.
-pub(super) async fn leader(finding: &Finding) -> anyhow::Result<u32> {
+pub(super) async fn leader(finding: &Finding) -> anyhow::Result<NodeId> {
     let begin = Instant::now();
     while begin.elapsed() < RESTART_TIMEOUT {
         let all = statuses_of(&finding.servers, finding.security).await;
         let leads =
             all.iter().filter(|node| node.role == Role::Leader).max_by_key(|node| node.term);
         if let Some(node) = leads.filter(|node| node.ready != Some(false)) {
-            return Ok(node.seat);
+            return Ok(node.node_id());
         }
         tokio::time::sleep(POLL_INTERVAL).await;
     }
@@ -88,16 +89,16 @@ pub(super) async fn leader(finding: &Finding) -> anyhow::Result<u32> {
 }
 
 /// The node ID of the next server in turn.
-pub(super) fn another(finding: &Finding, than: u32) -> anyhow::Result<u32> {
+pub(super) fn another(finding: &Finding, than: NodeId) -> anyhow::Result<NodeId> {
     let servers = u32::try_from(finding.servers.len())?;
-    Ok(than % servers.max(1) + 1)
+    Ok(NodeId(than.0 % servers.max(1) + 1))
 }
 
 /// Waits until a restarted server is a ready follower, and has applied everything that was
 /// committed when it came up. Returns how long that took.
-pub(super) async fn caught_up(finding: &Finding, node_id: u32) -> anyhow::Result<Duration> {
-    let place = usize::try_from(node_id)?.checked_sub(1);
-    let own = place.and_then(|place| finding.servers.get(place)).context("no such server")?;
+pub(super) async fn caught_up(finding: &Finding, node_id: NodeId) -> anyhow::Result<Duration> {
+    let index = usize::try_from(node_id.0)?.checked_sub(1);
+    let own = index.and_then(|index| finding.servers.get(index)).context("no such server")?;
     let begin = Instant::now();
     let mut goal = None;
     while begin.elapsed() < RESTART_TIMEOUT {
@@ -105,8 +106,8 @@ pub(super) async fn caught_up(finding: &Finding, node_id: u32) -> anyhow::Result
             if goal.is_none() {
                 goal = commit(finding).await;
             }
-            let there = goal.is_some_and(|goal| node.applied >= goal);
-            if there && node.role == Role::Follower && node.ready == Some(true) {
+            let has_applied = goal.is_some_and(|goal| node.applied_index() >= goal);
+            if has_applied && node.role == Role::Follower && node.ready == Some(true) {
                 return Ok(begin.elapsed());
             }
         }
@@ -116,9 +117,9 @@ pub(super) async fn caught_up(finding: &Finding, node_id: u32) -> anyhow::Result
 }
 
 /// The leader's commit index.
-async fn commit(finding: &Finding) -> Option<u64> {
+async fn commit(finding: &Finding) -> Option<LogIndex> {
     let all = statuses_of(&finding.servers, finding.security).await;
-    all.iter().filter(|node| node.role == Role::Leader).map(|node| node.commit).max()
+    all.iter().filter(|node| node.role == Role::Leader).map(Status::commit_index).max()
 }
 
 /// Waits until the servers use hardly any processor time, because their deferred work is done, but

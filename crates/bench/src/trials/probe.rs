@@ -6,6 +6,7 @@ use crate::sending::Sender;
 use anyhow::{Context, bail};
 use hdrhistogram::Histogram;
 use rustchat_chat::command::Target;
+use rustchat_chat::ids::NodeId;
 use rustchat_client::{Client, ClientEvent, Finding};
 use tokio::sync::mpsc::Receiver;
 use tokio::sync::watch;
@@ -29,17 +30,17 @@ pub(super) struct Probe {
 }
 
 impl Probe {
-    /// Logs in two new clients on servers other than `not`.
+    /// Logs in two new clients on servers other than `avoided`.
     ///
     /// # Errors
     /// The clients cannot log in, or are all sent to that server.
-    pub(super) async fn start(finding: &Finding, not: u32) -> anyhow::Result<Self> {
+    pub(super) async fn start(finding: &Finding, avoided: NodeId) -> anyhow::Result<Self> {
         let tag = rand::random::<u32>();
         let mut fit = Vec::new();
         let mut rest = Vec::new();
         for number in 0..TRIES {
             let person = log_in(finding, account(format!("bench-{tag:08x}-t{number}"))).await?;
-            match person.node_id == not {
+            match person.node_id == avoided {
                 true => rest.push(person.client),
                 false => fit.push(person),
             }
@@ -50,7 +51,7 @@ impl Probe {
         close_all(rest).await;
         let mut fit = fit.into_iter();
         let (Some(sender), Some(receiver)) = (fit.next(), fit.next()) else {
-            bail!("all clients were redirected to server {not}");
+            bail!("all clients were redirected to server {avoided}");
         };
         let BenchClient { client, user, events, .. } = receiver;
         let sender = Sender::new(sender, vec![Target::User(user)], SIZE)?;

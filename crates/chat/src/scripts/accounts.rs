@@ -1,19 +1,20 @@
 //! Random commands about users, tokens and hooks. Many are refused.
 
-use super::{CLUSTER, conversation, device, links};
+use super::links;
+use super::values::{CLUSTER, conversation, device, mostly};
 use crate::command::{
     AccountCommand, AddToken, ChangeUser, Erase, HookPost, Requester, UserAction,
 };
-use crate::ids::{ChangeId, DeviceId, MessageId};
+use crate::ids::{ChangeId, DeviceId, LogIndex, MessageId};
 use crate::message::Body;
 use crate::state::State;
 use rand::Rng;
 use rand::rngs::StdRng;
 use rand::seq::IteratorRandom as _;
 
-pub fn command(rng: &mut StdRng, state: &State) -> AccountCommand {
-    let known = state.users.keys().copied().choose(rng).filter(|_| rng.random_bool(0.9));
-    let user = known.unwrap_or_else(|| links::anyone(rng));
+pub(crate) fn command(rng: &mut StdRng, state: &State) -> AccountCommand {
+    let known = state.users.keys().copied().choose(rng);
+    let user = mostly(rng, known, 0.9).unwrap_or_else(|| links::anyone(rng));
     let version = state.user(user).map_or(0, |user| user.account.version);
     let own = state.devices_of(user).choose(rng).map_or(device(1), |known| known.row.id);
     let conversation = conversation(rng, state);
@@ -30,7 +31,12 @@ pub fn command(rng: &mut StdRng, state: &State) -> AccountCommand {
             token_hash,
             label: name(rng),
             no_replay: rng.random(),
-            hook: state.rooms.keys().copied().choose(rng).filter(|_| state.is_bot(user)),
+            hook: state
+                .rooms
+                .keys()
+                .copied()
+                .choose(rng)
+                .and_then(|room| state.is_bot(user).then_some(room)),
         }),
         4..7 => AccountCommand::HookPost(HookPost {
             device: state.hooks().choose(rng).map_or(own, |(row, _)| row.id),
@@ -41,7 +47,7 @@ pub fn command(rng: &mut StdRng, state: &State) -> AccountCommand {
             window_ms: rng.random_range(0..5000),
             bodies: vec![Body::text("disk full"); rng.random_range(0..3)],
         }),
-        7 => AccountCommand::Replayed(vec![(own, rng.random_range(0..99))]),
+        7 => AccountCommand::Replayed(vec![(own, LogIndex(rng.random_range(0..99)))]),
         8 => AccountCommand::ReadTime { user, conversation, at_ms: rng.random_range(0..99) },
         9 => AccountCommand::RevokeInvitation([rng.random_range(0..3); 32]),
         10 => {

@@ -1,13 +1,14 @@
 //! Random commands about other clusters: discovered, trusted or not, restored from backups, honest
 //! and hostile.
 
-use super::{body, device, user};
+use super::values::{body, device, mostly, user};
 use crate::command::{
     AddRemoteUser, Command, Import, ObserveCluster, Register, Send, Target, TrustCluster,
 };
 use crate::ids::{ChangeId, ClusterId, ConversationId, DeviceId, Group, LoginId, UserId};
 use crate::link::{
-    Export, Imported, Link, Marks, Messages, RoomExport, RoomNews, SharedSettings, Stop,
+    Export, Imported, Link, MarkedMessage, Marks, Messages, RoomExport, RoomUpdate, SharedSettings,
+    Stop,
 };
 use crate::message::{Body, Run};
 use crate::refusal::Refusal;
@@ -40,7 +41,7 @@ pub(crate) fn anyone(rng: &mut StdRng) -> UserId {
 }
 
 /// Registers a user with this device, who then writes to a user of another cluster.
-pub fn told(number: u8) -> Vec<Command> {
+pub fn message_to_remote_user(number: u8) -> Vec<Command> {
     let (cluster, key, name) = OTHERS[2];
     let friend = UserId { cluster, number: 1 };
     let address = "192.0.2.1:7101".to_owned();
@@ -152,11 +153,11 @@ pub fn export(rng: &mut StdRng, state: &State, link: &Link) -> Export {
     let theirs = if rng.random_bool(0.95) { theirs } else { anyone(rng) };
     let ours = if rng.random_bool(0.95) { user(rng.random_range(1..5)) } else { anyone(rng) };
     if state.meta().format >= ROOMS_FORMAT && rng.random_bool(0.4) {
-        return Export::Room(news(rng, state, theirs, ours));
+        return Export::Room(room_export(rng, state, theirs, ours));
     }
     if rng.random_bool(0.3) {
-        let delivered = place(rng, state, theirs, ours);
-        let read = place(rng, state, theirs, ours);
+        let delivered = marked_message(rng, state, theirs, ours);
+        let read = marked_message(rng, state, theirs, ours);
         return Export::Marks(Marks { reader: theirs, writer: ours, delivered, read });
     }
     let device = if rng.random_bool(0.95) {
@@ -186,49 +187,49 @@ pub fn export(rng: &mut StdRng, state: &State, link: &Link) -> Export {
 }
 
 /// An update, mostly valid, of a room that one of the two clusters owns.
-fn news(rng: &mut StdRng, state: &State, theirs: UserId, ours: UserId) -> RoomExport {
+fn room_export(rng: &mut StdRng, state: &State, theirs: UserId, ours: UserId) -> RoomExport {
     let original = ConversationId::new(0, rng.random_range(1..3));
     let own = state.rooms.keys().copied().choose(rng).unwrap_or(original);
     let change = ChangeId([rng.random_range(0..3); 16]);
     let joins = rng.random();
     let began_ms = u64::from(rng.random_bool(0.05));
-    let (room, news) = match rng.random_range(0..10) {
+    let (room, update) = match rng.random_range(0..10) {
         0..2 => {
             let names = ["ops", "general", "Bad", ""];
             let name = names[rng.random_range(0..names.len())].to_owned();
             let shared_history = rng.random();
             let is_open = rng.random_bool(0.8);
             let settings = SharedSettings { name, shared_history, is_open, ..Default::default() };
-            (original, RoomNews::Settings(settings))
+            (original, RoomUpdate::Settings(settings))
         }
         2..6 => {
             let sender = if rng.random_bool(0.7) { theirs } else { ours };
             let run = run(rng, state, sender);
-            (original, RoomNews::Posted { run, members: rng.random_range(0..30) })
+            (original, RoomUpdate::Posted { run, members: rng.random_range(0..30) })
         }
         6 => {
             let roles = [RoomRole::None, RoomRole::Invited, RoomRole::Member, RoomRole::Owner];
             let role = roles[rng.random_range(0..roles.len())];
-            (original, RoomNews::Role { user: ours, role, answers: change })
+            (original, RoomUpdate::Role { user: ours, role, answers: change })
         }
         7 => {
             let device = device(rng.random_range(0..9));
             let first_number = state.sent(device, 0).map_or(1, |sent| sent.last_number);
             let count = rng.random_range(0..3);
             let refusal = Refusal::Banned;
-            (original, RoomNews::Refused { device, first_number, count, refusal })
+            (original, RoomUpdate::Refused { device, first_number, count, refusal })
         }
-        8 => (own, RoomNews::Written(run(rng, state, theirs))),
+        8 => (own, RoomUpdate::Written(run(rng, state, theirs))),
         _ if rng.random_bool(0.3) => {
             let name = ["", "zoe", "Bad"][rng.random_range(0..3)].to_owned();
-            (own, RoomNews::Renamed { user: if joins { theirs } else { ours }, name })
+            (own, RoomUpdate::Renamed { user: if joins { theirs } else { ours }, name })
         }
         _ => {
             let name = name_of(rng, theirs.number);
-            (own, RoomNews::Moved { user: theirs, name, joins, change })
+            (own, RoomUpdate::Moved { user: theirs, name, joins, change })
         }
     };
-    RoomExport { began_ms, room, news }
+    RoomExport { began_ms, room, update }
 }
 
 /// Messages of a user for a room, mostly with the next numbers of their device.
@@ -237,7 +238,7 @@ fn run(rng: &mut StdRng, state: &State, sender: UserId) -> Run {
     let theirs = DeviceId([(sender.number as u8) | (sender.cluster.0[0] << 4); 16]);
     let device = if state.is_local(sender) { own } else { theirs };
     let sent = state.sent(device, 0);
-    let waits = sent.and_then(|sent| sent.unplaced.first()).map(|waits| waits.first_number);
+    let pending = sent.and_then(|sent| sent.unplaced.first()).map(|pending| pending.first_number);
     let next = sent.map_or(1, |sent| sent.last_number + 1);
     let bodies = (0..rng.random_range(1..4)).map(|_| body(rng)).collect();
     Run {
@@ -249,22 +250,28 @@ fn run(rng: &mut StdRng, state: &State, sender: UserId) -> Run {
         origin: sender.cluster,
         device,
         group: if rng.random_bool(0.9) { 0 } else { Group::MAX },
-        first_number: waits.filter(|_| rng.random_bool(0.8)).unwrap_or(next),
+        first_number: mostly(rng, pending, 0.8).unwrap_or(next),
         bodies,
     }
 }
 
 /// A random message for a read marker to refer to.
-fn place(
+fn marked_message(
     rng: &mut StdRng,
     state: &State,
     reader: UserId,
     writer: UserId,
-) -> Option<(DeviceId, u64)> {
+) -> Option<MarkedMessage> {
     if rng.random_bool(0.2) {
-        return rng.random_bool(0.5).then(|| (device(rng.random_range(0..9)), rng.random()));
+        return rng.random_bool(0.5).then(|| MarkedMessage {
+            device: device(rng.random_range(0..9)),
+            number: rng.random(),
+        });
     }
-    let room = state.conversation(state.direct(reader, writer)?)?;
-    let stretch = room.row.trail.iter().choose(rng)?;
-    Some((stretch.device, stretch.first_number + rng.random_range(0..=stretch.count)))
+    let direct = state.conversation(state.direct(reader, writer)?)?;
+    let run = direct.row.trail.iter().choose(rng)?;
+    Some(MarkedMessage {
+        device: run.device,
+        number: run.first_number + rng.random_range(0..=run.count),
+    })
 }

@@ -1,6 +1,7 @@
 //! Random changes of rooms: by members, non-members, administrators and stale sessions.
 
-use super::{conversation, links, session, user};
+use super::links;
+use super::values::{conversation, mostly, session, user};
 use crate::command::{ChangeRoom, Command, Requester, RoomAction, RoomSetting};
 use crate::ids::{ChangeId, ConversationId};
 use crate::state::State;
@@ -54,14 +55,14 @@ fn requester(rng: &mut StdRng, state: &State) -> Requester {
     }
     let by = session(rng, state);
     let owner = state.device(by.device).map(|device| device.row.user);
-    let user = owner.filter(|_| rng.random_bool(0.95)).unwrap_or_else(|| links::anyone(rng));
+    let user = mostly(rng, owner, 0.95).unwrap_or_else(|| links::anyone(rng));
     Requester::User { user, by }
 }
 
 /// Mostly a room that exists.
 fn room(rng: &mut StdRng, state: &State) -> ConversationId {
     let known = state.rooms.keys().copied().choose(rng);
-    known.filter(|_| rng.random_bool(0.95)).unwrap_or_else(|| conversation(rng, state))
+    mostly(rng, known, 0.95).unwrap_or_else(|| conversation(rng, state))
 }
 
 fn setting(rng: &mut StdRng) -> RoomSetting {

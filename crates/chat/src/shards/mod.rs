@@ -6,9 +6,6 @@ mod slots;
 pub use slots::{RANGE_MESSAGES, Slot, Slots, slot_of};
 pub use slots::{SLOTS, range_of, ranges};
 
-use super::changes::Changes;
-use super::state::{SAFEGUARDS_FORMAT, SHARDS_FORMAT, State};
-
 /// The row that records which servers hold which slots.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ShardMap {
@@ -34,12 +31,12 @@ pub struct Holder {
     /// milliseconds of UNIX time. 0: it stays.
     pub leaving_until_ms: u64,
     /// Slots that the plan assigns to it.
-    pub wanted: Slots,
+    pub planned: Slots,
     /// Slots for which it has every message up to its applied index.
     pub held: Slots,
 }
 
-/// No effect before [`SHARDS_FORMAT`], or if `version` is not [`ShardMap::version`].
+/// No effect before [`super::state::SHARDS_FORMAT`], or if `version` is not [`ShardMap::version`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ShardCommand {
     /// Replaces the servers. Their `held` is used only while the history is not sharded yet.
@@ -55,7 +52,7 @@ pub enum ShardCommand {
     /// The messages that these slots had lost were put back from a backup.
     Complete { slots: Slots },
     /// No server has the messages that the holders of these slots missed while they were down. No
-    /// effect before [`SAFEGUARDS_FORMAT`].
+    /// effect before [`super::state::SAFEGUARDS_FORMAT`].
     Lose { slots: Slots },
 }
 
@@ -79,8 +76,8 @@ impl ShardMap {
 
     /// The slots whose new messages a server stores: those that it holds or copies.
     #[must_use]
-    pub fn kept_by(&self, raft_id: u64) -> Slots {
-        self.held_by(raft_id) | self.server(raft_id).map_or(Slots::NONE, |server| server.wanted)
+    pub fn stored_by(&self, raft_id: u64) -> Slots {
+        self.held_by(raft_id) | self.server(raft_id).map_or(Slots::NONE, |server| server.planned)
     }
 
     pub fn holders(&self, slot: Slot) -> impl Iterator<Item = &Holder> {
@@ -92,7 +89,7 @@ impl ShardMap {
     #[must_use]
     pub fn needed_copies(&self) -> usize {
         let keeps = |server: &&Holder| {
-            (server.capacity > 0 && server.leaving_until_ms == 0) || !server.wanted.is_empty()
+            (server.capacity > 0 && server.leaving_until_ms == 0) || !server.planned.is_empty()
         };
         self.servers.iter().filter(keeps).count().min(self.copies as usize).max(1)
     }
@@ -104,12 +101,14 @@ impl ShardMap {
         let mut surplus = Slots::NONE;
         let mut waiting = Slots::NONE;
         for server in &self.servers {
-            surplus |= server.held - server.wanted;
-            waiting |= if up(server.raft_id) { server.wanted - server.held } else { server.wanted };
+            surplus |= server.held - server.planned;
+            waiting |=
+                if up(server.raft_id) { server.planned - server.held } else { server.planned };
         }
-        let planned = |slot| self.servers.iter().filter(|one| one.wanted.contains(slot)).count();
+        let planned_copies =
+            |slot| self.servers.iter().filter(|one| one.planned.contains(slot)).count();
         let needed = self.needed_copies();
-        (surplus - waiting).iter().filter(|slot| planned(*slot) >= needed).collect()
+        (surplus - waiting).iter().filter(|slot| planned_copies(*slot) >= needed).collect()
     }
 
     /// Ends the sharding for a restore without a log. Slots outside `held` become incomplete.
@@ -128,12 +127,12 @@ impl ShardMap {
             ShardCommand::Plan { copies, ref servers, .. } => self.plan(copies, servers.clone()),
             ShardCommand::Hold { raft_id, slots, .. } => {
                 if let Some(server) = self.server_mut(raft_id) {
-                    server.held |= slots & server.wanted;
+                    server.held |= slots & server.planned;
                 }
             }
             ShardCommand::Release { slots, .. } => {
                 let stay = !(slots & self.releasable(|_| true));
-                self.servers.iter_mut().for_each(|one| one.held = one.held & (one.wanted | stay));
+                self.servers.iter_mut().for_each(|one| one.held = one.held & (one.planned | stay));
             }
             ShardCommand::Leave { raft_id, until_ms } => {
                 if let Some(server) = self.server_mut(raft_id) {
@@ -143,12 +142,12 @@ impl ShardMap {
             ShardCommand::Collapse { raft_id } if self.is_sharded() => {
                 self.collapse(self.held_by(raft_id));
                 // Still sharded: a new server that replays the log does not get every message.
-                let wanted = Slots::ALL;
+                let planned = Slots::ALL;
                 let held = Slots::ALL;
                 self.servers.push(Holder {
                     raft_id,
                     capacity: 1,
-                    wanted,
+                    planned,
                     held,
                     ..Holder::default()
                 });
@@ -172,45 +171,26 @@ impl ShardMap {
     fn plan(&mut self, copies: u32, mut servers: Vec<Holder>) {
         servers.sort_by_key(|server| server.raft_id);
         servers.dedup_by_key(|server| server.raft_id);
-        if servers.iter().fold(Slots::NONE, |all, server| all | server.wanted) != Slots::ALL {
+        if servers.iter().fold(Slots::NONE, |all, server| all | server.planned) != Slots::ALL {
             return;
         }
         if self.is_sharded() {
             for server in &mut servers {
                 let before = self.server(server.raft_id).copied().unwrap_or_default();
-                (server.held, server.leaving_until_ms) = (before.held, before.leaving_until_ms);
+                server.held = before.held;
+                server.leaving_until_ms = before.leaving_until_ms;
             }
         }
         let lost = servers.iter().fold(Slots::ALL, |lost, server| lost - server.held);
         for slot in lost.iter() {
             // A server that was copying the slot has its newest messages.
             let new_holder = servers.iter_mut().max_by_key(|server| {
-                (self.kept_by(server.raft_id).contains(slot), server.wanted.contains(slot))
+                (self.stored_by(server.raft_id).contains(slot), server.planned.contains(slot))
             });
             new_holder.into_iter().for_each(|new_holder| new_holder.held.set(slot, true));
         }
         let version = self.version.wrapping_add(1);
         let incomplete = self.incomplete | lost;
         *self = Self { version, copies, servers, incomplete };
-    }
-}
-
-impl State {
-    #[must_use]
-    pub const fn shards(&self) -> &ShardMap {
-        &self.shards
-    }
-
-    pub(super) fn change_shards(&mut self, changes: &mut Changes, command: &ShardCommand) {
-        let since = match command {
-            ShardCommand::Lose { .. } => SAFEGUARDS_FORMAT,
-            _ => SHARDS_FORMAT,
-        };
-        if self.meta.format >= since {
-            self.shards.apply(command);
-            // The counts do not include the restored messages.
-            self.meta.space.is_partial |= matches!(command, ShardCommand::Complete { .. });
-            changes.shards = self.shards.version > 0;
-        }
     }
 }

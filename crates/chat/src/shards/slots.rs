@@ -1,6 +1,6 @@
 //! Divides the history into slots, the units in which servers hold it.
 
-use crate::ids::ConversationId;
+use crate::ids::{ConversationId, Seq, SeqRange};
 use std::ops::{BitAnd, BitOr, BitOrAssign, Not, Sub};
 
 /// One of [`SLOTS`] parts of the history. Their number is fixed, so the record of who holds what
@@ -17,23 +17,25 @@ const STRIDE: u64 = 157;
 
 /// The slot of a message. The ranges of a long conversation go through all slots in turn.
 #[must_use]
-pub const fn slot_of(conversation: ConversationId, seq: u64) -> Slot {
-    let range = seq.saturating_sub(1) / RANGE_MESSAGES;
+pub const fn slot_of(conversation: ConversationId, seq: Seq) -> Slot {
+    let range = seq.0.saturating_sub(1) / RANGE_MESSAGES;
     let [slot, ..] = conversation.0.wrapping_mul(STRIDE).wrapping_add(range).to_le_bytes();
     slot
 }
 
-/// First and last seq of the range that contains a seq.
+/// The range that contains a seq.
 #[must_use]
-pub const fn range_of(seq: u64) -> (u64, u64) {
-    let before = seq.saturating_sub(1) / RANGE_MESSAGES * RANGE_MESSAGES;
-    (before + 1, before.saturating_add(RANGE_MESSAGES))
+pub const fn range_of(seq: Seq) -> SeqRange {
+    let before = seq.0.saturating_sub(1) / RANGE_MESSAGES * RANGE_MESSAGES;
+    SeqRange::new(Seq(before + 1), Seq(before.saturating_add(RANGE_MESSAGES)))
 }
 
-/// Splits `from..=to` at range boundaries.
-pub fn ranges((from, to): (u64, u64)) -> impl Iterator<Item = (u64, u64)> {
-    let starts = std::iter::successors(Some(from), |seq| range_of(*seq).1.checked_add(1));
-    starts.take_while(move |seq| *seq <= to).map(move |seq| (seq, range_of(seq).1.min(to)))
+/// Splits seqs at range boundaries.
+pub fn ranges(seqs: SeqRange) -> impl Iterator<Item = SeqRange> {
+    let next = |seq: &Seq| range_of(*seq).to.0.checked_add(1).map(Seq);
+    let starts =
+        std::iter::successors(Some(seqs.from), next).take_while(move |seq| *seq <= seqs.to);
+    starts.map(move |seq| SeqRange::new(seq, range_of(seq).to.min(seqs.to)))
 }
 
 /// A set of slots, as bits.
@@ -41,6 +43,7 @@ pub fn ranges((from, to): (u64, u64)) -> impl Iterator<Item = (u64, u64)> {
 pub struct Slots(pub [u8; SLOTS / 8]);
 
 impl Slots {
+    #[doc(hidden)]
     pub const NONE: Self = Self([0; SLOTS / 8]);
     pub const ALL: Self = Self([u8::MAX; SLOTS / 8]);
 
@@ -72,10 +75,16 @@ impl Slots {
         })
     }
 
-    /// Whether any of the messages `from..=to` lies in one of these slots.
+    /// Like [`Self::overlaps`], with the first and the last seq as numbers.
     #[must_use]
     pub fn touches(self, conversation: ConversationId, seqs: (u64, u64)) -> bool {
-        ranges(seqs).take(SLOTS).any(|(seq, _)| self.contains(slot_of(conversation, seq)))
+        self.overlaps(conversation, SeqRange::new(Seq(seqs.0), Seq(seqs.1)))
+    }
+
+    /// Whether any of these messages lies in one of these slots.
+    #[must_use]
+    pub fn overlaps(self, conversation: ConversationId, seqs: SeqRange) -> bool {
+        ranges(seqs).take(SLOTS).any(|range| self.contains(slot_of(conversation, range.from)))
     }
 }
 

@@ -4,7 +4,7 @@
 use super::founded;
 use crate::command::{ChangeRoom, Command, Requester, RoomAction, RoomSetting, Send, Target};
 use crate::event::{Event, Outcome};
-use crate::ids::{ChangeId, ConversationId, Group, MessageId};
+use crate::ids::{ChangeId, ConversationId, Group, MessageId, Seq};
 use crate::limits;
 use crate::message::Body;
 use crate::refusal::Refusal;
@@ -91,7 +91,7 @@ fn a_change_does_not_make_a_conversation_the_latest() {
         (row.last_seq, row.last_at_ms)
     };
     let (_, before) = latest(Body::text("helo"));
-    assert_eq!(latest(Body::edit("hello", message(ALICE, 1))), (2, before));
+    assert_eq!(latest(Body::edit("hello", message(ALICE, 1))), (Seq(2), before));
     let (_, after) = latest(Body::reply("again", message(ALICE, 1)));
     assert!(after > before);
 }

@@ -120,9 +120,9 @@ fn used_invitations_are_kept_until_they_expire_but_not_too_many() {
         state.apply(2_000, &[invitation(n, expires)]);
         assert_eq!(result(&mut state, 2_000, register(n, Some(n))), Ok(1));
     }
-    let kept = &state.meta().invitations;
-    assert_eq!(kept.len(), limits::INVITATIONS);
-    assert!(kept.iter().all(|i| i.used && i.code_hash != [1; 32]), "the first to expire went");
+    let remaining = &state.meta().invitations;
+    assert_eq!(remaining.len(), limits::INVITATIONS);
+    assert!(remaining.iter().all(|i| i.used && i.code_hash != [1; 32]), "the first to expire went");
     state.apply(10_000, &[]);
     assert_eq!(state.meta().invitations, []);
 }

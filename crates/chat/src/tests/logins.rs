@@ -90,8 +90,8 @@ fn sends_of_a_fenced_session_have_no_effect_or_outcome() {
         assert_eq!(state.apply(0, &[late]).events, []);
     }
     assert_eq!(state.sent(device(1), 0), before.sent(device(1), 0));
-    let room = state.direct(user(1), user(2)).unwrap();
-    assert_eq!(state.conversation(room), before.conversation(room));
+    let direct = state.direct(user(1), user(2)).unwrap();
+    assert_eq!(state.conversation(direct), before.conversation(direct));
     // The new session resends it with the same number.
     let events = state.apply(0, &[send(2, 2)]).events;
     assert!(

@@ -8,7 +8,7 @@ use crate::command::{
     SetPassword, Target,
 };
 use crate::event::{Event, Outcome};
-use crate::ids::{ChangeId, ClusterId, ConversationId, DeviceId, LoginId, UserId};
+use crate::ids::{ChangeId, ClusterId, ConversationId, DeviceId, LoginId, Seq, UserId};
 use crate::message::Body;
 use crate::refusal::Refusal::{
     self, DeviceTaken, NoSuchDevice, NotAllowed, NotMember, Overtaken, UnknownDevice,
@@ -257,9 +257,12 @@ fn command(row: Row, actor: Actor) -> Command {
             to: Target::Conversation(TALK),
             bodies: vec![Body::text("hi")],
         }),
-        Row::Marks => {
-            Command::Marks(vec![Advance { user, conversation: TALK, delivered: 2, read: 2 }])
-        }
+        Row::Marks => Command::Marks(vec![Advance {
+            user,
+            conversation: TALK,
+            delivered: Seq(2),
+            read: Seq(2),
+        }]),
         Row::Account => add_token(Requester::User { user, by }, change),
         Row::Space => Command::Space(SpaceCommand::SetQuota { settings: 0, user: None, quota: 1 }),
         Row::SetFormat => Command::SetFormat(FORMAT),
@@ -336,7 +339,7 @@ fn state() -> State {
             change_room(12, role(2, RoomRole::Member)),
         ],
     );
-    assert_eq!(state.conversation(TALK).unwrap().row.last_seq, 2);
+    assert_eq!(state.conversation(TALK).unwrap().row.last_seq, Seq(2));
     state
 }
 
@@ -385,12 +388,14 @@ fn everybody_may_do_what_the_table_says_and_nothing_else() {
     let mut next = Some(Row::InitCluster);
     let mut wrong = Vec::new();
     while let Some(current) = next {
-        for ((actor, column), wanted) in actors().into_iter().zip(COLUMNS).zip(expected(current)) {
+        for ((actor, column), expected_result) in
+            actors().into_iter().zip(COLUMNS).zip(expected(current))
+        {
             let command = command(current, actor);
             assert_eq!(row(&command), current);
             let found = effect_of(&command);
-            if found != wanted {
-                wrong.push(format!("{current:?} by {column}: {found:?}, not {wanted:?}"));
+            if found != expected_result {
+                wrong.push(format!("{current:?} by {column}: {found:?}, not {expected_result:?}"));
             }
         }
         next = after(current);

@@ -109,8 +109,8 @@ fn marks_only_move_forward_and_refusals_are_few() {
             for row in state.rows() {
                 match row {
                     Write::Mark(m) => {
-                        let room = state.conversation(m.conversation).unwrap();
-                        assert!(m.read <= m.delivered && m.delivered <= room.row.last_seq);
+                        let direct = state.conversation(m.conversation).unwrap();
+                        assert!(m.read <= m.delivered && m.delivered <= direct.row.last_seq);
                         let before = last.insert((m.conversation, m.user), (m.delivered, m.read));
                         let (delivered, read) = before.unwrap_or_default();
                         assert!(m.delivered >= delivered && m.read >= read, "{m:?} < {before:?}");
@@ -231,7 +231,7 @@ impl Recorded {
             i.device == device && (i.first_number..=i.last_number).contains(&number)
         };
         let mut found = self.index.iter().filter(holds);
-        let first = found.next().map(|i| (i.conversation, i.first_seq + number - i.first_number));
+        let first = found.next().map(|i| (i.conversation, i.first_seq.0 + number - i.first_number));
         assert!(found.next().is_none(), "number {number} is indexed twice");
         first
     }
@@ -323,10 +323,11 @@ fn check(state: &State, senders: &[Sender], seen: &Recorded) {
     }
     assert_eq!(seen.posted.len(), committed, "a message nobody sent");
     for number in 1..4 {
-        for room in state.conversations_of(user(number)) {
-            let seqs = seen.posted.range((room.row.id, 0)..=(room.row.id, u64::MAX));
-            let dense = seqs.map(|(key, _)| key.1).eq(1..=room.row.last_seq);
-            assert!(dense, "the seqs of {} have gaps", room.row.id);
+        for direct in state.conversations_of(user(number)) {
+            let id = direct.row.id;
+            let seqs = seen.posted.range((id, 0)..=(id, u64::MAX));
+            let dense = seqs.map(|(key, _)| key.1).eq(1..=direct.row.last_seq.0);
+            assert!(dense, "the seqs of {id} have gaps");
         }
     }
 }

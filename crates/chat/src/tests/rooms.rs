@@ -10,7 +10,7 @@ use crate::command::{
     Target,
 };
 use crate::event::{Event, Outcome};
-use crate::ids::{ChangeId, ConversationId, LoginId, MessageId, UserId};
+use crate::ids::{ChangeId, ConversationId, LoginId, MessageId, Seq, UserId};
 use crate::limits;
 use crate::mentions::Mentions;
 use crate::message::{Body, KIND_DELETION, KIND_EDIT, KIND_NOTE, Run};
@@ -102,7 +102,7 @@ impl World {
         let lines = self.lines.entry(id).or_default();
         for (seq, body) in (run.first_seq..).zip(&run.bodies) {
             assert_eq!(seq, lines.len() as u64 + 1, "the seqs have a gap");
-            let is_shared = room.row.shared_from.is_some_and(|from| from <= seq);
+            let is_shared = room.row.shared_from.is_some_and(|from| from <= Seq(seq));
             lines.push(HistoryEntry {
                 is_quiet: body.kind == KIND_NOTE || body.is_change(),
                 is_shared,
@@ -154,7 +154,7 @@ impl World {
     }
 
     fn check_counts(&self, room: &RoomState, member: &RoomMember) {
-        let later = &self.lines[&room.row.id][usize::try_from(member.read).unwrap()..];
+        let later = &self.lines[&room.row.id][usize::try_from(member.read.0).unwrap()..];
         let unread = later.iter().filter(|line| !line.is_quiet).count() as u64;
         let counted = room.unread(member);
         // If notes and messages alternate very often, apply may count notes, too.
@@ -162,7 +162,7 @@ impl World {
         let is_exact = changes < limits::ROOM_NOTES || unread == 0;
         assert!(counted == unread || (!is_exact && counted > unread), "{counted}, not {unread}");
         let mentions = self.mentions.get(&(room.row.id, member.user));
-        let mentions = mentions.map_or(0, |seqs| seqs.range(member.read + 1..).count());
+        let mentions = mentions.map_or(0, |seqs| seqs.range(member.read.next().0..).count());
         assert_eq!(room.mentions(member), mentions.min(limits::ROOM_MENTIONS) as u64);
     }
 
@@ -176,7 +176,7 @@ impl World {
     ) {
         let lines = &self.lines[&room.row.id];
         let is_shared = |seq: u64| lines[usize::try_from(seq - 1).unwrap()].is_shared;
-        assert!((member.visible_from..member.since).all(is_shared), "{member:?} sees too much");
+        assert!((member.visible_from.0..member.since.0).all(is_shared), "{member:?} sees too much");
         let Some(before) = before else { return };
         assert!(!before.row.archived, "{member:?} joined an archived room");
         if let Command::ChangeRoom(ChangeRoom { by: Requester::User { user, .. }, .. }) = command {
@@ -246,7 +246,7 @@ impl World {
     }
 
     /// Moves a user's read marker.
-    fn reads(&mut self, number: u64, room: ConversationId, read: u64) {
+    fn reads(&mut self, number: u64, room: ConversationId, read: Seq) {
         let advance = Advance { user: user(number), conversation: room, delivered: read, read };
         self.apply(&Command::Marks(vec![advance]));
     }
@@ -257,7 +257,8 @@ impl World {
 
     /// Unread messages of a user, and how many of them mention them.
     fn unread(&self, room: ConversationId, number: u64) -> (u64, u64) {
-        let (room, member) = (self.state.room(room).unwrap(), self.member(room, number));
+        let member = self.member(room, number);
+        let room = self.state.room(room).unwrap();
         (room.unread(member), room.mentions(member))
     }
 }
@@ -287,9 +288,9 @@ fn command(rng: &mut StdRng, state: &State) -> Command {
             send(state, number, room, bodies)
         }
         16..19 => {
-            let read = rng.random_range(0..=state.last_seq(room).unwrap_or(0));
+            let read = Seq(rng.random_range(0..=state.last_seq(room).unwrap_or_default().0));
             let user = user(number.into());
-            Command::Marks(vec![Advance { user, conversation: room, delivered: 0, read }])
+            Command::Marks(vec![Advance { user, conversation: room, delivered: Seq::ZERO, read }])
         }
         _ => {
             let number = rng.random_range(10..20);

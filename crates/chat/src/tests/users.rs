@@ -15,8 +15,6 @@ use crate::state::{EDITS_FORMAT, FORMAT, State};
 use crate::write::RoomRole;
 use rand::Rng;
 use rand::seq::IndexedRandom;
-use rustchat_gateways::hooks::Key;
-use rustchat_gateways::hooks::duplicates::{Identity, identify};
 
 const OPS: ConversationId = ConversationId(1);
 /// The number of the bot, and of its hook's device.
@@ -45,8 +43,8 @@ fn apply(state: &mut State, command: AccountCommand) -> Vec<Event> {
 
 fn in_room(state: &mut State, action: RoomAction) {
     let change = ChangeId(u128::from(state.meta.last_at_ms).to_le_bytes());
-    let order = ChangeRoom { by: Requester::Operator, change, room: OPS, action };
-    state.apply(0, &[Command::ChangeRoom(order)]);
+    let request = ChangeRoom { by: Requester::Operator, change, room: OPS, action };
+    state.apply(0, &[Command::ChangeRoom(request)]);
 }
 
 fn token(owner: u64, number: u8, hook: Option<ConversationId>) -> AddToken {
@@ -64,9 +62,9 @@ fn token(owner: u64, number: u8, hook: Option<ConversationId>) -> AddToken {
 
 fn change(state: &mut State, number: u64, action: UserAction) -> Result<(), Refusal> {
     let version = state.user(user(number)).unwrap().account.version;
-    let order = ChangeUser { user: user(number), version, action };
-    apply(state, AccountCommand::ChangeUser(order.clone()));
-    state.user_change_outcome(&order).unwrap()
+    let request = ChangeUser { user: user(number), version, action };
+    apply(state, AccountCommand::ChangeUser(request.clone()));
+    state.user_change_outcome(&request).unwrap()
 }
 
 fn log_in(state: &mut State, number: u8) -> Result<(), Refusal> {
@@ -196,35 +194,6 @@ fn an_alert_is_posted_once_and_again_after_it_was_resolved() {
     (100..1000).for_each(|id| assert_eq!(post(&mut state, id, id, id), Ok(true)));
     let token = state.device(device(BOT)).unwrap().row.token.as_ref().unwrap();
     assert_eq!(token.posts.len(), RECENT_POSTS);
-}
-
-#[test]
-fn a_text_is_shown_once_whenever_it_differs_from_the_last_one_shown() {
-    seeds(100, |rng| {
-        let mut state = team(FORMAT);
-        let mut last_shown = None;
-        for _ in 0..30 {
-            // Copies of one or two texts are on their way at once, and are applied in any order.
-            let texts = [0; 2].map(|_| rng.random_range(0..3_u64) << 8);
-            let posts = state.recent_posts(device(BOT));
-            let now_ms = state.meta.last_at_ms;
-            let identities = texts.map(|text| identify(Key::Content(text), posts, now_ms));
-            let mut missing: Vec<_> =
-                texts.into_iter().filter(|it| last_shown != Some(*it)).collect();
-            missing.dedup();
-            for at in [0, 1, rng.random_range(0..2), rng.random_range(0..2)] {
-                let Some(Identity { subject, key }) = identities[at] else { continue };
-                if post(&mut state, rng.random(), subject, key).unwrap() {
-                    assert_eq!(missing.remove(0), texts[at]);
-                    last_shown = Some(texts[at]);
-                }
-            }
-            assert!(missing.is_empty(), "{missing:?}");
-        }
-        let text = Key::Content(last_shown.unwrap());
-        let later_ms = state.meta.last_at_ms + WINDOW_MS;
-        assert!(identify(text, state.recent_posts(device(BOT)), later_ms).is_some());
-    });
 }
 
 #[test]

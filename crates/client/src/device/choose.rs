@@ -2,14 +2,18 @@
 
 use super::files::{self, Durability, private_dir, read, read_json, replace};
 use super::home::ClusterChoice;
-use super::{Device, DeviceDirectory, Found, Identity, UNSENT, merge};
+use super::identity::Identity;
+use super::{Device, DeviceDirectory, UNSENT, merge, random};
+use crate::ClientError;
 use crate::outbox::Outbox;
 use crate::unsent::Unsent;
+use rustchat_chat::ids::{ClusterId, DeviceId};
 use rustchat_chat::limits;
 use std::cmp::Reverse;
+use std::collections::BTreeMap;
 use std::fs::{self, File, OpenOptions, TryLockError};
 use std::io;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 /// The file that names the reader of a device.
@@ -18,11 +22,135 @@ const READER: &str = "reader";
 /// others.
 const LOCK_TIMEOUT: Duration = Duration::from_secs(2);
 
+/// A device of this machine.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Found {
+    pub dir: PathBuf,
+    /// Another process holds the device. Its token and messages are unknown then.
+    pub held: bool,
+    /// The device has a token.
+    pub known: bool,
+    /// Number of messages without an outcome.
+    pub unsent: u64,
+}
+
+impl Device {
+    /// Takes a free device of `user` below `state`: the first with unfinished messages, otherwise
+    /// the first, otherwise a new one. With `cluster` (a name or ID), only devices of that cluster.
+    ///
+    /// # Errors
+    /// The directories cannot be used, or every device is in use.
+    pub fn take(
+        state: &Path,
+        user: &str,
+        cluster: Option<&str>,
+    ) -> Result<(Self, Outbox), ClientError> {
+        Self::take_for(state, user, cluster, None)
+    }
+
+    /// Like [`Device::take`]. A `reader` gets the device that it had last time. Other processes
+    /// prefer a device without a reader.
+    ///
+    /// # Errors
+    /// The directories cannot be used, or every device is in use.
+    pub fn take_for(
+        state: &Path,
+        user: &str,
+        cluster: Option<&str>,
+        reader: Option<&str>,
+    ) -> Result<(Self, Outbox), ClientError> {
+        let devices = state.join(user).join("devices");
+        take(&devices, cluster, reader).map_err(|why| ClientError::State(why.to_string()))
+    }
+
+    /// Opens a device that this process has locked.
+    fn open(candidate: Candidate) -> io::Result<(Self, Outbox)> {
+        let Candidate { directory, identity, .. } = candidate;
+        let dir = directory.dir.clone();
+        let id = identity.as_ref().and_then(|i| DeviceId::parse(&i.device));
+        let (positions, complete) = files::read_positions(&dir.join("have.json"))?;
+        let mut device = Self {
+            id: id.unwrap_or_else(random),
+            generation: identity.as_ref().and_then(|i| i.generation),
+            binding: identity.as_ref().map(|i| i.binding.clone()).unwrap_or_default(),
+            cluster: identity.and_then(|i| ClusterId::parse(&i.cluster?)),
+            token: files::read_token(&dir.join("token"))?,
+            key: Some(files::read_key(&dir.join("key"))?),
+            certificate: read(&dir.join("certificate"))?.and_then(files::parse_certificate),
+            have: positions,
+            complete,
+            start: None,
+            positions_changed: false,
+            elsewhere: BTreeMap::new(),
+            recent: None,
+            directory: Some(directory),
+            delete_on_release: false,
+            delete_error: None,
+        };
+        let outbox = dir.join("outbox");
+        if id.is_none() {
+            // Send numbers belong to a device ID. Without the ID nobody can tell which messages
+            // were sent.
+            device.token = None;
+            device.have = BTreeMap::new();
+            device.complete = false;
+            let left = Outbox::left_in(&outbox)?;
+            Unsent::fail_all(&dir.join(UNSENT), left)?;
+            if outbox.exists() {
+                fs::rename(&outbox, dir.join("outbox.orphaned"))?;
+            }
+            device.save_identity()?;
+        }
+        let outbox = Outbox::open_of(&outbox, device.id)?;
+        Ok((device, outbox))
+    }
+
+    /// Deletes a device that no process holds.
+    ///
+    /// # Errors
+    /// The device is in use, or cannot be deleted.
+    pub fn remove(dir: &Path) -> Result<(), ClientError> {
+        let failed = |why: String| ClientError::State(format!("{}: {why}", dir.display()));
+        let found = Candidate::lock(dir).map_err(|why| failed(why.to_string()))?;
+        let found = found.ok_or_else(|| failed("in use by another process".to_owned()))?;
+        let (mut device, _) = Self::open(found).map_err(|why| failed(why.to_string()))?;
+        device.set_delete_on_release(true);
+        device.release();
+        device.left().map_or(Ok(()), |why| Err(failed(why.to_string())))
+    }
+
+    /// Lists the devices of `user` below `state` without taking any.
+    ///
+    /// # Errors
+    /// The directories cannot be read.
+    pub fn look(state: &Path, user: &str) -> Result<Vec<Found>, ClientError> {
+        look(&state.join(user).join("devices")).map_err(|why| ClientError::State(why.to_string()))
+    }
+
+    /// Leaves a cluster: from now on its free devices are used only if its ID is named.
+    ///
+    /// # Errors
+    /// The files cannot be written.
+    pub fn leave(state: &Path, user: &str, cluster: ClusterId) -> io::Result<()> {
+        let devices = state.join(user).join("devices");
+        let dirs = (1..=limits::DEVICES).map(|n| devices.join(n.to_string()));
+        for dir in dirs.filter(|dir| dir.is_dir()) {
+            let Some(found) = Candidate::lock(&dir)? else { continue };
+            let (mut device, _) = Self::open(found)?;
+            if device.cluster == Some(cluster) {
+                device.binding.aside = true;
+                device.save_identity()?;
+            }
+        }
+        Ok(())
+    }
+}
+
 /// A device that this process has locked.
 #[derive(Debug)]
-pub(super) struct Candidate {
-    pub(super) place: DeviceDirectory,
-    pub(super) identity: Option<Identity>,
+struct Candidate {
+    directory: DeviceDirectory,
+    identity: Option<Identity>,
     /// Number of messages without an outcome.
     waiting: u64,
     reader: Option<String>,
@@ -30,7 +158,7 @@ pub(super) struct Candidate {
 
 impl Candidate {
     /// Locks a device, which is created if it does not exist. `None` if another process holds it.
-    pub(super) fn lock(dir: &Path) -> io::Result<Option<Self>> {
+    fn lock(dir: &Path) -> io::Result<Option<Self>> {
         let at = |why| named(dir, &why);
         private_dir(dir).map_err(at)?;
         let path = dir.join("lock");
@@ -43,8 +171,8 @@ impl Candidate {
         let reader = reader.and_then(|name| String::from_utf8(name).ok());
         let (last, pending) = Outbox::peek(&dir.join("outbox")).map_err(at)?;
         let waiting = pending + Unsent::count(&dir.join(UNSENT), last);
-        let place = DeviceDirectory { dir: dir.to_path_buf(), lock };
-        Ok(Some(Self { place, identity, waiting, reader }))
+        let directory = DeviceDirectory { dir: dir.to_path_buf(), lock };
+        Ok(Some(Self { directory, identity, waiting, reader }))
     }
 
     /// Suitability for a process with this `reader`, or with none. Higher is better.
@@ -64,7 +192,7 @@ impl Candidate {
 }
 
 /// Takes the most suitable device, or a new one if none is suitable.
-pub(super) fn take(
+fn take(
     devices: &Path,
     cluster: Option<&str>,
     reader: Option<&str>,
@@ -73,12 +201,12 @@ pub(super) fn take(
     // Without this lock, processes that start together would find each other's candidates locked
     // and create new devices.
     let _turn = lock_choice(&devices.join("lock"));
-    let wanted = ClusterChoice::new(devices, cluster);
+    let choice = ClusterChoice::new(devices, cluster);
     let mut free = Vec::new();
     let existing = numbers(devices)?;
     for n in &existing {
         let Some(found) = Candidate::lock(&devices.join(n.to_string()))? else { continue };
-        if wanted.fits(found.identity.as_ref(), found.waiting) {
+        if choice.fits(found.identity.as_ref(), found.waiting) {
             free.push(found);
         }
     }
@@ -94,7 +222,7 @@ pub(super) fn take(
     let Some(chosen) = chosen else {
         return Err(io::Error::other(format!("{}: every device is in use", devices.display())));
     };
-    let dir = chosen.place.dir.clone();
+    let dir = chosen.directory.dir.clone();
     let at = |why| named(&dir, &why);
     if let Some(reader) = reader.filter(|reader| chosen.reader.as_deref() != Some(*reader)) {
         replace(&dir.join(READER), reader.as_bytes(), Durability::Synced).map_err(at)?;
@@ -106,16 +234,16 @@ pub(super) fn take(
             && identity.cluster.is_some()
             && identity.cluster == device.cluster.map(|cluster| cluster.to_string())
             && identity.generation == device.generation
-            && let Ok((have, _)) = files::read_have(&other.join("have.json"))
+            && let Ok((positions, _)) = files::read_positions(&other.join("have.json"))
         {
-            merge(&mut device.elsewhere, &have);
+            merge(&mut device.elsewhere, &positions);
         }
     }
     Ok((device, outbox))
 }
 
 /// Lists the devices without taking any.
-pub(super) fn look(devices: &Path) -> io::Result<Vec<Found>> {
+fn look(devices: &Path) -> io::Result<Vec<Found>> {
     if !devices.is_dir() {
         return Ok(Vec::new());
     }
@@ -131,21 +259,6 @@ pub(super) fn look(devices: &Path) -> io::Result<Vec<Found>> {
         })
     };
     numbers(devices)?.into_iter().map(found).collect()
-}
-
-/// Copies the file that another device wrote last to `path`, which does not exist yet.
-pub(super) fn copy_newest(path: &Path) {
-    let copied = || {
-        let dir = path.parent()?;
-        let name = path.file_name()?;
-        let others = fs::read_dir(dir.parent()?).ok()?.filter_map(|entry| {
-            let file = entry.ok()?.path().join(name);
-            Some((fs::metadata(&file).ok()?.modified().ok()?, file))
-        });
-        let (_, newest) = others.max()?;
-        replace(path, &fs::read(newest).ok()?, Durability::Written).ok()
-    };
-    copied();
 }
 
 /// Numbers of the existing devices, in order.
@@ -217,8 +330,8 @@ fn named(path: &Path, why: &io::Error) -> io::Error {
         _ => "",
     };
     let text = why.to_string();
-    let place = path.display().to_string();
-    let place = if text.contains(&place) { String::new() } else { format!("{place}: ") };
+    let name = path.display().to_string();
+    let prefix = if text.contains(&name) { String::new() } else { format!("{name}: ") };
     let advice = if text.ends_with(advice) { "" } else { advice };
-    io::Error::new(why.kind(), format!("{place}{text}{advice}"))
+    io::Error::new(why.kind(), format!("{prefix}{text}{advice}"))
 }

@@ -3,20 +3,18 @@
 use crate::key::DeviceKey;
 use bytes::Bytes;
 use rustchat_chat::ids::ConversationId;
+use rustchat_os::files::{PRIVATE, sync_directory};
 use rustchat_wire::client::decode_server;
 use rustchat_wire::message::{DeviceCertificate, ServerMsg};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
-use std::fs::{self, File, OpenOptions};
+use std::fs::{self, File};
 use std::io::{self, Write};
+use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
 
 /// Extra key in `have.json`: the file covers all conversations that existed.
 const COMPLETE: &str = "complete";
-
-pub(super) fn hex(bytes: &[u8]) -> Vec<u8> {
-    bytes.iter().flat_map(|b| format!("{b:02x}").into_bytes()).collect()
-}
 
 pub(super) fn json(value: &impl Serialize) -> Vec<u8> {
     serde_json::to_vec_pretty(value).unwrap_or_default()
@@ -29,15 +27,13 @@ pub(super) fn read_json<T: for<'de> Deserialize<'de>>(path: &Path) -> io::Result
 
 pub(super) fn read_token(path: &Path) -> io::Result<Option<Bytes>> {
     let Some(text) = read(path)? else { return Ok(None) };
-    let digits = text.trim_ascii();
-    let byte = |pair: &[u8]| u8::from_str_radix(std::str::from_utf8(pair).ok()?, 16).ok();
-    let token: Option<Vec<u8>> = digits.chunks(2).map(byte).collect();
+    let token = hex::decode(text.trim_ascii()).ok();
     Ok(token.filter(|t| !t.is_empty()).map(Bytes::from))
 }
 
 /// Reads the device key. If there is none, creates one and saves it before it is used.
 pub(super) fn read_key(path: &Path) -> io::Result<DeviceKey> {
-    if let Some(key) = read(path)?.and_then(|kept| DeviceKey::read(&kept)) {
+    if let Some(key) = read(path)?.and_then(|pkcs8| DeviceKey::read(&pkcs8)) {
         return Ok(key);
     }
     let key = DeviceKey::generate()?;
@@ -54,20 +50,20 @@ pub(super) fn parse_certificate(bytes: Vec<u8>) -> Option<DeviceCertificate> {
 }
 
 /// Reads the position in each conversation, and whether the file covers all conversations.
-pub(super) fn read_have(path: &Path) -> io::Result<(BTreeMap<ConversationId, u64>, bool)> {
+pub(super) fn read_positions(path: &Path) -> io::Result<(BTreeMap<ConversationId, u64>, bool)> {
     let rows = read_json::<BTreeMap<String, u64>>(path)?.unwrap_or_default();
     let parse = |id: &str| u64::from_str_radix(id, 16).ok().map(ConversationId);
-    let have = rows.iter().filter_map(|(id, seq)| Some((parse(id)?, *seq))).collect();
-    Ok((have, rows.contains_key(COMPLETE)))
+    let positions = rows.iter().filter_map(|(id, seq)| Some((parse(id)?, *seq))).collect();
+    Ok((positions, rows.contains_key(COMPLETE)))
 }
 
-/// Writes what [`read_have`] reads.
-pub(super) fn write_have(
+/// Writes what [`read_positions`] reads.
+pub(super) fn write_positions(
     path: &Path,
-    have: &BTreeMap<ConversationId, u64>,
+    positions: &BTreeMap<ConversationId, u64>,
     complete: bool,
 ) -> io::Result<()> {
-    let rows = have.iter().map(|(id, seq)| (id.to_string(), *seq));
+    let rows = positions.iter().map(|(id, seq)| (id.to_string(), *seq));
     let mark = complete.then(|| (COMPLETE.to_owned(), 1));
     replace(path, &json(&rows.chain(mark).collect::<BTreeMap<String, u64>>()), Durability::Written)
 }
@@ -96,30 +92,25 @@ pub(super) enum Durability {
 }
 
 /// Atomically replaces a file, readable only by this user. Errors name the file.
-pub(super) fn replace(path: &Path, bytes: &[u8], keep: Durability) -> io::Result<()> {
-    // A unique name, because other processes of the user write the same file and must not rename
-    // this one while it is half-written.
-    let new =
-        path.with_extension(format!("{}-{:08x}.tmp", std::process::id(), rand::random::<u32>()));
-    let mut options = OpenOptions::new();
-    options.create(true).write(true).truncate(true);
-    #[cfg(unix)]
-    std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
-    let written = options.open(&new).and_then(|mut file| {
-        file.write_all(bytes)?;
-        if keep == Durability::Synced {
-            file.sync_data()?;
+pub(super) fn replace(path: &Path, bytes: &[u8], durability: Durability) -> io::Result<()> {
+    let dir = path.parent().unwrap_or(Path::new("."));
+    let create =
+        |draft: &Path| File::options().write(true).create_new(true).mode(PRIVATE).open(draft);
+    let write = || -> io::Result<()> {
+        // A random name, because other processes of the user write the same file and must not
+        // rename this one while it is half-written.
+        let mut draft = tempfile::Builder::new().make_in(dir, create)?;
+        draft.as_file_mut().write_all(bytes)?;
+        if durability == Durability::Synced {
+            draft.as_file().sync_data()?;
         }
-        fs::rename(&new, path)
-    });
-    written.map_err(|why| {
-        // Delete the partial file, so that it does not take space on a full disk. It may not exist.
-        drop(fs::remove_file(&new));
-        io::Error::new(why.kind(), format!("{}: {why}", path.display()))
-    })?;
-    match path.parent() {
-        Some(dir) if keep == Durability::Synced => File::open(dir)?.sync_all(),
-        _ => Ok(()),
+        draft.persist(path)?;
+        Ok(())
+    };
+    write().map_err(|why| io::Error::new(why.kind(), format!("{}: {why}", path.display())))?;
+    match durability {
+        Durability::Synced => sync_directory(dir),
+        Durability::Written => Ok(()),
     }
 }
 
@@ -130,4 +121,19 @@ pub(super) fn private_dir(path: &Path) -> io::Result<()> {
     #[cfg(unix)]
     std::os::unix::fs::DirBuilderExt::mode(&mut builder, 0o700);
     builder.create(path)
+}
+
+/// Copies the file that another device wrote last to `path`, which does not exist yet.
+pub(super) fn copy_newest(path: &Path) {
+    let copied = || {
+        let dir = path.parent()?;
+        let name = path.file_name()?;
+        let others = fs::read_dir(dir.parent()?).ok()?.filter_map(|entry| {
+            let file = entry.ok()?.path().join(name);
+            Some((fs::metadata(&file).ok()?.modified().ok()?, file))
+        });
+        let (_, newest) = others.max()?;
+        replace(path, &fs::read(newest).ok()?, Durability::Written).ok()
+    };
+    copied();
 }

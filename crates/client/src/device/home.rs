@@ -1,31 +1,13 @@
 //! Which clusters a user's devices belong to, and which device may be used for which cluster.
 //! Messages written for one cluster are never sent to another.
 
-use super::choose::Candidate;
+use super::Device;
 use super::files::{Durability, json, read_json, replace};
-use super::{Device, Identity};
+use super::identity::{ClusterBinding, Identity};
 use rustchat_chat::ids::ClusterId;
 use rustchat_chat::limits;
-use serde::{Deserialize, Serialize};
 use std::io;
 use std::path::Path;
-
-/// What a device remembers about its cluster.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct ClusterBinding {
-    #[serde(default)]
-    pub cluster_name: Option<String>,
-    /// IDs of earlier clusters that this one has replaced.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub former: Vec<String>,
-    /// `host:port` of its servers.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub servers: Vec<String>,
-    /// Use the device only if its cluster is named by ID: the user has left the cluster, or has
-    /// devices of another cluster with the same name.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub aside: bool,
-}
 
 /// A cluster for which the user has a device.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -51,7 +33,7 @@ impl Used {
         let read = |file: &Path| read_json::<Identity>(file).ok().flatten();
         let read = files.filter(|file| file.exists()).filter_map(|file| read(&file));
         read.filter_map(|identity| {
-            let ClusterBinding { cluster_name, former, servers, aside } = identity.tie;
+            let ClusterBinding { cluster_name, former, servers, aside } = identity.binding;
             let cluster = ClusterId::parse(&identity.cluster?)?;
             Some(Self { cluster, name: cluster_name.unwrap_or_default(), servers, former, aside })
         })
@@ -74,7 +56,7 @@ impl Used {
     }
 }
 
-/// The cluster that a device is wanted for.
+/// The cluster for which a device is chosen.
 pub(super) struct ClusterChoice<'a> {
     named: Option<&'a str>,
     home: Option<Used>,
@@ -93,14 +75,14 @@ impl<'a> ClusterChoice<'a> {
         let Some((identity, cluster)) = known else { return waiting == 0 || self.is_home() };
         match (self.named, &self.home) {
             (Some(named), _) => {
-                let by_name = identity.tie.cluster_name.as_deref() == Some(named);
-                cluster == named || (by_name && !identity.tie.aside)
+                let by_name = identity.binding.cluster_name.as_deref() == Some(named);
+                cluster == named || (by_name && !identity.binding.aside)
             }
             (None, Some(home)) => {
                 let own = home.cluster.to_string();
                 *cluster == own
                     || home.former.contains(cluster)
-                    || (identity.tie.former.contains(&own) && !identity.tie.aside)
+                    || (identity.binding.former.contains(&own) && !identity.binding.aside)
             }
             (None, None) => false,
         }
@@ -138,10 +120,10 @@ impl ClusterBinding {
 
 impl Device {
     /// Sets the cluster that the device belongs to from now on.
-    pub(super) fn tie_to(&mut self, cluster: ClusterId, name: &str) {
-        let devices = self.place.as_ref().and_then(|place| place.dir.parent());
+    pub(super) fn bind_to(&mut self, cluster: ClusterId, name: &str) {
+        let devices = self.directory.as_ref().and_then(|directory| directory.dir.parent());
         let all = devices.map(Used::below).unwrap_or_default();
-        self.tie = std::mem::take(&mut self.tie).to(cluster, name, self.cluster, &all);
+        self.binding = std::mem::take(&mut self.binding).to(cluster, name, self.cluster, &all);
     }
 
     /// Saves the server addresses (`host:port`) of the device's cluster.
@@ -149,52 +131,34 @@ impl Device {
     /// # Errors
     /// The file cannot be written.
     pub fn keep_servers(&mut self, servers: &[String]) -> io::Result<()> {
-        if self.tie.servers == servers {
+        if self.binding.servers == servers {
             return Ok(());
         }
-        servers.clone_into(&mut self.tie.servers);
+        servers.clone_into(&mut self.binding.servers);
         self.save_identity()
     }
 
     /// Records that the next cluster of this new device replaces the cluster `known`.
     pub fn follow(&mut self, known: ClusterId) {
-        self.tie.former.push(known.to_string());
+        self.binding.former.push(known.to_string());
     }
 
     /// True if the device is used only when its cluster is named by ID.
     #[must_use]
     pub const fn is_aside(&self) -> bool {
-        self.tie.aside
-    }
-
-    /// Leaves a cluster: from now on its free devices are used only if its ID is named.
-    ///
-    /// # Errors
-    /// The files cannot be written.
-    pub fn leave(state: &Path, user: &str, cluster: ClusterId) -> io::Result<()> {
-        let devices = state.join(user).join("devices");
-        let dirs = (1..=limits::DEVICES).map(|n| devices.join(n.to_string()));
-        for dir in dirs.filter(|dir| dir.is_dir()) {
-            let Some(found) = Candidate::lock(&dir)? else { continue };
-            let (mut device, _) = Self::open(found)?;
-            if device.cluster == Some(cluster) {
-                device.tie.aside = true;
-                device.save_identity()?;
-            }
-        }
-        Ok(())
+        self.binding.aside
     }
 
     pub(super) fn save_identity(&self) -> io::Result<()> {
-        let Some(place) = &self.place else { return Ok(()) };
+        let Some(directory) = &self.directory else { return Ok(()) };
         let identity = Identity {
             device: self.id.to_string(),
             cluster: self.cluster.map(|c| c.to_string()),
             generation: self.generation,
-            tie: self.tie.clone(),
+            binding: self.binding.clone(),
         };
         // Saved twice, because the rest of the device is useless without its identity.
-        replace(&place.dir.join("device.json"), &json(&identity), Durability::Synced)?;
-        replace(&place.dir.join("device.bak"), &json(&identity), Durability::Synced)
+        replace(&directory.dir.join("device.json"), &json(&identity), Durability::Synced)?;
+        replace(&directory.dir.join("device.bak"), &json(&identity), Durability::Synced)
     }
 }

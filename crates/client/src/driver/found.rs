@@ -17,13 +17,14 @@ impl Driver {
         }
         self.security = found.security;
         self.guest_pending = found.visit;
-        self.selector.found(self.now(), found.leader.seat, &found.servers);
+        self.selector.found(self.now(), found.leader.node_id(), &found.servers);
         let reported: Vec<_> = found.servers.iter().map(address).collect();
-        let (to, placed) = self.reachability.route(found.asked, address(&found.leader), &reported);
-        self.dial(to, placed);
+        let (to, no_redirect) =
+            self.reachability.route(found.asked, address(&found.leader), &reported);
+        self.dial(to, no_redirect);
     }
 
-    /// Handles a search that found no leader of the wanted cluster.
+    /// Handles a search that found no leader of the expected cluster.
     pub(super) fn on_no_leader(&mut self, lost: FindError) {
         match lost {
             FindError::NoLeader(why) => {
@@ -55,7 +56,8 @@ impl Driver {
     fn check_device(&mut self, found: &FoundServer) -> Result<bool, ClientError> {
         let mut device = self.shared.device();
         if found.successor
-            && let Some(known) = self.finder.home.filter(|_| device.cluster.is_none())
+            && device.cluster.is_none()
+            && let Some(known) = self.finder.home
         {
             device.follow(known);
         }

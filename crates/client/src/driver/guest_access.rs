@@ -3,27 +3,18 @@
 
 use super::Driver;
 use crate::connecting::LinkState;
-use crate::device::Device;
 use crate::guest_access::{GuestError, GuestPass, HomeConnection};
 use crate::server_finder::address;
 use crate::{ClientError, ClientEvent, Connection};
-use rustchat_chat::limits;
 use rustchat_net::dial::Conn;
-use std::time::{Duration, SystemTime};
-
-/// True if a persistent device has no certificate, or one that expires soon. Guests need one.
-pub(super) fn lacks_certificate(device: &Device) -> bool {
-    let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
-    let lasts = |until_ms| Duration::from_millis(until_ms) > now + limits::CERTIFICATE_RENEW;
-    device.is_kept() && !device.valid_certificate().is_some_and(|said| lasts(said.until_ms))
-}
 
 impl Driver {
     /// The credentials that this device shows to another cluster. `None` if it has no token,
     /// certificate or remembered key of its home cluster.
     fn guest_pass(&self) -> Option<GuestPass> {
         let device = self.shared.device();
-        let home = device.cluster.filter(|_| device.token.is_some())?;
+        device.token.as_ref()?;
+        let home = device.cluster?;
         Some(GuestPass {
             home,
             name: self.home(),
@@ -38,11 +29,11 @@ impl Driver {
     }
 
     /// Asks the other cluster, whose key is trusted, to relay the connection to the home cluster.
-    pub(super) fn connect_as_guest(&mut self, to: String, placed: bool, conn: Conn) {
+    pub(super) fn connect_as_guest(&mut self, to: String, no_redirect: bool, conn: Conn) {
         match self.guest_pass() {
             Some(pass) => {
                 let finder = self.finder.clone();
-                self.link = LinkState::visit(to, placed, conn, pass, finder);
+                self.link = LinkState::visit(to, no_redirect, conn, pass, finder);
             }
             None => {
                 let user = self.session.user_name().to_owned();
@@ -55,12 +46,12 @@ impl Driver {
     pub(super) fn on_guest_answer(
         &mut self,
         to: String,
-        placed: bool,
+        no_redirect: bool,
         relayed: Result<HomeConnection, GuestError>,
     ) {
         match relayed {
             Ok(relayed) => self.on_home_connected(to, relayed),
-            Err(GuestError::Redirect(to)) if !placed => self.dial(address(&to), true),
+            Err(GuestError::Redirect(to)) if !no_redirect => self.dial(address(&to), true),
             Err(GuestError::Redirect(_)) => self.wait(None, format!("{to} redirects guests again")),
             Err(GuestError::Lost(why)) => self.wait(None, format!("{to}: {why}")),
             Err(GuestError::Away(via)) => self.retry_home_later(via),

@@ -7,7 +7,7 @@ use crate::server_finder::{FoundServer, address};
 use crate::unsent::RoomOutcome;
 use crate::{ClientError, ClientEvent, Connection};
 use std::time::Duration;
-use tokio::time::{Instant, sleep_until};
+use tokio::time::Instant;
 
 impl Driver {
     /// Passes on an event, and learns from it which server leads.
@@ -24,13 +24,13 @@ impl Driver {
         {
             let numbers = run.first_number..run.first_number + run.count();
             let result = |number: u64| {
-                if numbers.contains(&number) { RoomOutcome::There } else { RoomOutcome::Unknown }
+                if numbers.contains(&number) { RoomOutcome::Appended } else { RoomOutcome::Unknown }
             };
-            self.shared.outbox().place(result);
+            self.shared.outbox().record_room_outcomes(result);
         }
         self.events.push(event);
         let Some(state) = cluster else { return };
-        self.selector.led_by(state.leader);
+        self.selector.led_by(state.leader_id());
         // Guests do not search: the relaying server has no influence on the leader of their home
         // cluster.
         self.leader_search.on_leader(state.leader.is_some() || self.guest_pending, rand::random());
@@ -49,7 +49,7 @@ impl Driver {
     pub(super) fn on_better(&mut self, found: FoundServer) {
         tracing::debug!(
             event = "client.leaves",
-            seat = self.session.node_id,
+            seat = self.session.node_id.0,
             "leaving a server without a leader"
         );
         self.session.on_lost();
@@ -62,26 +62,25 @@ impl Driver {
         // Nobody has sent the client where it goes next.
         drop(self.reachability.take_referrer());
         let to = self.selector.choose(self.now(), rand::random()).map(address);
-        let to = to.filter(|_| !self.reachability.is_limited());
         match to {
-            Some(to) => self.dial(to, true),
-            None => self.find(),
+            Some(to) if !self.reachability.is_limited() => self.dial(to, true),
+            _ => self.find(),
         }
     }
 
-    /// Adapts the backoff to a server that is full (`crowded`) or that failed for another reason.
-    pub(super) fn crowded(&mut self, crowded: bool) {
-        self.backoff.find(crowded);
+    /// Adapts the backoff to a server that is full (`is_full`) or that failed for another reason.
+    pub(super) fn set_server_full(&mut self, is_full: bool) {
+        self.backoff.set_server_full(is_full);
         // Guests keep searching every other time, to notice when their home cluster is back.
-        if crowded && !self.guest_pending {
-            self.selector.crowded(self.now());
+        if is_full && !self.guest_pending {
+            self.selector.on_server_full(self.now());
         }
     }
 
     /// The server closed the connection. If it never answered the hello, it is most likely full.
     pub(super) fn cut(&mut self, why: String) {
         if self.session.is_greeting() {
-            self.crowded(true);
+            self.set_server_full(true);
         }
         self.lost(why);
     }
@@ -89,8 +88,8 @@ impl Driver {
     /// Sends the last delivery and read markers.
     pub(super) fn last_marks(&mut self) -> Result<(), ClientError> {
         let now = self.now();
-        for (id, (delivered, read)) in self.shared.take_marks() {
-            self.session.mark(now, id, delivered, read);
+        for (id, markers) in self.shared.take_marks() {
+            self.session.set_markers(now, id, markers);
         }
         self.session.on_end();
         self.act()
@@ -115,13 +114,5 @@ impl Driver {
         self.wait_for(retry_ms);
         tracing::debug!(event = "client.waiting", retry_ms, %why, "disconnected");
         self.events.push(ClientEvent::Connection(Connection::Waiting { retry_ms, why }));
-    }
-}
-
-/// Resolves at `time`, or never if there is none.
-pub(super) async fn until(time: Option<Instant>) {
-    match time {
-        Some(time) => sleep_until(time).await,
-        None => std::future::pending().await,
     }
 }

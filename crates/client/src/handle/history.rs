@@ -3,7 +3,7 @@
 use super::Client;
 use crate::ClientError;
 use crate::requests::{Answer, Question};
-use rustchat_chat::ids::{ConversationId, MessageId};
+use rustchat_chat::ids::{ConversationId, MessageId, Seq, SeqRange};
 use rustchat_chat::message::Run;
 use rustchat_chat::refusal::Refusal;
 
@@ -19,7 +19,7 @@ impl Client {
         to: u64,
         current: bool,
     ) -> Result<Vec<Run>, ClientError> {
-        self.page(conversation, (from, to), current, false).await
+        self.page(conversation, SeqRange::new(Seq(from), Seq(to)), current, false).await
     }
 
     /// Like [`Client::history`], followed by what is needed to show these messages as they are now:
@@ -35,7 +35,7 @@ impl Client {
         to: u64,
         current: bool,
     ) -> Result<Vec<Run>, ClientError> {
-        self.page(conversation, (from, to), current, true).await
+        self.page(conversation, SeqRange::new(Seq(from), Seq(to)), current, true).await
     }
 
     /// Returns one message of a conversation, such as the one that another message replies to.
@@ -70,14 +70,15 @@ impl Client {
     async fn page(
         &self,
         conversation: ConversationId,
-        (from, to): (u64, u64),
+        seqs: SeqRange,
         current: bool,
         with_changes: bool,
     ) -> Result<Vec<Run>, ClientError> {
-        let question = Question::History { conversation, from, to, current, with_changes };
+        let question = Question::History { conversation, seqs, current, with_changes };
         let runs = self.ask_for_runs(question).await?;
         if let Some(recent) = &self.shared.recent {
-            let (page, _changes) = runs.split_at(runs.partition_point(|run| run.first_seq <= to));
+            let (page, _changes) =
+                runs.split_at(runs.partition_point(|run| run.first() <= seqs.to));
             recent.note_history(page);
         }
         Ok(runs)

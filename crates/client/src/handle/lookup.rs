@@ -2,13 +2,14 @@
 
 use super::{Client, QuestionSender};
 use crate::ClientError;
+use crate::timer::until;
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
 use rustchat_chat::command::Target;
 use rustchat_chat::refusal::Refusal;
 use std::collections::BTreeMap;
 use std::time::Duration;
-use tokio::time::{Instant, sleep_until, timeout};
+use tokio::time::{Instant, timeout};
 
 /// Delay before a retry if another cluster does not answer or the disk is full.
 const RETRY_DELAY: Duration = Duration::from_secs(1);
@@ -17,8 +18,9 @@ const RETRY_DELAY: Duration = Duration::from_secs(1);
 const OWNER_TIME: Duration = Duration::from_secs(2);
 
 impl Client {
-    /// Who has a name now that `previous` had. That is still `previous` if no server says, and for
-    /// a renamed room whose name no other room has taken.
+    /// The present owner of a name that `previous` had. That is still `previous` if no server
+    /// answers, and for a renamed room whose name no other room has taken.
+    #[doc(hidden)]
     pub async fn present_owner(&self, name: &str, previous: Target) -> Result<Target, Refusal> {
         if !self.shared.outbox().is_open() {
             return Ok(previous);
@@ -35,7 +37,8 @@ impl Client {
         }
     }
 
-    /// Lets messages to this name follow the room if it is renamed, until another room has the name.
+    /// Lets messages to this name follow the room if it is renamed, until another room takes it.
+    #[doc(hidden)]
     pub fn follow_room(&self, name: &str, room: Target) {
         self.shared.outbox().follow(name, room);
     }
@@ -94,12 +97,5 @@ pub(super) async fn run(questions: QuestionSender) {
             }
             () = until(next) => {}
         }
-    }
-}
-
-async fn until(time: Option<Instant>) {
-    match time {
-        Some(time) => sleep_until(time).await,
-        None => std::future::pending().await,
     }
 }

@@ -1,21 +1,26 @@
 //! Who else is online and who is writing, and what the user shares.
 
-use super::{Client, lock};
+use super::Client;
 use crate::{Presence, PresenceSettings};
 use rustchat_chat::ids::ConversationId;
 use tokio::sync::watch;
 
 impl Client {
     /// Who is online and who is writing now. Changes at most about once a second. Needs
-    /// [`PresenceSettings::others`].
+    /// [`PresenceSettings::others`]. What is known already counts as the first change.
     #[must_use]
     pub fn presence(&self) -> watch::Receiver<Presence> {
-        self.shared.presence.subscribe()
+        let mut receiver = self.shared.presence.subscribe();
+        // The server reports only changes, so its first report may be its last.
+        if receiver.borrow().known {
+            receiver.mark_changed();
+        }
+        receiver
     }
 
     /// Changes the presence settings, on this and later connections.
     pub fn set_presence(&self, settings: PresenceSettings) {
-        lock(&self.shared.presence_wishes).settings = Some(settings);
+        self.shared.presence_requests.lock().settings = Some(settings);
         self.shared.wake.notify_one();
     }
 
@@ -24,7 +29,25 @@ impl Client {
     /// throttled to one every few seconds. The members of the conversation see it until the message
     /// arrives, or for some seconds.
     pub fn writing(&self, conversation: ConversationId) {
-        lock(&self.shared.presence_wishes).writing = Some(conversation);
+        self.shared.presence_requests.lock().writing = Some(conversation);
         self.shared.wake.notify_one();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{Account, ClientConfig, Finding};
+
+    #[tokio::test]
+    async fn a_report_from_before_the_subscription_is_not_missed() {
+        let finding = Finding { servers: vec!["127.0.0.1:1".into()], ..Finding::default() };
+        let account =
+            Account { name: "alice".into(), password: None, register: false, invite: None };
+        let config = ClientConfig { finding, account, state_dir: None, device: None };
+        let (client, _events) = Client::start(config).unwrap();
+        assert!(!client.presence().has_changed().unwrap());
+        client.shared.presence.send_replace(Presence { known: true, ..Presence::default() });
+        assert!(client.presence().has_changed().unwrap());
     }
 }

@@ -1,9 +1,8 @@
 //! Asks the servers which of them have a message.
 
-use super::{Client, lock};
-use crate::log_places::LogPlace;
-use rustchat_chat::ids::{ClusterId, ConversationId};
-use rustchat_net::security::Security;
+use super::Client;
+use crate::log_entries::LogEntry;
+use rustchat_chat::ids::{ConversationId, LogIndex, NodeId, Seq};
 use rustchat_net::survey;
 use rustchat_wire::status::Status;
 use std::collections::BTreeSet;
@@ -16,52 +15,44 @@ const TIMEOUT: Duration = Duration::from_secs(1);
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Saved {
     /// Index of its log entry.
-    pub index: Option<u64>,
+    pub index: Option<LogIndex>,
     /// `index` is only an upper bound.
     pub at_most: bool,
     /// Term of its log entry.
     pub term: Option<u64>,
     /// Node IDs of the servers that have it, in order.
-    pub on: Vec<u32>,
+    pub on: Vec<NodeId>,
     /// Number of servers with a vote; 0 if none has answered.
     pub servers: u32,
-}
-
-/// The server of this connection.
-#[derive(Clone, Debug)]
-pub(crate) struct OwnServer {
-    pub cluster: ClusterId,
-    /// `host:port`.
-    pub address: String,
-    pub security: Security,
 }
 
 impl Client {
     /// Finds out where a committed message is saved. Only the servers of the user's own cluster are
     /// asked, and only if the connection is to one of them.
-    pub async fn saved(&self, conversation: ConversationId, seq: u64) -> Saved {
-        let place = self.shared.log_places.get(conversation, seq);
-        let Some(own) = lock(&self.shared.server).clone() else { return saved(place, 0, &[]) };
+    #[doc(hidden)]
+    pub async fn saved(&self, conversation: ConversationId, seq: Seq) -> Saved {
+        let entry = self.shared.log_entries.get(conversation, seq);
+        let Some(own) = self.served_by() else { return saved(entry, LogIndex::ZERO, &[]) };
         // `ask_all` asks the connected server first, then the members that it reports.
         let asked = vec![own.address.clone()];
         let rows = survey::ask_all(asked, TIMEOUT, None, own.security).await;
         let applied = rows.iter().find(|row| row.addr == own.address).and_then(|row| row.fresh());
-        let applied = applied.map_or(u64::MAX, |status| status.applied);
+        let applied = applied.map_or(LogIndex::MAX, Status::applied_index);
         let statuses = rows.iter().filter_map(|row| row.fresh());
         let statuses: Vec<_> = statuses.filter(|status| status.cluster == own.cluster).collect();
-        saved(place, applied, &statuses)
+        saved(entry, applied, &statuses)
     }
 }
 
 /// Servers that have applied an entry have it on disk. If a message's entry is unknown, its index
 /// is at most `applied`, because the client's server has delivered it.
-fn saved(place: Option<LogPlace>, applied: u64, statuses: &[&Status]) -> Saved {
-    let (index, at_most) = place.map(|place| (place.index, place.at_most)).unzip();
+fn saved(entry: Option<LogEntry>, applied: LogIndex, statuses: &[&Status]) -> Saved {
+    let (index, at_most) = entry.map(|entry| (entry.index, entry.at_most)).unzip();
     let needed = index.unwrap_or(applied);
-    let on: BTreeSet<u32> =
-        statuses.iter().filter(|status| status.applied >= needed).map(|s| s.seat).collect();
+    let up_to_date = statuses.iter().filter(|status| status.applied_index() >= needed);
+    let on: BTreeSet<NodeId> = up_to_date.map(|status| status.node_id()).collect();
     let at_most = at_most.unwrap_or_default();
-    let last = statuses.iter().find(|status| !at_most && Some(status.last_index) == index);
+    let last = statuses.iter().find(|status| !at_most && Some(status.last_log_index()) == index);
     Saved {
         index,
         at_most,
@@ -77,8 +68,8 @@ mod tests {
 
     #[test]
     fn servers_that_have_applied_the_entry_have_the_message() {
-        let server = |seat, applied, last_index| Status {
-            seat,
+        let server = |node_id, applied, last_index| Status {
+            seat: node_id,
             applied,
             last_index,
             last_term: 7,
@@ -87,13 +78,17 @@ mod tests {
         };
         let all = [server(1, 48, 50), server(2, 40, 48), server(3, 47, 47)];
         let all: Vec<&Status> = all.iter().collect();
-        let place = |at_most| Some(LogPlace { index: 48, at_most });
-        let known = saved(place(false), 0, &all);
-        assert_eq!((known.on, known.servers, known.term), (vec![1], 3, Some(7)));
-        assert_eq!((known.index, known.at_most), (Some(48), false));
-        assert_eq!(saved(place(true), 0, &all).term, None, "it may be the term of another entry");
-        let old = saved(None, 47, &all);
-        assert_eq!((old.index, old.on), (None, vec![1, 3]));
-        assert_eq!(saved(None, 0, &[]), Saved::default());
+        let entry = |at_most| Some(LogEntry { index: LogIndex(48), at_most });
+        let known = saved(entry(false), LogIndex(0), &all);
+        assert_eq!((known.on, known.servers, known.term), (vec![NodeId(1)], 3, Some(7)));
+        assert_eq!((known.index, known.at_most), (Some(LogIndex(48)), false));
+        assert_eq!(
+            saved(entry(true), LogIndex(0), &all).term,
+            None,
+            "it may be the term of another entry"
+        );
+        let old = saved(None, LogIndex(47), &all);
+        assert_eq!((old.index, old.on), (None, vec![NodeId(1), NodeId(3)]));
+        assert_eq!(saved(None, LogIndex(0), &[]), Saved::default());
     }
 }

@@ -1,7 +1,8 @@
 //! Searches on the server.
 
-use super::{ANSWER, AnswerSender, Client, ClientShared, PendingQuestion};
+use super::{ANSWER, Client};
 use crate::requests::{Answer, Question, SearchPart};
+use crate::shared::{AnswerSender, ClientShared, PendingQuestion};
 use crate::{ClientError, SearchQuery};
 use rustchat_chat::limits;
 use rustchat_chat::refusal::Refusal;
@@ -12,8 +13,10 @@ use tokio::time::timeout;
 /// Capacity of the result channel: all results, the end, and a few progress reports.
 const PARTS: usize = limits::SEARCH_RESULTS + 8;
 
+/// Why a search failed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum SearchError {
+    /// The server has no search.
     #[error("the server is older than this program and cannot search: upgrade the servers")]
     Older,
     #[error(transparent)]

@@ -1,18 +1,6 @@
 //! The server's warnings about this device's messages.
 
-use super::{Client, ClientShared, lock};
-
-/// Warnings that wait for the program. Further ones are dropped.
-const WAITING: usize = 64;
-
-impl ClientShared {
-    pub(crate) fn add_warning(&self, text: String) {
-        let mut warnings = lock(&self.warnings);
-        if warnings.len() < WAITING && !warnings.contains(&text) {
-            warnings.push(text);
-        }
-    }
-}
+use super::Client;
 
 impl Client {
     /// Takes the warnings about committed messages, such as that their recipient is disabled. Each
@@ -20,6 +8,6 @@ impl Client {
     /// untrusted texts for people.
     #[must_use]
     pub fn take_warnings(&self) -> Vec<String> {
-        std::mem::take(&mut *lock(&self.shared.warnings))
+        std::mem::take(&mut *self.shared.warnings.lock())
     }
 }

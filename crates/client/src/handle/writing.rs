@@ -1,6 +1,6 @@
 //! Messages that are stored on disk until a server accepts them.
 
-use super::{Client, lock};
+use super::Client;
 use crate::ClientError;
 use crate::send_queue::SendQueue;
 use crate::waiting::{LocalId, Recipient, WaitingMessage, WaitingState, Withdrawal};
@@ -36,7 +36,7 @@ impl Client {
     ///
     /// # Errors
     /// The size or the name is invalid, the disk write fails, too many messages are waiting (see
-    /// [`Client::room`]), or the client has ended. The message is not sent then.
+    /// [`Client::wait_for_capacity`]), or the client has ended. The message is not sent then.
     pub async fn write(
         &self,
         to: impl Into<Recipient>,
@@ -76,17 +76,17 @@ impl Client {
             return Err(self.shared.why_ended());
         }
         let shared = self.shared.clone();
-        let done = tokio::task::spawn_blocking(move || work(&mut lock(&shared.outbox)));
+        let done = tokio::task::spawn_blocking(move || work(&mut shared.outbox.lock()));
         let done = done.await.unwrap_or(Err(ClientError::Closed));
         self.shared.wake.notify_one();
         self.shared.moved.notify_waiters();
         done
     }
 
-    /// Waits until [`Client::write`] has room for messages, or the client has ended.
-    pub async fn room(&self) {
+    /// Waits until [`Client::write`] accepts more messages, or the client has ended.
+    pub async fn wait_for_capacity(&self) {
         let mut changes = self.changes();
-        while !self.shared.outbox().has_room() {
+        while !self.shared.outbox().has_capacity() {
             tokio::select! {
                 changed = changes.changed() => if changed.is_err() { return },
                 () = self.shared.ended.cancelled() => return,

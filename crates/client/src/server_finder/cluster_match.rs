@@ -2,7 +2,7 @@
 //! in its place, whether restored, newly created or renamed, must be confirmed by its administrator
 //! or by the user.
 
-use super::{FindError, FoundServer, ServerFinder, address};
+use super::{ClusterMatch, FindError, FoundServer, ServerFinder, StandIn, address};
 use crate::ClientError;
 use rustchat_chat::ids::ClusterId;
 use rustchat_chat::text::printable;
@@ -10,69 +10,6 @@ use rustchat_net::discovery::datagram::Answer;
 use rustchat_net::tls::Fingerprint;
 use rustchat_wire::message::{COPIES, SUCCEEDS, ServerAddress, Welcome};
 use std::collections::BTreeSet;
-use std::fmt;
-
-/// Relation of an answering cluster to the one that the client wants.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum ClusterMatch {
-    /// The wanted cluster.
-    Meant,
-    /// Another cluster with the name, the key or an address of the wanted one.
-    Instead,
-    /// An unrelated cluster.
-    Other,
-}
-
-/// A cluster that answers in place of the one that the client knows.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct StandIn {
-    /// Name of the known cluster.
-    pub known: String,
-    /// ID of the known cluster.
-    pub known_id: ClusterId,
-    /// ID of the answering cluster.
-    pub cluster: ClusterId,
-    /// Name of the answering cluster.
-    pub name: String,
-    /// When the cluster was restored from a backup, in milliseconds of UNIX time; `None` if it was
-    /// not.
-    pub restored_ms: Option<u64>,
-    /// The cluster is a temporary copy for looking into a backup.
-    pub copy: bool,
-}
-
-impl StandIn {
-    /// Describes the answering cluster for people.
-    #[must_use]
-    pub fn describe(&self) -> String {
-        let name = printable(&self.name);
-        let date = self.restored_ms.map(|ms| {
-            let at = jiff::Timestamp::from_millisecond(i64::try_from(ms).unwrap_or(i64::MAX));
-            let at = at.unwrap_or_default().to_zoned(jiff::tz::TimeZone::system());
-            at.strftime("%Y-%m-%d %H:%M").to_string()
-        });
-        match date {
-            Some(date) if self.copy => {
-                format!("a copy, restored from a backup on {date}, answers as {name}")
-            }
-            Some(date) => format!("a cluster restored from a backup on {date} answers as {name}"),
-            None if self.name == self.known => format!("a new cluster answers as {name}"),
-            None => format!("another cluster, {name}, answers in its place"),
-        }
-    }
-}
-
-impl fmt::Display for StandIn {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let known = printable(&self.known);
-        let other = self.describe();
-        write!(
-            f,
-            "{known} does not answer, still trying; {other} (to use it: --cluster {})",
-            self.cluster
-        )
-    }
-}
 
 impl ServerFinder {
     /// The cluster that the client knows, if any.
@@ -129,14 +66,14 @@ impl ServerFinder {
     /// True if the search can stop, because this cluster is the known one or was used last.
     pub(super) fn is_unambiguous(&self, answer: &Answer) -> bool {
         let named = self.finding.cluster.as_ref();
-        let last = self.last.filter(|_| named.is_none());
+        let last = if named.is_none() { self.last } else { None };
         match self.known().or(self.named_id()).or(last) {
-            Some(wanted) => wanted == answer.cluster,
+            Some(expected) => expected == answer.cluster,
             None => named == Some(&answer.cluster_name) && self.pins.of(answer.cluster).is_some(),
         }
     }
 
-    /// Returns the answer of the wanted cluster.
+    /// Returns the answer of the expected cluster.
     pub(super) fn choose<'a>(&self, answers: &'a [Answer]) -> Result<&'a Answer, FindError> {
         let mut meant: Vec<_> =
             answers.iter().filter(|a| self.classify_answer(a) == ClusterMatch::Meant).collect();
@@ -156,10 +93,10 @@ impl ServerFinder {
         }
         let others: BTreeSet<_> = answers.iter().map(|a| printable(&a.cluster_name)).collect();
         let others = others.into_iter().collect::<Vec<_>>().join(", ");
-        let wanted = self.finding.cluster.as_deref().unwrap_or(&self.known_name);
+        let expected = self.finding.cluster.as_deref().unwrap_or(&self.known_name);
         Err(FindError::NoLeader(match answers {
             [] => "no server answers on the network".to_owned(),
-            _ => format!("the cluster {} does not answer, only {others}", printable(wanted)),
+            _ => format!("the cluster {} does not answer, only {others}", printable(expected)),
         }))
     }
 
@@ -211,14 +148,14 @@ pub(crate) fn to_choose_from<'a>(
         let ids: BTreeSet<_> = all.iter().filter(|c| c.0 == name).map(|c| c.1).collect();
         ids.len()
     };
-    let told: BTreeSet<_> = all
+    let labels: BTreeSet<_> = all
         .iter()
         .map(|(name, id, server)| match ids(name) {
             1 => name.clone(),
             _ => format!("{id} ({name} at {})", address(server)),
         })
         .collect();
-    told.into_iter().collect()
+    labels.into_iter().collect()
 }
 
 impl FoundServer {

@@ -1,8 +1,7 @@
 //! Asks servers by their addresses for the leader. If another cluster answers in place of the known
 //! one, asks it whether it is the successor.
 
-use super::cluster_match::ClusterMatch;
-use super::{FindError, FoundServer, ServerFinder};
+use super::{ClusterMatch, FindError, FoundServer, ServerFinder};
 use crate::ClientError;
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
@@ -28,7 +27,7 @@ const STAND_INS: usize = 3;
 /// The answers so far.
 #[derive(Default)]
 struct ServerAnswers {
-    /// The newest leader of the wanted cluster.
+    /// The newest leader of the expected cluster.
     best: Option<ServerAnswer>,
     /// Servers of clusters that answer in its place.
     instead: BTreeMap<String, ServerAnswer>,
@@ -36,7 +35,7 @@ struct ServerAnswers {
     changed: Option<ClientError>,
     /// A server has proved the cluster's key.
     proved: bool,
-    /// A server of the wanted cluster, which has no leader.
+    /// A server of the expected cluster, which has no leader.
     leaderless: Option<String>,
     /// Why each of the other servers is of no use.
     why: BTreeMap<String, String>,
@@ -68,7 +67,8 @@ impl ServerFinder {
         let from = self.finding.from;
         let security = self.security();
         let ask = |server: String| async move {
-            let conn = dial::dial_again(from, &server, (DNS_TIMEOUT, QUERY_TIMEOUT), security);
+            let conn =
+                dial::dial_with_timeouts(from, &server, DNS_TIMEOUT, QUERY_TIMEOUT, security);
             let answer = dial::ask_over(conn, Purpose::Where, QUERY_TIMEOUT, None).await;
             (server, answer)
         };
@@ -103,7 +103,8 @@ impl ServerFinder {
     async fn state_of(&self, server: Option<String>) -> Option<ClusterState> {
         let from = self.finding.from;
         let server = server?;
-        let conn = dial::dial_again(from, &server, (DNS_TIMEOUT, QUERY_TIMEOUT), self.security());
+        let conn =
+            dial::dial_with_timeouts(from, &server, DNS_TIMEOUT, QUERY_TIMEOUT, self.security());
         let (answer, _) = dial::ask_over(conn, Purpose::Status, QUERY_TIMEOUT, None).await.ok()?;
         let ServerMsg::Status(status) = answer else { return None };
         let Status { leader, term, live, voters, .. } = *status;
@@ -213,9 +214,10 @@ impl ServerFinder {
         let mut lost = None;
         for (server, reply) in instead.into_iter().take(STAND_INS) {
             // Any server of the cluster will do, because all of them describe it in the same way.
-            let conn = dial::dial_again(from, &server, (DNS_TIMEOUT, QUERY_TIMEOUT), security);
+            let conn =
+                dial::dial_with_timeouts(from, &server, DNS_TIMEOUT, QUERY_TIMEOUT, security);
             let (welcome, key) = match dial::identify(conn, QUERY_TIMEOUT).await {
-                Ok(met) => met,
+                Ok(identified) => identified,
                 Err(error) => {
                     lost = lost.or(Some(FindError::NoLeader(format!("{server}: {error}"))));
                     continue;

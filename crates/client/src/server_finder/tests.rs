@@ -1,6 +1,5 @@
 //! Tests which of the answering clusters is chosen.
 
-use super::cluster_match::ClusterMatch;
 use super::*;
 use rustchat_wire::message::{COPIES, SUCCEEDS, Welcome};
 
@@ -112,11 +111,11 @@ fn a_successor_must_be_declared_under_the_clusters_own_key() {
         (with(COPIES), Some(key(1))),
         (Welcome { former: Vec::new(), ..with(SUCCEEDS) }, Some(key(1))),
     ] {
-        let told = finder.succession(&welcome, shown).unwrap_err().to_string();
-        assert!(told.starts_with("west does not answer, still trying"), "{told}");
-        assert!(told.contains(&welcome.cluster.to_string()), "{told}");
+        let text = finder.succession(&welcome, shown).unwrap_err().to_string();
+        assert!(text.starts_with("west does not answer, still trying"), "{text}");
+        assert!(text.contains(&welcome.cluster.to_string()), "{text}");
         assert_eq!(
-            told.contains("restored from a backup on 2023-11-1"),
+            text.contains("restored from a backup on 2023-11-1"),
             !welcome.former.is_empty()
         );
     }
@@ -157,8 +156,8 @@ fn two_unknown_clusters_of_one_name_are_a_persons_choice() {
     // Clusters with the same key are told apart by their IDs.
     let one_key = [signed(1, "west", 1), signed(2, "west", 1)];
     let Err(FindError::Choose(error)) = finder.choose(&one_key) else { panic!("a choice") };
-    let told = error.to_string();
-    assert!(told.contains(&WEST.to_string()) && told.contains("--cluster"), "{told}");
+    let text = error.to_string();
+    assert!(text.contains(&WEST.to_string()) && text.contains("--cluster"), "{text}");
     finder.pins.add(ClusterId([2; 16]), "west", key(2)).unwrap();
     assert_eq!(finder.choose(&all).unwrap().cluster, ClusterId([2; 16]));
 }

@@ -8,7 +8,8 @@ use rustchat_chat::refusal::Refusal;
 use rustchat_wire::message::{ClientMsg, DeviceCertificate, OutcomeRun, ServerAddress};
 use std::collections::BTreeMap;
 
-/// What the driver must do, in order.
+/// What the driver must do, in order. The names of the variants are released and cannot change, so
+/// the comment of each says what it means.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Output {
     /// Send this message to the server.
@@ -22,7 +23,8 @@ pub enum Output {
     /// The cluster has accepted messages for a room of another one: the first send number, and how
     /// many.
     Accepted(u64, u64),
-    /// The final outcomes of accepted messages.
+    /// Record the room outcomes: whether the other cluster has appended or refused the messages
+    /// that were accepted for its rooms.
     Unplaced(UnplacedMessages),
     /// Logged in. The server knows the device's messages up to this send number.
     Settle(u64),
@@ -30,24 +32,24 @@ pub enum Output {
     Token(Option<Bytes>),
     /// Save the certificate that the cluster issued for the device.
     Certificate(DeviceCertificate),
-    /// A server has named its cluster. Check the cluster's key before credentials are sent.
+    /// Check the key: a server has named its cluster, and credentials are about to be sent.
     Met { cluster: ClusterId, name: String },
     /// Remember this cluster and its servers.
     Known(Known),
-    /// The server belongs to another cluster than the device: search again for the right one.
+    /// Wrong cluster: the server belongs to another one than the device. Search again.
     Renew,
-    /// The cluster was restored or recovered: see [`ClientEvent::Restored`].
+    /// Restored: the cluster continues from an earlier state. See [`ClientEvent::Restored`].
     Began {
         /// True after a restore from a backup, false after a recovery from the data of one server.
         restored: bool,
         /// Time of the restore or recovery, in milliseconds of UNIX time.
         began_ms: u64,
     },
-    /// Delete the saved positions: they belong to an earlier generation of the cluster.
+    /// Clear the saved positions: they belong to an earlier generation of the cluster.
     ForgetHad,
-    /// Messages begin after these sequence numbers on this device.
+    /// Save the start positions: on this device, messages begin after these sequence numbers.
     Begins(BTreeMap<ConversationId, u64>),
-    /// Become a new device and send the messages without an outcome again. Send numbers of the old
+    /// Replace the device, and send the messages without an outcome again. Send numbers of the old
     /// device may belong to messages that this cluster has lost but other clusters have.
     RenewKeeping,
     /// The answer to the question with this handle.
@@ -61,7 +63,7 @@ pub enum Output {
         /// The reason, as text for people.
         why: String,
     },
-    /// The server was full.
+    /// Server full: wait longer before the next attempt.
     Crowded,
     /// A retry would not help: end the client.
     Failed(ClientError),

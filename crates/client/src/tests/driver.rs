@@ -137,20 +137,20 @@ impl Server {
     fn marks(&self) -> (u64, u64) {
         let cluster = self.cluster.lock().unwrap();
         let mark = cluster.state.mark(ConversationId::new(0, 1), cluster.alice);
-        mark.map_or((0, 0), |mark| (mark.delivered, mark.read))
+        mark.map_or((0, 0), |mark| (mark.delivered.0, mark.read.0))
     }
 }
 
-/// Takes events until one is `wanted`.
+/// Takes events until one is `is_expected`.
 async fn until(
     events: &mut Receiver<ClientEvent>,
     what: &str,
-    wanted: impl Fn(&ClientEvent) -> bool,
+    is_expected: impl Fn(&ClientEvent) -> bool,
 ) -> ClientEvent {
     let mut seen = Vec::new();
     let search = async {
         while let Some(event) = events.recv().await {
-            if wanted(&event) {
+            if is_expected(&event) {
                 return Some(event);
             }
             seen.push(event);

@@ -40,7 +40,7 @@ pub(super) fn outputs(session: &mut Session) -> Vec<Output> {
     let all: Vec<_> = std::iter::from_fn(|| session.pop()).collect();
     // The cluster's key must be checked before any credentials are sent.
     let at = |what: fn(&Output) -> bool| all.iter().position(what);
-    if let Some(met) = at(|o| matches!(o, Output::Met { .. })) {
+    if let Some(key_check) = at(|o| matches!(o, Output::Met { .. })) {
         let secret = |o: &Output| {
             matches!(
                 o,
@@ -49,10 +49,11 @@ pub(super) fn outputs(session: &mut Session) -> Vec<Output> {
                 )
             )
         };
-        assert!(at(secret).is_none_or(|secret| met < secret), "{all:?}");
+        assert!(at(secret).is_none_or(|secret| key_check < secret), "{all:?}");
     }
-    let told = |o: &Output| matches!(o, Output::Event(_) | Output::Send(_) | Output::Met { .. });
-    all.into_iter().filter(|o| !told(o)).collect()
+    let is_routine =
+        |o: &Output| matches!(o, Output::Event(_) | Output::Send(_) | Output::Met { .. });
+    all.into_iter().filter(|o| !is_routine(o)).collect()
 }
 
 /// Connects a session and answers its hello. Returns the credentials that it sends.
@@ -126,8 +127,11 @@ fn busy_servers_are_left_alone_for_as_long_as_they_say() {
         outputs(&mut session);
         session.on_msg(2, ServerMsg::Busy { retry_after_ms: 1234 });
         let close = |o: &Output| matches!(o, Output::Close { retry_ms: Some(1234), .. });
-        let said = outputs(&mut session);
-        assert!(said.iter().any(close) && said.contains(&Output::Crowded), "{welcomed}: {said:?}");
+        let emitted = outputs(&mut session);
+        assert!(
+            emitted.iter().any(close) && emitted.contains(&Output::Crowded),
+            "{welcomed}: {emitted:?}"
+        );
         assert!(!session.is_up());
     }
 }
@@ -137,10 +141,10 @@ fn redirects_are_followed_but_not_for_ever() {
     let mut session = Session::new(identity(Some(TOKEN), None, false));
     session.on_connected(0, "leader:1".into(), false);
     for followed in 0..limits::REDIRECTS {
-        let placed = followed > 0;
+        let no_redirect = followed > 0;
         let hello = sent(&mut session);
         assert!(
-            matches!(hello.as_slice(), [ClientMsg::Hello(Hello { placed: p, .. })] if *p == placed)
+            matches!(hello.as_slice(), [ClientMsg::Hello(Hello { placed: p, .. })] if *p == no_redirect)
         );
         session.on_msg(1, ServerMsg::Redirect(ServerAddress::default()));
         assert!(matches!(outputs(&mut session).as_slice(), [Output::Redirect(_)]));
@@ -175,8 +179,8 @@ fn a_device_tells_another_cluster_nothing() {
         session.on_connected(0, "there:1".into(), false);
         outputs(&mut session);
         refused(&mut session, Refusal::WrongCluster);
-        let said = outputs(&mut session);
-        assert!(matches!(said.as_slice(), [Output::Renew, Output::Close { .. }]), "{said:?}");
+        let emitted = outputs(&mut session);
+        assert!(matches!(emitted.as_slice(), [Output::Renew, Output::Close { .. }]), "{emitted:?}");
     }
     // A restored cluster, but its administrator has not declared it the successor.
     let old = ClusterId([9; 16]);
@@ -219,8 +223,8 @@ fn a_restored_cluster_is_known_by_its_former_id_and_takes_what_waits() {
     welcomed(&mut session, 1, vec![old]);
     assert_eq!(outputs(&mut session), [Output::Began { restored: true, began_ms: 7 }]);
     ready(&mut session, 3);
-    let kept = std::iter::from_fn(|| session.pop()).collect::<Vec<_>>();
-    let at = |what: fn(&Output) -> bool| kept.iter().position(what).expect("all that is due");
+    let emitted = std::iter::from_fn(|| session.pop()).collect::<Vec<_>>();
+    let at = |what: fn(&Output) -> bool| emitted.iter().position(what).expect("all that is due");
     assert!(at(|o| *o == Output::ForgetHad) < at(|o| matches!(o, Output::Known(_))));
     let sends = |o: &Output| {
         matches!(o, Output::Send(ClientMsg::Send { runs, confirmed: 3 })
@@ -316,8 +320,8 @@ fn a_certificate_is_asked_for_where_the_server_gives_any_and_the_device_has_a_ke
             let certificate = DeviceCertificate::default();
             let answer = ServerMsg::Certified { request: *request, certificate };
             session.on_msg(6, answer);
-            let kept = outputs(&mut session);
-            assert_eq!(kept, [Output::Certificate(DeviceCertificate::default())]);
+            let emitted = outputs(&mut session);
+            assert_eq!(emitted, [Output::Certificate(DeviceCertificate::default())]);
         }
     }
 }

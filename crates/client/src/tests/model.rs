@@ -9,13 +9,13 @@ use rustchat_chat::command::{
 };
 use rustchat_chat::event::{Event, Outcome};
 use rustchat_chat::ids::{
-    ChangeId, ClusterId, ConversationId, DeviceId, LoginId, Position, UserId,
+    ChangeId, ClusterId, ConversationId, DeviceId, LoginId, Position, Seq, UserId,
 };
 use rustchat_chat::message::{Body, Run};
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::rooms::RoomState;
 use rustchat_chat::state::{ConversationState, FORMAT, State};
-use rustchat_chat::write::{Kind, RoomMember, RoomRole, Write};
+use rustchat_chat::write::{Kind, MarkerPair, RoomMember, RoomRole, Write};
 use rustchat_wire::message::{
     Ack, ClientMsg, ConversationInfo, Cursor, Fetch, Member, OutcomeRun, Ready, RoomInfo, SendRun,
     ServerAddress, ServerMsg, Welcome,
@@ -134,8 +134,8 @@ impl Cluster {
                 let advance = marks.iter().map(|m| Advance {
                     user: self.alice,
                     conversation: m.conversation,
-                    delivered: m.delivered,
-                    read: m.read,
+                    delivered: m.delivered_seq(),
+                    read: m.read_seq(),
                 });
                 self.waiting.push(Command::Marks(advance.collect()));
             }
@@ -243,11 +243,11 @@ impl Cluster {
 
     /// Another device of Alice reads all messages.
     pub(super) fn alice_reads_elsewhere(&mut self) {
-        let all = self.state.conversations_of(self.alice).map(|room| Advance {
+        let all = self.state.conversations_of(self.alice).map(|direct| Advance {
             user: self.alice,
-            conversation: room.row.id,
-            delivered: room.row.last_seq,
-            read: room.row.last_seq,
+            conversation: direct.row.id,
+            delivered: direct.row.last_seq,
+            read: direct.row.last_seq,
         });
         self.waiting.push(Command::Marks(all.collect()));
     }
@@ -291,14 +291,14 @@ impl Cluster {
             Event::Opened { conversation } => self.tell_conversation(conversation),
             Event::RoleChanged { room, user } if user == self.alice => {
                 // Messages are pushed from the point where Alice joined.
-                let since = self.alice_in_room(room).map_or(0, |member| member.since);
+                let since = self.alice_in_room(room).map_or(Seq::ZERO, |member| member.since);
                 let room = self.state.room(room).unwrap();
                 let info = room_info(room, self.alice, since);
                 self.out.push(ServerMsg::Conversations(vec![info]));
             }
             Event::Posted { conversation, runs } if self.state.room(conversation).is_some() => {
                 if let Some(member) = self.alice_in_room(conversation) {
-                    let runs = runs.iter().filter_map(|run| cut(run, member.since, u64::MAX));
+                    let runs = runs.iter().filter_map(|run| cut(run, member.since.0, u64::MAX));
                     let runs = runs.collect();
                     let index = self.index;
                     self.out.push(ServerMsg::Push { runs, index });
@@ -353,17 +353,17 @@ impl Cluster {
         self.out.push(ServerMsg::Ack(Ack { group: 0, upto, outcomes, expected, index }));
     }
 
-    fn resume(&mut self, have: &BTreeMap<ConversationId, u64>) {
+    fn resume(&mut self, positions: &BTreeMap<ConversationId, u64>) {
         self.conn.live = true;
-        let mut rooms: Vec<_> = self.state.conversations_of(self.alice).map(info).collect();
+        let mut infos: Vec<_> = self.state.conversations_of(self.alice).map(info).collect();
         if let Some(member) = self.alice_in_room(self.room) {
-            let had = have.get(&self.room).copied().unwrap_or(member.read);
+            let last = positions.get(&self.room).copied().map_or(member.read, Seq);
             let room = self.state.room(self.room).unwrap();
-            rooms.push(room_info(room, self.alice, (had + 1).max(member.visible_from)));
+            infos.push(room_info(room, self.alice, (last + 1).max(member.visible_from)));
         }
         let last = self.state.sent(ALICE, 0).map_or(0, |sent| sent.last_number);
-        if !rooms.is_empty() {
-            self.out.push(ServerMsg::Conversations(rooms.clone()));
+        if !infos.is_empty() {
+            self.out.push(ServerMsg::Conversations(infos.clone()));
         }
         self.out.push(ServerMsg::Ready(Ready {
             sends: vec![(0, last)],
@@ -375,13 +375,13 @@ impl Cluster {
                 positions: vec![Position { group: 0, index: self.index }],
             },
         }));
-        for room in rooms {
-            let read = room.members.iter().find(|m| m.user == self.alice).map_or(0, |m| m.read);
-            let from = have.get(&room.id).copied().unwrap_or(read) + 1;
-            let mut from = room.room.map_or(from, |room| room.pushed_from);
-            while from <= room.last_seq {
-                let to = room.last_seq.min(from + PAGE - 1);
-                let runs = self.page(room.id, from, to);
+        for info in infos {
+            let read = info.members.iter().find(|m| m.user == self.alice).map_or(0, |m| m.read);
+            let from = positions.get(&info.id).copied().unwrap_or(read) + 1;
+            let mut from = info.room.map_or(from, |room| room.pushed_from);
+            while from <= info.last_seq {
+                let to = info.last_seq.min(from + PAGE - 1);
+                let runs = self.page(info.id, from, to);
                 self.out.push(ServerMsg::Push { runs, index: self.index });
                 from = to + 1;
             }
@@ -393,7 +393,7 @@ impl Cluster {
         let Fetch { request, conversation, from, to, .. } = fetch;
         let first = match self.state.conversation(conversation) {
             Some(_) => Some(1),
-            None => self.alice_in_room(conversation).map(|member| member.visible_from),
+            None => self.alice_in_room(conversation).map(|member| member.visible_from.0),
         };
         let Some(first) = first else {
             let refusal = Refusal::NoSuchConversation;
@@ -401,7 +401,7 @@ impl Cluster {
             return self.out.push(ServerMsg::Refused { request, refusal, text });
         };
         let from = from.max(first);
-        let last = self.state.last_seq(conversation).unwrap_or(0);
+        let last = self.state.last_seq(conversation).unwrap_or_default().0;
         let to = to.min(from + PAGE - 1).min(last);
         let runs = self.page(conversation, from, to);
         self.out.push(ServerMsg::History { request, conversation, from, to, runs });
@@ -427,43 +427,40 @@ pub(super) fn cut(run: &Run, from: u64, to: u64) -> Option<Run> {
     Some(Run { first_seq: first, first_number, bodies, ..run.clone() })
 }
 
-fn info(room: &ConversationState) -> ConversationInfo {
+fn info(direct: &ConversationState) -> ConversationInfo {
     let member = |user: &UserId| {
-        let (delivered, read) = room.marks.get(user).copied().unwrap_or_default();
+        let MarkerPair { delivered, read } = direct.marks.get(user).copied().unwrap_or_default();
         let name = user.number.to_string();
         let role = RoomRole::None;
-        Member { user: *user, name, delivered, read, role }
+        Member { user: *user, name, delivered: delivered.0, read: read.0, role }
     };
     ConversationInfo {
-        id: room.row.id,
+        id: direct.row.id,
         kind: Kind::Direct,
-        members: room.row.members.iter().map(member).collect(),
-        last_seq: room.row.last_seq,
+        members: direct.row.members.iter().map(member).collect(),
+        last_seq: direct.row.last_seq.0,
         title: String::new(),
-        last_at_ms: room.row.last_at_ms,
+        last_at_ms: direct.row.last_at_ms,
         room: None,
     }
 }
 
-fn room_info(room: &RoomState, user: UserId, pushed_from: u64) -> ConversationInfo {
+fn room_info(room: &RoomState, user: UserId, pushed_from: Seq) -> ConversationInfo {
     let own = room.present_member(user).cloned().unwrap_or_default();
-    let role = own.role;
-    let visible_from = own.visible_from;
-    let read = own.read;
-    let since = own.since;
+
     ConversationInfo {
         id: room.row.id,
         kind: Kind::Room,
         members: Vec::new(),
-        last_seq: room.row.last_seq,
+        last_seq: room.row.last_seq.0,
         title: "ops".to_owned(),
         last_at_ms: room.row.last_at_ms,
         room: Some(RoomInfo {
-            role,
-            visible_from,
-            pushed_from,
-            read,
-            since,
+            role: own.role,
+            visible_from: own.visible_from.0,
+            pushed_from: pushed_from.0,
+            read: own.read.0,
+            since: own.since.0,
             ..RoomInfo::default()
         }),
     }

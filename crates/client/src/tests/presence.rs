@@ -15,7 +15,7 @@ const CHAT: ConversationId = ConversationId(1);
 const BOB: UserId = UserId { cluster: CLUSTER, number: 2 };
 const BOTH: PresenceSettings = PresenceSettings { visible: true, others: true };
 
-/// A session that became live at 4 ms. Returns the feature bits of its hello, and what it said
+/// A session that became live at 4 ms. Returns the feature bits of its hello, and what it sent
 /// about presence.
 fn live(server: u64, settings: PresenceSettings) -> (Session, u64, Vec<ClientMsg>) {
     let mut session = Session::new(identity(Some(TOKEN), None, false));
@@ -27,8 +27,8 @@ fn live(server: u64, settings: PresenceSettings) -> (Session, u64, Vec<ClientMsg
     session.on_msg(1, ServerMsg::Welcome(Welcome { features: server, ..welcome }));
     let_in(&mut session);
     session.on_msg(4, ServerMsg::Ready(Ready::default()));
-    let said = about_presence(&mut session);
-    (session, hello.features, said)
+    let frames = about_presence(&mut session);
+    (session, hello.features, frames)
 }
 
 fn about_presence(session: &mut Session) -> Vec<ClientMsg> {
@@ -50,10 +50,10 @@ fn the_server_is_told_only_what_it_needs_to_know() {
         (HAS_PRESENCE, true, false, 0, true),
         (0, true, true, PRESENCE, false),
     ] {
-        let (mut session, features, said) = live(server, PresenceSettings { visible, others });
+        let (mut session, features, frames) = live(server, PresenceSettings { visible, others });
         let expected = says.then_some(ClientMsg::SetPresence { visible, others });
         assert_eq!(
-            (features, said),
+            (features, frames),
             (ROOMS | EDITS | ACCOUNTS | WARNINGS | hello, Vec::from_iter(expected))
         );
         session.set_presence(PresenceSettings { visible, others });
@@ -65,25 +65,25 @@ fn the_server_is_told_only_what_it_needs_to_know() {
 fn news_add_up_until_the_connection_is_lost() {
     let (mut session, ..) = live(HAS_PRESENCE, BOTH);
     assert_eq!(session.take_presence(), None);
-    let news = |online| PresenceNews {
+    let update = |online| PresenceNews {
         users: [(BOB, online)].into(),
         rooms: [(CHAT, 30)].into(),
         ..PresenceNews::default()
     };
     for online in [true, false] {
-        session.on_msg(5, ServerMsg::Presence(news(online)));
+        session.on_msg(5, ServerMsg::Presence(update(online)));
         let online = online.then_some(BOB).into_iter().collect();
         let expected =
             Presence { known: true, online, rooms: [(CHAT, 30)].into(), ..Presence::default() };
         assert_eq!(session.take_presence(), Some(expected));
-        assert_eq!(session.take_presence(), None, "no more news");
+        assert_eq!(session.take_presence(), None, "no further change");
     }
     session.on_lost();
     assert_eq!(session.take_presence(), Some(Presence::default()));
     // An update that was in flight when the user turned presence off is ignored.
     let (mut session, ..) = live(HAS_PRESENCE, BOTH);
     session.set_presence(PresenceSettings::default());
-    session.on_msg(5, ServerMsg::Presence(news(true)));
+    session.on_msg(5, ServerMsg::Presence(update(true)));
     assert_eq!(session.take_presence(), None);
 }
 

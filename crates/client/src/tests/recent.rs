@@ -76,7 +76,7 @@ fn open(path: &Path, generation: u64) -> Recent {
 
 /// Returns the texts of a conversation, which must not have gaps.
 fn texts(recent: &Recent, id: u64) -> Vec<String> {
-    let (events, places) = recent.events();
+    let (events, positions) = recent.events();
     let mut texts = Vec::new();
     let mut next = None;
     for event in events {
@@ -89,7 +89,7 @@ fn texts(recent: &Recent, id: u64) -> Vec<String> {
         let text = |body: &Body| String::from_utf8(body.data.to_vec()).unwrap();
         texts.extend(run.bodies.iter().map(text));
     }
-    assert_eq!(places.get(&ConversationId(id)).map(|seq| seq + 1), next);
+    assert_eq!(positions.get(&ConversationId(id)).map(|seq| seq + 1), next);
     texts
 }
 
@@ -204,17 +204,17 @@ fn a_room_comes_back_with_its_counts_and_the_names_of_its_senders() {
     let recent = open(&path, 1);
     let ops = room(1, RoomRole::Member);
     recent.note(&ClientEvent::Conversation(ops.clone()));
-    let said = Run { sender_name: "bob".into(), ..run(1, 6, 1) };
+    let message = Run { sender_name: "bob".into(), ..run(1, 6, 1) };
     let joined = Run { bodies: vec![Note::Joined.body()], ..run(1, 7, 1) };
-    recent.note(&ClientEvent::Messages(said.clone()));
+    recent.note(&ClientEvent::Messages(message.clone()));
     recent.note(&ClientEvent::Messages(joined.clone()));
     recent.close();
     let recent = open(&path, 1);
     // The counts go up to message 5, and the note does not count as activity.
-    let ops = ConversationInfo { last_at_ms: said.at_ms, ..ops };
+    let ops = ConversationInfo { last_at_ms: message.at_ms, ..ops };
     let expected = [
         ClientEvent::Conversation(ops.clone()),
-        ClientEvent::Messages(said),
+        ClientEvent::Messages(message),
         ClientEvent::Messages(joined),
     ];
     assert_eq!(recent.events().0, expected);

@@ -1,4 +1,4 @@
-//! Messages for rooms of other clusters: accepted first, and placed or refused there later.
+//! Messages for rooms of other clusters: accepted first, and appended or refused there later.
 
 use super::login::{of_first_generation, outputs, ready, sent, waits, welcomed};
 use super::model::{ALICE, CLUSTER};
@@ -51,12 +51,12 @@ fn a_message_that_is_placed_before_its_outcome_arrives_is_fetched() {
     acknowledge(&mut session, accepted());
     assert_eq!(outputs(&mut session), [Output::Accepted(1, 2), Output::Confirmed(2)]);
     session.on_tick(1_600);
-    let is_wanted = |message: &ClientMsg| match message {
+    let is_expected = |message: &ClientMsg| match message {
         ClientMsg::Fetch(fetch) => (fetch.conversation, fetch.from, fetch.to) == (ROOM, 1, 1),
         _ => false,
     };
     let sent = sent(&mut session);
-    assert!(sent.iter().any(is_wanted), "{sent:?}");
+    assert!(sent.iter().any(is_expected), "{sent:?}");
 }
 
 #[test]
@@ -67,8 +67,8 @@ fn a_refusal_after_the_acceptance_is_passed_on() {
     let outcome = Outcome::Refused(Refusal::Banned);
     let refused = OutcomeRun { first_number: 2, count: 1, outcome };
     acknowledge(&mut session, refused);
-    let unplaced = UnplacedMessages { outcomes: vec![refused], is_complete: false };
-    assert_eq!(outputs(&mut session), [Output::Unplaced(unplaced)]);
+    let reported = UnplacedMessages { outcomes: vec![refused], is_complete: false };
+    assert_eq!(outputs(&mut session), [Output::Unplaced(reported)]);
 }
 
 #[test]
@@ -81,6 +81,6 @@ fn a_message_that_waits_among_refused_ones_is_not_refused() {
     let outcomes = vec![refused, waits];
     let ack = Ack { group: 0, upto: 2, outcomes: outcomes.clone(), expected: None, index: 8 };
     session.on_msg(7, ServerMsg::Ack(ack));
-    let unplaced = UnplacedMessages { outcomes, is_complete: false };
-    assert_eq!(outputs(&mut session), [Output::Unplaced(unplaced)]);
+    let reported = UnplacedMessages { outcomes, is_complete: false };
+    assert_eq!(outputs(&mut session), [Output::Unplaced(reported)]);
 }

@@ -20,12 +20,12 @@ fn looking() -> Question {
 
 /// Results of a search in the server's order.
 fn results(rng: &mut StdRng) -> Vec<Run> {
-    let place = |rng: &mut StdRng| ConversationId(rng.random_range(1..4));
+    let conversation = |rng: &mut StdRng| ConversationId(rng.random_range(1..4));
     let bodies = || vec![Body::text("disk")];
     let seqs = (1..rng.random_range(2..30)).rev();
     seqs.map(|seq| Run {
         first_seq: seq,
-        conversation: place(rng),
+        conversation: conversation(rng),
         bodies: bodies(),
         ..random::run(rng)
     })

@@ -8,7 +8,7 @@ use crate::{Account, ClientEvent, Connection};
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
 use rustchat_chat::command::Target;
-use rustchat_chat::ids::{ConversationId, MessageId};
+use rustchat_chat::ids::{ConversationId, MessageId, Seq};
 use rustchat_chat::limits;
 use rustchat_chat::message::Body;
 use rustchat_chat::note::Note;
@@ -75,7 +75,7 @@ pub(super) struct Sim {
     connected: bool,
     connect_at: u64,
     /// The last sequence number passed on, per conversation, as `--tail` saves it.
-    had: BTreeMap<ConversationId, u64>,
+    handled: BTreeMap<ConversationId, u64>,
     crashed: bool,
     /// Messages continue where this device stopped, not at the user's read markers.
     own_position: bool,
@@ -98,7 +98,7 @@ impl Sim {
             down: Channel::new(),
             connected: false,
             connect_at: 0,
-            had: BTreeMap::new(),
+            handled: BTreeMap::new(),
             crashed: false,
             own_position: false,
             sent: BTreeMap::new(),
@@ -114,9 +114,9 @@ impl Sim {
 
     /// Creates the session of a new process.
     fn next_session(&self) -> Session {
-        let places = StartPositions { at: self.had.clone(), complete: true };
-        session(self.outbox.done(), self.had.clone())
-            .starting_at(self.own_position.then_some(places))
+        let positions = StartPositions { at: self.handled.clone(), complete: true };
+        session(self.outbox.done(), self.handled.clone())
+            .starting_at(self.own_position.then_some(positions))
     }
 
     pub(super) fn say(&mut self, to: Target, count: u64) {
@@ -167,7 +167,7 @@ impl Sim {
             self.session.on_msg(self.now, message);
             self.act();
         }
-        assert!(self.session.held_bytes() <= limits::CLIENT_HELD_BYTES);
+        assert!(self.session.held_bytes() <= limits::CLIENT_REORDER_BYTES);
     }
 
     /// Carries out the session's outputs.
@@ -179,7 +179,7 @@ impl Sim {
                 }
                 Output::Event(event) => {
                     if let ClientEvent::Messages(run) = &event {
-                        self.had.insert(run.conversation, run.last_seq());
+                        self.handled.insert(run.conversation, run.last_seq());
                     }
                     self.events.push(event);
                 }
@@ -257,24 +257,24 @@ impl Sim {
         let last_in_room = self.cluster.alice_in_room(room).and(self.cluster.state.last_seq(room));
         self.session.is_live()
             && self.outbox.pending() == 0
-            && last_in_room.is_none_or(|last| self.had.get(&room) == Some(&last))
-            && all.all(|room| {
-                let heard = self.had.get(&room.row.id).copied().unwrap_or(0);
-                let read = room.marks.get(&self.cluster.alice).map_or(0, |mark| mark.1);
+            && last_in_room.is_none_or(|last| self.handled.get(&room) == Some(&last.0))
+            && all.all(|direct| {
+                let heard = self.handled.get(&direct.row.id).copied().unwrap_or(0);
+                let read = direct.marks.get(&self.cluster.alice).map_or(0, |mark| mark.read.0);
                 // A later process does not repeat the messages that its user wrote.
                 let skips = self.crashed && !self.own_position;
-                heard.max(if skips { read } else { 0 }) >= room.row.last_seq
+                heard.max(if skips { read } else { 0 }) >= direct.row.last_seq.0
             })
     }
 
     fn state_of_things(&self) -> String {
         let all = self.cluster.state.conversations_of(self.cluster.alice);
-        let rooms: Vec<_> = all.map(|room| (room.row.id, room.row.last_seq)).collect();
+        let last_seqs: Vec<_> = all.map(|direct| (direct.row.id, direct.row.last_seq)).collect();
         format!(
-            "{} own without outcome of {}, heard {:?} of {rooms:?}, live {}",
+            "{} own without outcome of {}, heard {:?} of {last_seqs:?}, live {}",
             self.outbox.pending(),
             self.outbox.last(),
-            self.had,
+            self.handled,
             self.session.is_live()
         )
     }
@@ -293,19 +293,23 @@ impl Sim {
             ClientEvent::Messages(run) if run.conversation == room => Some(run),
             _ => None,
         });
-        let heard: Vec<u64> = heard.flat_map(|run| run.first_seq..=run.last_seq()).collect();
+        let heard: Vec<Seq> = heard.flat_map(|run| run.seqs().iter()).collect();
         assert!(heard.is_sorted_by(|a, b| a < b), "{heard:?}");
-        let last = self.cluster.state.last_seq(room).unwrap_or(0);
+        let last = self.cluster.state.last_seq(room).unwrap_or_default();
         match self.cluster.alice_in_room(room) {
             Some(member) => {
-                let has = |seq: u64| heard.binary_search(&seq).is_ok();
-                assert!((member.since..=last).all(has), "{}..={last}: {heard:?}", member.since);
+                let has = |seq: Seq| heard.binary_search(&seq).is_ok();
+                assert!(
+                    member.since.through(last).all(has),
+                    "{}..={last}: {heard:?}",
+                    member.since
+                );
             }
             None => {
                 let removed = Some(Note::Removed("alice".to_owned()));
                 let mut runs = self.cluster.history[&room].iter().rev();
                 let left = runs.find(|run| Note::of(&run.bodies[0]) == removed);
-                let left = left.map_or(0, |run| run.first_seq);
+                let left = left.map_or(Seq::ZERO, |run| run.first());
                 assert!(heard.last().is_none_or(|seq| *seq < left), "{left}: {heard:?}");
             }
         }

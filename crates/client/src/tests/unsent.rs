@@ -350,10 +350,10 @@ fn a_followed_room_keeps_its_name_until_another_room_has_it() {
     let room = |number| Target::Conversation(ConversationId(number));
     case.queue.follow("#inc", room(1));
     let gone = Err(Refusal::NoSuchConversation);
-    for (answer, wanted) in [(gone, 1), (Ok(room(2)), 2), (gone, 2)] {
+    for (answer, expected) in [(gone, 1), (Ok(room(2)), 2), (gone, 2)] {
         case.queue.write(&"#inc".into(), vec![Body::text("disk full")], 1).unwrap();
         case.answer("#inc", answer);
-        assert_eq!(case.targets(), [room(wanted)]);
+        assert_eq!(case.targets(), [room(expected)]);
     }
 }
 
@@ -400,7 +400,7 @@ fn a_refused_message_keeps_its_text_until_it_is_withdrawn() {
 fn a_message_for_a_room_elsewhere_is_kept_until_it_has_its_place_or_is_refused() {
     let mut case = Case::new(1);
     case.connect();
-    let bodies = ["placed", "refused", "not told yet"].map(Body::text).to_vec();
+    let bodies = ["appended", "refused", "not told yet"].map(Body::text).to_vec();
     let ids = case.queue.write(&user(2).into(), bodies, 1).unwrap();
     let first = case.queue.take(true)[0].number;
     case.queue.accept(first, 3);
@@ -412,8 +412,8 @@ fn a_message_for_a_room_elsewhere_is_kept_until_it_has_its_place_or_is_refused()
     assert_eq!(case.queue.withdraw(ids[0]).unwrap(), Withdrawal::TooLate);
     case.open();
     assert_eq!(states(&case), [first, first + 1, first + 2].map(accepted));
-    case.queue.place(|number| match number - first {
-        0 => RoomOutcome::There,
+    case.queue.record_room_outcomes(|number| match number - first {
+        0 => RoomOutcome::Appended,
         1 => RoomOutcome::Refused(Refusal::Banned),
         _ => RoomOutcome::Unknown,
     });

@@ -56,9 +56,10 @@ fn known_clusters_are_logged_once_a_minute_and_new_ones_at_once() {
     let same = vec![announced(1, "h1:1"), announced(2, "h2:1")];
     assert_eq!(discovery.on_round(fresh.clone(), same, now), []);
     let Announcement { cluster, .. } = announced(2, "moved:1");
-    let news = discovery.on_round(fresh, vec![announced(2, "moved:1"), announced(3, "h3:1")], now);
+    let commands =
+        discovery.on_round(fresh, vec![announced(2, "moved:1"), announced(3, "h3:1")], now);
     assert_eq!(
-        news,
+        commands,
         [Command::ObserveCluster(cluster), Command::ObserveCluster(announced(3, "h3:1").cluster)]
     );
     let old = known(vec![row(1, Trust::Seen, 60 * SECOND)]);
@@ -141,7 +142,7 @@ fn only_configured_addresses_and_trusted_clusters_are_connected_to() {
     assert_eq!(of(&probes), ["a:1", "b:1", "h3:1", "h4:1"], "the last for its other servers");
     discovery.on_round(map.clone(), vec![probed(4, "h4:1")], now);
     let third = probes.iter().find(|probe| probe.address == "h3:1").unwrap();
-    assert_eq!(third.whose, Some((id(3), Fingerprint::from([3; 32]))), "it must prove its key");
+    assert_eq!(third.expected, Some((id(3), Fingerprint::from([3; 32]))), "it must prove its key");
     probes.iter().for_each(|probe| discovery.on_probe(probe, probe.address != "a:1", now));
     assert_eq!(of(&discovery.probes(&map, now)), [""; 0]);
     assert_eq!(
@@ -212,7 +213,7 @@ fn new_clusters_are_trusted_if_enabled_and_their_name_is_free() {
     assert_eq!(trusted.collect::<Vec<_>>(), [(id(3), "c3")]);
 }
 
-/// Whatever is discovered and however checks end, the kept data and the proposals are bounded.
+/// Whatever is discovered and however checks end, the remembered data and the proposals are bounded.
 #[test]
 fn nothing_grows_without_bounds() {
     seeds(100, |rng| {

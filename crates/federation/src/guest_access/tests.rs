@@ -6,7 +6,7 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use rand::Rng;
 use rustchat_chat::command::Command;
-use rustchat_chat::ids::DeviceId;
+use rustchat_chat::ids::{DeviceId, NodeId};
 use rustchat_chat::link::{LinkNumber, Trust};
 use rustchat_chat::name::UserName;
 use rustchat_chat::scripts::seeds;
@@ -28,7 +28,7 @@ impl LocalCluster for West {
     fn identity(&self) -> Option<LocalIdentity> {
         let name = "west".to_owned();
         let features = 0;
-        Some(LocalIdentity { cluster: WEST, name, generation: 1, node_id: 1, features })
+        Some(LocalIdentity { cluster: WEST, name, generation: 1, node_id: NodeId(1), features })
     }
     fn keys(&self) -> Option<Arc<NodeKeys>> {
         None
@@ -56,7 +56,7 @@ impl LocalCluster for West {
     }
 }
 
-fn node(authority: &Authority, node_id: u32) -> NodeKeys {
+fn node(authority: &Authority, node_id: NodeId) -> NodeKeys {
     let text = authority.node(node_id, SystemTime::now(), VALID_DAYS).unwrap();
     NodeKeys::parse(&text, node_id).unwrap()
 }
@@ -95,14 +95,15 @@ impl East {
         })
     }
 
-    fn signed(&self, said: DeviceCertificate) -> DeviceCertificate {
-        signed_by(&self.authority, said)
+    fn signed(&self, certificate: DeviceCertificate) -> DeviceCertificate {
+        signed_by(&self.authority, certificate)
     }
 }
 
-fn signed_by(authority: &Authority, said: DeviceCertificate) -> DeviceCertificate {
-    let signature = node(authority, said.seat).hint.sign(&proof::certificate(&said));
-    DeviceCertificate { signature: Bytes::copy_from_slice(&signature), ..said }
+fn signed_by(authority: &Authority, certificate: DeviceCertificate) -> DeviceCertificate {
+    let signature =
+        node(authority, certificate.node_id()).hint.sign(&proof::certificate(&certificate));
+    DeviceCertificate { signature: Bytes::copy_from_slice(&signature), ..certificate }
 }
 
 fn judged(
@@ -110,20 +111,20 @@ fn judged(
     certificate: &DeviceCertificate,
     signature: &[u8],
 ) -> Result<(), GuestError> {
-    let shown = GuestCredentials { certificate, signature };
-    verify_guest(west, shown, &CHALLENGE, SystemTime::now()).map(drop)
+    let credentials = GuestCredentials { certificate, signature };
+    verify_guest(west, credentials, &CHALLENGE, SystemTime::now()).map(drop)
 }
 
 #[test]
 fn a_device_that_its_trusted_cluster_vouches_for_is_let_in() {
     let east = East::new();
     let signature = east.own.sign_visit(WEST, &CHALLENGE, EAST);
-    let said = east.certificate();
-    assert_eq!(judged(&east.west(Trust::Trusted), &said, &signature), Ok(()));
+    let certificate = east.certificate();
+    assert_eq!(judged(&east.west(Trust::Trusted), &certificate, &signature), Ok(()));
     for trust in [Trust::Seen, Trust::Distrusted] {
-        assert_eq!(judged(&east.west(trust), &said, &signature), Err(GuestError::NotLinked));
+        assert_eq!(judged(&east.west(trust), &certificate, &signature), Err(GuestError::NotLinked));
     }
-    let other = DeviceCertificate { cluster: ClusterId([4; 16]), ..said };
+    let other = DeviceCertificate { cluster: ClusterId([4; 16]), ..certificate };
     let other = east.signed(other);
     assert_eq!(judged(&east.west(Trust::Trusted), &other, &signature), Err(GuestError::NotLinked));
 }
@@ -133,28 +134,28 @@ fn a_certificate_of_anybody_else_or_anything_else_lets_nobody_in() {
     let east = East::new();
     let west = east.west(Trust::Trusted);
     let signature = east.own.sign_visit(WEST, &CHALLENGE, EAST);
-    let said = east.certificate();
-    let unproven = |said: &DeviceCertificate, what: &str| {
-        let judged = judged(&west, said, &signature);
+    let certificate = east.certificate();
+    let unproven = |certificate: &DeviceCertificate, what: &str| {
+        let judged = judged(&west, certificate, &signature);
         assert!(matches!(judged, Err(GuestError::Unproven(_))), "{what}: {judged:?}");
     };
     let rogue = Authority::make("east", SystemTime::now()).unwrap();
-    unproven(&signed_by(&rogue, said.clone()), "signed by another cluster's node");
+    unproven(&signed_by(&rogue, certificate.clone()), "signed by another cluster's node");
     let user = UserId { number: 8, ..BOB };
-    unproven(&DeviceCertificate { user, ..said.clone() }, "for another user");
+    unproven(&DeviceCertificate { user, ..certificate.clone() }, "for another user");
     let device = DeviceId([5; 16]);
-    unproven(&DeviceCertificate { device, ..said.clone() }, "for another device");
+    unproven(&DeviceCertificate { device, ..certificate.clone() }, "for another device");
     let key = DeviceKey::generate().unwrap().public();
-    unproven(&DeviceCertificate { key, ..said.clone() }, "with another key");
-    unproven(&east.signed(DeviceCertificate { key, ..said.clone() }), "of another device");
-    unproven(&DeviceCertificate { until_ms: u64::MAX, ..said.clone() }, "for longer");
-    unproven(&DeviceCertificate { seat: 3, ..said.clone() }, "by another seat");
+    unproven(&DeviceCertificate { key, ..certificate.clone() }, "with another key");
+    unproven(&east.signed(DeviceCertificate { key, ..certificate.clone() }), "of another device");
+    unproven(&DeviceCertificate { until_ms: u64::MAX, ..certificate.clone() }, "for longer");
+    unproven(&DeviceCertificate { seat: 3, ..certificate.clone() }, "by another server");
     // East cannot vouch for a user of another cluster.
     let user = UserId { cluster: WEST, number: 1 };
-    let foreign = east.signed(DeviceCertificate { user, ..said.clone() });
+    let foreign = east.signed(DeviceCertificate { user, ..certificate.clone() });
     assert_eq!(judged(&west, &foreign, &signature), Err(GuestError::NotLinked));
     let until_ms = ms(SystemTime::now()) - 1;
-    let expired = east.signed(DeviceCertificate { until_ms, ..said });
+    let expired = east.signed(DeviceCertificate { until_ms, ..certificate });
     assert_eq!(judged(&west, &expired, &signature), Err(GuestError::Expired));
 }
 
@@ -162,7 +163,7 @@ fn a_certificate_of_anybody_else_or_anything_else_lets_nobody_in() {
 fn a_visit_is_for_one_connection_to_one_cluster() {
     let east = East::new();
     let west = east.west(Trust::Trusted);
-    let said = east.certificate();
+    let certificate = east.certificate();
     let other = DeviceKey::generate().unwrap();
     let wrong = [
         ("replayed on another connection", east.own.sign_visit(WEST, &[8; 32], EAST)),
@@ -173,7 +174,7 @@ fn a_visit_is_for_one_connection_to_one_cluster() {
         ("none", Bytes::new()),
     ];
     for (what, signature) in wrong {
-        let judged = judged(&west, &said, &signature);
+        let judged = judged(&west, &certificate, &signature);
         assert_eq!(
             judged,
             Err(GuestError::Unproven("it does not have the certificate's key")),
@@ -186,16 +187,16 @@ fn a_visit_is_for_one_connection_to_one_cluster() {
 fn every_flipped_bit_of_a_proof_is_detected() {
     let east = East::new();
     let west = east.west(Trust::Trusted);
-    let said = east.certificate();
+    let certificate = east.certificate();
     let signature = east.own.sign_visit(WEST, &CHALLENGE, EAST);
     seeds(300, |rng| {
-        let mut certificate = said.signature.to_vec();
+        let mut of_cluster = certificate.signature.to_vec();
         let mut visit = signature.to_vec();
-        let all = if rng.random() { &mut certificate } else { &mut visit };
+        let all = if rng.random() { &mut of_cluster } else { &mut visit };
         let at = rng.random_range(0..all.len());
         all[at] ^= 1 << rng.random_range(0..8);
-        let said = DeviceCertificate { signature: certificate.into(), ..said.clone() };
-        let judged = judged(&west, &said, &visit);
+        let certificate = DeviceCertificate { signature: of_cluster.into(), ..certificate.clone() };
+        let judged = judged(&west, &certificate, &visit);
         assert!(matches!(judged, Err(GuestError::Unproven(_))), "{judged:?}");
     });
 }

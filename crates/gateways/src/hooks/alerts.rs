@@ -1,8 +1,10 @@
 //! The webhooks of Alertmanager and Grafana. Fields that all alerts of a group share are shown
 //! once; then each alert has a line with its own fields.
 
+use super::hashing::{combine, combine_unordered, hash};
+use super::request::Key;
+use super::texts::{adds_to, join};
 use super::value::Value;
-use super::{Key, adds_to, combine, combine_unordered, hash, join};
 use jiff::Timestamp;
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;

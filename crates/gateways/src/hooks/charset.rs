@@ -49,3 +49,9 @@ pub(super) fn decode(bytes: &[u8], charset: &'static Encoding) -> String {
         }
     }
 }
+
+/// The byte that the digits of an escape stand for.
+pub(super) fn escaped_byte(digits: &[u8], radix: u32) -> Option<u8> {
+    let digits = str::from_utf8(digits).ok().filter(|digits| !digits.starts_with('+'))?;
+    u8::from_str_radix(digits, radix).ok()
+}

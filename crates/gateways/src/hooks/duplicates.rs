@@ -3,7 +3,8 @@
 //! content without an identity is a copy only of the post that was shown last. Groups of alerts
 //! do not count for this: their sender may notify the same hook in a second format.
 
-use super::{Key, combine};
+use super::hashing::combine;
+use super::request::Key;
 use rustchat_chat::write::RecentPost;
 
 /// Set in the subjects of groups of alerts, and clear in those of content without an identity.
@@ -68,5 +69,97 @@ fn last_shown(mut posts: &[RecentPost]) -> Option<u64> {
             return Some(post.subject);
         }
         posts = earlier;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use rand::Rng;
+    use rustchat_chat::command::{
+        AccountCommand, AddToken, ChangeRoom, Command, HookPost, Requester, RoomAction,
+    };
+    use rustchat_chat::ids::{ChangeId, ConversationId};
+    use rustchat_chat::message::Body;
+    use rustchat_chat::refusal::Refusal;
+    use rustchat_chat::scripts::{CLUSTER, device, seeds, user};
+    use rustchat_chat::state::{FORMAT, State};
+
+    const OPS: ConversationId = ConversationId(1);
+    /// The number of the bot, and of its hook's device.
+    const BOT: u8 = 1;
+    const WINDOW_MS: u64 = 300_000;
+
+    /// A cluster in which a bot has a hook in `#ops`.
+    fn cluster_with_hook() -> State {
+        let by = Requester::Operator;
+        let change = ChangeId([1; 16]);
+        let action = RoomAction::Create { name: "ops".into(), topic: String::new(), private: true };
+        let token = AddToken {
+            by,
+            change,
+            user: user(BOT.into()),
+            device: device(BOT),
+            token_hash: [BOT; 32],
+            label: String::new(),
+            no_replay: false,
+            hook: Some(OPS),
+        };
+        let commands = [
+            Command::InitCluster { cluster: CLUSTER, name: "west".into() },
+            Command::SetFormat(FORMAT),
+            Command::ChangeRoom(ChangeRoom { by, change, room: OPS, action }),
+            Command::Account(AccountCommand::AddBot { name: "alerts".into(), after: 0 }),
+            Command::Account(AccountCommand::AddToken(token)),
+        ];
+        let mut state = State::default();
+        state.apply(0, &commands);
+        state
+    }
+
+    /// Returns whether the post was appended to the room.
+    fn post(state: &mut State, id: u64, subject: u64, key: u64) -> Result<bool, Refusal> {
+        let bodies = vec![Body::text("disk full")];
+        let post = HookPost {
+            device: device(BOT),
+            token_hash: [BOT; 32],
+            id,
+            subject,
+            key,
+            window_ms: WINDOW_MS,
+            bodies,
+        };
+        let before = state.last_seq(OPS);
+        state.apply(0, &[Command::Account(AccountCommand::HookPost(post.clone()))]);
+        state.hook_outcome(&post).unwrap().map(|()| state.last_seq(OPS) > before)
+    }
+
+    #[test]
+    fn a_text_is_shown_once_whenever_it_differs_from_the_last_one_shown() {
+        seeds(100, |rng| {
+            let mut state = cluster_with_hook();
+            let mut last_shown = None;
+            for _ in 0..30 {
+                // Copies of one or two texts are on their way at once, and are applied in any order.
+                let texts = [0; 2].map(|_| rng.random_range(0..3_u64) << 8);
+                let posts = state.recent_posts(device(BOT));
+                let now_ms = state.meta().last_at_ms;
+                let identities = texts.map(|text| identify(Key::Content(text), posts, now_ms));
+                let mut missing: Vec<_> =
+                    texts.into_iter().filter(|it| last_shown != Some(*it)).collect();
+                missing.dedup();
+                for at in [0, 1, rng.random_range(0..2), rng.random_range(0..2)] {
+                    let Some(Identity { subject, key }) = identities[at] else { continue };
+                    if post(&mut state, rng.random(), subject, key).unwrap() {
+                        assert_eq!(missing.remove(0), texts[at]);
+                        last_shown = Some(texts[at]);
+                    }
+                }
+                assert!(missing.is_empty(), "{missing:?}");
+            }
+            let text = Key::Content(last_shown.unwrap());
+            let later_ms = state.meta().last_at_ms + WINDOW_MS;
+            assert!(identify(text, state.recent_posts(device(BOT)), later_ms).is_some());
+        });
     }
 }

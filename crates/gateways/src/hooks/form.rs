@@ -1,7 +1,10 @@
 //! Bodies that are forms: URL-encoded, or multipart.
 
+use super::charset::{self, escaped_byte};
+use super::hashing::hash;
+use super::request::Request;
+use super::texts::PLAIN_TEXTS;
 use super::value::{Field, Parser, Value};
-use super::{PLAIN_TEXTS, Request, charset, hash};
 use encoding_rs::Encoding;
 use memchr::memmem;
 
@@ -106,7 +109,7 @@ fn percent_decode(mut encoded: &[u8]) -> Vec<u8> {
         encoded = rest;
         if byte == b'%'
             && let Some((digits, rest)) = rest.split_at_checked(2)
-            && let Some(escaped) = number(digits, 16)
+            && let Some(escaped) = escaped_byte(digits, 16)
         {
             bytes.push(escaped);
             encoded = rest;
@@ -115,12 +118,6 @@ fn percent_decode(mut encoded: &[u8]) -> Vec<u8> {
         }
     }
     bytes
-}
-
-/// The byte that these digits stand for.
-pub(super) fn number(digits: &[u8], radix: u32) -> Option<u8> {
-    let digits = str::from_utf8(digits).ok().filter(|digits| !digits.starts_with('+'))?;
-    u8::from_str_radix(digits, radix).ok()
 }
 
 fn split_once<'a>(bytes: &'a [u8], at: &[u8]) -> Option<(&'a [u8], &'a [u8])> {

@@ -1,6 +1,6 @@
 //! The path of a hook's URL, which is its only credential, and its removal from posts.
 
-use super::form::number;
+use super::charset::escaped_byte;
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use rustchat_chat::ids::DeviceId;
@@ -68,16 +68,16 @@ pub(super) fn redact(text: &str, token: &str) -> String {
     let spellings: Vec<_> = tokens.flat_map(spellings).map(|it| letters(&it).0).collect();
     let pieces: HashSet<_> = spellings.iter().flat_map(|it| it.windows(PIECE)).collect();
 
-    let (letters, places) = letters(text);
+    let (letters, spans) = letters(text);
     let mut redacted = String::new();
     let mut copied = 0;
-    for (piece, places) in letters.windows(PIECE).zip(places.windows(PIECE)) {
+    for (piece, spans) in letters.windows(PIECE).zip(spans.windows(PIECE)) {
         if pieces.contains(piece) {
             // Overlapping pieces share one mask.
-            if let Some(before) = text.get(copied..places[0].start) {
+            if let Some(before) = text.get(copied..spans[0].start) {
                 redacted.extend([before, MASK]);
             }
-            copied = places[PIECE - 1].end;
+            copied = spans[PIECE - 1].end;
         }
     }
     redacted + &text[copied..]
@@ -93,17 +93,17 @@ fn spellings(token: &str) -> [String; 5] {
 /// The ASCII letters and digits of a text, unescaped and in lower case, and where each is written.
 fn letters(text: &str) -> (Vec<u8>, Vec<Range<usize>>) {
     let mut letters = Vec::new();
-    let mut places = Vec::new();
+    let mut spans = Vec::new();
     let mut at = 0;
     while let Some(&plain) = text.as_bytes().get(at) {
         let (byte, length) = unescape(&text.as_bytes()[at..]).unwrap_or((plain, 1));
         if byte.is_ascii_alphanumeric() {
             letters.push(byte.to_ascii_lowercase());
-            places.push(at..at + length);
+            spans.push(at..at + length);
         }
         at += length;
     }
-    (letters, places)
+    (letters, spans)
 }
 
 /// The byte of the escape at the start of `text`, and its length: that of a URL (also applied twice
@@ -121,7 +121,7 @@ fn unescape(text: &[u8]) -> Option<(u8, usize)> {
     let rest = &text[start..];
     if text.starts_with(b"&") {
         let digits = rest.iter().take(8).position(|byte| *byte == b';')?;
-        return Some((number(&rest[..digits], radix)?, start + digits + 1));
+        return Some((escaped_byte(&rest[..digits], radix)?, start + digits + 1));
     }
-    Some((number(rest.get(..2)?, radix)?, start + 2))
+    Some((escaped_byte(rest.get(..2)?, radix)?, start + 2))
 }

@@ -1,7 +1,7 @@
 //! Slack's format for incoming webhooks: text, blocks and attachments.
 
+use super::texts::{adds_to, join};
 use super::value::Value;
-use super::{adds_to, join};
 use jiff::Timestamp;
 
 /// The fields of a message that tell Slack where and how to show it.

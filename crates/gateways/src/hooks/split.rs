@@ -12,7 +12,7 @@ pub fn parts(mut rest: &str) -> impl Iterator<Item = &str> {
     let all = std::iter::from_fn(move || {
         let (most, over) = rest.split_at(rest.floor_char_boundary(limits::BODY_BYTES));
         let after = |end: char| most.rfind(end).filter(|at| *at > most.len() / 2).map(|at| at + 1);
-        let end = after('\n').or_else(|| after(' ')).filter(|_| !over.is_empty());
+        let end = if over.is_empty() { None } else { after('\n').or_else(|| after(' ')) };
         let part;
         (part, rest) = rest.split_at(end.unwrap_or(most.len()));
         (!part.is_empty()).then(|| part.trim_end())

@@ -8,14 +8,14 @@ use rand::Rng;
 use rand::seq::IndexedRandom;
 use rustchat_chat::scripts::seeds;
 use rustchat_chat::write::RecentPost;
-use rustchat_testing::fuzz::most_held;
+
 use serde_json::{Value as Json, json};
 
 const PAYLOADS: [&str; 4] = ["alertmanager", "grafana", "slack-attachments", "slack-blocks"];
 const TOKEN: &str = "q3Zk-8Lw_xT0bVn7RfYc2HsJ9mPa4UeGd6Ki1OtWyNA";
 
 fn file(name: &str, kind: &str) -> String {
-    let project = env!("CARGO_MANIFEST_DIR");
+    let project = rustchat_testing::project().display();
     std::fs::read_to_string(format!("{project}/tests/it/hooks/payloads/{name}.{kind}")).unwrap()
 }
 
@@ -282,8 +282,8 @@ fn a_body_costs_memory_in_proportion_to_the_largest() {
         filled("{\"a\":", "[", 100_000, &("]".repeat(100_000) + "}")),
     ] {
         let request = request(&body);
-        let held = most_held(|| assert!(read(&request).is_ok()));
-        assert!(held < 8 * LARGEST as u64, "{held} bytes for {}", &body[..20]);
+        let peak = allocation_counter::measure(|| assert!(read(&request).is_ok())).bytes_max;
+        assert!(peak < 8 * LARGEST as u64, "{peak} bytes for {}", &body[..20]);
     }
 }
 

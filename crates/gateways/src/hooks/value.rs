@@ -2,7 +2,9 @@
 //! is shown by name, so that none can get lost. Unlike `serde_json::Value`, the tree has a bounded
 //! size, and keeps the order of fields, repeated names and all digits.
 
-use super::{combine, combine_unordered, hash, join, secret};
+use super::hashing::{combine, combine_unordered, hash};
+use super::secret;
+use super::texts::join;
 use serde::de::IgnoredAny;
 use std::borrow::Cow;
 use std::ops::Index;
@@ -164,11 +166,11 @@ impl Value {
             Kind::Text(text) => hash(["text", &without_alertmanager_host(text)]),
             Kind::List(items) => combine(items.iter().map(|item| item.digest(&[]))),
             Kind::Object(fields) => {
-                let kept = fields.iter().filter(|(name, _)| !without.contains(&name.as_str()));
+                let included = fields.iter().filter(|(name, _)| !without.contains(&name.as_str()));
                 let pair = |(name, value): &Field| {
                     hash([name.as_bytes(), &value.digest(&[]).to_le_bytes()])
                 };
-                combine_unordered(kept.map(pair))
+                combine_unordered(included.map(pair))
             }
         }
     }

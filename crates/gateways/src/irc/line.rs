@@ -5,7 +5,7 @@ use rustchat_chat::text::printable;
 
 /// Maximum bytes of a line, without its tags and line ending.
 pub(super) const LINE_BYTES: usize = 510;
-/// Longer than any source or message ID, and short enough that a line has room for its text.
+/// Longer than any source or message ID, and short enough that its text still fits into a line.
 const PARAM_BYTES: usize = 144;
 
 #[derive(Clone, Debug, Default)]
@@ -49,7 +49,7 @@ impl Line {
     }
 
     /// Bytes that are left for the last parameter.
-    pub(super) const fn room(&self) -> usize {
+    pub(super) const fn capacity(&self) -> usize {
         LINE_BYTES.saturating_sub(self.rest.len() + 2)
     }
 
@@ -57,7 +57,7 @@ impl Line {
     pub(super) fn listing(&self, words: impl Iterator<Item = String>) -> Vec<Self> {
         let mut lists: Vec<String> = Vec::new();
         for word in words {
-            match lists.last_mut().filter(|list| list.len() + word.len() < self.room()) {
+            match lists.last_mut().filter(|list| list.len() + word.len() < self.capacity()) {
                 Some(list) => list.extend([" ", word.as_str()]),
                 None => lists.push(word),
             }

@@ -8,6 +8,7 @@
 mod capabilities;
 pub mod input;
 mod line;
+mod model;
 mod names;
 mod numeric;
 mod output;

@@ -32,7 +32,10 @@ pub(super) fn find_user(state: &State, nick: &str) -> Option<UserId> {
 }
 
 pub(super) fn find_room<'a>(state: &'a State, channel: &str) -> Option<&'a RoomState> {
-    state.room_named(&RoomName::fold(channel).ok().filter(|_| channel.starts_with('#'))?)
+    if !channel.starts_with('#') {
+        return None;
+    }
+    state.room_named(&RoomName::fold(channel).ok()?)
 }
 
 pub(super) fn channel(room: &RoomState) -> String {
@@ -49,15 +52,25 @@ pub(super) fn service(target: &str) -> Option<&'static str> {
 pub(super) fn matches(mask: &str, name: &str) -> bool {
     let mask = mask.as_bytes();
     let name = name.as_bytes();
-    // `star`: the offsets after the last `*` and after what it has matched so far.
     let mut m = 0;
     let mut n = 0;
+    // The offsets after the last `*` and after what it has matched so far.
     let mut star = None;
     while let Some(letter) = name.get(n) {
         match (mask.get(m), star) {
-            (Some(b'*'), _) => (m, star) = (m + 1, Some((m + 1, n))),
-            (Some(c), _) if *c == b'?' || c.eq_ignore_ascii_case(letter) => (m, n) = (m + 1, n + 1),
-            (_, Some((after, end))) => (m, n, star) = (after, end + 1, Some((after, end + 1))),
+            (Some(b'*'), _) => {
+                m += 1;
+                star = Some((m, n));
+            }
+            (Some(c), _) if *c == b'?' || c.eq_ignore_ascii_case(letter) => {
+                m += 1;
+                n += 1;
+            }
+            (_, Some((after, end))) => {
+                m = after;
+                n = end + 1;
+                star = Some((m, n));
+            }
             (_, None) => return false,
         }
     }

@@ -43,7 +43,7 @@ impl Output {
 
     /// Writes a line that answers no command.
     pub(super) fn push(&mut self, line: Line) {
-        self.release_held();
+        self.flush_first_line();
         line.write(&mut self.bytes);
     }
 
@@ -61,7 +61,7 @@ impl Output {
 
     /// Writes a line of the answer to the current command.
     pub(super) fn reply(&mut self, line: Line) {
-        self.release_held();
+        self.flush_first_line();
         match (self.take_label(), &self.response) {
             (Some(label), _) => self.response = Response::Single(label, line),
             (None, &Response::Batch(id)) => line.in_batch(Some(id)).write(&mut self.bytes),
@@ -82,7 +82,7 @@ impl Output {
 
     /// Writes the whole answer to an earlier command.
     pub(super) fn respond(&mut self, label: Option<String>, lines: Vec<Line>) {
-        self.release_held();
+        self.flush_first_line();
         let current = std::mem::take(&mut self.response);
         self.begin_response(label);
         // An answer that is one batch has the label on its first line.
@@ -108,7 +108,7 @@ impl Output {
         Line::new(&self.server, "BATCH").param(&format!("-{id}"))
     }
 
-    fn release_held(&mut self) {
+    fn flush_first_line(&mut self) {
         self.response = match std::mem::take(&mut self.response) {
             Response::Single(label, line) => {
                 let (id, start) =

@@ -1,6 +1,6 @@
 //! The translator's queries for stored history.
 
-use rustchat_chat::ids::{ConversationId, MessageId};
+use rustchat_chat::ids::{ConversationId, LogIndex, MessageId, Seq};
 use rustchat_chat::message::{Body, KIND_DELETED, KIND_DELETION, KIND_NOTE, KIND_REACTION, Run};
 use rustchat_chat::note::Note;
 
@@ -8,11 +8,11 @@ use rustchat_chat::note::Note;
 #[derive(Clone, Copy, Debug)]
 pub enum Query {
     /// The last seq that each conversation had at this log index.
-    SeqsAt(u64),
+    SeqsAt(LogIndex),
     /// The last seq that the conversation had at this time.
     SeqAtTime(ConversationId, u64),
     /// The message with this seq.
-    Message(ConversationId, u64),
+    Message(ConversationId, Seq),
     /// The note about the user's invitation to a room, or about the end of their membership.
     OwnNote(ConversationId),
     History(Selection),
@@ -21,7 +21,7 @@ pub enum Query {
 /// The result of a query: seqs or messages.
 #[derive(Debug, Default)]
 pub struct QueryResult {
-    pub seqs: Vec<(ConversationId, u64)>,
+    pub seqs: Vec<(ConversationId, Seq)>,
     /// In order of seq, one for each message.
     pub runs: Vec<Run>,
     /// Some or all are missing, because the servers that hold them do not answer.

@@ -58,16 +58,16 @@ fn after_colors(text: &str, radix: u32, width: usize) -> &str {
     }
 }
 
-/// Cuts a line into at least one piece of at most `room` bytes, after a space where one is near.
-pub(super) fn pieces(line: &str, room: usize) -> impl Iterator<Item = &str> {
+/// Cuts a line into at least one piece of at most `max_bytes` bytes, after a space where one is near.
+pub(super) fn pieces(line: &str, max_bytes: usize) -> impl Iterator<Item = &str> {
     let mut rest = Some(line);
     std::iter::from_fn(move || {
         let text = rest.take()?;
-        if text.len() <= room {
+        if text.len() <= max_bytes {
             return Some(text);
         }
-        let end = text.floor_char_boundary(room).max(text.ceil_char_boundary(1));
-        let space = text[..end].rfind(' ').filter(|at| *at > room / 2);
+        let end = text.floor_char_boundary(max_bytes).max(text.ceil_char_boundary(1));
+        let space = text[..end].rfind(' ').filter(|at| *at > max_bytes / 2);
         let (piece, later) = text.split_at(space.map_or(end, |at| at + 1));
         rest = Some(later);
         Some(piece)
@@ -90,9 +90,9 @@ mod tests {
 
     proptest! {
         #[test]
-        fn pieces_fit_and_lose_nothing(line in "[ab é😃]{0,200}", room in 4..50_usize) {
-            prop_assert!(pieces(&line, room).all(|piece| piece.len() <= room));
-            prop_assert_eq!(pieces(&line, room).collect::<String>(), line.as_str());
+        fn pieces_fit_and_lose_nothing(line in "[ab é😃]{0,200}", max_bytes in 4..50_usize) {
+            prop_assert!(pieces(&line, max_bytes).all(|piece| piece.len() <= max_bytes));
+            prop_assert_eq!(pieces(&line, max_bytes).collect::<String>(), line.as_str());
         }
     }
 }

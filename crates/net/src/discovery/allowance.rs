@@ -82,8 +82,8 @@ impl Allowance {
             let fullest =
                 self.networks.iter().enumerate().max_by_key(|(_, (_, bucket))| bucket.left);
             let at = fullest.map_or(0, |(at, _)| at);
-            if let Some(place) = self.networks.get_mut(at) {
-                *place = fresh;
+            if let Some(entry) = self.networks.get_mut(at) {
+                *entry = fresh;
             }
             at
         });

@@ -20,7 +20,7 @@ const MAX_ANSWERS: usize = 64;
 pub struct ResponseTimeout {
     /// If nobody answers.
     pub silence: Duration,
-    /// After the first answer, if the wanted one is not among them.
+    /// After the first answer, if the requested one is not among them.
     pub others: Duration,
 }
 

@@ -1,141 +1,83 @@
-//! Encodes and decodes discovery's question and answer, one datagram each.
+//! Discovery's datagrams, with the signature of an answer made and verified.
 
-use crate::tls::{self, Fingerprint, Hint};
+use crate::tls::{Fingerprint, Hint};
 use bytes::Bytes;
-use prost::Message;
-use rustchat_chat::ids::ClusterId;
-use rustchat_chat::limits;
-use rustchat_wire::message::ServerAddress;
-use rustchat_wire::{WireError, convert, pb};
+use rustchat_wire::{WireError, discovery};
 use std::time::SystemTime;
 
-/// The sender of a question.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Purpose {
-    /// A client that looks for a server.
-    Client,
-    /// Another cluster.
-    Cluster,
-}
+pub use rustchat_wire::discovery::{Purpose, Question, decode_question, encode_question};
 
-/// Asks which server leads.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Question {
-    /// The sender's protocol version.
-    pub version: u32,
-    /// Random; repeated in the answer.
-    pub nonce: [u8; 16],
-    pub purpose: Purpose,
-}
+/// The leader's answer. Its `signer` is the leader's certificate authority.
+pub type Answer = discovery::Answer<Fingerprint>;
 
-/// The leader's answer.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Answer {
-    /// The sender's protocol version.
-    pub version: u32,
-    /// Copied from the question.
-    pub nonce: [u8; 16],
-    pub cluster_name: String,
-    pub cluster: ClusterId,
-    /// Raised by each recovery of the cluster.
-    pub generation: u64,
-    pub leader: ServerAddress,
-    /// All servers, or as many as fit.
-    pub members: Vec<ServerAddress>,
-    /// The certificate authority of the leader, whose signature was verified when the answer was
-    /// decoded. `None` if there is no valid signature.
-    pub signer: Option<Fingerprint>,
-}
-
-/// Key and length of the signature's field, in bytes. The signature is the last field and covers
-/// everything before it.
-const SIGNATURE_HEAD: [u8; 3] = [0x42, 0xc8, 0x01];
-const SIGNATURE: usize = SIGNATURE_HEAD.len() + tls::SIGNATURE_BYTES;
-
-/// Encodes a question in exactly [`limits::QUESTION_BYTES`].
-#[must_use]
-pub fn encode_question(question: &Question) -> Bytes {
-    let purpose = match question.purpose {
-        Purpose::Client => 1,
-        Purpose::Cluster => 2,
-    };
-    let mut message = pb::Question {
-        version: question.version,
-        nonce: convert::bytes(&question.nonce),
-        purpose,
-        padding: Bytes::new(),
-    };
-    // The padding's key and length take three bytes, as it is longer than 127 and shorter than
-    // 16384.
-    let rest = limits::QUESTION_BYTES.saturating_sub(message.encoded_len() + 3);
-    message.padding = vec![0; rest].into();
-    convert::write(&message)
-}
-
-/// Decodes a question. Rejects one that is shorter than [`limits::DISCOVERY_MIN_BYTES`]: its answer
-/// could be longer, which would allow amplification attacks with a forged sender address.
-pub fn decode_question(datagram: &[u8]) -> Result<Question, WireError> {
-    if datagram.len() < limits::DISCOVERY_MIN_BYTES {
-        return Err(WireError::Field("padding"));
-    }
-    let q: pb::Question = convert::read(Bytes::copy_from_slice(datagram))?;
-    let purpose = match q.purpose {
-        1 => Purpose::Client,
-        2 => Purpose::Cluster,
-        _ => return Err(WireError::Unknown("purpose")),
-    };
-    Ok(Question { version: q.version, nonce: convert::fixed(&q.nonce, "nonce")?, purpose })
-}
-
-/// Encodes an answer in at most `max` bytes, the length of the question, and signs it if there is a
-/// key. Leaves out members from the end until it fits, but never the leader.
-///
-/// # Errors
-/// [`WireError::TooLong`] if it does not fit even without members.
+/// Encodes an answer as [`discovery::encode_answer`] does, and signs it if there is a key.
 pub fn encode_answer(answer: &Answer, max: usize, hint: Option<&Hint>) -> Result<Bytes, WireError> {
-    let max = max.saturating_sub(hint.map_or(0, |_| SIGNATURE));
-    let mut message = pb::Answer {
-        version: answer.version,
-        nonce: convert::bytes(&answer.nonce),
-        cluster_name: answer.cluster_name.clone(),
-        cluster: convert::bytes(&answer.cluster.0),
-        generation: answer.generation,
-        leader: Some((&answer.leader).into()),
-        members: convert::each(&answer.members),
-        signature: Bytes::new(),
-    };
-    while message.encoded_len() > max {
-        if message.members.pop().is_none() {
-            return Err(WireError::TooLong { length: message.encoded_len(), limit: max });
-        }
-    }
-    let text = convert::write(&message);
-    Ok(match hint {
-        None => text,
-        Some(hint) => [&text[..], &SIGNATURE_HEAD, &hint.sign(&text)].concat().into(),
+    discovery::encode_answer(answer, max, hint.map(|hint| |text: &[u8]| hint.sign(text)))
+}
+
+/// Decodes an answer as [`discovery::decode_answer`] does, and verifies its signature.
+pub fn decode_answer(datagram: &[u8], nonce: Option<[u8; 16]>) -> Result<Answer, WireError> {
+    discovery::decode_answer(datagram, nonce, |text, leader, signature| {
+        Hint::verify(text, leader, signature, SystemTime::now())
     })
 }
 
-/// Decodes an answer and verifies its signature. With a `nonce`, rejects answers to other questions
-/// first, which is cheaper.
-pub fn decode_answer(datagram: &[u8], nonce: Option<[u8; 16]>) -> Result<Answer, WireError> {
-    let a: pb::Answer = convert::read(Bytes::copy_from_slice(datagram))?;
-    if nonce.is_some_and(|nonce| a.nonce[..] != nonce) {
-        return Err(WireError::Field("nonce"));
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::tls::{Authority, NodeKeys};
+    use rand::Rng;
+    use rustchat_chat::ids::NodeId;
+
+    use rustchat_chat::limits;
+    use rustchat_chat::scripts::seeds;
+    use rustchat_wire::message::ServerAddress;
+    use rustchat_wire::random;
+
+    #[test]
+    fn a_question_is_padded_and_an_answer_is_never_longer() {
+        let authority = Authority::make("west", SystemTime::now()).unwrap();
+        let text = authority.node(NodeId(3), SystemTime::now(), 9).unwrap();
+        let keys = NodeKeys::parse(&text, NodeId(3)).unwrap();
+        seeds(500, |rng| {
+            let signed: bool = rng.random();
+            let purpose = if rng.random() { Purpose::Client } else { Purpose::Cluster };
+            let question = Question { version: random::small(rng), nonce: rng.random(), purpose };
+            let asked = encode_question(&question);
+            assert_eq!(asked.len(), limits::QUESTION_BYTES);
+            assert_eq!(decode_question(&asked), Ok(question));
+            assert_eq!(decode_question(&asked[..511]), Err(WireError::Field("padding")));
+            let count = rng.random_range(0..40);
+            let answer = Answer {
+                version: random::small(rng),
+                nonce: question.nonce,
+                cluster_name: "west".to_owned(),
+                cluster: random::cluster(rng),
+                generation: random::number(rng),
+                leader: ServerAddress { seat: 3, ..random::addresses(rng, 1).remove(0) },
+                members: random::addresses(rng, count),
+                signer: None,
+            };
+            let keys = signed.then_some(&keys);
+            let answer = Answer { signer: keys.map(|keys| keys.fingerprint), ..answer };
+            let datagram = encode_answer(&answer, asked.len(), keys.map(|k| &k.hint)).unwrap();
+            assert!(datagram.len() <= asked.len());
+            let got = decode_answer(&datagram, None).unwrap();
+            let fitting = answer.members[..got.members.len()].to_vec();
+            assert_eq!(got, Answer { members: fitting, ..answer.clone() });
+            let mut bent = datagram.to_vec();
+            bent[rng.random_range(0..datagram.len())] ^= 1 << rng.random_range(0..8);
+            let signer = decode_answer(&bent, None).ok().and_then(|answer| answer.signer);
+            assert!(signer.is_none() || signer != answer.signer);
+            let dropped = got.members.len() < answer.members.len();
+            assert!(
+                !dropped || datagram.len() + 80 > asked.len(),
+                "a member was left out for nothing"
+            );
+            assert!(matches!(
+                encode_answer(&answer, 20, None),
+                Err(WireError::TooLong { limit: 20, .. })
+            ));
+        });
     }
-    let leader: ServerAddress = convert::need(a.leader, "leader")?.try_into()?;
-    let signed = datagram.len().checked_sub(SIGNATURE).map(|length| datagram.split_at(length));
-    let signer = signed.and_then(|(text, last)| {
-        Hint::verify(text, leader.seat, last.strip_prefix(&SIGNATURE_HEAD)?, SystemTime::now())
-    });
-    Ok(Answer {
-        version: a.version,
-        nonce: convert::fixed(&a.nonce, "nonce")?,
-        cluster_name: a.cluster_name,
-        cluster: convert::cluster(&a.cluster)?,
-        generation: a.generation,
-        leader,
-        members: convert::all(a.members)?,
-        signer,
-    })
 }

@@ -7,4 +7,6 @@ pub mod ask;
 pub mod datagram;
 
 #[cfg(test)]
+mod fuzz;
+#[cfg(test)]
 mod tests;

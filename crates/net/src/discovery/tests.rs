@@ -35,8 +35,8 @@ fn announcement(cluster: u8, node_id: u32) -> Announcement {
     }
 }
 
-fn take(wanted: bool) -> AnswerUse {
-    if wanted { AnswerUse::Take } else { AnswerUse::Keep }
+fn take(is_target: bool) -> AnswerUse {
+    if is_target { AnswerUse::Take } else { AnswerUse::Keep }
 }
 
 struct Server {
@@ -53,8 +53,8 @@ impl Drop for Server {
 fn server(port: u16, cluster: u8, node_id: u32, leads: bool) -> Server {
     let server = Server { leads: Arc::new(leads.into()), stop: CancellationToken::new() };
     let leads = server.leads.clone();
-    let say = move || leads.load(Ordering::SeqCst).then(|| announcement(cluster, node_id));
-    tokio::spawn(answer::run(port, say, server.stop.clone()));
+    let announce = move || leads.load(Ordering::SeqCst).then(|| announcement(cluster, node_id));
+    tokio::spawn(answer::run(port, announce, server.stop.clone()));
     server
 }
 
@@ -82,7 +82,7 @@ async fn of_three_servers_on_one_machine_the_leader_alone_answers() {
 }
 
 #[tokio::test]
-async fn several_clusters_are_told_apart_and_the_wanted_one_ends_the_wait() {
+async fn several_clusters_are_told_apart_and_the_requested_one_ends_the_wait() {
     let port = free_port();
     let _servers = [server(port, 1, 1, true), server(port, 2, 1, true)];
     let found =
@@ -93,10 +93,10 @@ async fn several_clusters_are_told_apart_and_the_wanted_one_ends_the_wait() {
     let begin = tokio::time::Instant::now();
     let long =
         ResponseTimeout { silence: Duration::from_secs(60), others: Duration::from_secs(60) };
-    let wanted = ClusterId([2; 16]);
+    let target = ClusterId([2; 16]);
     let found =
-        ask(&here(port), Purpose::Client, long, |a| take(a.cluster == wanted)).await.unwrap();
-    assert_eq!(found.last().unwrap().cluster, wanted);
+        ask(&here(port), Purpose::Client, long, |a| take(a.cluster == target)).await.unwrap();
+    assert_eq!(found.last().unwrap().cluster, target);
     assert!(begin.elapsed() < Duration::from_secs(30));
 }
 

@@ -1,11 +1,13 @@
 //! A cluster's certificate authority: makes its own certificate and those of the nodes.
 
+use super::fingerprint::SUBJECT;
 use super::{KeysError, Origin, SERVER_NAME, fingerprint, hint, node_name};
 use pem::Pem;
 use rcgen::{
     BasicConstraints, CertificateParams, DistinguishedName, DnType, ExtendedKeyUsagePurpose, IsCa,
     Issuer, KeyPair, KeyUsagePurpose, PKCS_ED25519,
 };
+use rustchat_chat::ids::NodeId;
 use std::time::{Duration, SystemTime};
 
 /// Days for which a node's certificate is valid.
@@ -21,9 +23,6 @@ const DAY: Duration = Duration::from_secs(24 * 3600);
 pub(super) const KEY_TAG: &str = "PRIVATE KEY";
 pub(super) const CERTIFICATE_TAG: &str = "CERTIFICATE";
 pub(super) const VOUCHER_TAG: &str = "RUSTCHAT VOUCHER";
-pub(super) const ORIGIN_TAG: &str = "RUSTCHAT CLUSTER";
-/// What precedes the cluster's name in the authority's certificate.
-pub(super) const SUBJECT: &str = "rustchat cluster ";
 
 /// Makes nodes' keys and certificates.
 pub struct Authority {
@@ -116,7 +115,7 @@ impl Authority {
     ///
     /// # Errors
     /// [`KeysError::Failed`] if there is no randomness.
-    pub fn node(&self, node_id: u32, now: SystemTime, days: u64) -> Result<String, KeysError> {
+    pub fn node(&self, node_id: NodeId, now: SystemTime, days: u64) -> Result<String, KeysError> {
         let pair = KeyPair::generate_for(&PKCS_ED25519).map_err(failed)?;
         let mut params = named(&node_name(node_id), now, days);
         let names = [SERVER_NAME.to_owned(), node_name(node_id)];

@@ -24,8 +24,8 @@ mod tests {
     #[test]
     fn the_port_for_servers_is_named() {
         let alert = rustls::Error::AlertReceived(AlertDescription::CertificateRequired);
-        let told = explained(io::Error::other(alert)).to_string();
-        assert!(told.contains("port for the other servers"), "{told}");
+        let text = explained(io::Error::other(alert)).to_string();
+        assert!(text.contains("port for the other servers"), "{text}");
         assert_eq!(explained(io::Error::other("else")).to_string(), "else");
     }
 }

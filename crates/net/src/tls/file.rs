@@ -4,6 +4,8 @@
 use super::authority::{CERTIFICATE_TAG, KEY_TAG};
 use super::{Authority, Fingerprint, KeysError, Origin, VALID_DAYS, fingerprint};
 use pem::Pem;
+use rustchat_chat::ids::NodeId;
+use rustchat_os::files;
 use rustls::pki_types::CertificateDer;
 use std::fs::{self, File};
 use std::io::{self, ErrorKind, Write};
@@ -17,7 +19,7 @@ const STAGGER_DAYS: u64 = 3;
 
 /// The key file of the node with this ID.
 #[must_use]
-pub fn node_file(dir: &Path, node_id: u32) -> PathBuf {
+pub fn node_file(dir: &Path, node_id: NodeId) -> PathBuf {
     dir.join(format!("node-{node_id}.pem"))
 }
 
@@ -63,26 +65,21 @@ fn is_written(file: &Path) -> bool {
 /// [`KeysError::Missing`] if `dir` has no authority, [`KeysError::Exists`] if the node has a key.
 pub fn make_node(
     dir: &Path,
-    node_id: u32,
+    node_id: NodeId,
     renew: bool,
     now: SystemTime,
 ) -> Result<PathBuf, KeysError> {
     let authority = authority(dir)?;
     let file = node_file(dir, node_id);
     // Certificates expire at different times, so that servers are renewed one after the other.
-    let text = authority.node(node_id, now, VALID_DAYS - STAGGER_DAYS * u64::from(node_id % 10))?;
-    if !renew {
+    let text =
+        authority.node(node_id, now, VALID_DAYS - STAGGER_DAYS * u64::from(node_id.0 % 10))?;
+    if renew {
+        files::replace(&file, text.as_bytes(), files::PRIVATE)
+            .map_err(|error| KeysError::Io { file: file.clone(), error })?;
+    } else {
         write_new(&file, &text)?;
-        return Ok(file);
     }
-    let io = |error| KeysError::Io { file: file.clone(), error };
-    let next = dir.join(format!("node-{node_id}.new"));
-    fs::remove_file(&next).or_else(|error| match error.kind() {
-        ErrorKind::NotFound => Ok(()),
-        _ => Err(io(error)),
-    })?;
-    write_new(&next, &text)?;
-    fs::rename(&next, &file).map_err(io)?;
     Ok(file)
 }
 

@@ -1,7 +1,6 @@
 //! A cluster's fingerprint, which people compare and clients remember: the SHA-256 of the
 //! authority's public key.
 
-use super::authority::SUBJECT;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD_NO_PAD;
 use rustls::pki_types::CertificateDer;
@@ -10,6 +9,8 @@ use std::fmt;
 use std::str::FromStr;
 use x509_parser::prelude::{FromDer, X509Certificate};
 
+/// What precedes the cluster's name in the authority's certificate.
+pub(super) const SUBJECT: &str = "rustchat cluster ";
 const PREFIX: &str = "SHA256:";
 /// Length of an Ed25519 public key in bytes.
 const KEY: usize = 32;

@@ -66,9 +66,9 @@ mod tests {
         let name = async { Ok(thread::current().name().map(str::to_owned)) };
         assert_eq!(handshakes.run(name).await.unwrap().as_deref(), Some("handshakes"));
 
-        let (held, gone) = oneshot::channel::<()>();
+        let (guard, gone) = oneshot::channel::<()>();
         let endless = async move {
-            let _held = held;
+            let _guard = guard;
             pending::<io::Result<()>>().await
         };
         let mut waiting = Box::pin(handshakes.run(endless));
@@ -81,9 +81,9 @@ mod tests {
     #[tokio::test]
     async fn the_thread_ends_with_its_last_handle() {
         let handshakes = Handshakes::start().unwrap();
-        let (held, gone) = oneshot::channel::<()>();
+        let (guard, gone) = oneshot::channel::<()>();
         drop(handshakes.thread.spawn(async move {
-            let _held = held;
+            let _guard = guard;
             pending::<()>().await;
         }));
         drop(handshakes.clone());

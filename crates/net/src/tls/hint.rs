@@ -9,6 +9,7 @@
 
 use super::Fingerprint;
 use ring::signature::{ED25519, Ed25519KeyPair, UnparsedPublicKey};
+use rustchat_chat::ids::NodeId;
 use std::time::SystemTime;
 
 /// Length of a hint's signature, in bytes.
@@ -21,21 +22,26 @@ const HINT_CONTEXT: &[u8] = b"rustchat hint 1";
 
 /// The voucher for the key of the node with the ID `node_id`, signed with the authority's `private`
 /// key (PKCS #8). It is valid until `until`, in seconds of UNIX time.
-pub(super) fn vouch(private: &[u8], node_id: u32, node: &[u8; 32], until: u64) -> Option<Vec<u8>> {
+pub(super) fn vouch(
+    private: &[u8],
+    node_id: NodeId,
+    node: &[u8; 32],
+    until: u64,
+) -> Option<Vec<u8>> {
     let pair = Ed25519KeyPair::from_pkcs8_maybe_unchecked(private).ok()?;
     let until = until.to_be_bytes();
     let signature = pair.sign(&vouched(node_id, &until, node));
     Some([&until[..], signature.as_ref()].concat())
 }
 
-fn vouched(node_id: u32, until: &[u8; 8], node: &[u8; 32]) -> Vec<u8> {
-    [VOUCHER_CONTEXT, &node_id.to_be_bytes(), until, node].concat()
+fn vouched(node_id: NodeId, until: &[u8; 8], node: &[u8; 32]) -> Vec<u8> {
+    [VOUCHER_CONTEXT, &node_id.0.to_be_bytes(), until, node].concat()
 }
 
 /// Until when the authority vouches for the node; `None` if it does not.
 fn vouched_until(
     authority: &[u8; 32],
-    node_id: u32,
+    node_id: NodeId,
     node: &[u8; 32],
     voucher: &[u8; VOUCHER],
 ) -> Option<u64> {
@@ -55,7 +61,7 @@ impl Hint {
     /// For the node with this ID and private key (PKCS #8); `None` if the voucher is not for it.
     pub(super) fn new(
         private: &[u8],
-        node_id: u32,
+        node_id: NodeId,
         authority: &[u8; 32],
         voucher: &[u8],
     ) -> Option<Self> {
@@ -81,7 +87,7 @@ impl Hint {
     #[must_use]
     pub fn verify(
         text: &[u8],
-        node_id: u32,
+        node_id: NodeId,
         signature: &[u8],
         now: SystemTime,
     ) -> Option<Fingerprint> {

@@ -4,6 +4,8 @@
 use super::authority::{BACKDATE, CERTIFICATE_TAG, KEY_TAG, VOUCHER_TAG};
 use super::{Fingerprint, Hint, KeysError, Origin, PROVIDER};
 use super::{date, file, fingerprint, node_name, server_name};
+use parking_lot::RwLock;
+use rustchat_chat::ids::NodeId;
 use rustls::client::ResolvesClientCert;
 use rustls::client::WebPkiServerVerifier;
 use rustls::client::danger::ServerCertVerifier as _;
@@ -12,7 +14,7 @@ use rustls::server::{ClientHello, ResolvesServerCert};
 use rustls::sign::CertifiedKey;
 use rustls::{RootCertStore, SignatureScheme};
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 use x509_parser::prelude::{FromDer, X509Certificate};
 
@@ -69,10 +71,14 @@ impl NodeKeys {
         self.from_ms + u64::try_from(BACKDATE.as_millis()).unwrap_or_default()
     }
 
-    /// The first and the last day on which the certificate is valid.
     #[must_use]
-    pub fn dates(&self) -> (String, String) {
-        (date(self.from_ms / 1000), date(self.until_ms / 1000))
+    pub fn first_valid_day(&self) -> String {
+        date(self.from_ms / 1000)
+    }
+
+    #[must_use]
+    pub fn last_valid_day(&self) -> String {
+        date(self.until_ms / 1000)
     }
 
     /// Parses a node's key file, and checks that its parts belong together and to the node with
@@ -80,7 +86,7 @@ impl NodeKeys {
     ///
     /// # Errors
     /// What is wrong with the file.
-    pub fn parse(text: &str, node_id: u32) -> Result<Self, String> {
+    pub fn parse(text: &str, node_id: NodeId) -> Result<Self, String> {
         let parts = pem::parse_many(text).map_err(|error| error.to_string())?;
         let part = |tag: &'static str| parts.iter().filter(move |part| part.tag() == tag);
         let private = part(KEY_TAG).next().ok_or("it holds no private key")?.contents().to_vec();
@@ -136,7 +142,7 @@ pub(super) fn verifier(
 fn check_issued_for(
     leaf: &CertificateDer<'_>,
     authority: &CertificateDer<'_>,
-    node_id: u32,
+    node_id: NodeId,
     until: u64,
 ) -> Result<(), String> {
     let then = UnixTime::since_unix_epoch(std::time::Duration::from_secs(until));
@@ -164,7 +170,7 @@ fn ms(time: SystemTime) -> u64 {
 /// The keys of a running node.
 pub struct Identity {
     file: PathBuf,
-    node_id: u32,
+    node_id: NodeId,
     current: RwLock<Arc<NodeKeys>>,
 }
 
@@ -173,7 +179,7 @@ impl Identity {
     ///
     /// # Errors
     /// [`KeysError::Missing`] if there is no such file, or what is wrong with it.
-    pub fn load(file: &Path, node_id: u32) -> Result<Arc<Self>, KeysError> {
+    pub fn load(file: &Path, node_id: NodeId) -> Result<Arc<Self>, KeysError> {
         let keys = read(file, node_id)?;
         let current = RwLock::new(Arc::new(keys));
         Ok(Arc::new(Self { file: file.to_path_buf(), node_id, current }))
@@ -182,7 +188,7 @@ impl Identity {
     /// The current keys.
     #[must_use]
     pub fn keys(&self) -> Arc<NodeKeys> {
-        Arc::clone(&self.current.read().unwrap_or_else(PoisonError::into_inner))
+        Arc::clone(&self.current.read())
     }
 
     /// Makes the next certificate if this one expires soon and the authority's key is in the same
@@ -225,24 +231,24 @@ impl Identity {
         let now = SystemTime::now();
         let what = match keys.validity(now) {
             Validity::Valid => None,
-            Validity::NotYet => Some(format!("begins on {}", keys.dates().0)),
-            Validity::Expired => Some(format!("expired on {}", keys.dates().1)),
+            Validity::NotYet => Some(format!("begins on {}", keys.first_valid_day())),
+            Validity::Expired => Some(format!("expired on {}", keys.last_valid_day())),
         };
         if let Some(what) = what {
             let today = date(ms(now) / 1000);
             let why = format!(
                 "its certificate {what}, and this machine's clock says {today}: the server keeps \
                  its current one, valid until {}",
-                known.dates().1
+                known.last_valid_day()
             );
             return Err(KeysError::Bad { file: self.file.clone(), why });
         }
-        *self.current.write().unwrap_or_else(PoisonError::into_inner) = Arc::new(keys);
+        *self.current.write() = Arc::new(keys);
         Ok(true)
     }
 }
 
-fn read(path: &Path, node_id: u32) -> Result<NodeKeys, KeysError> {
+fn read(path: &Path, node_id: NodeId) -> Result<NodeKeys, KeysError> {
     let text = file::read(path)?;
     NodeKeys::parse(&text, node_id).map_err(|why| KeysError::Bad { file: path.to_path_buf(), why })
 }

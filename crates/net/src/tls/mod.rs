@@ -42,6 +42,7 @@ pub use public::PublicCertificate;
 pub use server::Server;
 pub use stream::{Proof, ReadHalf, Stream, WriteHalf};
 
+use rustchat_chat::ids::NodeId;
 use rustls::crypto::CryptoProvider;
 use rustls::crypto::ring::kx_group::X25519;
 use rustls::pki_types::ServerName;
@@ -80,7 +81,7 @@ pub enum KeysError {
 
 /// The name in the certificate of the node with this ID.
 #[must_use]
-pub fn node_name(node_id: u32) -> String {
+pub fn node_name(node_id: NodeId) -> String {
     format!("node-{node_id}.rustchat")
 }
 

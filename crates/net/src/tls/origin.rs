@@ -1,9 +1,10 @@
 //! What a cluster's keys record besides the authority: the ID that the cluster is founded with, and
 //! when the keys were made. Every server's key file has both.
 
-use super::authority::ORIGIN_TAG;
 use pem::Pem;
 use std::time::{Duration, SystemTime};
+
+const ORIGIN_TAG: &str = "RUSTCHAT CLUSTER";
 
 /// The cluster that keys were made for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -3,6 +3,7 @@
 
 use super::server::disable_resumption;
 use super::{Identity, PROVIDER, Stream, identity, node_name, server_name};
+use rustchat_chat::ids::NodeId;
 use rustls::client::Resumption;
 use rustls::server::WebPkiClientVerifier;
 use rustls::version::TLS13;
@@ -64,7 +65,7 @@ impl Peers {
     ///
     /// # Errors
     /// The other side is not that node of this cluster, or has disconnected.
-    pub async fn connect(&self, stream: TcpStream, node_id: u32) -> io::Result<Stream> {
+    pub async fn connect(&self, stream: TcpStream, node_id: NodeId) -> io::Result<Stream> {
         let name = server_name(&node_name(node_id)).map_err(io::Error::other)?;
         Ok(Stream::Tls(Box::new(self.connector.connect(name, stream).await?.into())))
     }

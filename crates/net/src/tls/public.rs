@@ -3,12 +3,13 @@
 
 use super::identity::times;
 use super::{KeysError, PROVIDER, date, file};
+use parking_lot::RwLock;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::server::{ClientHello, ResolvesServerCert};
 use rustls::sign::CertifiedKey;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::Arc;
 use std::time::SystemTime;
 
 /// The time left at which a renewal is overdue: certificates of 45 days are renewed with 15 left.
@@ -30,7 +31,7 @@ impl PublicCertificate {
     }
 
     fn current(&self) -> Option<Arc<CertifiedKey>> {
-        self.current.read().unwrap_or_else(PoisonError::into_inner).clone()
+        self.current.read().clone()
     }
 
     /// When the certificate in use expires, in seconds of UNIX time.
@@ -62,7 +63,7 @@ impl PublicCertificate {
         let valid = (from..=until).contains(&now);
         let new = current.is_none_or(|current| valid && current.cert != read.cert);
         if new {
-            *self.current.write().unwrap_or_else(PoisonError::into_inner) = Some(Arc::new(read));
+            *self.current.write() = Some(Arc::new(read));
         }
         if valid {
             return Ok(new);

@@ -1,6 +1,7 @@
 //! A connection, encrypted or not, as a whole or as its two directions.
 
 use super::{Fingerprint, node_name, server_name};
+use rustchat_chat::ids::NodeId;
 use rustls::client::verify_server_name;
 use rustls::pki_types::CertificateDer;
 use rustls::server::ParsedCertificate;
@@ -165,7 +166,7 @@ impl Proof {
         let Self::Certificate(presented) = self else { return true };
         let parsed =
             presented.as_ref().and_then(|presented| ParsedCertificate::try_from(presented).ok());
-        let name = server_name(&node_name(node_id)).ok();
+        let name = server_name(&node_name(NodeId(node_id))).ok();
         parsed.zip(name).is_some_and(|(parsed, name)| verify_server_name(&parsed, &name).is_ok())
     }
 }

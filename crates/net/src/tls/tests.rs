@@ -2,6 +2,7 @@
 
 use super::*;
 use rand::Rng;
+use rustchat_chat::ids::NodeId;
 use rustchat_chat::scripts::seeds;
 use std::path::Path;
 use std::time::{Duration, SystemTime};
@@ -14,7 +15,7 @@ fn authority(name: &str) -> Authority {
     Authority::make(name, SystemTime::now()).unwrap()
 }
 
-fn identity(dir: &Path, authority: &Authority, node_id: u32) -> Arc<Identity> {
+fn identity(dir: &Path, authority: &Authority, node_id: NodeId) -> Arc<Identity> {
     let file = node_file(dir, node_id);
     let text = authority.node(node_id, SystemTime::now(), VALID_DAYS).unwrap();
     std::fs::write(&file, text).unwrap();
@@ -33,7 +34,7 @@ async fn a_client_learns_the_authority_and_pins_it() {
     let dir = tempfile::tempdir().unwrap();
     let west = authority("west");
     let east = authority("east");
-    let server = Server::new(&identity(dir.path(), &west, 1)).unwrap();
+    let server = Server::new(&identity(dir.path(), &west, NodeId(1))).unwrap();
     for expected in [None, Some(west.fingerprint())] {
         let (near, far) = pair().await;
         let (client, server) = tokio::join!(connect(near, expected), server.accept(far));
@@ -60,13 +61,19 @@ async fn a_client_learns_the_authority_and_pins_it() {
 #[tokio::test]
 async fn a_borrowed_authority_proves_nothing() {
     let dir = tempfile::tempdir().unwrap();
-    let (west, rogue) = (authority("west"), authority("west"));
-    let file = node_file(dir.path(), 1);
-    let own = rogue.node(1, SystemTime::now(), VALID_DAYS).unwrap();
+    let west = authority("west");
+    let rogue = authority("west");
+    let file = node_file(dir.path(), NodeId(1));
+    let own = rogue.node(NodeId(1), SystemTime::now(), VALID_DAYS).unwrap();
     let forged = own.replace(rogue.certificate().trim(), west.certificate().trim());
     assert_ne!(own, forged);
     std::fs::write(&file, &forged).unwrap();
-    assert!(Identity::load(&file, 1).unwrap_err().to_string().contains("not the key of server 1"));
+    assert!(
+        Identity::load(&file, NodeId(1))
+            .unwrap_err()
+            .to_string()
+            .contains("not the key of server 1")
+    );
     // None of our servers starts with this file, but an attacker's server would.
     let parts: Vec<_> = pem::parse_many(&forged).unwrap();
     let chain = parts.iter().filter(|part| part.tag() == "CERTIFICATE");
@@ -98,22 +105,22 @@ async fn servers_prove_their_cluster_and_node_id_to_each_other() {
     let other = tempfile::tempdir().unwrap();
     let west = authority("west");
     let east = authority("east");
-    let [one, two] =
-        [1, 2].map(|node_id| Peers::new(&identity(dir.path(), &west, node_id)).unwrap());
-    let stranger = Peers::new(&identity(other.path(), &east, 1)).unwrap();
+    let [one, two] = [NodeId(1), NodeId(2)]
+        .map(|node_id| Peers::new(&identity(dir.path(), &west, node_id)).unwrap());
+    let stranger = Peers::new(&identity(other.path(), &east, NodeId(1))).unwrap();
 
     let (near, far) = pair().await;
-    let (dials, listens) = tokio::join!(one.connect(near, 2), two.accept(far));
+    let (dials, listens) = tokio::join!(one.connect(near, NodeId(2)), two.accept(far));
     let dials = dials.unwrap();
     let listens = listens.unwrap();
     assert!(dials.proof().is_node(2) && !dials.proof().is_node(3));
     assert!(listens.proof().is_node(1) && !listens.proof().is_node(2));
 
     let (near, far) = pair().await;
-    let (dials, listens) = tokio::join!(one.connect(near, 3), two.accept(far));
+    let (dials, listens) = tokio::join!(one.connect(near, NodeId(3)), two.accept(far));
     assert!(dials.is_err() && listens.is_err(), "node 2 is not node 3");
     let (near, far) = pair().await;
-    let (dials, listens) = tokio::join!(stranger.connect(near, 2), two.accept(far));
+    let (dials, listens) = tokio::join!(stranger.connect(near, NodeId(2)), two.accept(far));
     assert!(dials.is_err() && listens.is_err(), "of another cluster");
     let (near, far) = pair().await;
     let (_client, listens) = tokio::join!(connect(near, None), two.accept(far));
@@ -125,9 +132,9 @@ async fn an_expired_certificate_is_refused_and_can_be_renewed_while_the_node_run
     let dir = tempfile::tempdir().unwrap();
     let west = authority("west");
     let now = SystemTime::now();
-    let file = node_file(dir.path(), 1);
-    std::fs::write(&file, west.node(1, now - 3 * DAY, 1).unwrap()).unwrap();
-    let identity = Identity::load(&file, 1).unwrap();
+    let file = node_file(dir.path(), NodeId(1));
+    std::fs::write(&file, west.node(NodeId(1), now - 3 * DAY, 1).unwrap()).unwrap();
+    let identity = Identity::load(&file, NodeId(1)).unwrap();
     let server = Server::new(&identity).unwrap();
     assert!(
         u128::from(identity.keys().until_ms)
@@ -138,11 +145,11 @@ async fn an_expired_certificate_is_refused_and_can_be_renewed_while_the_node_run
     assert!(client.unwrap_err().to_string().contains("xpired"));
 
     assert!(!identity.reload().unwrap(), "nothing is new");
-    std::fs::write(&file, authority("west").node(1, now, 9).unwrap()).unwrap();
+    std::fs::write(&file, authority("west").node(NodeId(1), now, 9).unwrap()).unwrap();
     assert!(identity.reload().is_err(), "another authority");
     std::fs::write(&file, "half of a fi").unwrap();
     assert!(identity.reload().is_err());
-    std::fs::write(&file, west.node(1, now, 9).unwrap()).unwrap();
+    std::fs::write(&file, west.node(NodeId(1), now, 9).unwrap()).unwrap();
     assert!(identity.reload().unwrap());
     let (near, far) = pair().await;
     let (client, _) = tokio::join!(connect(near, Some(west.fingerprint())), server.accept(far));
@@ -152,22 +159,26 @@ async fn an_expired_certificate_is_refused_and_can_be_renewed_while_the_node_run
 #[test]
 fn a_hint_verifies_only_for_its_signer_and_text() {
     let west = authority("west");
-    let text = west.node(2, SystemTime::now(), VALID_DAYS).unwrap();
-    let keys = NodeKeys::parse(&text, 2).unwrap();
+    let text = west.node(NodeId(2), SystemTime::now(), VALID_DAYS).unwrap();
+    let keys = NodeKeys::parse(&text, NodeId(2)).unwrap();
     let now = SystemTime::now();
     let west = west.fingerprint();
     seeds(200, |rng| {
         let words: Vec<u8> = (0..rng.random_range(0..300)).map(|_| rng.random()).collect();
         let signature = keys.hint.sign(&words);
-        assert_eq!(Hint::verify(&words, 2, &signature, now), Some(west));
+        assert_eq!(Hint::verify(&words, NodeId(2), &signature, now), Some(west));
         let later = now + (u32::try_from(VALID_DAYS).unwrap() + 1) * DAY;
-        assert_eq!(Hint::verify(&words, 2, &signature, later), None, "no longer vouched for");
-        assert_eq!(Hint::verify(&words, 1, &signature, now), None, "of another server");
+        assert_eq!(
+            Hint::verify(&words, NodeId(2), &signature, later),
+            None,
+            "no longer vouched for"
+        );
+        assert_eq!(Hint::verify(&words, NodeId(1), &signature, now), None, "of another server");
         let mut other = signature;
         other[rng.random_range(0..SIGNATURE_BYTES)] ^= 1 << rng.random_range(0..8);
-        assert_ne!(Hint::verify(&words, 2, &other, now), Some(west));
-        assert_eq!(Hint::verify(&[&words[..], &[0]].concat(), 2, &signature, now), None);
-        assert_eq!(Hint::verify(&words, 2, &signature[1..], now), None);
+        assert_ne!(Hint::verify(&words, NodeId(2), &other, now), Some(west));
+        assert_eq!(Hint::verify(&[&words[..], &[0]].concat(), NodeId(2), &signature, now), None);
+        assert_eq!(Hint::verify(&words, NodeId(2), &signature[1..], now), None);
     });
 }
 
@@ -175,15 +186,15 @@ fn a_hint_verifies_only_for_its_signer_and_text() {
 fn mismatched_keys_are_refused_with_a_reason() {
     let west = authority("west");
     let now = SystemTime::now();
-    let one = west.node(1, now, 9).unwrap();
-    let two = west.node(1, now, 9).unwrap();
+    let one = west.node(NodeId(1), now, 9).unwrap();
+    let two = west.node(NodeId(1), now, 9).unwrap();
     let parts = |text: &str| pem::parse_many(text).unwrap();
     let mixed = |of_other: usize| {
         let mut mixed = parts(&one);
         mixed[of_other] = parts(&two).remove(of_other);
         pem::encode_many(&mixed)
     };
-    assert!(NodeKeys::parse(&one, 1).is_ok());
+    assert!(NodeKeys::parse(&one, NodeId(1)).is_ok());
     for (text, node_id, why) in [
         (one.clone(), 2, "not the key of server 2"),
         (mixed(0), 1, "do not belong together"),
@@ -192,7 +203,7 @@ fn mismatched_keys_are_refused_with_a_reason() {
         (west.private_key(), 1, "two certificates"),
         (String::new(), 1, "no private key"),
     ] {
-        let error = NodeKeys::parse(&text, node_id).err().unwrap();
+        let error = NodeKeys::parse(&text, NodeId(node_id)).err().unwrap();
         assert!(error.contains(why), "{error}");
     }
 }
@@ -202,14 +213,14 @@ fn keys_are_made_once_and_are_private() {
     let dir = tempfile::tempdir().unwrap();
     let keys = dir.path().join("keys");
     let now = SystemTime::now();
-    assert!(matches!(make_node(&keys, 1, false, now), Err(KeysError::Missing(_))));
+    assert!(matches!(make_node(&keys, NodeId(1), false, now), Err(KeysError::Missing(_))));
     let made = make_keys(&keys, "west", now).unwrap();
     assert!(matches!(make_keys(&keys, "west", now), Err(KeysError::Exists(_))));
     assert_eq!(authority_of(&keys).unwrap(), made);
-    let file = make_node(&keys, 1, false, now).unwrap();
-    assert!(matches!(make_node(&keys, 1, false, now), Err(KeysError::Exists(_))));
+    let file = make_node(&keys, NodeId(1), false, now).unwrap();
+    assert!(matches!(make_node(&keys, NodeId(1), false, now), Err(KeysError::Exists(_))));
     let before = std::fs::read(&file).unwrap();
-    make_node(&keys, 1, true, now).unwrap();
+    make_node(&keys, NodeId(1), true, now).unwrap();
     assert_ne!(std::fs::read(&file).unwrap(), before);
     #[cfg(unix)]
     for entry in std::fs::read_dir(&keys).unwrap() {
@@ -268,10 +279,10 @@ async fn a_nested_connection_authenticates_its_far_end() {
     let far_dir = tempfile::tempdir().unwrap();
     let west = authority("west");
     let east = authority("east");
-    let carrier = Server::new(&identity(near_dir.path(), &west, 1)).unwrap();
-    let home = Server::new(&identity(far_dir.path(), &east, 1)).unwrap();
+    let carrier = Server::new(&identity(near_dir.path(), &west, NodeId(1))).unwrap();
+    let home = Server::new(&identity(far_dir.path(), &east, NodeId(1))).unwrap();
     let text = [b'x'; 5000];
-    for (expected, spoil, well) in [
+    for (expected, spoil, succeeds) in [
         (east.fingerprint(), None, true),
         (west.fingerprint(), None, false),
         (east.fingerprint(), Some(100), false),
@@ -305,8 +316,8 @@ async fn a_nested_connection_authenticates_its_far_end() {
             stream.flush().await
         };
         let (answer, seen, host) = tokio::join!(guest, carried, host);
-        assert_eq!(answer.is_ok(), well, "{answer:?}");
-        assert_eq!(host.is_ok(), well, "{host:?}");
+        assert_eq!(answer.is_ok(), succeeds, "{answer:?}");
+        assert_eq!(host.is_ok(), succeeds, "{host:?}");
         assert!(!seen.windows(16).any(|part| part == &text[..16]), "it is encrypted");
     }
 }

@@ -1,19 +1,21 @@
 //! A live connection: a task that reads and writes, a task for each lane that passes questions to
 //! the handler, and the calls that wait for an answer.
 
+use super::handler::{CallError, Handler};
 use super::handshake::Halves;
 use super::multiplexer::{FrameEffect, Multiplexer, ProtocolError, Question, cost};
-use super::{CallError, Handler};
 use bytes::Bytes;
 use futures::FutureExt as _;
 use futures::stream::{FuturesUnordered, StreamExt as _};
+use parking_lot::{Mutex, MutexGuard};
+use rustchat_chat::ids::NodeId;
 use rustchat_chat::limits::{
     ENTRY_BYTES, FRAME_PEER, PEER_APPENDS, PEER_CALLS, PEER_CONTROL_HANDLERS, PEER_FRAGMENT,
 };
 use rustchat_net::connection::{ConnError, Reader, Writer};
 use rustchat_wire::peer::{Lane, MessageKind, PeerFrame, PeerHello};
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore, oneshot};
 use tokio_util::sync::CancellationToken;
@@ -43,7 +45,7 @@ pub(super) type LaneOrder = [Arc<tokio::sync::Mutex<()>>; Lane::COUNT];
 /// A connection after the handshake.
 pub(super) struct Connection {
     /// Node ID of the other server.
-    pub node_id: u32,
+    pub node_id: NodeId,
     /// The other server's hello.
     pub hello: PeerHello,
     /// A later connection has a higher number.
@@ -84,12 +86,12 @@ impl Drop for PendingCall<'_> {
 
 impl Connection {
     pub(super) fn new(
-        node_id: u32,
+        node_id: NodeId,
         hello: PeerHello,
         number: u64,
         shutdown: &CancellationToken,
     ) -> Self {
-        let room = || Lane::ALL.map(|lane| Arc::new(Semaphore::new(lane.window())));
+        let windows = || Lane::ALL.map(|lane| Arc::new(Semaphore::new(lane.window())));
         Self {
             node_id,
             hello,
@@ -102,14 +104,14 @@ impl Connection {
             }),
             write: Notify::new(),
             arrived: [const { Notify::const_new() }; Lane::COUNT],
-            questions: room(),
-            answers: room(),
+            questions: windows(),
+            answers: windows(),
             closed: shutdown.child_token(),
         }
     }
 
     fn lock(&self) -> MutexGuard<'_, ConnectionState> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock()
     }
 
     /// Ends the connection: pending calls fail, and the tasks end.
@@ -119,7 +121,7 @@ impl Connection {
         let calls = std::mem::take(&mut state.calls);
         drop(state);
         drop(calls);
-        self.questions.iter().chain(&self.answers).for_each(|room| room.close());
+        self.questions.iter().chain(&self.answers).for_each(|window| window.close());
         self.closed.cancel();
     }
 
@@ -137,8 +139,8 @@ impl Connection {
 
     /// Sends a question and waits for the answer, without a deadline of its own.
     pub(super) async fn call(&self, kind: MessageKind, payload: Bytes) -> Result<Bytes, CallError> {
-        let room = Arc::clone(&self.questions[kind.lane() as usize]);
-        let room = room
+        let window = Arc::clone(&self.questions[kind.lane() as usize]);
+        let permit = window
             .acquire_many_owned(fitting(kind, &payload)?)
             .await
             .map_err(|_| CallError::NotConnected)?;
@@ -154,7 +156,7 @@ impl Connection {
             state.last_call += 1;
             let call = state.last_call;
             state.calls.insert(call, reply_tx);
-            state.multiplexer.ask(kind, call, payload, room);
+            state.multiplexer.ask(kind, call, payload, permit);
             call
         };
         self.write.notify_one();
@@ -166,16 +168,17 @@ impl Connection {
 
     /// Sends a message that gets no answer.
     pub(super) fn send(&self, kind: MessageKind, payload: Bytes) -> Result<(), CallError> {
-        let room = Arc::clone(&self.questions[kind.lane() as usize]);
-        let room = room.try_acquire_many_owned(fitting(kind, &payload)?).map_err(|e| match e {
-            tokio::sync::TryAcquireError::Closed => CallError::NotConnected,
-            tokio::sync::TryAcquireError::NoPermits => CallError::Full,
-        })?;
+        let window = Arc::clone(&self.questions[kind.lane() as usize]);
+        let permit =
+            window.try_acquire_many_owned(fitting(kind, &payload)?).map_err(|e| match e {
+                tokio::sync::TryAcquireError::Closed => CallError::NotConnected,
+                tokio::sync::TryAcquireError::NoPermits => CallError::Full,
+            })?;
         let mut state = self.lock();
         if state.ended {
             return Err(CallError::NotConnected);
         }
-        state.multiplexer.ask(kind, 0, payload, room);
+        state.multiplexer.ask(kind, 0, payload, permit);
         drop(state);
         self.write.notify_one();
         Ok(())
@@ -183,12 +186,8 @@ impl Connection {
 
     /// Reads, writes and serves until the connection ends, and returns why it did. Handlers that
     /// are running then finish, unless the server shuts down.
-    pub(super) async fn run(
-        self: &Arc<Self>,
-        (mut read, write): Halves,
-        serving: Serving,
-    ) -> ConnectionEnd {
-        read.set_limit(FRAME_PEER);
+    pub(super) async fn run(self: &Arc<Self>, mut ends: Halves, serving: Serving) -> ConnectionEnd {
+        ends.reader.set_limit(FRAME_PEER);
         for lane in Lane::ALL {
             let this = Arc::clone(self);
             let serving = serving.clone();
@@ -199,8 +198,8 @@ impl Connection {
         }
         let ended = tokio::select! {
             () = self.closed.cancelled() => ConnectionEnd::Here,
-            ended = self.read(read, &*serving.handler) => ended,
-            ended = self.write(write, &*serving.handler) => ConnectionEnd::Io(ended),
+            ended = self.read(ends.reader, &*serving.handler) => ended,
+            ended = self.write(ends.writer, &*serving.handler) => ConnectionEnd::Io(ended),
         };
         self.close();
         ended
@@ -224,13 +223,13 @@ impl Connection {
 
     fn on_frame(&self, payload: &[u8], handler: &dyn Handler) -> Result<(), ConnectionEnd> {
         let frame = PeerFrame::decode(payload).map_err(ConnError::Wire)?;
-        let report = frame.said;
+        let report = frame.report;
         let answers = frame.answer;
         let now = Instant::now();
         let mut state = self.lock();
         let arrival = state.multiplexer.on_frame(frame, now)?;
         let writes = state.multiplexer.has_frame(now);
-        let round_trip = state.multiplexer.round_trip().filter(|_| answers);
+        let round_trip = if answers { state.multiplexer.round_trip() } else { None };
         let answered = match &arrival {
             FrameEffect::Answer(call, _) => state.calls.remove(call),
             _ => None,
@@ -274,7 +273,7 @@ impl Connection {
         while to.pending() < PEER_FRAGMENT {
             let Some(mut frame) = state.multiplexer.poll_frame(now) else { break };
             if frame.kind.is_none() && frame.call != 0 {
-                frame.said = handler.report();
+                frame.report = handler.report();
             }
             to.push(&frame.encode());
         }
@@ -324,12 +323,12 @@ impl Connection {
         drop(turn);
     }
 
-    fn take(&self, lane: Lane, wanted: impl Fn(MessageKind) -> bool) -> Option<Question> {
+    fn take(&self, lane: Lane, accepts: impl Fn(MessageKind) -> bool) -> Option<Question> {
         let mut state = self.lock();
         if state.ended {
             return None;
         }
-        let question = state.multiplexer.take(lane, wanted)?;
+        let question = state.multiplexer.take(lane, accepts)?;
         if state.multiplexer.has_frame(Instant::now()) {
             self.write.notify_one();
         }
@@ -339,15 +338,18 @@ impl Connection {
     async fn handle(&self, question: Question, serving: &Serving) -> MessageKind {
         let Question { kind, call, payload, .. } = question;
         let answer = serving.handler.on_message(self.node_id, kind, payload).await;
-        let Some(answer) = answer.filter(|_| call != 0) else { return kind };
+        let Some(answer) = answer else { return kind };
+        if call == 0 {
+            return kind;
+        }
         let Ok(cost) = fitting(kind, &answer) else {
             tracing::error!(?kind, bytes = answer.len(), "an answer is too long to be sent");
             return kind;
         };
-        let room = Arc::clone(&self.answers[kind.lane() as usize]);
+        let window = Arc::clone(&self.answers[kind.lane() as usize]);
         // An error means that the connection is closed, and that nobody waits for the answer.
-        if let Ok(room) = room.acquire_many_owned(cost).await {
-            self.lock().multiplexer.answer(kind, call, answer, room);
+        if let Ok(permit) = window.acquire_many_owned(cost).await {
+            self.lock().multiplexer.answer(kind, call, answer, permit);
             self.write.notify_one();
         }
         kind
@@ -366,5 +368,8 @@ pub(super) struct Serving {
 /// The cost of a message, if it fits into its lane.
 fn fitting(kind: MessageKind, payload: &Bytes) -> Result<u32, CallError> {
     let cost = cost(payload.len());
-    u32::try_from(cost).ok().filter(|_| cost <= kind.lane().window()).ok_or(CallError::TooLong)
+    if cost > kind.lane().window() {
+        return Err(CallError::TooLong);
+    }
+    u32::try_from(cost).map_err(|_| CallError::TooLong)
 }

@@ -1,13 +1,13 @@
 //! Dials the servers with higher node IDs, and dials again when a connection is lost. Also
 //! announces this server's address to servers with lower node IDs that have not connected.
 
-use super::handshake::{Halves, HelloError};
-use super::{Context, HelloStage, PeerSlot, handshake, listener};
+use super::handshake::{self, Halves, HelloError};
+use super::slot::PeerSlot;
+use super::{Context, HelloStage, listener, socket};
+use rustchat_chat::ids::NodeId;
 use rustchat_chat::limits::{
-    FRAME_BEFORE_LOGIN, PEER_ANNOUNCE_INTERVAL, PEER_BACKOFF_MAX, PEER_BACKOFF_MIN, PEER_CONNECT,
-    PEER_FRAGMENT, PEER_HELLO, PEER_TCP_USER_TIMEOUT,
+    PEER_ANNOUNCE_INTERVAL, PEER_BACKOFF_MAX, PEER_BACKOFF_MIN, PEER_CONNECT, PEER_HELLO,
 };
-use rustchat_net::connection;
 use rustchat_net::tls::Stream;
 use rustchat_wire::peer::PeerHello;
 use std::io::{Error, ErrorKind};
@@ -28,8 +28,13 @@ pub(super) async fn run(context: Context, slot: Arc<PeerSlot>) {
                 attempt = 0;
             }
             Err(error) => {
-                tracing::debug!(seat = node_id, %error, attempt, "no connection to server {node_id}");
-                context.note(error.about(node_id));
+                tracing::debug!(
+                    seat = node_id.0,
+                    %error,
+                    attempt,
+                    "no connection to server {node_id}"
+                );
+                context.record_refusal(error.about(node_id));
                 attempt = attempt.saturating_add(1);
             }
         }
@@ -52,7 +57,7 @@ pub(super) async fn invite(context: Context, slot: Arc<PeerSlot>) {
         if slot.current().is_none()
             && let Err(error) = open_connection(&context, &slot, attempt).await
         {
-            tracing::debug!(seat = node_id, %error, "asked server {node_id} to connect");
+            tracing::debug!(seat = node_id.0, %error, "asked server {node_id} to connect");
             attempt = attempt.wrapping_add(1);
         }
     }
@@ -65,20 +70,20 @@ async fn open_connection(
     slot: &PeerSlot,
     attempt: usize,
 ) -> Result<(Halves, PeerHello), HelloError> {
-    let known = slot.addresses(&context.names);
+    let known = slot.addresses(&context.resolver);
     let address = known.get(attempt % known.len().max(1)).copied();
     let address = address.ok_or_else(|| {
         Error::new(ErrorKind::NotFound, "no address is known for its host name yet")
     })?;
     let stream = timeout(PEER_CONNECT, TcpStream::connect(address)).await.map_err(timed_out)??;
-    prepare(&stream)?;
+    socket::prepare(&stream)?;
     timeout(PEER_HELLO, authenticate(context, slot.node_id, stream)).await.map_err(timed_out)?
 }
 
 /// Authenticates both sides and exchanges hellos.
 async fn authenticate(
     context: &Context,
-    node_id: u32,
+    node_id: NodeId,
     stream: TcpStream,
 ) -> Result<(Halves, PeerHello), HelloError> {
     let stream = match &context.peers {
@@ -90,7 +95,7 @@ async fn authenticate(
             })?
         }
     };
-    let mut ends = connection::frames(stream, FRAME_BEFORE_LOGIN)?;
+    let mut ends = Halves::new(stream)?;
     let ours = (context.hello)(node_id);
     let judge = |theirs: &_| context.check_hello(node_id, theirs, HelloStage::Connecting);
     let theirs = handshake::initiate(&mut ends, &ours, &judge).await?;
@@ -106,20 +111,6 @@ fn back_off(attempt: usize, chance: f64) -> Duration {
     let doubled = PEER_BACKOFF_MIN * (1 << attempt.min(8));
     let longest = doubled.min(PEER_BACKOFF_MAX);
     PEER_BACKOFF_MIN + (longest.saturating_sub(PEER_BACKOFF_MIN)).mul_f64(chance)
-}
-
-/// Limits the unsent data in the kernel, which urgent frames cannot overtake, and how long the
-/// kernel keeps data for a dead server, which would otherwise be minutes.
-pub(super) fn prepare(stream: &TcpStream) -> std::io::Result<()> {
-    let socket = socket2::SockRef::from(stream);
-    #[cfg(target_os = "linux")]
-    {
-        socket.set_tcp_notsent_lowat(u32::try_from(PEER_FRAGMENT).unwrap_or(u32::MAX))?;
-        socket.set_tcp_user_timeout(Some(PEER_TCP_USER_TIMEOUT))?;
-    }
-    #[cfg(not(target_os = "linux"))]
-    socket.set_send_buffer_size(2 * PEER_FRAGMENT)?;
-    Ok(())
 }
 
 #[cfg(test)]

@@ -3,12 +3,24 @@
 //! counts a connection that the dialler refuses or has given up. Either side can refuse by setting
 //! `refusal` in its hello, which ends the connection.
 
-use rustchat_net::connection::{ConnError, Reader, Writer};
+use rustchat_chat::ids::NodeId;
+use rustchat_chat::limits::FRAME_BEFORE_LOGIN;
+use rustchat_net::connection::{self, ConnError, Reader, Writer};
 use rustchat_net::tls;
 use rustchat_wire::peer::{HelloRefusal, PeerHello};
 
 /// The two directions of a connection.
-pub(super) type Halves = (Reader, Writer);
+pub(super) struct Halves {
+    pub reader: Reader,
+    pub writer: Writer,
+}
+
+impl Halves {
+    pub(super) fn new(stream: tls::Stream) -> std::io::Result<Self> {
+        let (reader, writer) = connection::frames(stream, FRAME_BEFORE_LOGIN)?;
+        Ok(Self { reader, writer })
+    }
+}
 
 /// Decides whether this server accepts a hello.
 pub(super) type HelloCheck<'a> = &'a (dyn Fn(&PeerHello) -> Result<(), HelloRefusal> + Send + Sync);
@@ -19,11 +31,11 @@ pub(super) enum HelloError {
     #[error("this server refuses the other: {reason}")]
     ByUs {
         /// The node ID that the other server claims.
-        node_id: u32,
+        node_id: NodeId,
         reason: HelloRefusal,
     },
     #[error("the other server refuses this one: {reason}")]
-    ByThem { node_id: u32, reason: HelloRefusal },
+    ByThem { node_id: NodeId, reason: HelloRefusal },
     #[error("its address is recorded: this server connects to it")]
     Called,
     #[error("the other server closed the connection")]
@@ -37,7 +49,7 @@ pub(super) enum HelloError {
 impl HelloError {
     /// `who` failed to prove that it is a server of this cluster (the one with the node ID
     /// `node_id`, if that is not 0).
-    pub(super) fn unauthenticated(error: std::io::Error, node_id: u32, who: &str) -> Self {
+    pub(super) fn unauthenticated(error: std::io::Error, node_id: NodeId, who: &str) -> Self {
         match tls::distrust(&error) {
             Some(why) => Self::ByUs {
                 node_id,
@@ -48,7 +60,7 @@ impl HelloError {
     }
 
     /// The same error, attributed to the server that was dialled, whatever node ID it claims.
-    pub(super) fn about(self, node_id: u32) -> Self {
+    pub(super) fn about(self, node_id: NodeId) -> Self {
         match self {
             Self::ByUs { reason, .. } => Self::ByUs { node_id, reason },
             Self::ByThem { reason, .. } => Self::ByThem { node_id, reason },
@@ -109,7 +121,7 @@ pub(super) async fn initiate(
 /// The listener's side of the handshake. `ours` makes the hello for a node ID.
 pub(super) async fn respond(
     ends: &mut Halves,
-    ours: &(dyn Fn(u32) -> PeerHello + Send + Sync),
+    ours: &(dyn Fn(NodeId) -> PeerHello + Send + Sync),
     judge: HelloCheck<'_>,
 ) -> Result<PeerHello, HelloError> {
     let theirs = read_hello(ends).await?;
@@ -134,20 +146,21 @@ async fn exchange_verdict(
 /// The other side has ended the connection, for example because it does not trust our certificate.
 fn refused_by(error: std::io::Error) -> HelloError {
     match tls::distrust(&error) {
-        Some(why) => {
-            HelloError::ByThem { node_id: 0, reason: format!("it does not trust us: {why}").into() }
-        }
+        Some(why) => HelloError::ByThem {
+            node_id: NodeId::ZERO,
+            reason: format!("it does not trust us: {why}").into(),
+        },
         None => HelloError::Io(error),
     }
 }
 
-async fn send_hello((_, to): &mut Halves, hello: &PeerHello) -> Result<(), HelloError> {
-    to.push(&hello.encode());
-    Ok(to.flush_all().await?)
+async fn send_hello(ends: &mut Halves, hello: &PeerHello) -> Result<(), HelloError> {
+    ends.writer.push(&hello.encode());
+    Ok(ends.writer.flush_all().await?)
 }
 
-async fn read_hello((from, _): &mut Halves) -> Result<PeerHello, HelloError> {
-    let payload = match from.next().await {
+async fn read_hello(ends: &mut Halves) -> Result<PeerHello, HelloError> {
+    let payload = match ends.reader.next().await {
         Ok(payload) => payload.ok_or(HelloError::Closed)?,
         Err(ConnError::Io(error)) => return Err(refused_by(error)),
         Err(error) => return Err(error.into()),

@@ -3,11 +3,11 @@
 
 use super::connection::{Connection, Serving};
 use super::handshake::{self, Halves, HelloError};
-use super::{Context, HelloStage, dial};
+use super::{Context, HelloStage, socket};
+use rustchat_chat::ids::NodeId;
 use rustchat_chat::limits::{
-    FRAME_BEFORE_LOGIN, PEER_BACKOFF_MIN, PEER_SILENCE, UNKNOWN_PEERS, UNKNOWN_PEERS_PER_ADDRESS,
+    PEER_BACKOFF_MIN, PEER_SILENCE, UNKNOWN_PEERS, UNKNOWN_PEERS_PER_ADDRESS,
 };
-use rustchat_net::connection;
 use rustchat_net::tls::Stream;
 use rustchat_wire::peer::{HelloRefusal, PeerHello};
 use std::collections::BTreeMap;
@@ -27,22 +27,21 @@ pub(super) async fn run(context: Context, listener: TcpListener) {
                 // Pending handshakes are also limited per address, so that one address cannot take
                 // all slots. A server that finds no slot retries.
                 permits_by_address
-                    .retain(|_, room| room.available_permits() < UNKNOWN_PEERS_PER_ADDRESS);
-                let room = permits_by_address
+                    .retain(|_, free| free.available_permits() < UNKNOWN_PEERS_PER_ADDRESS);
+                let free = permits_by_address
                     .entry(from.ip())
                     .or_insert_with(|| Arc::new(Semaphore::new(UNKNOWN_PEERS_PER_ADDRESS)));
-                let own = Arc::clone(room).try_acquire_owned();
+                let own = Arc::clone(free).try_acquire_owned();
                 let all = Arc::clone(&all_permits).try_acquire_owned();
                 let (Ok(own), Ok(all)) = (own, all) else { continue };
-                let permits = (own, all);
+                let permits = [own, all];
                 // Numbered in the order of arrival, so that the newest connection wins.
                 let number = context.shared.number();
                 let task_context = context.clone();
                 context.spawn(async move {
-                    if let Err(error) = accept(&task_context, (stream, from), number, permits).await
-                    {
+                    if let Err(error) = accept(&task_context, stream, from, number, permits).await {
                         tracing::debug!(%from, %error, "a connection was refused");
-                        task_context.note(error);
+                        task_context.record_refusal(error);
                     }
                 });
             }
@@ -56,11 +55,12 @@ pub(super) async fn run(context: Context, listener: TcpListener) {
 
 async fn accept(
     context: &Context,
-    (stream, from): (TcpStream, SocketAddr),
+    stream: TcpStream,
+    from: SocketAddr,
     number: u64,
-    permits: (OwnedSemaphorePermit, OwnedSemaphorePermit),
+    permits: [OwnedSemaphorePermit; 2],
 ) -> Result<(), HelloError> {
-    dial::prepare(&stream)?;
+    socket::prepare(&stream)?;
     let authenticated = tokio::time::timeout(PEER_SILENCE, authenticate(context, stream, from));
     let (ends, theirs) =
         authenticated.await.map_err(|_| std::io::Error::from(std::io::ErrorKind::TimedOut))??;
@@ -80,14 +80,14 @@ async fn authenticate(
         Some(peers) => {
             let proved = peers.accept(stream).await;
             let who = format!("peer {}", from.ip());
-            proved.map_err(|error| HelloError::unauthenticated(error, 0, &who))?
+            proved.map_err(|error| HelloError::unauthenticated(error, NodeId::ZERO, &who))?
         }
     };
     let proof = stream.proof();
-    let mut ends = connection::frames(stream, FRAME_BEFORE_LOGIN)?;
+    let mut ends = Halves::new(stream)?;
     let called = AtomicBool::new(false);
     let judge = |theirs: &PeerHello| -> Result<(), HelloRefusal> {
-        if !proof.is_node(theirs.node_id) {
+        if !proof.is_node(theirs.node_id.0) {
             return Err(format!("its certificate is not for server {}", theirs.node_id).into());
         }
         // An unknown server is refused as such below, so that the log says what is missing.
@@ -113,8 +113,8 @@ pub(super) async fn serve(context: &Context, theirs: PeerHello, number: u64, end
     if !shared.admit(&connection) {
         return;
     }
-    tracing::info!(seat = node_id, "connected to server {node_id}");
-    let gone = ConnectionGuard { context, connection: &connection };
+    tracing::info!(seat = node_id.0, "connected to server {node_id}");
+    let guard = ConnectionGuard { context, connection: &connection };
     let serving = Serving {
         handler: Arc::clone(&context.handler),
         lane_order: slot.lane_order.clone(),
@@ -122,8 +122,8 @@ pub(super) async fn serve(context: &Context, theirs: PeerHello, number: u64, end
         shutdown: shared.shutdown.clone(),
     };
     let ended = connection.run(ends, serving).await;
-    drop(gone);
-    tracing::info!(seat = node_id, %ended, "no longer connected to server {node_id}");
+    drop(guard);
+    tracing::info!(seat = node_id.0, %ended, "no longer connected to server {node_id}");
 }
 
 /// Removes the connection, even if its task is dropped at shutdown.
@@ -144,7 +144,7 @@ impl Context {
     /// for an incoming connection.
     pub(super) fn check_hello(
         &self,
-        node_id: u32,
+        node_id: NodeId,
         theirs: &PeerHello,
         when: HelloStage,
     ) -> Result<(), HelloRefusal> {
@@ -161,7 +161,7 @@ impl Context {
     }
 
     /// Remembers a refusal.
-    pub(super) fn note(&self, error: HelloError) {
+    pub(super) fn record_refusal(&self, error: HelloError) {
         match error {
             HelloError::ByUs { node_id, reason } => self.shared.refused(node_id, true, reason),
             HelloError::ByThem { node_id, reason } => self.shared.refused(node_id, false, reason),

@@ -12,7 +12,7 @@
 
 use bytes::{Bytes, BytesMut};
 use rustchat_chat::limits::{PEER_FRAGMENT, PEER_FRAGMENT_COST, PEER_PING, PEER_SILENCE};
-use rustchat_wire::peer::{Lane, MessageKind, PeerFrame};
+use rustchat_wire::peer::{Credit, Lane, MessageKind, PeerFrame};
 use std::collections::VecDeque;
 use std::time::{Duration, Instant};
 
@@ -81,7 +81,7 @@ struct OutgoingMessage<P> {
     call: u64,
     rest: Bytes,
     started: bool,
-    _room: P,
+    _permit: P,
 }
 
 #[derive(Default)]
@@ -90,7 +90,7 @@ struct Incoming {
     answer: Option<Partial>,
     waiting: VecDeque<Question>,
     /// Cost of the partial question and of the waiting ones.
-    held: usize,
+    buffered: usize,
     /// Cost of the questions that were taken, but whose credit was not returned yet.
     owed: usize,
 }
@@ -130,14 +130,16 @@ impl<P> Multiplexer<P> {
     }
 
     /// Queues a question; `call` is 0 if no answer is wanted.
-    pub(super) fn ask(&mut self, kind: MessageKind, call: u64, payload: Bytes, room: P) {
-        let message = OutgoingMessage { kind, call, rest: payload, started: false, _room: room };
+    pub(super) fn ask(&mut self, kind: MessageKind, call: u64, payload: Bytes, permit: P) {
+        let message =
+            OutgoingMessage { kind, call, rest: payload, started: false, _permit: permit };
         self.out[kind.lane() as usize].questions.push_back(message);
     }
 
     /// Queues the answer to a question.
-    pub(super) fn answer(&mut self, kind: MessageKind, call: u64, payload: Bytes, room: P) {
-        let message = OutgoingMessage { kind, call, rest: payload, started: false, _room: room };
+    pub(super) fn answer(&mut self, kind: MessageKind, call: u64, payload: Bytes, permit: P) {
+        let message =
+            OutgoingMessage { kind, call, rest: payload, started: false, _permit: permit };
         self.out[kind.lane() as usize].answers.push_back(message);
     }
 
@@ -147,16 +149,16 @@ impl<P> Multiplexer<P> {
         questions.retain(|message| message.call != call || message.started);
     }
 
-    /// Takes the lane's next question of a kind that `wanted` accepts. This returns its credit.
+    /// Takes the lane's next question of a kind that `accepts` accepts. This returns its credit.
     pub(super) fn take(
         &mut self,
         lane: Lane,
-        wanted: impl Fn(MessageKind) -> bool,
+        accepts: impl Fn(MessageKind) -> bool,
     ) -> Option<Question> {
         let lane = &mut self.inn[lane as usize];
-        let at = lane.waiting.iter().position(|question| wanted(question.kind))?;
+        let at = lane.waiting.iter().position(|question| accepts(question.kind))?;
         let question = lane.waiting.remove(at)?;
-        lane.held -= question.cost;
+        lane.buffered -= question.cost;
         lane.owed += question.cost;
         Some(question)
     }
@@ -219,7 +221,7 @@ impl<P> Multiplexer<P> {
             more: false,
             credit: None,
             payload: Bytes::new(),
-            said: None,
+            report: None,
         };
         let mut pays = None;
         let mut frame = match self.next(now)? {
@@ -241,7 +243,7 @@ impl<P> Multiplexer<P> {
         };
         let owes = |lane: &Lane| self.inn[*lane as usize].owed > 0;
         if let Some(lane) = pays.or_else(|| Lane::ALL.into_iter().find(owes)) {
-            frame.credit = self.inn[lane as usize].grant().map(|bytes| (lane, bytes));
+            frame.credit = self.inn[lane as usize].grant().map(|bytes| Credit { lane, bytes });
         }
         Some(frame)
     }
@@ -256,7 +258,7 @@ impl<P> Multiplexer<P> {
         now: Instant,
     ) -> Result<FrameEffect, ProtocolError> {
         self.heard = now;
-        if let Some((lane, bytes)) = frame.credit {
+        if let Some(Credit { lane, bytes }) = frame.credit {
             let out = &mut self.out[lane as usize];
             out.credit = out.credit.saturating_add(bytes as usize);
             if out.credit > lane.window() {
@@ -300,7 +302,7 @@ impl<P> Outgoing<P> {
         if !answer {
             self.credit -= payload.len() + PEER_FRAGMENT_COST;
         }
-        Some(PeerFrame { lane, kind, call, answer, more, credit: None, payload, said: None })
+        Some(PeerFrame { lane, kind, call, answer, more, credit: None, payload, report: None })
     }
 }
 
@@ -327,8 +329,8 @@ impl Incoming {
         let PeerFrame { lane, call, answer, more, payload, .. } = frame;
         let cost = payload.len() + PEER_FRAGMENT_COST;
         if !answer {
-            self.held += cost;
-            if self.held + self.owed > lane.window() {
+            self.buffered += cost;
+            if self.buffered + self.owed > lane.window() {
                 return Err(ProtocolError::Overdrawn);
             }
         }

@@ -3,13 +3,13 @@
 
 use super::connection::Connection;
 use super::{Context, HelloStage, handshake};
-use std::sync::{Arc, PoisonError};
+use std::sync::Arc;
 
 /// Judges all live connections whenever it is notified, forever.
 pub(super) async fn run(context: Context) {
     loop {
         context.shared.review.notified().await;
-        let slots = context.shared.slots.read().unwrap_or_else(PoisonError::into_inner).clone();
+        let slots = context.shared.slots.read().clone();
         for slot in slots.values() {
             let connection = slot.current().clone();
             if let Some(connection) = connection {

@@ -1,16 +1,18 @@
 //! Another server, as the mesh knows it: its possible addresses, and the connection with it.
 
 use super::connection::{Connection, LaneOrder};
-use super::resolver::Resolver;
-use crate::NodeConfig;
+use crate::config::NodeConfig;
+use parking_lot::{Mutex, MutexGuard};
+use rustchat_chat::ids::NodeId;
+use rustchat_net::dns::Resolver;
 use rustchat_wire::message::ServerAddress;
 use std::net::SocketAddr;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use tokio::sync::Notify;
 use tokio_util::sync::CancellationToken;
 
 pub(super) struct PeerSlot {
-    pub node_id: u32,
+    pub node_id: NodeId,
     known: Mutex<KnownAddresses>,
     /// Notified when the server may have a new address.
     pub moved: Notify,
@@ -28,7 +30,7 @@ struct KnownAddresses {
 }
 
 impl PeerSlot {
-    pub(super) fn new(node_id: u32, known: Vec<NodeConfig>) -> Self {
+    pub(super) fn new(node_id: NodeId, known: Vec<NodeConfig>) -> Self {
         let lane_order = std::array::from_fn(|_| Arc::new(tokio::sync::Mutex::new(())));
         Self {
             node_id,
@@ -49,41 +51,44 @@ impl PeerSlot {
     }
 
     pub(super) fn current(&self) -> MutexGuard<'_, Option<Arc<Connection>>> {
-        self.current.lock().unwrap_or_else(PoisonError::into_inner)
+        self.current.lock()
     }
 
     fn known(&self) -> MutexGuard<'_, KnownAddresses> {
-        self.known.lock().unwrap_or_else(PoisonError::into_inner)
+        self.known.lock()
     }
 
     pub(super) fn set_addresses(&self, known: Vec<NodeConfig>) {
-        let mut places = self.known();
-        if places.known != known {
-            *places = KnownAddresses { known, announced: None };
+        let mut addresses = self.known();
+        if addresses.known != known {
+            *addresses = KnownAddresses { known, announced: None };
             self.moved.notify_one();
         }
     }
 
-    /// Notes the address that the server announces.
-    pub(super) fn called_from(&self, there: &ServerAddress) {
-        if there.host.is_empty() || self.current().is_some() {
+    /// Records the address that the server announces.
+    pub(super) fn called_from(&self, announced: &ServerAddress) {
+        if announced.host.is_empty() || self.current().is_some() {
             return;
         }
-        let host = there.host.clone();
-        let peer = there.peer;
-        let client = there.client;
-        self.known().announced = Some(NodeConfig { node_id: self.node_id, host, peer, client });
+
+        self.known().announced = Some(NodeConfig {
+            node_id: self.node_id,
+            host: announced.host.clone(),
+            peer: announced.peer,
+            client: announced.client,
+        });
         self.moved.notify_one();
     }
 
     /// The addresses to try, each once. The one that the server announced is the newest and comes
     /// first.
-    pub(super) fn addresses(&self, names: &Resolver) -> Vec<SocketAddr> {
-        let places = self.known();
+    pub(super) fn addresses(&self, resolver: &Resolver) -> Vec<SocketAddr> {
+        let addresses = self.known();
         let mut all: Vec<SocketAddr> = Vec::new();
-        for place in places.announced.iter().chain(&places.known) {
-            for ip in names.addresses(&place.host) {
-                let address = SocketAddr::new(ip, place.peer);
+        for node in addresses.announced.iter().chain(&addresses.known) {
+            for ip in resolver.addresses(&node.host) {
+                let address = SocketAddr::new(ip, node.peer);
                 if !all.contains(&address) {
                     all.push(address);
                 }

@@ -1,11 +1,12 @@
 //! Clusters of nodes in one process, over real loopback sockets.
 
-#[cfg(feature = "mongodb")]
 use super::database;
 use super::state_machine::{TestMachine, applied_texts};
-use crate::node::Node;
-use crate::{NodeConfig, NodeStatus, RaftConfig, Role};
+use crate::Node;
+use crate::config::{NodeConfig, RaftConfig};
+use crate::node_status::{NodeStatus, Role};
 use bytes::Bytes;
+use rustchat_chat::ids::{LogIndex, NodeId};
 use rustchat_store::memory::Memory;
 use rustchat_store::{Store, embedded};
 use std::collections::BTreeMap;
@@ -33,7 +34,6 @@ fn network() -> [u8; 2] {
 pub(super) enum Backend {
     Memory,
     Embedded,
-    #[cfg(feature = "mongodb")]
     Mongo,
 }
 
@@ -50,7 +50,6 @@ macro_rules! on_every_backend {
                 super::$case(super::Backend::Embedded).await
             })*
         }
-        #[cfg(feature = "mongodb")]
         mod mongodb {
             $(#[tokio::test(flavor = "multi_thread")]
             #[ignore = "needs a MongoDB server: tests/all"]
@@ -61,11 +60,10 @@ macro_rules! on_every_backend {
 pub(super) use on_every_backend;
 
 /// Opens a store: an embedded one in `dir`, a MongoDB one in a database that is named after `dir`.
-pub(super) fn open(backend: Backend, node_id: u32, dir: &Path) -> Arc<dyn Store> {
+pub(super) fn open(backend: Backend, node_id: NodeId, dir: &Path) -> Arc<dyn Store> {
     match backend {
         Backend::Memory => Arc::new(Memory::new(node_id)),
         Backend::Embedded => Arc::new(embedded::open(dir, node_id, None).unwrap()),
-        #[cfg(feature = "mongodb")]
         Backend::Mongo => database::open(node_id, dir),
     }
 }
@@ -86,8 +84,8 @@ pub(super) struct Cluster {
     pub backend: Backend,
     pub configs: Vec<NodeConfig>,
     pub dir: tempfile::TempDir,
-    pub stores: BTreeMap<u32, Arc<dyn Store>>,
-    pub nodes: BTreeMap<u32, (Node, CancellationToken)>,
+    pub stores: BTreeMap<NodeId, Arc<dyn Store>>,
+    pub nodes: BTreeMap<NodeId, (Node, CancellationToken)>,
     pub snapshot_log_bytes: u64,
 }
 
@@ -104,43 +102,42 @@ impl Cluster {
             peer: PORT,
             client: 1,
         };
-        let path = |node_id: u32| dir.path().join(node_id.to_string());
+        let path = |node_id: NodeId| dir.path().join(node_id.to_string());
         let store = |node_id| (node_id, open(backend, node_id, &path(node_id)));
         Self {
             backend,
-            configs: (1..=n).map(node).collect(),
-            stores: (1..=n).map(store).collect(),
+            configs: (1..=n).map(NodeId).map(node).collect(),
+            stores: (1..=n).map(NodeId).map(store).collect(),
             dir,
             nodes: BTreeMap::new(),
             snapshot_log_bytes: 64 << 20,
         }
     }
 
-    fn path(&self, node_id: u32) -> PathBuf {
+    fn path(&self, node_id: NodeId) -> PathBuf {
         self.dir.path().join(node_id.to_string())
     }
 
     /// Replaces a node's store with an empty one.
-    pub(super) async fn empty(&mut self, node_id: u32) {
+    pub(super) async fn empty(&mut self, node_id: NodeId) {
         self.stores[&node_id].close().await.unwrap();
         self.stores.remove(&node_id);
         match self.backend {
             Backend::Memory => {}
             Backend::Embedded => std::fs::remove_dir_all(self.path(node_id)).unwrap(),
-            #[cfg(feature = "mongodb")]
             Backend::Mongo => database::remove(node_id, &self.path(node_id)).await,
         }
         self.stores.insert(node_id, open(self.backend, node_id, &self.path(node_id)));
     }
 
     /// Stops a node and copies its data directory.
-    pub(super) async fn keep_a_copy(&mut self, node_id: u32) {
+    pub(super) async fn keep_a_copy(&mut self, node_id: NodeId) {
         self.kill(node_id).await;
         self.swap(node_id, copy_all).await;
     }
 
     /// Replaces a stopped node's data directory with the copy.
-    pub(super) async fn go_back_to_the_copy(&mut self, node_id: u32) {
+    pub(super) async fn go_back_to_the_copy(&mut self, node_id: NodeId) {
         self.swap(node_id, |path, copy| {
             std::fs::remove_dir_all(path).unwrap();
             copy_all(copy, path);
@@ -148,17 +145,17 @@ impl Cluster {
         .await;
     }
 
-    async fn swap(&mut self, node_id: u32, act: impl FnOnce(&Path, &Path)) {
+    async fn swap(&mut self, node_id: NodeId, act: impl FnOnce(&Path, &Path)) {
         self.stores.remove(&node_id).unwrap().close().await.unwrap();
         act(&self.path(node_id), &self.dir.path().join(format!("{node_id}.copy")));
         self.stores.insert(node_id, open(self.backend, node_id, &self.path(node_id)));
     }
 
-    pub(super) async fn start(&mut self, node_id: u32) {
+    pub(super) async fn start(&mut self, node_id: NodeId) {
         self.start_with(node_id, false).await;
     }
 
-    pub(super) fn config(&self, node_id: u32, rejoin: bool) -> RaftConfig {
+    pub(super) fn config(&self, node_id: NodeId, rejoin: bool) -> RaftConfig {
         let store = &self.stores[&node_id];
         let own = self.configs.iter().find(|s| s.node_id == node_id).unwrap();
         RaftConfig {
@@ -180,7 +177,7 @@ impl Cluster {
         }
     }
 
-    pub(super) async fn start_with(&mut self, node_id: u32, rejoin: bool) {
+    pub(super) async fn start_with(&mut self, node_id: NodeId, rejoin: bool) {
         self.start_as(self.config(node_id, rejoin)).await;
     }
 
@@ -195,22 +192,22 @@ impl Cluster {
 
     pub(super) async fn started(backend: Backend, n: u32) -> Self {
         let mut cluster = Self::new(backend, n);
-        for node_id in 1..=n {
+        for node_id in (1..=n).map(NodeId) {
             cluster.start(node_id).await;
         }
         cluster
     }
 
-    pub(super) fn node(&self, node_id: u32) -> &Node {
+    pub(super) fn node(&self, node_id: NodeId) -> &Node {
         &self.nodes[&node_id].0
     }
 
-    pub(super) fn store(&self, node_id: u32) -> &Arc<dyn Store> {
+    pub(super) fn store(&self, node_id: NodeId) -> &Arc<dyn Store> {
         &self.stores[&node_id]
     }
 
     /// Stops a node without a leadership transfer.
-    pub(super) async fn kill(&mut self, node_id: u32) {
+    pub(super) async fn kill(&mut self, node_id: NodeId) {
         let (node, token) = self.nodes.remove(&node_id).unwrap();
         token.cancel();
         node.stopped().await;
@@ -226,14 +223,14 @@ impl Cluster {
         }
     }
 
-    pub(super) fn status(&self, node_id: u32) -> NodeStatus {
+    pub(super) fn status(&self, node_id: NodeId) -> NodeStatus {
         self.node(node_id).status().borrow().clone()
     }
 
     /// Waits until the node's status satisfies `ready`.
     pub(super) async fn until(
         &self,
-        node_id: u32,
+        node_id: NodeId,
         what: &str,
         ready: impl FnMut(&NodeStatus) -> bool,
     ) {
@@ -249,7 +246,7 @@ impl Cluster {
     }
 
     /// Waits for a leader that all running nodes follow, and returns its node ID.
-    pub(super) async fn leader(&self) -> u32 {
+    pub(super) async fn leader(&self) -> NodeId {
         let deadline = tokio::time::Instant::now() + DEADLINE;
         loop {
             let statuses: Vec<_> = self.nodes.keys().map(|node_id| self.status(*node_id)).collect();
@@ -268,13 +265,13 @@ impl Cluster {
     }
 
     /// A running node that does not lead.
-    pub(super) async fn follower(&self) -> u32 {
+    pub(super) async fn follower(&self) -> NodeId {
         let leader = self.leader().await;
         *self.nodes.keys().find(|node_id| **node_id != leader).unwrap()
     }
 
     /// Submits a text through a node, again and again until it is applied there.
-    pub(super) async fn commit_text(&self, node_id: u32, text: &str) {
+    pub(super) async fn commit_text(&self, node_id: NodeId, text: &str) {
         let item = Bytes::from(text.to_owned());
         let deadline = tokio::time::Instant::now() + DEADLINE;
         while !applied_texts(self.store(node_id).as_ref()).await.contains(&item) {
@@ -287,7 +284,7 @@ impl Cluster {
     }
 
     /// Submits `count` items of `bytes` each through a node, and waits until all are applied.
-    pub(super) async fn commit_items(&self, node_id: u32, count: usize, bytes: usize) {
+    pub(super) async fn commit_items(&self, node_id: NodeId, count: usize, bytes: usize) {
         let before = applied_texts(self.store(node_id).as_ref()).await.len();
         for n in 0..count {
             let mut item = format!("{n} ").into_bytes();
@@ -307,15 +304,16 @@ impl Cluster {
     /// Waits until all running nodes have applied the same entries, with the same hash.
     pub(super) async fn agree(&self) {
         let deadline = tokio::time::Instant::now() + DEADLINE;
-        let marks = || self.nodes.keys().map(|s| self.store(*s).checkpoint()).collect::<Vec<_>>();
+        let checkpoints =
+            || self.nodes.keys().map(|s| self.store(*s).checkpoint()).collect::<Vec<_>>();
         loop {
-            let before = marks();
+            let before = checkpoints();
             if before.iter().all(|m| *m == before[0] && m.applied.is_some()) {
                 let mut all = Vec::new();
                 for node_id in self.nodes.keys() {
                     all.push(applied_texts(self.store(*node_id).as_ref()).await);
                 }
-                if marks() == before {
+                if checkpoints() == before {
                     let same = all.iter().all(|applied_texts| *applied_texts == all[0]);
                     assert!(same, "the same hash, another history");
                     return;
@@ -340,7 +338,7 @@ impl Cluster {
     pub(super) async fn until_incarnations_are_known(&self) {
         let known = || {
             self.nodes.values().all(|(node, _)| {
-                let membership = node.inner.ctx.membership();
+                let membership = node.inner.ctx.consensus.membership();
                 membership.is_some_and(|m| m.nodes().all(|(_, n)| n.incarnation.is_some()))
             })
         };
@@ -352,11 +350,12 @@ impl Cluster {
     pub(super) async fn until_settled(&self) {
         let is_ready = |(node, _): &(Node, CancellationToken)| {
             let ctx = &node.inner.ctx;
-            ctx.live().len() == self.nodes.len() && ctx.applied.facts().identity.is_some()
+            ctx.consensus.live().len() == self.nodes.len()
+                && ctx.consensus.applied.facts().identity.is_some()
         };
         self.wait("not all are connected and founded", || self.nodes.values().all(is_ready)).await;
         self.until_incarnations_are_known().await;
-        let is_applied = |node_id: &u32| {
+        let is_applied = |node_id: &NodeId| {
             let store = self.store(*node_id);
             store.checkpoint().applied == store.bounds().last
         };
@@ -364,14 +363,19 @@ impl Cluster {
     }
 
     /// Waits until `leader` remembers that `node_id` acknowledged `index`.
-    pub(super) async fn until_acknowledged(&self, leader: u32, node_id: u32, index: u64) {
+    pub(super) async fn until_acknowledged(
+        &self,
+        leader: NodeId,
+        node_id: NodeId,
+        index: LogIndex,
+    ) {
         let ctx = &self.node(leader).inner.ctx;
-        let remembers = || ctx.acknowledged_by(node_id) >= index;
+        let remembers = || ctx.peer_checks.acknowledged_by(node_id) >= index;
         self.wait("the acknowledgement is not remembered", remembers).await;
     }
 
     /// Waits until the log of a node no longer holds `index`.
-    pub(super) async fn until_purged(&self, node_id: u32, index: u64) {
+    pub(super) async fn until_purged(&self, node_id: NodeId, index: LogIndex) {
         let purged = || self.store(node_id).bounds().purged.is_some_and(|id| id.index >= index);
         self.wait("the log is not purged", purged).await;
     }

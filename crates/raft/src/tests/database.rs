@@ -1,26 +1,28 @@
 //! Nodes whose stores are MongoDB databases, each named after a directory.
 
+use rustchat_chat::ids::NodeId;
 use rustchat_store::Store;
-use rustchat_store_mongo::{self as mongo, DatabaseLocation};
+use rustchat_store_mongo as mongo;
+use rustchat_store_mongo::DatabaseLocation;
 use rustchat_testing::mongod;
 use std::os::unix::ffi::OsStrExt as _;
 use std::path::Path;
 use std::sync::Arc;
 
-fn place(node_id: u32, dir: &Path) -> DatabaseLocation {
+fn location(node_id: NodeId, dir: &Path) -> DatabaseLocation {
     let name = format!("raft_{:016x}", xxhash_rust::xxh3::xxh3_64(dir.as_os_str().as_bytes()));
     let url = mongod::in_database(mongod::mongo_uri(), &name);
     DatabaseLocation { url, cluster_name: "test".into(), cluster: None, node_id }
 }
 
-pub(super) fn open(node_id: u32, dir: &Path) -> Arc<dyn Store> {
-    let place = place(node_id, dir);
+pub(super) fn open(node_id: NodeId, dir: &Path) -> Arc<dyn Store> {
+    let location = location(node_id, dir);
     let opened = tokio::task::block_in_place(|| {
-        tokio::runtime::Handle::current().block_on(mongo::open(&place))
+        tokio::runtime::Handle::current().block_on(mongo::open(&location))
     });
     opened.unwrap()
 }
 
-pub(super) async fn remove(node_id: u32, dir: &Path) {
-    mongo::remove(&place(node_id, dir)).await.unwrap();
+pub(super) async fn remove(node_id: NodeId, dir: &Path) {
+    mongo::remove(&location(node_id, dir)).await.unwrap();
 }

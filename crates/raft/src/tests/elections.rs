@@ -1,9 +1,17 @@
 //! When there is an election, and when there is none.
 
 use super::cluster::{Backend, Cluster, poll_pause};
-use crate::types::{EventKind, NodeEvent};
-use crate::{RaftConfig, Role};
+use crate::config::RaftConfig;
+use crate::node_status::{NodeEvent, Role};
+use rustchat_chat::ids::NodeId;
+use rustchat_wire::code::{Cause, EventKind};
+use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
+
+/// Why a node campaigned in the first election that it won.
+fn election_cause(events: &[NodeEvent]) -> Option<Cause> {
+    events.iter().find(|event| event.kind == EventKind::Elected)?.cause
+}
 
 /// Checks for `time` that no vote is requested and no term changes.
 async fn nothing_happens(cluster: &Cluster, time: Duration) {
@@ -28,26 +36,26 @@ async fn nothing_happens(cluster: &Cluster, time: Duration) {
 #[tokio::test(flavor = "multi_thread")]
 async fn there_is_no_election_until_a_majority_is_up() {
     let mut cluster = Cluster::new(Backend::Memory, 5);
-    cluster.start(2).await;
-    cluster.start(5).await;
-    cluster.until(2, "a connection", |s| s.live == 2).await;
+    cluster.start(NodeId(2)).await;
+    cluster.start(NodeId(5)).await;
+    cluster.until(NodeId(2), "a connection", |s| s.live == 2).await;
     nothing_happens(&cluster, Duration::from_secs(3)).await;
-    cluster.start(4).await;
+    cluster.start(NodeId(4)).await;
     cluster.leader().await;
-    cluster.commit_text(5, "with three of five").await;
-    cluster.start(1).await;
-    cluster.start(3).await;
-    cluster.commit_text(1, "with all").await;
+    cluster.commit_text(NodeId(5), "with three of five").await;
+    cluster.start(NodeId(1)).await;
+    cluster.start(NodeId(3)).await;
+    cluster.commit_text(NodeId(1), "with all").await;
     cluster.agree().await;
 
     cluster.stop_all().await;
-    cluster.start(1).await;
-    cluster.start(2).await;
-    cluster.until(1, "a connection", |s| s.live == 2).await;
+    cluster.start(NodeId(1)).await;
+    cluster.start(NodeId(2)).await;
+    cluster.until(NodeId(1), "a connection", |s| s.live == 2).await;
     nothing_happens(&cluster, Duration::from_secs(3)).await;
-    cluster.start(3).await;
+    cluster.start(NodeId(3)).await;
     cluster.leader().await;
-    cluster.commit_text(1, "after a full stop").await;
+    cluster.commit_text(NodeId(1), "after a full stop").await;
     cluster.agree().await;
 }
 
@@ -69,22 +77,24 @@ async fn a_leader_that_dies_is_followed_by_another_and_comes_back_as_a_follower(
 #[tokio::test(flavor = "multi_thread")]
 async fn a_node_without_all_committed_entries_is_not_elected() {
     let mut cluster = Cluster::started(Backend::Memory, 3).await;
-    cluster.commit_text(1, "all have it").await;
-    cluster.kill(1).await;
+    cluster.commit_text(NodeId(1), "all have it").await;
+    cluster.kill(NodeId(1)).await;
     cluster.leader().await;
-    cluster.commit_text(2, "the first does not").await;
+    cluster.commit_text(NodeId(2), "the first does not").await;
     cluster.agree().await;
     cluster.stop_all().await;
     // Node 1 campaigns first: a drained node that has heard a leader lately leaves that to others.
-    let drained = RaftConfig { draining: true, ..cluster.config(2, false) };
+    let drained = RaftConfig { draining: true, ..cluster.config(NodeId(2), false) };
     cluster.start_as(drained).await;
-    cluster.node(2).inner.ctx.note_leader_heard();
-    cluster.start(1).await;
-    let refused = |e: &NodeEvent| e.text.contains("log is behind") && e.peer == Some(1);
-    cluster.wait("node 1 is not refused", || cluster.node(2).events().iter().any(refused)).await;
-    cluster.node(2).inner.ctx.set_draining(false);
-    assert_eq!(cluster.leader().await, 2);
-    cluster.commit_text(1, "now all of it").await;
+    cluster.node(NodeId(2)).inner.ctx.consensus.elections.record_leader_heard();
+    cluster.start(NodeId(1)).await;
+    let refused = |e: &NodeEvent| e.text.contains("log is behind") && e.peer == Some(NodeId(1));
+    cluster
+        .wait("node 1 is not refused", || cluster.node(NodeId(2)).events().iter().any(refused))
+        .await;
+    cluster.node(NodeId(2)).inner.ctx.consensus.elections.set_draining(false);
+    assert_eq!(cluster.leader().await, NodeId(2));
+    cluster.commit_text(NodeId(1), "now all of it").await;
     cluster.agree().await;
 }
 
@@ -97,11 +107,16 @@ async fn a_leader_that_leaves_hands_over_at_once() {
     cluster.commit_text(first, "before").await;
     cluster.agree().await;
     let term = cluster.status(first).term;
-    let begun = Instant::now();
+    let last_event = |node_id| cluster.node(node_id).events().last().unwrap().id;
+    let before: BTreeMap<_, _> = cluster.nodes.keys().map(|id| (*id, last_event(*id))).collect();
     cluster.node(first).shutdown().await;
     cluster.nodes.remove(&first);
     let second = cluster.leader().await;
-    assert!(begun.elapsed() < Duration::from_millis(1400), "nobody waited for a lease");
+    let events = cluster.node(second).events_after(before[&second]);
+    assert_eq!(election_cause(&events), Some(Cause::Transfer), "{events:#?}");
+    // Only an election by transfer needs no pre-vote, which is refused until the lease has ended.
+    let is_pre_vote = |e: &NodeEvent| e.kind == EventKind::PreVoteRequested && e.term == term + 1;
+    assert!(!events.iter().any(is_pre_vote), "it waited for a lease: {events:#?}");
     assert_eq!(cluster.status(second).term, term + 1);
     cluster.commit_text(second, "after").await;
 }
@@ -110,13 +125,14 @@ async fn a_leader_that_leaves_hands_over_at_once() {
 async fn a_cluster_of_one_leads_at_once_also_after_a_restart() {
     let mut cluster = Cluster::new(Backend::Embedded, 1);
     for text in ["first", "second"] {
-        let begun = Instant::now();
-        cluster.start(1).await;
-        cluster.until(1, "leadership", |s| s.leads_with_quorum).await;
-        cluster.commit_text(1, text).await;
-        cluster.node(1).read_barrier().await.unwrap();
-        assert!(begun.elapsed() < Duration::from_secs(1), "{:?}", begun.elapsed());
-        cluster.kill(1).await;
+        cluster.start(NodeId(1)).await;
+        cluster.until(NodeId(1), "leadership", |s| s.leads_with_quorum).await;
+        cluster.commit_text(NodeId(1), text).await;
+        cluster.node(NodeId(1)).read_barrier().await.unwrap();
+        // An election by openraft's timer would have no cause.
+        let events = cluster.node(NodeId(1)).events();
+        assert_eq!(election_cause(&events), Some(Cause::NoLeader), "{events:#?}");
+        cluster.kill(NodeId(1)).await;
     }
 }
 
@@ -125,7 +141,7 @@ async fn a_partitioned_leader_stops_reporting_that_it_leads() {
     let mut cluster = Cluster::started(Backend::Memory, 3).await;
     let leader = cluster.leader().await;
     cluster.commit_text(leader, "before").await;
-    for node_id in 1..=3 {
+    for node_id in (1..=3).map(NodeId) {
         if node_id != leader {
             cluster.kill(node_id).await;
         }

@@ -1,17 +1,18 @@
 //! The format of the state, while servers of different versions run.
 
 use super::cluster::{Backend, Cluster};
-use crate::RaftConfig;
+use crate::config::RaftConfig;
+use rustchat_chat::ids::NodeId;
 
 impl Cluster {
     /// Starts a node whose program knows formats up to this one.
-    async fn start_knowing(&mut self, node_id: u32, format: u32) {
+    async fn start_knowing(&mut self, node_id: NodeId, format: u32) {
         let config = RaftConfig { format, ..self.config(node_id, false) };
         self.start_as(config).await;
     }
 
-    fn format(&self, node_id: u32) -> u32 {
-        self.node(node_id).inner.ctx.applied.facts().format
+    fn format(&self, node_id: NodeId) -> u32 {
+        self.node(node_id).inner.ctx.consensus.applied.facts().format
     }
 }
 
@@ -19,18 +20,18 @@ impl Cluster {
 async fn the_format_rises_once_the_last_server_knows_the_next_one() {
     let mut cluster = Cluster::new(Backend::Memory, 3);
     for (node_id, format) in [(1, 2), (2, 2), (3, 1)] {
-        cluster.start_knowing(node_id, format).await;
+        cluster.start_knowing(NodeId(node_id), format).await;
     }
     cluster.leader().await;
     cluster.until_settled().await;
-    assert!(!cluster.node(1).format_rises_soon(), "server 3 does not know it");
-    cluster.commit_text(3, "an old server takes part").await;
+    assert!(!cluster.node(NodeId(1)).format_rises_soon(), "server 3 does not know it");
+    cluster.commit_text(NodeId(3), "an old server takes part").await;
     cluster.agree().await;
-    assert_eq!([1, 2, 3].map(|node_id| cluster.format(node_id)), [1; 3]);
+    assert_eq!([1, 2, 3].map(NodeId).map(|node_id| cluster.format(node_id)), [1; 3]);
 
-    cluster.kill(3).await;
-    cluster.start_knowing(3, 2).await;
-    let is_raised = || [1, 2, 3].iter().all(|node_id| cluster.format(*node_id) == 2);
+    cluster.kill(NodeId(3)).await;
+    cluster.start_knowing(NodeId(3), 2).await;
+    let is_raised = || [1, 2, 3].map(NodeId).iter().all(|node_id| cluster.format(*node_id) == 2);
     cluster.wait("the format is not raised", is_raised).await;
     cluster.agree().await;
 }
@@ -41,11 +42,12 @@ async fn a_new_cluster_begins_with_the_highest_format_of_its_founders() {
     for (founders, expected) in [(&[(1, 3), (2, 2), (3, 3)][..], 2), (&[(1, 3), (2, 3)][..], 3)] {
         let mut cluster = Cluster::new(Backend::Memory, 3);
         for (node_id, format) in founders {
-            cluster.start_knowing(*node_id, *format).await;
+            cluster.start_knowing(NodeId(*node_id), *format).await;
         }
-        let is_founded = || cluster.node(1).inner.ctx.applied.facts().identity.is_some();
+        let is_founded =
+            || cluster.node(NodeId(1)).inner.ctx.consensus.applied.facts().identity.is_some();
         cluster.wait("the cluster is not founded", is_founded).await;
-        cluster.commit_text(1, "the first message").await;
-        assert_eq!(cluster.format(1), expected, "{founders:?}");
+        cluster.commit_text(NodeId(1), "the first message").await;
+        assert_eq!(cluster.format(NodeId(1)), expected, "{founders:?}");
     }
 }

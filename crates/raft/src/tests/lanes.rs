@@ -1,11 +1,13 @@
 //! What openraft sends, as seen by fake servers.
 
 use super::cluster::{Backend, Cluster, DEADLINE, poll_pause};
-use crate::peers::{CallError, Handler, MakeHello, Mesh, MeshConfig, Resolver};
+use crate::peers::{CallError, Handler, MakeHello, Mesh, MeshConfig};
 use crate::{bootstrap, election};
 use async_trait::async_trait;
 use bytes::Bytes;
+use rustchat_chat::ids::{LogIndex, NodeId};
 use rustchat_chat::limits::PEER_LANE_BYTES;
+use rustchat_net::dns::Resolver;
 use rustchat_wire::peer::{MessageKind, PeerHello};
 use rustchat_wire::raft::{AppendAnswer, AskVote, VoteAnswer};
 use rustchat_wire::record::{LogId, Vote};
@@ -21,7 +23,7 @@ struct Stuck {
 
 #[async_trait]
 impl Handler for Stuck {
-    async fn on_message(&self, _: u32, kind: MessageKind, _: Bytes) -> Option<Bytes> {
+    async fn on_message(&self, _: NodeId, kind: MessageKind, _: Bytes) -> Option<Bytes> {
         match kind {
             MessageKind::Heartbeat => {
                 self.heartbeats.send_modify(|count| *count += 1);
@@ -34,7 +36,7 @@ impl Handler for Stuck {
 }
 
 /// Starts a fake server without data under the node ID `node_id`.
-fn take_part(cluster: &Cluster, node_id: u32, handler: Arc<dyn Handler>) -> (Mesh, DropGuard) {
+fn take_part(cluster: &Cluster, node_id: NodeId, handler: Arc<dyn Handler>) -> (Mesh, DropGuard) {
     let nodes = cluster.configs.clone();
     let digest = bootstrap::digest(&cluster.config(node_id, false));
     let own = nodes.iter().find(|other| other.node_id == node_id).unwrap();
@@ -43,14 +45,14 @@ fn take_part(cluster: &Cluster, node_id: u32, handler: Arc<dyn Handler>) -> (Mes
         min: rustchat_wire::PEER_VERSION,
         max: rustchat_wire::PEER_VERSION,
         node_id,
-        raft_id: node_id.into(),
+        raft_id: node_id.0.into(),
         to_node_id,
         cluster_name: "west".into(),
         membership_digest: digest.clone(),
         pristine: true,
         ..PeerHello::default()
     });
-    let config = MeshConfig { node_id, nodes, listen, peers: None, names: Resolver::default() };
+    let config = MeshConfig { node_id, nodes, listen, peers: None, resolver: Resolver::new(None) };
     let token = CancellationToken::new();
     let accept = Arc::new(|_: &PeerHello, _| Ok(()));
     let mesh = Mesh::start(config, hello, accept, handler, token.clone()).unwrap();
@@ -61,15 +63,16 @@ fn take_part(cluster: &Cluster, node_id: u32, handler: Arc<dyn Handler>) -> (Mes
 async fn heartbeats_arrive_while_the_lane_of_the_log_is_full() {
     let mut cluster = Cluster::new(Backend::Memory, 3);
     let stuck = Arc::new(Stuck { heartbeats: watch::Sender::default() });
-    let (_mesh, _guard) = take_part(&cluster, 3, Arc::clone(&stuck) as _);
-    for node_id in [1, 2] {
+    let (_mesh, _guard) = take_part(&cluster, NodeId(3), Arc::clone(&stuck) as _);
+    for node_id in [1, 2].map(NodeId) {
         cluster.start(node_id).await;
     }
     let leader = cluster.leader().await;
     cluster.commit_text(leader, "the other two are a majority").await;
-    let mesh = cluster.node(leader).inner.ctx.mesh().unwrap();
+    let mesh = cluster.node(leader).inner.ctx.consensus.mesh().unwrap();
     let part = Bytes::from(vec![0; PEER_LANE_BYTES / 8]);
-    let is_full = || mesh.send(3, MessageKind::Append, part.clone()) == Err(CallError::Full);
+    let is_full =
+        || mesh.send(NodeId(3), MessageKind::Append, part.clone()) == Err(CallError::Full);
     let heartbeats = || *stuck.heartbeats.borrow();
     // Only heartbeats since a message of the log last moved count: until the lane is full on both
     // sides, the receiver makes room whenever it gets to run.
@@ -92,7 +95,7 @@ struct Mute;
 
 #[async_trait]
 impl Handler for Mute {
-    async fn on_message(&self, _: u32, _: MessageKind, _: Bytes) -> Option<Bytes> {
+    async fn on_message(&self, _: NodeId, _: MessageKind, _: Bytes) -> Option<Bytes> {
         None
     }
 }
@@ -102,14 +105,14 @@ impl Handler for Mute {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_new_leader_gets_a_grace_period() {
     let mut cluster = Cluster::new(Backend::Memory, 3);
-    let (one, _first) = take_part(&cluster, 1, Arc::new(Mute));
-    let (three, _third) = take_part(&cluster, 3, Arc::new(Mute));
-    cluster.start(2).await;
-    let last = Some(LogId { term: 0, index: 0 });
+    let (one, _first) = take_part(&cluster, NodeId(1), Arc::new(Mute));
+    let (three, _third) = take_part(&cluster, NodeId(3), Arc::new(Mute));
+    cluster.start(NodeId(2)).await;
+    let last = Some(LogId { term: 0, index: LogIndex::ZERO });
     let ask = async |mesh: &Mesh, kind, node, term| {
         let vote = Vote { term, node, committed: false };
         let ask = AskVote { vote, last, transfer: false }.encode();
-        let answer = mesh.call(2, kind, ask, DEADLINE).await.ok()?;
+        let answer = mesh.call(NodeId(2), kind, ask, DEADLINE).await.ok()?;
         VoteAnswer::decode(answer).ok()
     };
     let deadline = Instant::now() + DEADLINE;

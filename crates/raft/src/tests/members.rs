@@ -1,11 +1,12 @@
 //! Data directories that were emptied or rolled back, and how they are replaced.
 
 use super::cluster::{Backend, Cluster, DEADLINE, on_every_backend};
-use crate::types::StopReason;
+use crate::errors::StopReason;
+use rustchat_chat::ids::NodeId;
 
 on_every_backend![an_emptied_directory_is_refused_and_rejoins_under_a_new_id];
 
-async fn stopped(cluster: &mut Cluster, node_id: u32) -> StopReason {
+async fn stopped(cluster: &mut Cluster, node_id: NodeId) -> StopReason {
     let node = cluster.node(node_id).clone();
     let reason = tokio::time::timeout(DEADLINE, node.stopped()).await;
     cluster.nodes.remove(&node_id);
@@ -30,7 +31,7 @@ async fn an_emptied_directory_is_refused_and_rejoins_under_a_new_id(backend: Bac
     assert!(cluster.store(node_id).vote().is_none(), "it did not vote");
 
     cluster.start_with(node_id, true).await;
-    cluster.until(node_id, "the new id", |s| s.raft_id == u64::from(node_id) + 1000).await;
+    cluster.until(node_id, "the new id", |s| s.raft_id == u64::from(node_id.0) + 1000).await;
     cluster.until(node_id, "its promotion", |s| s.role == crate::Role::Follower).await;
     cluster.until(leader, "three voters", |s| s.voters == 3 && s.live == 3).await;
     cluster.commit_text(node_id, "after").await;
@@ -40,7 +41,7 @@ async fn an_emptied_directory_is_refused_and_rejoins_under_a_new_id(backend: Bac
     cluster.kill(node_id).await;
     cluster.start(node_id).await;
     cluster.commit_text(node_id, "again").await;
-    assert_eq!(cluster.status(node_id).raft_id, u64::from(node_id) + 1000);
+    assert_eq!(cluster.status(node_id).raft_id, u64::from(node_id.0) + 1000);
     cluster.agree().await;
 }
 
@@ -73,7 +74,7 @@ async fn a_truncated_conflicting_tail_is_not_mistaken_for_a_rollback() {
     let old = cluster.leader().await;
     cluster.commit_text(old, "before").await;
     cluster.agree().await;
-    for node_id in 1..=3 {
+    for node_id in (1..=3).map(NodeId) {
         if node_id != old {
             cluster.kill(node_id).await;
         }
@@ -87,7 +88,7 @@ async fn a_truncated_conflicting_tail_is_not_mistaken_for_a_rollback() {
         tokio::task::yield_now().await;
     }
     cluster.kill(old).await;
-    for node_id in 1..=3 {
+    for node_id in (1..=3).map(NodeId) {
         if node_id != old {
             cluster.start(node_id).await;
         }

@@ -1,7 +1,6 @@
 //! Nodes in one process, over real loopback sockets, with every store.
 
 mod cluster;
-#[cfg(feature = "mongodb")]
 mod database;
 mod elections;
 mod format;
@@ -14,11 +13,12 @@ mod state_machine;
 mod suite;
 mod unavailable;
 
-use super::SubmitError;
-use super::types::{EventKind, StopReason};
+use crate::errors::{StopReason, SubmitError};
 use cluster::{Backend, Cluster, on_every_backend};
+use rustchat_chat::ids::NodeId;
 use rustchat_store::Store;
 use rustchat_store::memory::Memory;
+use rustchat_wire::code::EventKind;
 use std::sync::Arc;
 
 on_every_backend![three_nodes_elect_commit_apply_and_forward];
@@ -68,16 +68,16 @@ async fn concurrent_proposals_are_batched_in_order() {
     }
     let expected: Vec<_> = (0..count).map(|n| bytes::Bytes::from(format!("{n}"))).collect();
     assert_eq!(applied_texts, expected, "in the order of submission");
-    let entries = store.checkpoint().applied.unwrap().index;
+    let entries = store.checkpoint().applied.unwrap().index.0;
     assert!(entries < count as u64 / 4, "{entries} entries for {count} items");
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_node_whose_disk_fails_stops_and_the_others_go_on() {
     let mut cluster = Cluster::new(Backend::Memory, 3);
-    let broken = Arc::new(Memory::new(1));
-    cluster.stores.insert(1, Arc::clone(&broken) as Arc<dyn Store>);
-    for node_id in 1..=3 {
+    let broken = Arc::new(Memory::new(NodeId(1)));
+    cluster.stores.insert(NodeId(1), Arc::clone(&broken) as Arc<dyn Store>);
+    for node_id in (1..=3).map(NodeId) {
         cluster.start(node_id).await;
     }
     // No other entry may break the disk before the submitted one.
@@ -87,11 +87,11 @@ async fn a_node_whose_disk_fails_stops_and_the_others_go_on() {
     cluster.agree().await;
     broken.fail_next_append();
     cluster.node(leader).submit("breaks it".into(), 1).unwrap();
-    let node = cluster.node(1).clone();
+    let node = cluster.node(NodeId(1)).clone();
     let reason = tokio::time::timeout(cluster::DEADLINE, node.stopped()).await;
     assert!(matches!(reason, Ok(StopReason::Disk(_))), "{reason:?}");
     assert_eq!(node.submit("too late".into(), 1), Err(SubmitError::Stopped));
-    cluster.nodes.remove(&1);
+    cluster.nodes.remove(&NodeId(1));
     let leader = cluster.leader().await;
     cluster.commit_text(leader, "after").await;
     cluster.agree().await;

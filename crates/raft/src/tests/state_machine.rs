@@ -1,10 +1,10 @@
 //! A small state machine: every item of every entry becomes a message of one conversation, so that
 //! history, state and hash are real.
 
-use crate::{Committed, Machine};
+use crate::machine::{Committed, Machine};
 use async_trait::async_trait;
 use bytes::Bytes;
-use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, UserId};
+use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, LogIndex, Seq, SeqRange, UserId};
 use rustchat_chat::message::{Body, Run};
 use rustchat_chat::write::{Conversation, Meta, SentIndex, Write};
 use rustchat_store::{Store, StoreError};
@@ -19,8 +19,8 @@ const FORMAT: &[u8] = b"format ";
 pub(super) struct TestMachine {
     store: Arc<dyn Store>,
     meta: Option<Meta>,
-    last_seq: u64,
-    mark: Checkpoint,
+    last_seq: Seq,
+    checkpoint: Checkpoint,
     cluster: ClusterId,
 }
 
@@ -28,9 +28,9 @@ impl TestMachine {
     pub(super) async fn load(store: Arc<dyn Store>) -> Self {
         let cluster = ClusterId(rand::random());
         let checkpoint = Checkpoint::default();
-        let mut journal = Self { store, meta: None, last_seq: 0, mark: checkpoint, cluster };
-        journal.reload().await.unwrap();
-        journal
+        let mut machine = Self { store, meta: None, last_seq: Seq::ZERO, checkpoint, cluster };
+        machine.reload().await.unwrap();
+        machine
     }
 
     fn conversation(&self) -> Write {
@@ -66,24 +66,24 @@ impl TestMachine {
         }
         let run = Run {
             conversation: CONVERSATION,
-            first_seq: self.last_seq + 1,
+            first_seq: self.last_seq.next().0,
             at_ms: entry.at_ms,
             sender: UserId::default(),
             sender_name: String::new(),
             origin: ClusterId::default(),
             device: DeviceId::default(),
             group: 0,
-            first_number: self.last_seq + 1,
+            first_number: self.last_seq.next().0,
             bodies,
         };
-        self.last_seq = run.last_seq();
+        self.last_seq = run.last();
         writes.push(Write::SentIndex(SentIndex {
             device: run.device,
             group: run.group,
             first_number: run.first_number,
-            last_number: self.last_seq,
+            last_number: self.last_seq.0,
             conversation: CONVERSATION,
-            first_seq: run.first_seq,
+            first_seq: run.first(),
             at_ms: run.at_ms,
         }));
         writes.push(Write::History { conversation: CONVERSATION, runs: vec![run] });
@@ -98,34 +98,34 @@ impl Machine for TestMachine {
         let mut all = Vec::new();
         let mut rows = Vec::new();
         for entry in entries {
-            assert!(Some(entry.id) > self.mark.applied, "applied twice: {entry:?}");
+            assert!(Some(entry.id) > self.checkpoint.applied, "applied twice: {entry:?}");
             let writes = self.one(&entry);
             let new: Vec<Row> =
                 writes.iter().flat_map(|w| stored::rows(entry.id.index, w)).collect();
-            self.mark.hash = stored::next_hash(&self.mark.hash, &new);
-            self.mark.applied = Some(entry.id);
+            self.checkpoint.hash = stored::next_hash(&self.checkpoint.hash, &new);
+            self.checkpoint.applied = Some(entry.id);
             if let Some(membership) = entry.membership {
-                self.mark.membership = membership;
-                self.mark.membership_id = Some(entry.id);
+                self.checkpoint.membership = membership;
+                self.checkpoint.membership_id = Some(entry.id);
             }
             all.extend(writes);
             rows.extend(new);
         }
-        self.store.commit(self.mark.clone(), all, rows).await
+        self.store.commit(self.checkpoint.clone(), all, rows).await
     }
 
     fn checkpoint(&self) -> Checkpoint {
-        self.mark.clone()
+        self.checkpoint.clone()
     }
 
     fn state_rows(&self) -> Vec<Row> {
         let meta = self.meta.clone().map(Write::Meta);
         let writes = meta.into_iter().chain([self.conversation()]);
-        writes.flat_map(|w| stored::rows(0, &w)).collect()
+        writes.flat_map(|w| stored::rows(LogIndex::ZERO, &w)).collect()
     }
 
     async fn reload(&mut self) -> Result<(), StoreError> {
-        self.mark = self.store.checkpoint();
+        self.checkpoint = self.store.checkpoint();
         for write in self.store.load().await? {
             match write {
                 Write::Meta(meta) => self.meta = Some(meta),
@@ -160,14 +160,14 @@ pub(super) async fn applied_texts(store: &dyn Store) -> Vec<Bytes> {
         _ => None,
     });
     let last = last.unwrap_or_default();
-    let mut next = 1;
+    let mut next = Seq::FIRST;
     let mut applied_texts = Vec::new();
     while next <= last {
-        let page = store.history(CONVERSATION, next, last, 1 << 20).await.unwrap();
+        let page = store.history(CONVERSATION, SeqRange::new(next, last), 1 << 20).await.unwrap();
         assert!(!page.is_empty(), "message {next} of {last} is missing");
         for (_, value) in page {
             for run in stored::decode_runs(value).unwrap().0 {
-                assert_eq!(run.first_seq, next, "a gap, or a repeat");
+                assert_eq!(run.first(), next, "a gap, or a repeat");
                 next += run.count();
                 applied_texts.extend(run.bodies.into_iter().map(|body| body.data));
             }

@@ -4,16 +4,16 @@ use super::cluster::{Backend, open};
 use super::state_machine::TestMachine;
 use crate::log_size::LogSize;
 use crate::log_storage::LogStorage;
+use crate::machine::{Committed, Machine};
 use crate::state_machine::StateMachine;
 use crate::stop::StopSignal;
 use crate::timing::Timing;
-use crate::type_config::TypeConfig;
-use crate::{Committed, Machine};
+use crate::type_config::{TypeConfig, index_after};
 use async_trait::async_trait;
 use bytes::Bytes;
 use openraft::StorageError;
 use openraft::testing::log::{StoreBuilder, Suite};
-use rustchat_chat::ids::ClusterId;
+use rustchat_chat::ids::{ClusterId, NodeId};
 use rustchat_store::{Store, StoreError};
 use rustchat_wire::record::{Checkpoint, LogEntry, LogId, Row};
 use std::sync::Arc;
@@ -28,15 +28,15 @@ struct LogFillingMachine {
 
 impl LogFillingMachine {
     async fn fill(&self, upto: LogId) -> Result<(), StoreError> {
-        let next = self.store.bounds().last.map_or(0, |last| last.index + 1);
+        let next = index_after(self.store.bounds().last);
         let entry = |index| LogEntry { id: LogId { index, ..upto }, payload: Bytes::new() };
-        let entries: Vec<_> = (next..=upto.index).map(entry).collect();
+        let entries: Vec<_> = next.through(upto.index).map(entry).collect();
         if entries.is_empty() {
             return Ok(());
         }
-        let (tell, told) = oneshot::channel();
-        self.store.append(entries, Box::new(move |done| drop(tell.send(done)))).await?;
-        told.await.unwrap()
+        let (sender, receiver) = oneshot::channel();
+        self.store.append(entries, Box::new(move |done| drop(sender.send(done)))).await?;
+        receiver.await.unwrap()
     }
 }
 
@@ -88,7 +88,7 @@ struct FreshStores(Backend);
 impl StoreBuilder<TypeConfig, LogStorage, StateMachine, TempDir> for FreshStores {
     async fn build(&self) -> Result<(TempDir, LogStorage, StateMachine), StorageError<TypeConfig>> {
         let dir = tempfile::tempdir().unwrap();
-        let store = open(self.0, 1, &dir.path().join("data"));
+        let store = open(self.0, NodeId(1), &dir.path().join("data"));
         let stop = StopSignal::new();
         // The suite applies entries that it never appended, but a durable store waits until its log
         // holds them. So the state of a durable store gets a log of its own, which is filled first.
@@ -99,7 +99,7 @@ impl StoreBuilder<TypeConfig, LogStorage, StateMachine, TempDir> for FreshStores
                 (Arc::clone(&store), machine)
             }
             _ => {
-                let state = open(self.0, 1, &dir.path().join("state"));
+                let state = open(self.0, NodeId(1), &dir.path().join("state"));
                 let test_machine = TestMachine::load(Arc::clone(&state)).await;
                 let machine: Box<dyn Machine> =
                     Box::new(LogFillingMachine { test_machine, store: Arc::clone(&state) });
@@ -126,7 +126,6 @@ async fn the_memory_store_passes_the_suite_of_openraft() {
     passes(Backend::Memory).await;
 }
 
-#[cfg(feature = "mongodb")]
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs a MongoDB server: tests/all"]
 async fn the_mongodb_store_passes_the_suite_of_openraft() {

@@ -3,12 +3,14 @@
 
 use super::cluster::{Backend, Cluster, DEADLINE, poll_pause};
 use super::state_machine::applied_texts;
-use crate::NodeStatus;
-use crate::node::Node;
-use crate::types::{EventKind, StopReason};
+use crate::Node;
+use crate::errors::StopReason;
+use crate::node_status::NodeStatus;
 use bytes::Bytes;
+use rustchat_chat::ids::NodeId;
 use rustchat_store::Store;
 use rustchat_store::memory::Memory;
+use rustchat_wire::code::EventKind;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -18,10 +20,10 @@ use tokio_util::sync::CancellationToken;
 /// Deadline for a new leader after the old one has lost its store.
 const FAILOVER_TIMEOUT: Duration = Duration::from_secs(5);
 
-async fn cluster() -> (Cluster, BTreeMap<u32, Arc<Memory>>) {
+async fn cluster() -> (Cluster, BTreeMap<NodeId, Arc<Memory>>) {
     let mut cluster = Cluster::new(Backend::Memory, 3);
-    let stores: BTreeMap<u32, _> =
-        (1..=3).map(|node_id| (node_id, Arc::new(Memory::new(node_id)))).collect();
+    let stores: BTreeMap<NodeId, _> =
+        (1..=3).map(NodeId).map(|node_id| (node_id, Arc::new(Memory::new(node_id)))).collect();
     for (node_id, store) in &stores {
         cluster.stores.insert(*node_id, Arc::clone(store) as Arc<dyn Store>);
         cluster.start(*node_id).await;
@@ -30,7 +32,7 @@ async fn cluster() -> (Cluster, BTreeMap<u32, Arc<Memory>>) {
 }
 
 /// Submits items through a node until `end` is cancelled or the node stops.
-async fn submit_until_cancelled(node: Node, name: u32, end: CancellationToken) {
+async fn submit_until_cancelled(node: Node, name: NodeId, end: CancellationToken) {
     for n in 0.. {
         let item = Bytes::from(format!("{name} says {n}"));
         if end.is_cancelled() || node.stop_reason().is_some() {
@@ -42,7 +44,7 @@ async fn submit_until_cancelled(node: Node, name: u32, end: CancellationToken) {
     }
 }
 
-async fn until_applied(cluster: &Cluster, node_id: u32, count: usize) {
+async fn until_applied(cluster: &Cluster, node_id: NodeId, count: usize) {
     let deadline = tokio::time::Instant::now() + DEADLINE;
     while applied_texts(cluster.store(node_id).as_ref()).await.len() < count {
         assert!(tokio::time::Instant::now() < deadline, "{node_id} applies nothing under load");
@@ -50,7 +52,7 @@ async fn until_applied(cluster: &Cluster, node_id: u32, count: usize) {
     }
 }
 
-async fn stopped(cluster: &mut Cluster, node_id: u32) -> Node {
+async fn stopped(cluster: &mut Cluster, node_id: NodeId) -> Node {
     let (node, _) = cluster.nodes.remove(&node_id).unwrap();
     let reason = timeout(DEADLINE, node.stopped()).await;
     assert!(matches!(reason, Ok(StopReason::Unavailable(_))), "{reason:?}");
@@ -72,6 +74,7 @@ async fn a_leader_loses_its_store(hangs: bool) {
     }
     let end = CancellationToken::new();
     let tasks: Vec<_> = (1..=3)
+        .map(NodeId)
         .map(|node_id| {
             tokio::spawn(submit_until_cancelled(
                 cluster.node(node_id).clone(),
@@ -91,7 +94,8 @@ async fn a_leader_loses_its_store(hangs: bool) {
     let from = |node: &Node, peer| {
         node.events().iter().any(|e| e.kind == EventKind::Transfer && e.peer == Some(peer))
     };
-    let successor = [second].into_iter().chain((1..=3).filter(|node_id| *node_id != first));
+    let successor =
+        [second].into_iter().chain((1..=3).map(NodeId).filter(|node_id| *node_id != first));
     let successor = successor.into_iter().find(|node_id| from(&old, *node_id));
     let successor =
         successor.unwrap_or_else(|| panic!("handed over to nobody: {:#?}", old.events()));
@@ -144,15 +148,15 @@ async fn a_follower_whose_store_fails_stops_and_the_others_go_on() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_cluster_of_one_stops_at_once_and_starts_again_with_everything() {
     let mut cluster = Cluster::new(Backend::Memory, 1);
-    let store = Arc::new(Memory::new(1));
-    cluster.stores.insert(1, Arc::clone(&store) as Arc<dyn Store>);
-    cluster.start(1).await;
-    cluster.commit_text(1, "before").await;
+    let store = Arc::new(Memory::new(NodeId(1)));
+    cluster.stores.insert(NodeId(1), Arc::clone(&store) as Arc<dyn Store>);
+    cluster.start(NodeId(1)).await;
+    cluster.commit_text(NodeId(1), "before").await;
     store.set_unavailable(true);
-    stopped(&mut cluster, 1).await;
+    stopped(&mut cluster, NodeId(1)).await;
     store.set_unavailable(false);
-    cluster.start(1).await;
-    cluster.commit_text(1, "after").await;
+    cluster.start(NodeId(1)).await;
+    cluster.commit_text(NodeId(1), "after").await;
     let all = applied_texts(store.as_ref()).await;
     assert!(all.contains(&"before".into()) && all.contains(&"after".into()), "{all:?}");
 }
@@ -161,21 +165,21 @@ async fn a_cluster_of_one_stops_at_once_and_starts_again_with_everything() {
 async fn a_node_without_its_lease_is_silent() {
     let (cluster, stores) = cluster().await;
     let leader = cluster.leader().await;
-    let followers: Vec<u32> = (1..=3).filter(|node_id| *node_id != leader).collect();
+    let followers: Vec<NodeId> = (1..=3).map(NodeId).filter(|node_id| *node_id != leader).collect();
     cluster.commit_text(leader, "before").await;
     cluster.agree().await;
-    stores[&followers[0]].set_taken(true);
+    stores[&followers[0]].set_taken_over(true);
     cluster.commit_text(leader, "one of them is silent").await;
     let lacks = |s: &NodeStatus| {
-        let matched = |node_id| s.peers.iter().find(|p| p.seat == node_id && p.live)?.matched;
-        let last = s.last.map(|id| id.index);
+        let matched = |node_id| s.peers.iter().find(|p| p.node_id() == node_id && p.live)?.matched;
+        let last = s.last.map(|id| id.index.0);
         last == matched(followers[1]) && last > matched(followers[0])
     };
     cluster.until(leader, "an entry that one has not acknowledged", lacks).await;
-    stores[&followers[1]].set_taken(true);
+    stores[&followers[1]].set_taken_over(true);
     cluster.until(leader, "the loss of its majority", |s| !s.leads_with_quorum).await;
     for follower in followers {
-        stores[&follower].set_taken(false);
+        stores[&follower].set_taken_over(false);
     }
     let leader = cluster.leader().await;
     cluster.commit_text(leader, "after").await;

@@ -3,8 +3,8 @@
 use super::caller::{Account, Caller, Operator, refusal_reason};
 use super::reply::{AdminError, AnswerText, CommandLine};
 use super::state::AdminState;
-use crate::audit::Entry;
-use crate::context::ServerContext;
+use crate::audit::{Audit, Entry};
+use crate::handle::ServerHandle;
 use axum::Extension;
 use axum::body::{Body, to_bytes};
 use axum::extract::{Request, State};
@@ -59,7 +59,8 @@ pub(super) async fn command(
     };
     let command = describe(&parts, &body);
     let failure = Some("the connection ended before the answer".to_owned());
-    let mut pending = Pending { ctx: state.node(), sender, command, failure };
+    let audit = state.node().map(|admin| Arc::clone(&admin.audit));
+    let mut pending = Pending { audit, sender, command, failure };
     parts.extensions.insert(Operator::new(caller));
     let answer = next.run(Request::from_parts(parts, Body::from(body))).await;
     if let Some(CommandLine(line)) = answer.extensions().get() {
@@ -90,7 +91,7 @@ pub(super) async fn unrecorded(
 /// Records a command when dropped: a caller that hangs up cancels the handler, but the command may
 /// still take effect.
 struct Pending {
-    ctx: Option<Arc<ServerContext>>,
+    audit: Option<Arc<Audit>>,
     sender: Sender,
     command: String,
     failure: Option<String>,
@@ -104,9 +105,8 @@ impl Drop for Pending {
             Some(why) => format!("tried `{}`: {why}", self.command),
         };
         // Without a node no command has an effect.
-        if let Some(ctx) = &self.ctx {
-            ctx.audit
-                .record(Entry::command(name, *from, via, self.failure.is_none()).with_text(what));
+        if let Some(audit) = &self.audit {
+            audit.record(Entry::command(name, *from, via, self.failure.is_none()).with_text(what));
         }
     }
 }
@@ -123,9 +123,9 @@ async fn authorize(
         None => (check_local(caller, request).await, "local"),
     };
     let from = caller.ip();
-    if let (Err(error), Some(ctx)) = (&allowed, state.node()) {
+    if let (Err(error), Some(admin)) = (&allowed, state.node()) {
         let why = format!("{} {}: {}", request.method, request.uri.path(), error.text);
-        ctx.audit.record(Entry::refused(&name, from, via, why));
+        admin.audit.record(Entry::refused(&name, from, via, why));
     }
     allowed.map(|()| Sender { name, from, via })
 }
@@ -158,14 +158,14 @@ async fn check_role(
     account: &Account,
     method: &Method,
 ) -> Result<(), AdminError> {
-    let ctx =
+    let admin =
         state.node().ok_or_else(|| AdminError::unavailable("this server is not ready yet"))?;
     if method == Method::GET {
-        catch_up(&ctx).await;
-    } else if ctx.node.read_barrier().await.is_err() {
+        catch_up(&admin.server).await;
+    } else if admin.server.node.read_barrier().await.is_err() {
         return Err(AdminError::unavailable("no majority answered in time"));
     }
-    let is_valid = ctx.setup.state.read(|r| {
+    let is_valid = admin.server.state.read(|r| {
         r.state.is_operator(account.user)
             && r.state.user(account.user).is_some_and(|user| user.passwords == account.passwords)
     });
@@ -174,8 +174,8 @@ async fn check_role(
 }
 
 /// Waits until this server has applied what is committed, if a majority answers.
-pub(super) async fn catch_up(ctx: &ServerContext) {
-    if ctx.status().leader.is_some() && ctx.node.read_barrier().await.is_err() {
+pub(super) async fn catch_up(server: &ServerHandle) {
+    if server.node_status().leader.is_some() && server.node.read_barrier().await.is_err() {
         tracing::debug!("no majority answered: checking the operator against local state");
     }
 }

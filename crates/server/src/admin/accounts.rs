@@ -56,11 +56,11 @@ pub(super) async fn show_registration(
     State(state): State<AdminState>,
     operator: Operator,
 ) -> Response {
-    let Some(ctx) = state.node() else {
+    let Some(admin) = state.node() else {
         let text = "this server is not ready yet";
         return answer(StatusCode::SERVICE_UNAVAILABLE, "not_now", text);
     };
-    let (word, text) = policy_text(ctx.setup.state.read(|r| r.state.meta().registration));
+    let (word, text) = policy_text(admin.server.state.read(|r| r.state.meta().registration));
     let text = format!("{word}: {text}");
     let shown = json!({ "registration": word, "result": "done", "text": text });
     operator.audited_as("registration", document(StatusCode::OK, &shown))
@@ -71,18 +71,20 @@ pub(super) async fn set_registration(
     operator: Operator,
     Json(policy): Json<PolicyRequest>,
 ) -> Response {
-    let wanted = match policy.registration {
+    let registration = match policy.registration {
         PolicyName::Open => Registration::Open,
         PolicyName::Invite => Registration::Invite,
         PolicyName::Closed => Registration::Closed,
     };
-    let (word, text) = policy_text(wanted);
-    let is_applied = move |chat: &Chat| (chat.meta().registration == wanted).then_some(Ok(()));
+    let (word, text) = policy_text(registration);
+    let is_applied =
+        move |chat: &Chat| (chat.meta().registration == registration).then_some(Ok(()));
     let set = match current_node(&state).await {
-        Ok(ctx) => {
-            let is_unchanged = ctx.setup.state.read(|r| is_applied(&r.state)).is_some();
+        Ok(admin) => {
+            let is_unchanged = admin.server.state.read(|r| is_applied(&r.state)).is_some();
             let text = noting_no_change(text.to_owned(), is_unchanged);
-            propose(&ctx, &[Command::SetRegistration(wanted)], is_applied, &text).await
+            propose(&admin.server, &[Command::SetRegistration(registration)], is_applied, &text)
+                .await
         }
         Err(answer) => answer,
     };
@@ -93,28 +95,33 @@ pub(super) async fn set_registration(
 pub(super) async fn invite(
     State(state): State<AdminState>,
     operator: Operator,
-    Json(wanted): Json<InviteRequest>,
+    Json(request): Json<InviteRequest>,
 ) -> Response {
-    let command = format!("invite --valid {}s", wanted.valid_s);
-    let made = add_invitation(&state, &wanted).await;
+    let command = format!("invite --valid {}s", request.valid_s);
+    let made = add_invitation(&state, &request).await;
     operator.audited_as(&command, made)
 }
 
-async fn add_invitation(state: &AdminState, wanted: &InviteRequest) -> Response {
-    let hash = blake3::Hash::from_hex(&wanted.code_hash).map(|hash| *hash.as_bytes());
-    let valid = Duration::from_secs(wanted.valid_s);
-    let (Ok(code_hash), true) = (hash, !valid.is_zero() && valid <= limits::INVITATION_TIME) else {
+async fn add_invitation(state: &AdminState, request: &InviteRequest) -> Response {
+    let hash = blake3::Hash::from_hex(&request.code_hash).map(|hash| *hash.as_bytes());
+    let valid = Duration::from_secs(request.valid_s);
+    let malformed = || {
         let text = "an invitation needs a hash, and a validity from 1 s to 365 days";
-        return answer(StatusCode::BAD_REQUEST, "malformed", text);
+        answer(StatusCode::BAD_REQUEST, "malformed", text)
     };
-    let ctx = match current_node(state).await {
-        Ok(ctx) => ctx,
+    let Ok(code_hash) = hash else { return malformed() };
+    if valid.is_zero() || valid > limits::INVITATION_TIME {
+        return malformed();
+    }
+    let admin = match current_node(state).await {
+        Ok(admin) => admin,
         Err(answer) => return answer,
     };
-    let expires_at_ms = ctx.node.now_ms() + wanted.valid_s * 1000;
+    let expires_at_ms = admin.server.node.now_ms() + request.valid_s * 1000;
     let invitation = Invitation { code_hash, expires_at_ms, used: false };
     // Apply uses the log's time. If that is too far ahead, the invitation is already expired.
-    let ahead_s = ctx.status().log_ahead_s.filter(|ahead_s| *ahead_s >= wanted.valid_s);
+    let ahead_s =
+        admin.server.node_status().log_ahead_s.filter(|ahead_s| *ahead_s >= request.valid_s);
     if let Some(ahead_s) = ahead_s {
         let text = format!(
             "a server's clock was wrong: the last message has a time {} in the future, when the \
@@ -133,7 +140,7 @@ async fn add_invitation(state: &AdminState, wanted: &InviteRequest) -> Response 
             Err(format!("the limit of {} unused invitations is reached", limits::INVITATIONS))
         })
     };
-    let text = match ctx.setup.state.read(|r| r.state.meta().registration) {
+    let text = match admin.server.state.read(|r| r.state.meta().registration) {
         Registration::Closed => {
             "registration is closed: the invitation works only after `rustchat registration \
              invite`"
@@ -143,5 +150,5 @@ async fn add_invitation(state: &AdminState, wanted: &InviteRequest) -> Response 
         }
         Registration::Invite => "the invitation is valid",
     };
-    propose(&ctx, &[Command::Invite(invitation)], outcome, text).await
+    propose(&admin.server, &[Command::Invite(invitation)], outcome, text).await
 }

@@ -23,14 +23,14 @@ pub(super) struct BackupQuery {
 pub(super) async fn send(
     State(state): State<AdminState>,
     operator: Operator,
-    Query(wanted): Query<BackupQuery>,
+    Query(query): Query<BackupQuery>,
 ) -> Response {
-    let Some(ctx) = state.node() else {
+    let Some(admin) = state.node() else {
         let why = "this server is not ready yet";
         return (StatusCode::SERVICE_UNAVAILABLE, why).into_response();
     };
-    let stale = wanted.stale.is_some_and(|stale| stale != "0");
-    let response = match stream(&Holder::of(&ctx), stale).await {
+    let stale = query.stale.is_some_and(|stale| stale != "0");
+    let response = match stream(&Holder::of(&admin.server), stale).await {
         Ok(source) => {
             operator.mark_long();
             let kind = [(header::CONTENT_TYPE, "application/octet-stream")];
@@ -43,10 +43,10 @@ pub(super) async fn send(
 
 /// Notes that the caller has verified and stored a backup. The server alone cannot know that.
 pub(super) async fn confirm(State(state): State<AdminState>, _: Operator) -> Response {
-    let Some(ctx) = state.node() else {
+    let Some(admin) = state.node() else {
         return AdminError::unavailable("this server is not ready yet").into();
     };
-    let noted = spawn_blocking(move || ctx.last_backup.record(now_ms())).await;
+    let noted = spawn_blocking(move || admin.reporter.last_backup.record(now_ms())).await;
     match noted.map_err(std::io::Error::other).flatten() {
         Ok(()) => answer(StatusCode::OK, "done", "the time of the backup is noted"),
         Err(why) => AdminError::unavailable(format!("cannot store the time: {why}")).into(),

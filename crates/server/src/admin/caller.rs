@@ -90,7 +90,7 @@ impl Caller {
             IpAddr::V4(ip) => SocketAddr::new(ip.to_ipv6_mapped().into(), a.port()),
             IpAddr::V6(_) => a,
         };
-        let v4 = find("/proc/net/tcp", peer, own).filter(|_| peer.is_ipv4());
+        let v4 = if peer.is_ipv4() { find("/proc/net/tcp", peer, own) } else { None };
         v4.or_else(|| find("/proc/net/tcp6", mapped(peer), mapped(own)))
     }
 }

@@ -3,10 +3,11 @@
 
 use super::propose::commit;
 use super::reply::AdminError;
-use crate::context::ServerContext;
+use crate::handle::ServerHandle;
 use crate::shard_status::shard_status;
-use crate::shards::{Shortfall, is_first_plan_due};
+use crate::shards::{Shards, Shortfall, is_first_plan_due};
 use rustchat_chat::command::Command;
+use rustchat_chat::ids::NodeId;
 use rustchat_chat::shards::{SLOTS, ShardCommand, Slot, Slots};
 use rustchat_chat::state::State as Chat;
 use rustchat_report::space::size;
@@ -32,17 +33,15 @@ pub(super) enum HandOver {
 
 /// What would happen to the history before the server is removed, if anything.
 pub(super) async fn preview(
-    ctx: &ServerContext,
-    node_id: u32,
+    shards: &Shards,
+    node_id: NodeId,
     accept_loss: bool,
 ) -> Result<Option<String>, AdminError> {
-    let (shards, pending) = check(ctx, node_id, accept_loss).await?;
-    Ok(match (endangered(&shards, node_id).len(), pending.len()) {
-        (0, 0) => {
-            ctx.shards.shortfall(node_id, Slots::ALL, &[]).map(|Shortfall { holder, .. }| {
-                format!("the messages that server {holder} has missed may be lost")
-            })
-        }
+    let (placement, pending) = check(shards, node_id, accept_loss).await?;
+    Ok(match (endangered(&placement, node_id).len(), pending.len()) {
+        (0, 0) => shards.shortfall(node_id, Slots::ALL, &[]).map(|Shortfall { holder, .. }| {
+            format!("the messages that server {holder} has missed may be lost")
+        }),
         (0, pending) => {
             Some(format!("it first hands over {pending} of {SLOTS} slots of the history"))
         }
@@ -52,25 +51,30 @@ pub(super) async fn preview(
 
 /// Begins or continues the hand-over, and waits a while for its end.
 pub(super) async fn advance(
-    ctx: &ServerContext,
-    node_id: u32,
+    shards: &Shards,
+    node_id: NodeId,
     accept_loss: bool,
 ) -> Result<HandOver, AdminError> {
     let end = Instant::now() + WAIT;
     let mut is_renewed = false;
     loop {
         // A first plan could give the server copies that the others then drop.
-        let is_up = ctx.node.live().into_iter().any(|id| rustchat_raft::node_id_of(id) == node_id);
-        let awaits_plan = is_up && is_first_plan_due(ctx).await;
-        let (shards, pending) = check(ctx, node_id, accept_loss).await?;
+        let is_up = shards
+            .server
+            .node
+            .live()
+            .into_iter()
+            .any(|id| rustchat_raft::node_id_of(id) == node_id);
+        let awaits_plan = is_up && is_first_plan_due(shards).await;
+        let (placement, pending) = check(shards, node_id, accept_loss).await?;
         // Renewed even if nothing is pending: no later plan or removal may rely on this server.
-        if let Some(own) = shards.server(node_id).filter(|own| own.is_up && !is_renewed) {
-            lease(ctx, own.raft_id, ctx.node.now_ms() + LEASE_MS).await?;
+        if let Some(own) = placement.server(node_id.0).filter(|own| own.is_up && !is_renewed) {
+            lease(&shards.server, own.raft_id, shards.server.node.now_ms() + LEASE_MS).await?;
             is_renewed = true;
         } else if pending.is_empty() && !awaits_plan {
             return Ok(HandOver::Done);
         } else if Instant::now() >= end {
-            return Ok(HandOver::Moving(progress(&shards, node_id, pending)));
+            return Ok(HandOver::Moving(progress(&placement, node_id, pending)));
         } else {
             tokio::time::sleep(POLL_INTERVAL).await;
         }
@@ -79,40 +83,40 @@ pub(super) async fn advance(
 
 /// The placement and the [`pending_slots`], unless the removal is refused.
 async fn check(
-    ctx: &ServerContext,
-    node_id: u32,
+    shards: &Shards,
+    node_id: NodeId,
     accept_loss: bool,
 ) -> Result<(ShardStatus, Slots), AdminError> {
     let end = Instant::now() + REPORT_LAG;
     loop {
-        let shards = shard_status(ctx);
+        let placement = shard_status(shards);
         let mut pending =
-            pending_slots(&shards, node_id, accept_loss, |id| ctx.shards.is_current(id));
-        if let (Ok(slots), false) = (&pending, accept_loss) {
+            pending_slots(&placement, node_id, accept_loss, |id| shards.is_current(id));
+        if !accept_loss && let Ok(slots) = &pending {
             // The slots that a running server hands over are checked once they have moved.
-            let is_up = shards.server(node_id).is_some_and(|own| own.is_up);
+            let is_up = placement.server(node_id.0).is_some_and(|own| own.is_up);
             let slots = if is_up { !*slots } else { Slots::ALL };
-            if let Some(shortfall) = ctx.shards.shortfall(node_id, slots, &[]) {
+            if let Some(shortfall) = shards.shortfall(node_id, slots, &[]) {
                 pending = Err(backlog_refusal(node_id, is_up, shortfall));
             }
         }
         // A server that only seems to be down must cause neither a refusal nor a removal without a
         // hand-over.
         let is_refused = pending.is_err();
-        let matters = |server: &&HolderView| is_refused || server.node_id == node_id;
+        let matters = |server: &&HolderView| is_refused || server.node_id() == node_id;
         if let Some(refusal) =
-            shards.servers.iter().filter(matters).find_map(|one| cut_off(ctx, one))
+            placement.servers.iter().filter(matters).find_map(|one| cut_off(shards, one))
         {
             pending = Err(refusal);
         }
         if pending.is_ok() || Instant::now() >= end {
-            return pending.map(|pending| (shards, pending));
+            return pending.map(|pending| (placement, pending));
         }
         tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 
-fn backlog_refusal(node_id: u32, is_up: bool, shortfall: Shortfall) -> AdminError {
+fn backlog_refusal(node_id: NodeId, is_up: bool, shortfall: Shortfall) -> AdminError {
     let Shortfall { holder, copies, needed } = shortfall;
     let (has, start) = match is_up {
         true => ("has", format!("server {holder}")),
@@ -126,48 +130,52 @@ fn backlog_refusal(node_id: u32, is_up: bool, shortfall: Shortfall) -> AdminErro
 }
 
 /// The refusal if a server answers others, but is not connected to this one.
-fn cut_off(ctx: &ServerContext, server: &HolderView) -> Option<AdminError> {
-    let other = ctx.shards.reached_by(server.raft_id).filter(|_| !server.is_up)?;
+fn cut_off(shards: &Shards, server: &HolderView) -> Option<AdminError> {
+    if server.is_up {
+        return None;
+    }
+    let other = shards.reached_by(server.raft_id)?;
     Some(AdminError::refused(format!(
         "server {} runs, but cannot be reached from this server ({}): check the network, or send \
          the command to server {other}, which reaches it",
-        server.node_id, ctx.setup.node_id
+        server.node_id(),
+        shards.server.node_id
     )))
 }
 
-async fn lease(ctx: &ServerContext, raft_id: u64, until_ms: u64) -> Result<(), AdminError> {
+async fn lease(server: &ServerHandle, raft_id: u64, until_ms: u64) -> Result<(), AdminError> {
     // Another request may have set a slightly earlier time since.
     let is_leaving = |chat: &Chat| {
         let server = chat.shards().server(raft_id);
         server.is_none_or(|own| own.leaving_until_ms >= until_ms - LEASE_MS / 10).then_some(Ok(()))
     };
-    commit(ctx, &[Command::Shards(ShardCommand::Leave { raft_id, until_ms })], is_leaving).await
+    commit(server, &[Command::Shards(ShardCommand::Leave { raft_id, until_ms })], is_leaving).await
 }
 
 /// The server's slots of which no running server has a copy.
-fn endangered(shards: &ShardStatus, node_id: u32) -> Slots {
-    held_by(shards, node_id) - held(shards.up())
+fn endangered(placement: &ShardStatus, node_id: NodeId) -> Slots {
+    held_by(placement, node_id) - held_slots(placement.up())
 }
 
 /// The slots that a server holds under any of its Raft IDs.
-fn held_by(shards: &ShardStatus, node_id: u32) -> Slots {
-    held(shards.servers.iter().filter(|server| server.node_id == node_id))
+fn held_by(placement: &ShardStatus, node_id: NodeId) -> Slots {
+    held_slots(placement.servers.iter().filter(|server| server.node_id() == node_id))
 }
 
-fn held<'a>(servers: impl Iterator<Item = &'a HolderView>) -> Slots {
-    servers.fold(Slots::NONE, |held, server| held | server.held)
+fn held_slots<'a>(servers: impl Iterator<Item = &'a HolderView>) -> Slots {
+    servers.fold(Slots::NONE, |slots, server| slots | server.held)
 }
 
 /// The refusal of a drain, if history cannot be read once this server and the `drained` ones stop.
 pub(super) async fn drain_refusal(
-    ctx: &ServerContext,
-    node_id: u32,
-    drained: &[u32],
+    shards: &Shards,
+    node_id: NodeId,
+    drained: &[NodeId],
 ) -> Option<AdminError> {
-    let last = last_copies(ctx, node_id, drained).await.len();
-    let shards = shard_status(ctx);
+    let last = last_copies(shards, node_id, drained).await.len();
+    let placement = shard_status(shards);
     let text = if last > 0 {
-        let advice = match shards.needed_copies {
+        let advice = match placement.needed_copies {
             1 => "raise `copies` or the `capacity` of another server",
             _ => "start or undrain the other servers",
         };
@@ -177,8 +185,8 @@ pub(super) async fn drain_refusal(
              settled`, or add --force"
         )
     } else {
-        shards.server(node_id).filter(|own| own.is_up)?;
-        let shortfall = ctx.shards.shortfall(node_id, Slots::ALL, drained);
+        placement.server(node_id.0).filter(|own| own.is_up)?;
+        let shortfall = shards.shortfall(node_id, Slots::ALL, drained);
         let holder = shortfall.filter(|shortfall| shortfall.copies == 0)?.holder;
         format!(
             "server {node_id} has the last live copy of messages that server {holder} has missed \
@@ -186,21 +194,21 @@ pub(super) async fn drain_refusal(
              settled`, or add --force"
         )
     };
-    let cut_off = shards.servers.iter().find_map(|server| cut_off(ctx, server));
+    let cut_off = placement.servers.iter().find_map(|server| cut_off(shards, server));
     Some(cut_off.unwrap_or_else(|| AdminError::refused(text)))
 }
 
 /// The slots that nobody can read once this server and the `drained` ones stop. Holders that lag
 /// get a while to catch up.
-async fn last_copies(ctx: &ServerContext, node_id: u32, drained: &[u32]) -> Slots {
+async fn last_copies(shards: &Shards, node_id: NodeId, drained: &[NodeId]) -> Slots {
     let end = Instant::now() + WAIT;
     loop {
-        let mut shards = shard_status(ctx);
-        shards.servers.retain(|server| !drained.contains(&server.node_id));
-        let others = held(shards.up().filter(|server| server.node_id != node_id));
-        let is_hopeless = !(shards.last_copies(node_id) - others).is_empty();
-        shards.servers.retain(|one| one.node_id == node_id || ctx.shards.is_current(one.raft_id));
-        let last = shards.last_copies(node_id);
+        let mut placement = shard_status(shards);
+        placement.servers.retain(|server| !drained.contains(&server.node_id()));
+        let others = held_slots(placement.up().filter(|server| server.node_id() != node_id));
+        let is_hopeless = !(placement.last_copies(node_id.0) - others).is_empty();
+        placement.servers.retain(|one| one.node_id() == node_id || shards.is_current(one.raft_id));
+        let last = placement.last_copies(node_id.0);
         if last.is_empty() || is_hopeless || Instant::now() >= end {
             return last;
         }
@@ -210,29 +218,31 @@ async fn last_copies(ctx: &ServerContext, node_id: u32, drained: &[u32]) -> Slot
 
 /// The slots that others must copy, or catch up with, before the server is removed.
 fn pending_slots(
-    shards: &ShardStatus,
-    node_id: u32,
+    placement: &ShardStatus,
+    node_id: NodeId,
     accept_loss: bool,
     is_current: impl Fn(u64) -> bool,
 ) -> Result<Slots, AdminError> {
-    if let (count @ 1.., false) = (endangered(shards, node_id).len(), accept_loss) {
+    let count = endangered(placement, node_id).len();
+    if count > 0 && !accept_loss {
         return Err(AdminError::refused(format!(
             "server {node_id} is down or cut off, and holds {count} of {SLOTS} slots of the history \
              of which no reachable server has a copy: start it, or another server that holds them; \
              to lose these messages permanently, add --accept-loss"
         )));
     }
-    let Some(own) = shards.server(node_id).filter(|own| own.is_up) else {
-        let stale = held(shards.up()) - held(shards.up().filter(|one| is_current(one.raft_id)));
-        return Ok(if accept_loss { Slots::NONE } else { held_by(shards, node_id) & stale });
+    let Some(own) = placement.server(node_id.0).filter(|own| own.is_up) else {
+        let stale = held_slots(placement.up())
+            - held_slots(placement.up().filter(|one| is_current(one.raft_id)));
+        return Ok(if accept_loss { Slots::NONE } else { held_by(placement, node_id) & stale });
     };
-    let kept = own.held | own.wanted;
-    let are_all_equal = shards.servers.iter().all(|server| server.capacity == 0);
+    let stored = own.held | own.wanted;
+    let are_all_equal = placement.servers.iter().all(|server| server.capacity == 0);
     let is_recipient = |server: &&HolderView| {
-        server.node_id != node_id && !server.is_leaving && (server.capacity > 0 || are_all_equal)
+        server.node_id() != node_id && !server.is_leaving && (server.capacity > 0 || are_all_equal)
     };
-    let live_recipients = shards.up().filter(is_recipient).count();
-    if live_recipients == 0 && !kept.is_empty() {
+    let live_recipients = placement.up().filter(is_recipient).count();
+    if live_recipients == 0 && !stored.is_empty() {
         return Err(AdminError::refused(format!(
             "server {node_id} is the last running server with capacity, so its history has nowhere \
              to go: set `capacity` above 0 on a server that stays, or start one that has it"
@@ -240,28 +250,28 @@ fn pending_slots(
     }
     let is_safe = |slot: Slot| {
         // Surplus copies may be dropped at any moment.
-        let recipients = shards.servers.iter().filter(is_recipient);
+        let recipients = placement.servers.iter().filter(is_recipient);
         let holders = recipients.filter(|server| (server.held & server.wanted).contains(slot));
         let live = holders.clone().filter(|one| one.is_up && is_current(one.raft_id)).count();
-        live == live_recipients || live > 0 && holders.count() >= shards.planned_copies as usize
+        live == live_recipients || live > 0 && holders.count() >= placement.planned_copies as usize
     };
-    Ok(kept.iter().filter(|slot| !is_safe(*slot)).collect())
+    Ok(stored.iter().filter(|slot| !is_safe(*slot)).collect())
 }
 
-fn progress(shards: &ShardStatus, node_id: u32, pending: Slots) -> String {
+fn progress(placement: &ShardStatus, node_id: NodeId, pending: Slots) -> String {
     if pending.is_empty() {
         return format!("server {node_id} is not removed yet: the history is about to be sharded");
     }
-    if shards.server(node_id).is_some_and(|own| !own.is_up) {
+    if placement.server(node_id.0).is_some_and(|own| !own.is_up) {
         return format!("server {node_id} is not removed yet: the other holders are catching up");
     }
     let slots = pending.len();
-    let bytes = size(shards.bytes_to_copy());
+    let bytes = size(placement.bytes_to_copy());
     let mut text = format!(
         "server {node_id} is handing its history over: {slots} of {SLOTS} slots left, {bytes} to copy"
     );
     let blocks = |server: &&HolderView| !server.is_up && !(server.wanted & pending).is_empty();
-    if let Some(HolderView { node_id, .. }) = shards.servers.iter().find(blocks) {
+    if let Some(HolderView { node_id, .. }) = placement.servers.iter().find(blocks) {
         text += &format!(
             "; server {node_id} cannot be reached from this server: start it, remove it, or wait \
              for repair_after"
@@ -275,8 +285,10 @@ mod tests {
     use super::*;
 
     /// The number of pending slots of server 1, or the refusal.
-    fn pending(shards: &ShardStatus) -> Result<u32, String> {
-        pending_slots(shards, 1, false, |_| true).map(Slots::len).map_err(|error| error.text)
+    fn pending(placement: &ShardStatus) -> Result<u32, String> {
+        pending_slots(placement, NodeId(1), false, |_| true)
+            .map(Slots::len)
+            .map_err(|error| error.text)
     }
 
     #[test]
@@ -288,51 +300,51 @@ mod tests {
         let changes: [fn(&mut HolderView); 3] =
             [|s| s.is_leaving = true, |s| s.wanted = Slots::NONE, |s| s.held = Slots::NONE];
         for change in changes {
-            let mut shards = copied.clone();
-            change(&mut shards.servers[2]);
-            assert_eq!(pending(&shards), Ok(128));
+            let mut placement = copied.clone();
+            change(&mut placement.servers[2]);
+            assert_eq!(pending(&placement), Ok(128));
         }
-        let mut shards = copied;
-        shards.servers[1].is_up = false;
-        assert_eq!(pending(&shards), Ok(0), "it leaves as many live copies as it found");
-        shards.servers[2].is_up = false;
-        assert_eq!(pending(&shards), Ok(128), "it has the last live copy");
+        let mut placement = copied;
+        placement.servers[1].is_up = false;
+        assert_eq!(pending(&placement), Ok(0), "it leaves as many live copies as it found");
+        placement.servers[2].is_up = false;
+        assert_eq!(pending(&placement), Ok(128), "it has the last live copy");
     }
 
     #[test]
     fn a_server_goes_if_the_others_cannot_do_better() {
-        let mut shards = ShardStatus::example(3, &["0123", "0123", "0123", ""]);
-        assert_eq!(pending(&shards), Ok(256));
-        shards.servers[3].is_up = false;
-        assert_eq!(pending(&shards), Ok(0));
+        let mut placement = ShardStatus::example(3, &["0123", "0123", "0123", ""]);
+        assert_eq!(pending(&placement), Ok(256));
+        placement.servers[3].is_up = false;
+        assert_eq!(pending(&placement), Ok(0));
     }
 
     #[test]
     fn a_holder_that_lags_is_waited_for() {
-        let mut shards = ShardStatus::example(2, &["0123", "0123"]);
+        let mut placement = ShardStatus::example(2, &["0123", "0123"]);
         for is_up in [true, false] {
-            shards.servers[0].is_up = is_up;
-            assert_eq!(pending(&shards), Ok(0));
-            assert_eq!(pending_slots(&shards, 1, false, |id| id != 2), Ok(Slots::ALL));
+            placement.servers[0].is_up = is_up;
+            assert_eq!(pending(&placement), Ok(0));
+            assert_eq!(pending_slots(&placement, NodeId(1), false, |id| id != 2), Ok(Slots::ALL));
         }
     }
 
     #[test]
     fn the_last_server_with_capacity_stays() {
-        let mut shards = ShardStatus::example(1, &["0123", ""]);
-        shards.servers[1].capacity = 0;
-        assert!(pending(&shards).unwrap_err().contains("set `capacity`"));
-        shards.servers[0].capacity = 0;
-        assert_eq!(pending(&shards), Ok(256));
+        let mut placement = ShardStatus::example(1, &["0123", ""]);
+        placement.servers[1].capacity = 0;
+        assert!(pending(&placement).unwrap_err().contains("set `capacity`"));
+        placement.servers[0].capacity = 0;
+        assert_eq!(pending(&placement), Ok(256));
     }
 
     #[test]
     fn a_dead_server_goes_at_once_unless_it_has_a_last_copy() {
-        let mut shards = ShardStatus::example(2, &["01", "023", "123"]);
-        shards.servers[0].is_up = false;
-        assert_eq!(pending(&shards), Ok(0));
-        shards.servers[1].is_up = false;
-        assert!(pending(&shards).unwrap_err().contains("64 of 256 slots"));
-        assert_eq!(pending_slots(&shards, 1, true, |_| true), Ok(Slots::NONE));
+        let mut placement = ShardStatus::example(2, &["01", "023", "123"]);
+        placement.servers[0].is_up = false;
+        assert_eq!(pending(&placement), Ok(0));
+        placement.servers[1].is_up = false;
+        assert!(pending(&placement).unwrap_err().contains("64 of 256 slots"));
+        assert_eq!(pending_slots(&placement, NodeId(1), true, |_| true), Ok(Slots::NONE));
     }
 }

@@ -4,10 +4,11 @@
 use super::caller::Operator;
 use super::propose::current_node;
 use super::reply::{AdminError, document};
+use super::services::AdminServices;
 use super::state::AdminState;
-use super::users::{add_token, change, ensure_bot, set_password};
-use crate::context::ServerContext;
+use super::user_changes::{add_token, change, ensure_bot, set_password};
 use crate::gateway::GatewayTls;
+use crate::handle::ServerHandle;
 use axum::Json;
 use axum::extract::State;
 use axum::http::StatusCode;
@@ -19,7 +20,7 @@ use rustchat_chat::refusal::Refusal;
 use rustchat_chat::state::State as Chat;
 use rustchat_chat::time::rfc3339;
 use rustchat_chat::write::Device;
-use rustchat_wire::message::place;
+use rustchat_wire::message::host_port;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -53,10 +54,10 @@ pub(super) struct AddRequest {
 
 /// Lists the hooks, as far as this server knows.
 pub(super) async fn list(State(state): State<AdminState>, _: Operator) -> Response {
-    let Some(ctx) = state.node() else {
+    let Some(admin) = state.node() else {
         return AdminError::unavailable("this server is not ready yet").into();
     };
-    let hooks: Vec<_> = ctx.setup.state.read(|r| {
+    let hooks: Vec<_> = admin.server.state.read(|r| {
         let mut hooks: Vec<_> = r.state.hooks().collect();
         hooks.sort_by_key(|(hook, _)| hook.added_at_ms);
         hooks.into_iter().map(|(hook, room)| description(&r.state, hook, room)).collect()
@@ -79,10 +80,10 @@ fn description(chat: &Chat, hook: &Device, room: ConversationId) -> Value {
 pub(super) async fn handle(
     State(state): State<AdminState>,
     operator: Operator,
-    Json(wanted): Json<HookRequest>,
+    Json(request): Json<HookRequest>,
 ) -> Response {
-    let command = match &wanted {
-        HookRequest::Add(wanted) => format!("hook add {} --name {}", wanted.room, wanted.name),
+    let command = match &request {
+        HookRequest::Add(request) => format!("hook add {} --name {}", request.room, request.name),
         // Not recorded: it is longer than any name or ID, so it may contain a URL's secret.
         HookRequest::Revoke { hook } if hook.len() > 32 => "hook revoke".to_owned(),
         HookRequest::Revoke { hook } => format!("hook revoke {hook}"),
@@ -90,8 +91,8 @@ pub(super) async fn handle(
         HookRequest::BotToken { name, .. } => format!("bot token {name}"),
     };
     let answer = match current_node(&state).await {
-        Ok(ctx) => {
-            let result = execute(&ctx, wanted).await;
+        Ok(admin) => {
+            let result = execute(&admin, request).await;
             result.map_or_else(Response::from, |done| document(StatusCode::OK, &done))
         }
         Err(answer) => answer,
@@ -99,43 +100,41 @@ pub(super) async fn handle(
     operator.audited_as(&command, answer)
 }
 
-async fn execute(ctx: &ServerContext, wanted: HookRequest) -> Result<Value, AdminError> {
-    match wanted {
-        HookRequest::Add(wanted) => add(ctx, wanted).await,
-        HookRequest::Revoke { hook } => revoke(ctx, &hook).await,
-        HookRequest::AddBot { name, token } => add_bot(ctx, &name, token).await,
-        HookRequest::BotToken { name, token } => renew(ctx, &name, token).await,
+async fn execute(admin: &AdminServices, request: HookRequest) -> Result<Value, AdminError> {
+    match request {
+        HookRequest::Add(request) => add(admin, request).await,
+        HookRequest::Revoke { hook } => revoke(&admin.server, &hook).await,
+        HookRequest::AddBot { name, token } => add_bot(admin, &name, token).await,
+        HookRequest::BotToken { name, token } => renew(admin, &name, token).await,
     }
 }
 
-async fn add(ctx: &ServerContext, wanted: AddRequest) -> Result<Value, AdminError> {
-    let (Some(device), Ok(hash)) =
-        (DeviceId::parse(&wanted.id), blake3::Hash::from_hex(&wanted.token_hash))
-    else {
-        return Err(AdminError::malformed("a hook needs an ID and a hash, both in hexadecimal"));
-    };
-    let room = RoomName::fold(&wanted.room)
-        .map_err(|why| AdminError::malformed(format!("room {:?}: {why}", wanted.room)))?;
-    let hook = Some(ctx.setup.state.read(|r| room_for_hook(&r.state, &room))?);
-    let (base, advice) = match wanted.base {
+async fn add(admin: &AdminServices, request: AddRequest) -> Result<Value, AdminError> {
+    let malformed = || AdminError::malformed("a hook needs an ID and a hash, both in hexadecimal");
+    let device = DeviceId::parse(&request.id).ok_or_else(malformed)?;
+    let hash = blake3::Hash::from_hex(&request.token_hash).map_err(|_| malformed())?;
+    let room = RoomName::fold(&request.room)
+        .map_err(|why| AdminError::malformed(format!("room {:?}: {why}", request.room)))?;
+    let hook = Some(admin.server.state.read(|r| room_for_hook(&r.state, &room))?);
+    let (base, advice) = match request.base {
         Some(base) => (base, ""),
-        None => own_base(ctx)?,
+        None => own_base(admin)?,
     };
     let token = AddToken {
         by: Requester::Operator,
         change: ChangeId::default(),
-        user: ensure_bot(ctx, &wanted.name).await?,
+        user: ensure_bot(&admin.server, &request.name).await?,
         device,
         token_hash: *hash.as_bytes(),
         label: "webhook".to_owned(),
         no_replay: false,
         hook,
     };
-    add_token(ctx, token).await?;
+    add_token(&admin.server, token).await?;
     let text = format!(
         "this URL posts into {room} as {}; it is not shown again. Its path works on every server \
          that accepts webhooks",
-        wanted.name
+        request.name
     );
     Ok(json!({ "advice": advice, "base": base, "result": "done", "text": text }))
 }
@@ -157,8 +156,8 @@ fn room_for_hook(chat: &Chat, name: &RoomName) -> Result<ConversationId, AdminEr
 }
 
 /// Where senders reach this server, and what they must know about its certificate.
-fn own_base(ctx: &ServerContext) -> Result<(String, &'static str), AdminError> {
-    let gateway = ctx.gateways.hooks.ok_or_else(|| {
+fn own_base(admin: &AdminServices) -> Result<(String, &'static str), AdminError> {
+    let gateway = admin.hooks_gateway.ok_or_else(|| {
         AdminError::refused(
             "this server accepts no webhooks: restart it with the setting hooks = \"0.0.0.0:7443\" \
              (--hooks), or name another one with --base",
@@ -166,8 +165,8 @@ fn own_base(ctx: &ServerContext) -> Result<(String, &'static str), AdminError> {
     })?;
     let ip = gateway.listen.ip();
     let port = gateway.listen.port();
-    let own = ctx.address(ctx.setup.node_id).filter(|_| ip.is_unspecified());
-    let address = own.map_or_else(|| gateway.listen.to_string(), |own| place(&own.host, port));
+    let own = if ip.is_unspecified() { admin.server.address(admin.server.node_id) } else { None };
+    let address = own.map_or_else(|| gateway.listen.to_string(), |own| host_port(&own.host, port));
     let (scheme, advice) = match gateway.tls {
         GatewayTls::Plain => ("http", ""),
         GatewayTls::Public => ("https", "its host must be a name in the certificate (tls_cert)"),
@@ -179,52 +178,59 @@ fn own_base(ctx: &ServerContext) -> Result<(String, &'static str), AdminError> {
     Ok((format!("{scheme}://{address}"), advice))
 }
 
-async fn revoke(ctx: &ServerContext, hook: &str) -> Result<Value, AdminError> {
-    let (user, device) = ctx.setup.state.read(|r| find(&r.state, hook))?;
-    change(ctx, user, UserAction::Revoke(vec![device])).await?;
+async fn revoke(server: &ServerHandle, hook: &str) -> Result<Value, AdminError> {
+    let (user, device) = server.state.read(|r| find(&r.state, hook))?;
+    change(server, user, UserAction::Revoke(vec![device])).await?;
     Ok(done(&format!("the hook {hook} is revoked")))
 }
 
 /// The only hook with this name or ID prefix.
-fn find(chat: &Chat, wanted: &str) -> Result<(UserId, DeviceId), AdminError> {
-    let bot = UserName::fold(wanted).ok().and_then(|name| Some(chat.user_named(&name)?.id));
+fn find(chat: &Chat, typed: &str) -> Result<(UserId, DeviceId), AdminError> {
+    let bot = UserName::fold(typed).ok().and_then(|name| Some(chat.user_named(&name)?.id));
     let mut found = chat.hooks().map(|(hook, _)| (hook.user, hook.id)).filter(|(user, id)| {
-        Some(*user) == bot || wanted.len() >= SHORT_ID && id.to_string().starts_with(wanted)
+        Some(*user) == bot || typed.len() >= SHORT_ID && id.to_string().starts_with(typed)
     });
     match (found.next(), found.next()) {
         (Some(only), None) => Ok(only),
         (None, _) => Err(AdminError::missing("there is no such hook; see `rustchat hook list`")),
         _ => Err(AdminError::malformed(format!(
-            "several hooks are called {wanted}: give the ID from `rustchat hook list`"
+            "several hooks are called {typed}: give the ID from `rustchat hook list`"
         ))),
     }
 }
 
 /// The bot with this name, and whether it has a token.
-fn bot_named(ctx: &ServerContext, name: &str) -> Option<(UserId, bool)> {
+fn bot_named(server: &ServerHandle, name: &str) -> Option<(UserId, bool)> {
     let name = UserName::fold(name).ok()?;
-    ctx.setup.state.read(|r| {
+    server.state.read(|r| {
         let bot = r.state.user_named(&name).filter(|user| user.account.bot)?;
         Some((bot.id, !bot.password_hash.is_empty()))
     })
 }
 
-async fn add_bot(ctx: &ServerContext, name: &str, token: String) -> Result<Value, AdminError> {
-    if bot_named(ctx, name).is_some_and(|(_, has_token)| has_token) {
+async fn add_bot(admin: &AdminServices, name: &str, token: String) -> Result<Value, AdminError> {
+    if bot_named(&admin.server, name).is_some_and(|(_, has_token)| has_token) {
         let text = format!("the bot {name} exists; `rustchat bot token {name}` replaces its token");
         return Err(AdminError::refused(text));
     }
-    set_password(ctx, ensure_bot(ctx, name).await?, token, false).await?;
+    set_password(
+        &admin.server,
+        &admin.passwords,
+        ensure_bot(&admin.server, name).await?,
+        token,
+        false,
+    )
+    .await?;
     Ok(done(&format!(
         "this token is not shown again. Keep it in a file, and log in with --user {name} \
          --password-file FILE"
     )))
 }
 
-async fn renew(ctx: &ServerContext, name: &str, token: String) -> Result<Value, AdminError> {
+async fn renew(admin: &AdminServices, name: &str, token: String) -> Result<Value, AdminError> {
     let missing = || AdminError::missing(format!("there is no bot {name}"));
-    let (bot, _) = bot_named(ctx, name).ok_or_else(missing)?;
-    set_password(ctx, bot, token, false).await?;
+    let (bot, _) = bot_named(&admin.server, name).ok_or_else(missing)?;
+    set_password(&admin.server, &admin.passwords, bot, token, false).await?;
     Ok(done(&format!("{name} is logged out, and needs this token now; it is not shown again")))
 }
 

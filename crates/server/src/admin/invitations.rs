@@ -3,11 +3,12 @@
 
 use super::caller::Operator;
 use super::propose::current_node;
-use super::reply::AdminError;
+use super::reply::{AdminError, done};
 use super::state::AdminState;
+use super::user_changes::submit;
 use super::user_lists::read;
-use super::users::{done, is_prefix, submit};
-use crate::context::ServerContext;
+use super::users::is_prefix;
+use crate::handle::ServerHandle;
 use axum::Json;
 use axum::extract::State;
 use axum::response::Response;
@@ -43,17 +44,19 @@ pub(super) async fn list(State(state): State<AdminState>, _: Operator) -> Respon
 pub(super) async fn revoke(
     State(state): State<AdminState>,
     operator: Operator,
-    Json(wanted): Json<RevokeRequest>,
+    Json(request): Json<RevokeRequest>,
 ) -> Response {
     let response = match current_node(&state).await {
-        Ok(ctx) => revoke_by_id(&ctx, &wanted.id).await.map_or_else(Response::from, done),
+        Ok(admin) => {
+            revoke_by_id(&admin.server, &request.id).await.map_or_else(Response::from, done)
+        }
         Err(answer) => answer,
     };
-    operator.audited_as(&format!("invite revoke {}", wanted.id), response)
+    operator.audited_as(&format!("invite revoke {}", request.id), response)
 }
 
-async fn revoke_by_id(ctx: &ServerContext, typed: &str) -> Result<Value, AdminError> {
-    let matching: Vec<_> = ctx.setup.state.read(|r| {
+async fn revoke_by_id(server: &ServerHandle, typed: &str) -> Result<Value, AdminError> {
+    let matching: Vec<_> = server.state.read(|r| {
         open(&r.state)
             .map(|one| one.code_hash)
             .filter(|hash| is_prefix(typed, &id(*hash)))
@@ -66,6 +69,6 @@ async fn revoke_by_id(ctx: &ServerContext, typed: &str) -> Result<Value, AdminEr
         return Err(AdminError::missing(text));
     };
     let is_gone = |chat: &Chat| open(chat).all(|one| one.code_hash != hash).then_some(Ok(()));
-    submit(ctx, AccountCommand::RevokeInvitation(hash), is_gone).await?;
+    submit(server, AccountCommand::RevokeInvitation(hash), is_gone).await?;
     Ok(json!({ "text": format!("the invitation {} is revoked", id(hash)) }))
 }

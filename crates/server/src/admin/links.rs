@@ -6,7 +6,7 @@ use super::propose::{current_node, propose};
 use super::reply::{AdminError, AnswerText, document};
 use super::state::AdminState;
 use crate::backup::succession::is_copy;
-use crate::context::ServerContext;
+use crate::handle::ServerHandle;
 use axum::Json;
 use axum::extract::State;
 use axum::http::StatusCode;
@@ -50,46 +50,46 @@ enum LinkAction {
 pub(super) async fn handle(
     State(state): State<AdminState>,
     operator: Operator,
-    Json(wanted): Json<LinkRequest>,
+    Json(request): Json<LinkRequest>,
 ) -> Response {
-    let word = match wanted.order {
+    let word = match request.order {
         LinkAction::Trust => "trust",
         LinkAction::Distrust => "distrust",
         LinkAction::Resume => "resume",
     };
-    let answer = execute(&state, &wanted).await;
+    let answer = execute(&state, &request).await;
     // An answer without text only asks the administrator to confirm the key.
     let is_question = answer.extensions().get::<AnswerText>().is_none();
     let rest = if is_question { " (only shows the key)" } else { "" };
-    operator.audited_as(&format!("link {word} {}{rest}", wanted.who), answer)
+    operator.audited_as(&format!("link {word} {}{rest}", request.who), answer)
 }
 
-async fn execute(state: &AdminState, wanted: &LinkRequest) -> Response {
-    let ctx = match current_node(state).await {
-        Ok(ctx) => ctx,
+async fn execute(state: &AdminState, request: &LinkRequest) -> Response {
+    let admin = match current_node(state).await {
+        Ok(admin) => admin,
         Err(answer) => return answer,
     };
-    let done = match wanted.order {
-        LinkAction::Trust => trust(&ctx, wanted).await,
-        LinkAction::Distrust => distrust(&ctx, &wanted.who).await,
-        LinkAction::Resume => resume(&ctx, &wanted.who).await,
+    let done = match request.order {
+        LinkAction::Trust => trust(&admin.server, request).await,
+        LinkAction::Distrust => distrust(&admin.server, &request.who).await,
+        LinkAction::Resume => resume(&admin.server, &request.who).await,
     };
     done.unwrap_or_else(Response::from)
 }
 
-async fn trust(ctx: &ServerContext, wanted: &LinkRequest) -> Result<Response, AdminError> {
-    if ctx.keys.is_none() {
+async fn trust(server: &ServerHandle, request: &LinkRequest) -> Result<Response, AdminError> {
+    if server.keys.is_none() {
         return Err(AdminError::refused("links need TLS: make keys with `rustchat keys init`"));
     }
-    let given = wanted.fingerprint.as_ref().map(|text| text.parse::<Fingerprint>());
+    let given = request.fingerprint.as_ref().map(|text| text.parse::<Fingerprint>());
     let given = given.transpose().map_err(AdminError::malformed)?;
-    let by_address = is_address(&wanted.who) && wanted.who.parse::<Fingerprint>().is_err();
-    let (observed, heard) = match by_address {
-        true => (cluster_at(ctx, &wanted.who).await?, true),
-        false => known_cluster(ctx, &wanted.who).await?,
+    let by_address = is_address(&request.who) && request.who.parse::<Fingerprint>().is_err();
+    let (observed, has_answered) = match by_address {
+        true => (cluster_at(server, &request.who).await?, true),
+        false => known_cluster(server, &request.who).await?,
     };
     let key = Fingerprint::from(observed.key);
-    let confirmed = given.or_else(|| wanted.who.parse().ok());
+    let confirmed = given.or_else(|| request.who.parse().ok());
     let shown = format!("{} ({}) at {}", observed.name, observed.cluster, observed.address);
     match confirmed {
         Some(confirmed) if confirmed == key => {}
@@ -104,14 +104,14 @@ async fn trust(ctx: &ServerContext, wanted: &LinkRequest) -> Result<Response, Ad
             return Ok(document(StatusCode::OK, &found));
         }
     }
-    let alias = ctx.setup.state.read(|r| alias(&r.state, &observed, wanted.name.as_deref()))?;
-    if !heard && ctx.setup.state.read(|r| is_trusted_as(&r.state, &observed, &alias)) {
+    let alias = server.state.read(|r| alias(&r.state, &observed, request.name.as_deref()))?;
+    if !has_answered && server.state.read(|r| is_trusted_as(&r.state, &observed, &alias)) {
         return Err(AdminError::unavailable(format!(
             "nothing was changed: {shown} is trusted already, and does not answer. If it has \
              moved or was restored, give HOST:PORT of one of its running servers"
         )));
     }
-    Ok(commit(ctx, observed, heard, alias).await)
+    Ok(commit(server, observed, has_answered, alias).await)
 }
 
 fn is_trusted_as(chat: &Chat, observed: &ObserveCluster, alias: &str) -> bool {
@@ -119,33 +119,33 @@ fn is_trusted_as(chat: &Chat, observed: &ObserveCluster, alias: &str) -> bool {
     link.is_some_and(|link| link.cluster == observed.cluster && link.key == observed.key)
 }
 
-/// Commits the trust to the log. With `heard`, also commits the cluster's row, which was just read
-/// from its server.
+/// Commits the trust to the log. With `has_answered`, also commits the cluster's row, which was
+/// just read from its server.
 async fn commit(
-    ctx: &ServerContext,
+    server: &ServerHandle,
     observed: ObserveCluster,
-    heard: bool,
+    has_answered: bool,
     alias: String,
 ) -> Response {
     let cluster = observed.cluster;
     let key = observed.key;
     let mut commands = Vec::new();
-    if heard {
-        commands = ctx.setup.state.read(|r| make_room(&r.state, &observed));
+    if has_answered {
+        commands = server.state.read(|r| free_entry(&r.state, &observed));
         commands.push(Command::ObserveCluster(observed.clone()));
     }
     commands.push(Command::Trust(TrustCluster { cluster, key, alias: alias.clone() }));
     let is_stopped = |link: &Link| matches!(link.trust, Trust::Stopped(_));
-    let stopped = ctx.setup.state.read(|r| r.state.link(cluster).is_some_and(is_stopped));
+    let stopped = server.state.read(|r| r.state.link(cluster).is_some_and(is_stopped));
     let then = if stopped { "; the link is stopped: see `rustchat link resume`" } else { "" };
     let text = format!("{alias} ({cluster}) is trusted: users there are NAME@{alias}{then}");
     let is_applied = |chat: &Chat| is_trusted_as(chat, &observed, &alias).then_some(Ok(()));
-    propose(ctx, &commands, is_applied, &text).await
+    propose(server, &commands, is_applied, &text).await
 }
 
-/// Makes room for a cluster that an administrator has looked up: removes one that was only
+/// Frees an entry for a cluster that an administrator has looked up: removes one that was only
 /// discovered, if it claims the same ID with another key, or if the list is full.
-fn make_room(chat: &Chat, observed: &ObserveCluster) -> Vec<Command> {
+fn free_entry(chat: &Chat, observed: &ObserveCluster) -> Vec<Command> {
     let seen = || chat.links().filter(|link| link.trust == Trust::Seen);
     let other = match chat.link(observed.cluster) {
         Some(known) => Some(known).filter(|l| l.trust == Trust::Seen && l.key != observed.key),
@@ -157,7 +157,7 @@ fn make_room(chat: &Chat, observed: &ObserveCluster) -> Vec<Command> {
 }
 
 /// Connects to `address` to see which cluster is there.
-async fn cluster_at(ctx: &ServerContext, address: &str) -> Result<ObserveCluster, AdminError> {
+async fn cluster_at(server: &ServerHandle, address: &str) -> Result<ObserveCluster, AdminError> {
     let connection = probe_address(address, Security::of(None), None).await;
     let connection =
         connection.map_err(|why| AdminError::unavailable(format!("{address}: {why}")))?;
@@ -169,7 +169,7 @@ async fn cluster_at(ctx: &ServerContext, address: &str) -> Result<ObserveCluster
     let observed = observed.ok_or_else(|| {
         AdminError::unavailable(format!("the cluster at {address} is not founded"))
     })?;
-    ctx.setup.state.read(|r| match r.state.link(cluster) {
+    server.state.read(|r| match r.state.link(cluster) {
         _ if is_own(&r.state, cluster) => {
             Err(AdminError::refused(format!("{address} is a server of this cluster itself")))
         }
@@ -207,20 +207,20 @@ fn display_name(link: &Link) -> &str {
 /// The known cluster that `who` identifies, and whether it has just answered. One that was trusted
 /// before is asked for its ID, since it may have been restored from a backup.
 async fn known_cluster(
-    ctx: &ServerContext,
+    server: &ServerHandle,
     who: &str,
 ) -> Result<(ObserveCluster, bool), AdminError> {
-    let link = ctx.setup.state.read(|r| find(&r.state, who))?;
+    let link = server.state.read(|r| find(&r.state, who))?;
     if link.trust == Trust::Seen {
         return Ok((as_observed(&link), false));
     }
-    let addresses: BTreeSet<String> = ctx.setup.state.read(|r| {
+    let addresses: BTreeSet<String> = server.state.read(|r| {
         let same_key = r.state.links().filter(|other| other.key == link.key);
         same_key.map(|other| other.address.clone()).collect()
     });
     let answers = join_all(addresses.iter().map(|address| answer_at(address, link.key))).await;
     let answers = answers.into_iter().flatten().collect();
-    ctx.setup.state.read(|r| choose(&r.state, &link, who, answers))
+    server.state.read(|r| choose(&r.state, &link, who, answers))
 }
 
 fn as_observed(link: &Link) -> ObserveCluster {
@@ -235,7 +235,8 @@ async fn answer_at(address: &str, key: [u8; 32]) -> Option<ObserveCluster> {
     (!is_copy(observed.cluster)).then_some(observed)
 }
 
-/// Which of the clusters that answer with the key of `link` is meant, and whether it is one of them.
+/// Which of the clusters that answer with the key of `link` is meant, and whether it is one of
+/// them.
 fn choose(
     chat: &Chat,
     link: &Link,
@@ -247,7 +248,7 @@ fn choose(
     answers.dedup_by_key(|answer| answer.cluster);
     let by_id = ClusterId::parse(who) == Some(link.cluster);
     let same = answers.iter().find(|answer| answer.cluster == link.cluster);
-    if let Some(same) = same.filter(|_| by_id) {
+    if by_id && let Some(same) = same {
         return Ok((same.clone(), true));
     }
     match (answers.as_slice(), chat.restored_as(link)) {
@@ -275,10 +276,12 @@ fn find(chat: &Chat, who: &str) -> Result<Link, AdminError> {
     let id = ClusterId::parse(who);
     let exactly = |l: &&Link| l.alias == who || Some(l.cluster) == id || Some(l.key) == key;
     let loosely = |l: &&Link| l.name == who || l.address == who;
-    let known = || chat.links().filter(|_| !who.is_empty());
-    let mut found: Vec<&Link> = known().filter(exactly).collect();
-    if found.is_empty() {
-        found = known().filter(loosely).collect();
+    let mut found: Vec<&Link> = Vec::new();
+    if !who.is_empty() {
+        found.extend(chat.links().filter(exactly));
+        if found.is_empty() {
+            found.extend(chat.links().filter(loosely));
+        }
     }
     // A restored cluster is listed twice until it is trusted again.
     let decided = found.iter().filter(|link| link.trust != Trust::Seen);
@@ -305,12 +308,12 @@ fn find(chat: &Chat, who: &str) -> Result<Link, AdminError> {
 fn alias(
     chat: &Chat,
     observed: &ObserveCluster,
-    wanted: Option<&str>,
+    requested: Option<&str>,
 ) -> Result<String, AdminError> {
     // A restored cluster keeps its name.
     let known = chat.links().filter(|link| link.key == observed.key);
     let before = known.map(|link| link.alias.as_str()).find(|alias| !alias.is_empty());
-    let alias = wanted.or(before).unwrap_or(&observed.name);
+    let alias = requested.or(before).unwrap_or(&observed.name);
     let instead = "give it another name here with --as NAME";
     if alias == chat.meta().name {
         return Err(AdminError::refused(format!(
@@ -334,8 +337,8 @@ fn alias(
     }
 }
 
-async fn distrust(ctx: &ServerContext, who: &str) -> Result<Response, AdminError> {
-    let link = ctx.setup.state.read(|r| find(&r.state, who))?;
+async fn distrust(server: &ServerHandle, who: &str) -> Result<Response, AdminError> {
+    let link = server.state.read(|r| find(&r.state, who))?;
     let cluster = link.cluster;
     if link.trust == Trust::Seen {
         return Err(AdminError::refused(format!("{} was never trusted", display_name(&link))));
@@ -345,11 +348,11 @@ async fn distrust(ctx: &ServerContext, who: &str) -> Result<Response, AdminError
         gone.then_some(Ok(()))
     };
     let text = format!("{} is not trusted any more; its messages stay", display_name(&link));
-    Ok(propose(ctx, &[Command::Distrust { cluster }], is_applied, &text).await)
+    Ok(propose(server, &[Command::Distrust { cluster }], is_applied, &text).await)
 }
 
-async fn resume(ctx: &ServerContext, who: &str) -> Result<Response, AdminError> {
-    let link = ctx.setup.state.read(|r| find(&r.state, who))?;
+async fn resume(server: &ServerHandle, who: &str) -> Result<Response, AdminError> {
+    let link = server.state.read(|r| find(&r.state, who))?;
     let cluster = link.cluster;
     if !matches!(link.trust, Trust::Stopped(_)) {
         return Err(AdminError::refused(format!(
@@ -357,7 +360,7 @@ async fn resume(ctx: &ServerContext, who: &str) -> Result<Response, AdminError> 
             display_name(&link)
         )));
     }
-    if ctx.setup.state.read(|r| r.state.restored_as(&link).is_some()) {
+    if server.state.read(|r| r.state.restored_as(&link).is_some()) {
         let name = display_name(&link);
         return Err(AdminError::refused(format!(
             "{name} was restored from a backup: trust it again with `rustchat link trust {name}`"
@@ -368,7 +371,7 @@ async fn resume(ctx: &ServerContext, who: &str) -> Result<Response, AdminError> 
         (!chat.link(cluster).is_some_and(stopped)).then_some(Ok(()))
     };
     let text = format!("the link to {} starts again from its beginning", display_name(&link));
-    Ok(propose(ctx, &[Command::Resume { cluster }], is_applied, &text).await)
+    Ok(propose(server, &[Command::Resume { cluster }], is_applied, &text).await)
 }
 
 #[cfg(test)]

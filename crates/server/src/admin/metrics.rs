@@ -5,6 +5,8 @@ use super::state::AdminState;
 use crate::presence::{Presence, Receiver};
 use metrics::{counter, gauge};
 use metrics_exporter_prometheus::{Matcher, PrometheusBuilder, PrometheusHandle};
+use parking_lot::Mutex;
+use rustchat_chat::ids::NodeId;
 use rustchat_chat::limits;
 use rustchat_raft::NodeStatus;
 use rustchat_report::links::{self, LinkCondition};
@@ -12,7 +14,7 @@ use rustchat_report::reason::Reason;
 use rustchat_wire::code::Role;
 use rustchat_wire::status::Status;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Mutex, OnceLock, PoisonError};
+use std::sync::OnceLock;
 use std::time::Duration;
 use tokio::time::MissedTickBehavior;
 
@@ -59,12 +61,14 @@ pub(super) fn text(state: &AdminState) -> Option<String> {
     if let Some(status) = state.current_status(None) {
         record_status(&status);
     }
-    if let Some(ctx) = state.node() {
-        record_elections(&ctx.status());
-        record_presence(&ctx.setup.presence);
-        let backup = seconds(ctx.last_backup.at_ms().unwrap_or(0));
+    if let Some(admin) = state.node() {
+        record_elections(&admin.server.node_status());
+        record_presence(&admin.presence);
+        let backup = seconds(admin.reporter.last_backup.at_ms().unwrap_or(0));
         gauge!("rustchat_backup_last_success_timestamp_seconds").set(backup);
-        if let Some(at_s) = ctx.public_certificate.as_ref().and_then(|it| it.expires_at_s()) {
+        if let Some(at_s) =
+            admin.reporter.public_certificate.as_ref().and_then(|it| it.expires_at_s())
+        {
             gauge!("rustchat_tls_cert_expiry_timestamp_seconds").set(float(at_s));
         }
     }
@@ -107,7 +111,7 @@ fn raise_counter(name: &'static str, label: Option<(&'static str, &'static str)>
         Some((key, value)) => counter!(name, key => value),
     };
     let key = (name, label.map_or("", |(_, value)| value));
-    let mut seen = SEEN.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut seen = SEEN.lock();
     let before = seen.insert(key, now).unwrap_or(0);
     counter.increment(if now < before { now } else { now - before });
 }
@@ -188,16 +192,17 @@ fn record_shards(s: &Status) {
 }
 
 fn record_peers(s: &Status) {
-    static KNOWN: Mutex<BTreeSet<u32>> = Mutex::new(BTreeSet::new());
-    let mut known = KNOWN.lock().unwrap_or_else(PoisonError::into_inner);
-    known.extend(s.peers.iter().map(|peer| peer.seat));
+    static KNOWN: Mutex<BTreeSet<NodeId>> = Mutex::new(BTreeSet::new());
+    let mut known = KNOWN.lock();
+    known.extend(s.peers.iter().map(|peer| peer.node_id()));
     // A series never disappears, so a former peer is reported as down.
-    for node_id in known.iter().filter(|node_id| s.peers.iter().all(|peer| peer.seat != **node_id))
+    for node_id in
+        known.iter().filter(|node_id| s.peers.iter().all(|peer| peer.node_id() != **node_id))
     {
         gauge!("rustchat_raft_peer_up", "peer" => node_id.to_string()).set(0.0);
     }
     for peer in &s.peers {
-        let node_id = peer.seat.to_string();
+        let node_id = peer.node_id().to_string();
         gauge!("rustchat_raft_peer_up", "peer" => node_id.clone()).set(flag(peer.live));
         if let Some(index) = peer.matched {
             gauge!("rustchat_raft_peer_match_index", "peer" => node_id.clone()).set(float(index));
@@ -216,7 +221,7 @@ fn record_peers(s: &Status) {
 /// The links to trusted clusters. Only the leader pulls, so links are not up on other servers.
 fn record_links(s: &Status) {
     static KNOWN: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
-    let mut known = KNOWN.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut known = KNOWN.lock();
     let all = links::of_node(s);
     let trusted = || all.iter().filter(|link| link.is_open());
     known.extend(trusted().map(|link| link.name().to_owned()));

@@ -4,11 +4,13 @@ use super::caller::Operator;
 use super::hand_over::{self, HandOver};
 use super::reply::{AdminError, AnswerText, answer, document};
 use super::state::AdminState;
-use crate::context::ServerContext;
+use crate::handle::ServerHandle;
+use crate::shards::Shards;
 use axum::Json;
 use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::Response;
+use rustchat_chat::ids::NodeId;
 use rustchat_chat::limits;
 use rustchat_net::survey::ask_all;
 use rustchat_report::NodeReport;
@@ -24,7 +26,7 @@ use serde_json::json;
 pub(super) struct OrderRequest {
     order: OrderKind,
     #[serde(rename = "seat")]
-    node_id: Option<u32>,
+    node_id: Option<NodeId>,
     host: Option<String>,
     client: Option<u16>,
     peer: Option<u16>,
@@ -77,31 +79,31 @@ impl OrderRequest {
 pub(super) async fn handle(
     State(state): State<AdminState>,
     operator: Operator,
-    Json(wanted): Json<OrderRequest>,
+    Json(request): Json<OrderRequest>,
 ) -> Response {
-    operator.audited_as(&wanted.command_line(), execute(&state, &wanted).await)
+    operator.audited_as(&request.command_line(), execute(&state, &request).await)
 }
 
-async fn execute(state: &AdminState, wanted: &OrderRequest) -> Response {
-    let members = state.node().map(|ctx| ctx.status().members).unwrap_or_default();
-    let ordered = match parse_order(wanted, &members) {
+async fn execute(state: &AdminState, request: &OrderRequest) -> Response {
+    let members = state.node().map(|admin| admin.server.node_status().members).unwrap_or_default();
+    let ordered = match parse_order(request, &members) {
         Ok(ordered) => ordered,
         Err(text) => return answer(StatusCode::BAD_REQUEST, "malformed", &text),
     };
-    let Some(ctx) = state.node() else {
+    let Some(admin) = state.node() else {
         let text = "this server is not ready yet";
         return answer(StatusCode::SERVICE_UNAVAILABLE, "not_now", text);
     };
     let answer = match ordered.order {
-        Order::Drain(node_id, true) => drain(state, &ctx, node_id, wanted).await,
-        Order::Remove(node_id) => remove(&ctx, node_id, wanted).await,
-        order => send(&ctx, order, ordered.dry_run).await.map(|text| done(&text)),
+        Order::Drain(node_id, true) => drain(state, &admin.shards, node_id, request).await,
+        Order::Remove(node_id) => remove(&admin.shards, node_id, request).await,
+        order => send(&admin.server, order, ordered.dry_run).await.map(|text| done(&text)),
     };
     answer.unwrap_or_else(Into::into)
 }
 
-async fn send(ctx: &ServerContext, order: Order, dry_run: bool) -> Result<String, AdminError> {
-    match ctx.node.order(Ordered { order, dry_run }).await {
+async fn send(server: &ServerHandle, order: Order, dry_run: bool) -> Result<String, AdminError> {
+    match server.node.order(Ordered { order, dry_run }).await {
         OrderAnswer::Done(text) => Ok(text),
         OrderAnswer::Refused(text) => Err(AdminError::refused(text)),
         OrderAnswer::NotNow(text) => Err(AdminError::unavailable(text)),
@@ -116,15 +118,15 @@ fn done(text: &str) -> Response {
 
 async fn drain(
     state: &AdminState,
-    ctx: &ServerContext,
-    node_id: u32,
-    wanted: &OrderRequest,
+    shards: &Shards,
+    node_id: NodeId,
+    request: &OrderRequest,
 ) -> Result<Response, AdminError> {
     // Only a server itself knows of its drain.
     let own = vec![state.client().to_owned()];
     let rows = ask_all(own, limits::ADMIN_STATUS_TIMEOUT, None, state.security()).await;
     let others: Vec<_> =
-        rows.iter().filter_map(NodeReport::fresh).filter(|s| s.seat != node_id).collect();
+        rows.iter().filter_map(NodeReport::fresh).filter(|s| s.node_id() != node_id).collect();
     let voters: Vec<_> = others.iter().filter(|s| s.role != Role::Learner).collect();
     if !voters.is_empty() && voters.iter().all(|s| s.draining) {
         return Err(AdminError::refused(format!(
@@ -132,33 +134,33 @@ async fn drain(
              to go: undrain one first"
         )));
     }
-    let drained: Vec<u32> = others.iter().filter(|s| s.draining).map(|s| s.seat).collect();
-    if !wanted.force
-        && let Some(refusal) = hand_over::drain_refusal(ctx, node_id, &drained).await
+    let drained: Vec<NodeId> = others.iter().filter(|s| s.draining).map(|s| s.node_id()).collect();
+    if !request.force
+        && let Some(refusal) = hand_over::drain_refusal(shards, node_id, &drained).await
     {
         // Refusals that --force does not lift come first.
-        send(ctx, Order::Drain(node_id, true), true).await?;
+        send(&shards.server, Order::Drain(node_id, true), true).await?;
         return Err(refusal);
     }
-    Ok(done(&send(ctx, Order::Drain(node_id, true), wanted.dry_run).await?))
+    Ok(done(&send(&shards.server, Order::Drain(node_id, true), request.dry_run).await?))
 }
 
 async fn remove(
-    ctx: &ServerContext,
-    node_id: u32,
-    wanted: &OrderRequest,
+    shards: &Shards,
+    node_id: NodeId,
+    request: &OrderRequest,
 ) -> Result<Response, AdminError> {
     // No history moves for a removal that would be refused.
-    let outlook = send(ctx, Order::Remove(node_id), true).await?;
-    if wanted.dry_run {
-        let history = hand_over::preview(ctx, node_id, wanted.accept_loss).await?;
+    let outlook = send(&shards.server, Order::Remove(node_id), true).await?;
+    if request.dry_run {
+        let history = hand_over::preview(shards, node_id, request.accept_loss).await?;
         return Ok(done(&history.map(|more| format!("{outlook}; {more}")).unwrap_or(outlook)));
     }
-    if ctx.node.read_barrier().await.is_err() {
+    if shards.server.node.read_barrier().await.is_err() {
         return Err(AdminError::unavailable("no majority answered in time"));
     }
-    match hand_over::advance(ctx, node_id, wanted.accept_loss).await? {
-        HandOver::Done => Ok(done(&send(ctx, Order::Remove(node_id), false).await?)),
+    match hand_over::advance(shards, node_id, request.accept_loss).await? {
+        HandOver::Done => Ok(done(&send(&shards.server, Order::Remove(node_id), false).await?)),
         HandOver::Moving(text) => {
             let body = json!({ "moving": true, "result": "not_now", "text": text });
             let mut response = document(StatusCode::SERVICE_UNAVAILABLE, &body);
@@ -169,34 +171,34 @@ async fn remove(
 }
 
 /// Converts a command. A new address without ports keeps those in `members`.
-fn parse_order(wanted: &OrderRequest, members: &[MemberView]) -> Result<Ordered, String> {
-    let node_id = || wanted.node_id.ok_or_else(|| "no node ID".to_owned());
-    let host = || wanted.host.clone().filter(|host| !host.is_empty()).ok_or("no host");
-    let order = match wanted.order {
+fn parse_order(request: &OrderRequest, members: &[MemberView]) -> Result<Ordered, String> {
+    let node_id = || request.node_id.ok_or_else(|| "no node ID".to_owned());
+    let host = || request.host.clone().filter(|host| !host.is_empty()).ok_or("no host");
+    let order = match request.order {
         OrderKind::Add => Order::Add(Member {
             node_id: node_id()?,
             host: host()?,
-            peer: wanted.peer.ok_or("no peer port")?,
-            client: wanted.client.ok_or("no client port")?,
+            peer: request.peer.ok_or("no peer port")?,
+            client: request.client.ok_or("no client port")?,
             ..Member::default()
         }),
         OrderKind::Address => {
             let node_id = node_id()?;
-            let old = members.iter().rfind(|member| member.server.seat == node_id);
+            let old = members.iter().rfind(|member| member.server.node_id() == node_id);
             let port = |given: Option<u16>, old: Option<u16>| given.or(old).unwrap_or_default();
             Order::Address(Member {
                 node_id,
                 host: host()?,
-                peer: port(wanted.peer, old.map(|old| old.server.peer)),
-                client: port(wanted.client, old.map(|old| old.server.client)),
+                peer: port(request.peer, old.map(|old| old.server.peer)),
+                client: port(request.client, old.map(|old| old.server.client)),
                 ..Member::default()
             })
         }
         OrderKind::Promote => Order::Promote(node_id()?),
         OrderKind::Remove => Order::Remove(node_id()?),
-        OrderKind::Transfer => Order::Transfer(wanted.node_id),
+        OrderKind::Transfer => Order::Transfer(request.node_id),
         OrderKind::Drain => Order::Drain(node_id()?, true),
         OrderKind::Undrain => Order::Drain(node_id()?, false),
     };
-    Ok(Ordered { order, dry_run: wanted.dry_run })
+    Ok(Ordered { order, dry_run: request.dry_run })
 }

@@ -1,7 +1,8 @@
 //! Requests to other servers of the cluster on an administrator's behalf, over their client ports.
 
-use crate::context::ServerContext;
+use crate::handle::ServerHandle;
 use bytes::Bytes;
+use rustchat_chat::ids::NodeId;
 use rustchat_net::admin::{Greeted, read_body};
 use rustchat_wire::message::ClientMsg;
 use rustchat_wire::proof;
@@ -13,25 +14,26 @@ use tokio::time::timeout;
 
 /// Sends `body` as a POST to a route for servers, or a GET if there is none.
 pub(super) async fn ask<T: DeserializeOwned>(
-    ctx: &ServerContext,
-    node_id: u32,
-    (path, body): (&str, Option<&Value>),
+    server: &ServerHandle,
+    node_id: NodeId,
+    path: &str,
+    body: Option<&Value>,
     limit: Duration,
 ) -> io::Result<T> {
-    let server = ctx.address(node_id).ok_or_else(|| io::Error::other("it is not a member"))?;
-    let address = server.for_clients();
-    let greeted = Box::pin(Greeted::connect(&address, ctx.security())).await;
+    let peer = server.address(node_id).ok_or_else(|| io::Error::other("it is not a member"))?;
+    let address = peer.for_clients();
+    let greeted = Box::pin(Greeted::connect(&address, server.security())).await;
     let greeted = greeted.map_err(io::Error::other)?;
     let welcome = &greeted.welcome;
-    if ctx.setup.state.identity() != Some((welcome.cluster, welcome.generation))
-        || welcome.seat != node_id
+    if server.state.identity() != Some((welcome.cluster, welcome.generation))
+        || welcome.node_id() != node_id
     {
         return Err(io::Error::other(format!("another server answers at {address}")));
     }
     let text = proof::server_login(welcome.cluster, node_id, &welcome.challenge);
-    let signature = ctx.keys.as_ref().map(|identity| identity.keys().hint.sign(&text).to_vec());
+    let signature = server.keys.as_ref().map(|identity| identity.keys().hint.sign(&text).to_vec());
     let login = ClientMsg::Token {
-        name: ctx.setup.node_id.to_string(),
+        name: server.node_id.to_string(),
         token: Bytes::new(),
         signature: signature.unwrap_or_default().into(),
     };
@@ -42,6 +44,6 @@ pub(super) async fn ask<T: DeserializeOwned>(
     if status.is_success() {
         return Ok(serde_json::from_slice(&body)?);
     }
-    let said: Value = serde_json::from_slice(&body).unwrap_or_default();
-    Err(io::Error::other(said["text"].as_str().unwrap_or(status.as_str())))
+    let refusal: Value = serde_json::from_slice(&body).unwrap_or_default();
+    Err(io::Error::other(refusal["text"].as_str().unwrap_or(status.as_str())))
 }

@@ -1,8 +1,9 @@
 //! Submits an administrator's commands to the log, and waits until this server has applied them.
 
 use super::reply::{AdminError, answer};
+use super::services::AdminServices;
 use super::state::AdminState;
-use crate::context::ServerContext;
+use crate::handle::ServerHandle;
 use axum::http::StatusCode;
 use axum::response::Response;
 use rustchat_chat::command::Command;
@@ -26,19 +27,20 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 ///
 /// # Errors
 /// The answer to return instead.
-pub(super) async fn current_node(state: &AdminState) -> Result<Arc<ServerContext>, Response> {
+pub(super) async fn current_node(state: &AdminState) -> Result<Arc<AdminServices>, Response> {
     let not_now = |text| answer(StatusCode::SERVICE_UNAVAILABLE, "not_now", text);
-    let ctx = state.node().ok_or_else(|| not_now("this server is not ready yet"))?;
-    ctx.node.read_barrier().await.map_err(|_| not_now("no majority answered in time"))?;
-    wait_for_format(&ctx).await;
-    Ok(ctx)
+    let admin = state.node().ok_or_else(|| not_now("this server is not ready yet"))?;
+    admin.server.node.read_barrier().await.map_err(|_| not_now("no majority answered in time"))?;
+    wait_for_format(&admin).await;
+    Ok(admin)
 }
 
 /// Waits for a new or just upgraded cluster to raise its format, which many commands need.
-async fn wait_for_format(ctx: &ServerContext) {
+async fn wait_for_format(admin: &AdminServices) {
     let end = Instant::now() + TIMEOUT;
-    while ctx.setup.state.read(|r| r.state.meta().format) < FORMAT
-        && (ctx.node.format_rises_soon() || ctx.started.elapsed() < CONNECT_TIME)
+    while admin.server.state.read(|r| r.state.meta().format) < FORMAT
+        && (admin.server.node.format_rises_soon()
+            || admin.reporter.started.elapsed() < CONNECT_TIME)
         && Instant::now() < end
     {
         tokio::time::sleep(POLL_INTERVAL).await;
@@ -53,13 +55,13 @@ pub(super) fn noting_no_change(text: String, is_unchanged: bool) -> String {
 
 /// Submits commands to the log. `outcome` reads their result from the state.
 pub(super) async fn propose(
-    ctx: &ServerContext,
+    server: &ServerHandle,
     commands: &[Command],
     outcome: impl Fn(&Chat) -> Option<Result<(), String>>,
     text: &str,
 ) -> Response {
     let outcome = |chat: &Chat| outcome(chat).map(|done| done.map_err(AdminError::refused));
-    match commit(ctx, commands, outcome).await {
+    match commit(server, commands, outcome).await {
         Ok(()) => answer(StatusCode::OK, "done", text),
         Err(error) => error.into(),
     }
@@ -67,14 +69,14 @@ pub(super) async fn propose(
 
 /// Like [`propose`], for a command that is a part of a request.
 pub(super) async fn commit(
-    ctx: &ServerContext,
+    server: &ServerHandle,
     commands: &[Command],
     outcome: impl Fn(&Chat) -> Option<Result<(), AdminError>>,
 ) -> Result<(), AdminError> {
     let end = Instant::now() + TIMEOUT;
     let mut submit_at = Instant::now();
     loop {
-        if let Some(outcome) = ctx.setup.state.read(|r| outcome(&r.state)) {
+        if let Some(outcome) = server.state.read(|r| outcome(&r.state)) {
             return outcome;
         }
         let now = Instant::now();
@@ -82,7 +84,7 @@ pub(super) async fn commit(
             return Err(AdminError::unknown("it was not committed in time, but may still be"));
         }
         if now >= submit_at {
-            let submit = |command| ctx.node.submit(log::encode_command(command), 1);
+            let submit = |command| server.node.submit(log::encode_command(command), 1);
             let queued = commands.iter().try_for_each(submit);
             submit_at = now + if queued.is_ok() { RESUBMIT } else { RETRY_INTERVAL };
         }

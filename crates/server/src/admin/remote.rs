@@ -5,15 +5,16 @@ use super::access::catch_up;
 use super::caller::{Account, Caller};
 use super::http::serve_connection;
 use super::routes;
+use super::services::AdminServices;
 use super::state::AdminState;
-use crate::audit::Entry;
-use crate::context::ServerContext;
+use crate::audit::{Audit, Entry};
+use crate::handle::ServerHandle;
+use crate::listener::Connection;
 use crate::login_limits::LoginPermit;
 use crate::session::Failure;
-use crate::session::queries::{check_password, check_throttle, record_attempt};
 use rustchat_chat::name::UserName;
 use rustchat_chat::refusal::Refusal;
-use rustchat_net::connection::{ConnError, Reader, Writer, whole};
+use rustchat_net::connection::{ConnError, into_stream};
 use rustchat_net::tls::Hint;
 use rustchat_wire::client::{decode_client, encode_server};
 use rustchat_wire::message::{Challenge, ClientMsg, Credentials, ServerMsg};
@@ -25,8 +26,8 @@ use tokio::net::lookup_host;
 
 /// Serves a connection whose hello had the purpose `Admin`, until the server stops.
 pub(crate) async fn serve_remote(
-    ctx: Arc<ServerContext>,
-    (mut reader, mut writer): (Reader, Writer),
+    admin: Arc<AdminServices>,
+    Connection { mut reader, mut writer }: Connection,
     challenge: Challenge,
     peer: SocketAddr,
     mut permit: LoginPermit,
@@ -36,9 +37,11 @@ pub(crate) async fn serve_remote(
         let Some(frame) = frame? else { return Ok(()) };
         permit.set_busy(true);
         let login = match decode_client(frame)? {
-            ClientMsg::Login(credentials) => operator(&ctx, peer.ip(), credentials).await.map(Some),
+            ClientMsg::Login(credentials) => {
+                operator(&admin, peer.ip(), credentials).await.map(Some)
+            }
             ClientMsg::Token { name, signature, .. } => {
-                server(&ctx, peer.ip(), &challenge, &name, &signature).await.map(|()| None)
+                member(&admin.server, peer.ip(), &challenge, &name, &signature).await.map(|()| None)
             }
             _ => Err(Rejection::of(Refusal::Protocol)),
         };
@@ -46,17 +49,17 @@ pub(crate) async fn serve_remote(
         let account = match login {
             Ok(account) => account,
             Err(rejection) => {
-                writer.push(&encode_server(&rejection.answer(&ctx, peer.ip())));
+                writer.push(&encode_server(&rejection.answer(&admin.audit, peer.ip())));
                 drop(permit.run(writer.finish()).await);
                 return Ok(());
             }
         };
         writer.push(&encode_server(&ServerMsg::Done { request: 0 }));
-        let Ok(stream) = permit.run(whole(reader, writer)).await else { return Ok(()) };
+        let Ok(stream) = permit.run(into_stream(reader, writer)).await else { return Ok(()) };
         drop(permit);
         let stream = stream?;
         let caller = Caller::new(peer, stream.socket().local_addr()?).logged_in(account);
-        let state = AdminState::of_node(&ctx);
+        let state = AdminState::of_node(&admin);
         let routes = match caller.account() {
             Some(_) => routes::routes(state, caller.clone()),
             None => routes::for_servers(state, caller.clone()),
@@ -64,7 +67,7 @@ pub(crate) async fn serve_remote(
         serve_connection(stream, routes, &caller).await;
         Ok(())
     };
-    ctx.stop.run_until_cancelled(Box::pin(served)).await.unwrap_or(Ok(()))
+    admin.server.stop.run_until_cancelled(Box::pin(served)).await.unwrap_or(Ok(()))
 }
 
 struct Rejection {
@@ -85,7 +88,7 @@ impl Rejection {
     }
 
     /// Records the rejection, and returns the message for the client.
-    fn answer(self, ctx: &ServerContext, from: IpAddr) -> ServerMsg {
+    fn answer(self, audit: &Audit, from: IpAddr) -> ServerMsg {
         let Self { user, why } = self;
         let text = match why {
             RejectionCause::Refused(Refusal::NotAllowed) => {
@@ -94,7 +97,7 @@ impl Rejection {
             RejectionCause::Refused(refusal) => refusal.to_string(),
             RejectionCause::Deferred(_) => "too many attempts".to_owned(),
         };
-        ctx.audit.record(Entry::refused(user, from, "operator", &text));
+        audit.record(Entry::refused(user, from, "operator", &text));
         match why {
             RejectionCause::Refused(refusal) => ServerMsg::Refused { request: 0, refusal, text },
             RejectionCause::Deferred(Failure::Busy(retry_after_ms)) => {
@@ -107,30 +110,34 @@ impl Rejection {
 
 /// Checks the password, with the same limits as in the chat, and only then the role.
 async fn operator(
-    ctx: &ServerContext,
+    admin: &AdminServices,
     from: IpAddr,
     credentials: Credentials,
 ) -> Result<Account, Rejection> {
     let name =
         UserName::fold(&credentials.name).map_err(|_| Rejection::of(Refusal::NameInvalid))?;
-    let find = || ctx.setup.state.read(|r| r.state.user_named(&name).cloned());
+    let find = || admin.server.state.read(|r| r.state.user_named(&name).cloned());
     let reject =
         |why| Rejection { user: find().map(|_| name.to_string()).unwrap_or_default(), why };
-    check_throttle(ctx, from, &name).map_err(|busy| reject(RejectionCause::Deferred(busy)))?;
-    catch_up(ctx).await;
+    admin
+        .passwords
+        .check_throttle(from, &name)
+        .map_err(|busy| reject(RejectionCause::Deferred(busy)))?;
+    catch_up(&admin.server).await;
     let user = find();
     let hash = user.as_ref().map(|user| user.password_hash.clone());
-    let right = check_password(ctx, from, credentials.password, hash).await;
-    let right = right.map_err(|busy| reject(RejectionCause::Deferred(busy)))?;
-    record_attempt(ctx, from, &name, right);
-    match user.filter(|_| right) {
+    let is_correct = admin.passwords.verify(from, credentials.password, hash).await;
+    let is_correct = is_correct.map_err(|busy| reject(RejectionCause::Deferred(busy)))?;
+    admin.passwords.record_attempt(from, &name, is_correct);
+    match user {
         None => Err(reject(RejectionCause::Refused(Refusal::BadCredentials))),
+        Some(_) if !is_correct => Err(reject(RejectionCause::Refused(Refusal::BadCredentials))),
         Some(user) if !user.is_active() => Err(reject(RejectionCause::Refused(Refusal::Disabled))),
         Some(user) if !user.account.operator => {
             Err(reject(RejectionCause::Refused(Refusal::NotAllowed)))
         }
         Some(user) => {
-            ctx.audit.record(Entry::login(name.as_str(), from, "operator"));
+            admin.audit.record(Entry::login(name.as_str(), from, "operator"));
             Ok(Account { user: user.id, name: name.to_string(), passwords: user.passwords })
         }
     }
@@ -138,20 +145,20 @@ async fn operator(
 
 /// Checks that the caller is the member with this node ID. Without TLS only its address can be
 /// checked.
-async fn server(
-    ctx: &ServerContext,
+async fn member(
+    server: &ServerHandle,
     from: IpAddr,
     challenge: &Challenge,
     node_id: &str,
     signature: &[u8],
 ) -> Result<(), Rejection> {
     let wrong = || Rejection::of(Refusal::BadCredentials);
-    let member = node_id.parse().ok().and_then(|id| ctx.address(id)).ok_or_else(wrong)?;
-    let (cluster, _) = ctx.setup.state.identity().ok_or_else(wrong)?;
-    let is_member = match &ctx.keys {
+    let member = node_id.parse().ok().and_then(|id| server.address(id)).ok_or_else(wrong)?;
+    let (cluster, _) = server.state.identity().ok_or_else(wrong)?;
+    let is_member = match &server.keys {
         Some(identity) => {
-            let text = proof::server_login(cluster, ctx.setup.node_id, challenge);
-            let signer = Hint::verify(&text, member.seat, signature, SystemTime::now());
+            let text = proof::server_login(cluster, server.node_id, challenge);
+            let signer = Hint::verify(&text, member.node_id(), signature, SystemTime::now());
             signer == Some(identity.keys().fingerprint)
         }
         None => {

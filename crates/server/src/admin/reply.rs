@@ -21,18 +21,18 @@ pub(super) struct AnswerText(pub String);
 
 /// Why a command was not executed.
 #[derive(Debug, PartialEq, Eq)]
-pub struct AdminError {
+pub(crate) struct AdminError {
     code: StatusCode,
     result: &'static str,
     pub text: String,
 }
 
 impl AdminError {
-    pub fn refused(text: impl Into<String>) -> Self {
+    pub(crate) fn refused(text: impl Into<String>) -> Self {
         Self { code: StatusCode::CONFLICT, result: "refused", text: text.into() }
     }
 
-    pub fn forbidden(text: impl Into<String>) -> Self {
+    pub(crate) fn forbidden(text: impl Into<String>) -> Self {
         Self { code: StatusCode::FORBIDDEN, result: "forbidden", text: text.into() }
     }
 
@@ -41,16 +41,16 @@ impl AdminError {
     }
 
     /// The user, room or other object that the command names does not exist.
-    pub fn missing(text: impl Into<String>) -> Self {
+    pub(crate) fn missing(text: impl Into<String>) -> Self {
         Self { code: StatusCode::NOT_FOUND, result: "missing", text: text.into() }
     }
 
-    pub fn unavailable(text: impl Into<String>) -> Self {
+    pub(crate) fn unavailable(text: impl Into<String>) -> Self {
         Self { code: StatusCode::SERVICE_UNAVAILABLE, result: "not_now", text: text.into() }
     }
 
     /// The command may still take effect.
-    pub fn unknown(text: impl Into<String>) -> Self {
+    pub(crate) fn unknown(text: impl Into<String>) -> Self {
         Self { code: StatusCode::GATEWAY_TIMEOUT, result: "unknown", text: text.into() }
     }
 }
@@ -65,5 +65,14 @@ impl From<AdminError> for Response {
 pub(super) fn answer(code: StatusCode, result: &str, text: &str) -> Response {
     let mut response = document(code, &json!({ "result": result, "text": text }));
     response.extensions_mut().insert(AnswerText(text.to_owned()));
+    response
+}
+
+/// A successful answer with these fields.
+pub(super) fn done(mut fields: Value) -> Response {
+    fields["result"] = "done".into();
+    let mut response = document(StatusCode::OK, &fields);
+    let text = fields["text"].as_str().unwrap_or_default().to_owned();
+    response.extensions_mut().insert(AnswerText(text));
     response
 }

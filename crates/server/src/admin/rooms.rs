@@ -5,7 +5,7 @@ use super::caller::Operator;
 use super::propose::{commit, current_node, noting_no_change};
 use super::reply::{AdminError, answer, document};
 use super::state::AdminState;
-use crate::context::ServerContext;
+use crate::handle::ServerHandle;
 use axum::Json;
 use axum::extract::{Query, State};
 use axum::http::StatusCode;
@@ -84,14 +84,14 @@ impl RoomRequest {
     /// The command as an administrator types it, without settings.
     fn command_line(&self) -> String {
         match self {
-            Self::Create(wanted) => format!("rooms create {}", wanted.room),
-            Self::Set(wanted) => match wanted.archived {
-                Some(true) => format!("rooms archive {}", wanted.room),
-                Some(false) => format!("rooms unarchive {}", wanted.room),
-                None => format!("rooms set {}", wanted.room),
+            Self::Create(request) => format!("rooms create {}", request.room),
+            Self::Set(request) => match request.archived {
+                Some(true) => format!("rooms archive {}", request.room),
+                Some(false) => format!("rooms unarchive {}", request.room),
+                None => format!("rooms set {}", request.room),
             },
-            Self::Role(wanted) => {
-                format!("rooms role {} {} {}", wanted.room, wanted.user, wanted.role)
+            Self::Role(request) => {
+                format!("rooms role {} {} {}", request.room, request.user, request.role)
             }
         }
     }
@@ -101,13 +101,13 @@ impl RoomRequest {
 pub(super) async fn list(
     State(state): State<AdminState>,
     _: Operator,
-    Query(wanted): Query<ListQuery>,
+    Query(query): Query<ListQuery>,
 ) -> Response {
-    let Some(ctx) = state.node() else {
+    let Some(admin) = state.node() else {
         return AdminError::unavailable("this server is not ready yet").into();
     };
-    let after = wanted.after.as_deref();
-    let page = ctx.setup.state.read(|r| match &wanted.members {
+    let after = query.after.as_deref();
+    let page = admin.server.state.read(|r| match &query.members {
         Some(room) => members(&r.state, room, after),
         None => Ok(rooms(&r.state, after)),
     });
@@ -118,7 +118,7 @@ fn rooms(chat: &Chat, after: Option<&str>) -> Value {
     let after = after.and_then(|name| RoomName::fold(name).ok());
     let from = after.as_ref().map_or(Bound::Unbounded, Bound::Excluded);
     let page: Vec<_> = chat.rooms_from(from).take(limits::ROOM_PAGE).collect();
-    let last = page.last().filter(|_| page.len() == limits::ROOM_PAGE);
+    let last = page.get(limits::ROOM_PAGE - 1);
     let next = last.and_then(|room| Some(room.row.name.as_ref()?.as_str()));
     let rooms: Vec<_> = page.iter().map(|room| description(room)).collect();
     json!({ "next": next, "result": "done", "rooms": rooms })
@@ -126,14 +126,14 @@ fn rooms(chat: &Chat, after: Option<&str>) -> Value {
 
 fn description(room: &RoomState) -> Value {
     let row = &room.row;
-    let removed = row.space.removed_upto.saturating_sub(row.space.removed_notes);
+    let removed = row.space.removed_upto.0.saturating_sub(row.space.removed_notes);
     json!({
         "archived": row.archived,
         "conversation": row.id.to_string(),
         "default": row.default,
         "last_at": (row.last_at_ms > 0).then(|| rfc3339(row.last_at_ms)),
         "members": room.size(),
-        "messages": row.last_seq.saturating_sub(row.notes).saturating_sub(removed),
+        "messages": row.last_seq.0.saturating_sub(row.notes).saturating_sub(removed),
         "moderated": row.moderated,
         "private": row.private,
         "room": row.name.as_ref().map(ToString::to_string),
@@ -149,7 +149,7 @@ fn members(chat: &Chat, room: &str, after: Option<&str>) -> Result<Value, AdminE
     let listed = room.members().iter().filter(|member| member.role != RoomRole::None);
     let later = listed.filter(|member| after.is_none_or(|after| member.user > after));
     let page: Vec<_> = later.take(limits::ROOM_PAGE).collect();
-    let last = page.last().filter(|_| page.len() == limits::ROOM_PAGE);
+    let last = page.get(limits::ROOM_PAGE - 1);
     let next = last.map(|member| member.user.to_string());
     let member = |user, role| json!({ "role": role_word(role), "user": chat.name_of(user) });
     let members: Vec<_> = page.iter().map(|row| member(row.user, row.role)).collect();
@@ -160,102 +160,102 @@ fn members(chat: &Chat, room: &str, after: Option<&str>) -> Result<Value, AdminE
 pub(super) async fn handle(
     State(state): State<AdminState>,
     operator: Operator,
-    Json(wanted): Json<RoomRequest>,
+    Json(request): Json<RoomRequest>,
 ) -> Response {
     let done = match current_node(&state).await {
-        Ok(ctx) => {
-            let done = execute(&ctx, &wanted).await;
+        Ok(admin) => {
+            let done = execute(&admin.server, &request).await;
             done.map_or_else(Response::from, |text| answer(StatusCode::OK, "done", &text))
         }
         Err(answer) => answer,
     };
-    operator.audited_as(&wanted.command_line(), done)
+    operator.audited_as(&request.command_line(), done)
 }
 
-async fn execute(ctx: &ServerContext, wanted: &RoomRequest) -> Result<String, AdminError> {
-    if ctx.setup.state.read(|r| r.state.meta().format) < ROOMS_FORMAT {
+async fn execute(server: &ServerHandle, request: &RoomRequest) -> Result<String, AdminError> {
+    if server.state.read(|r| r.state.meta().format) < ROOMS_FORMAT {
         return Err(AdminError::unavailable(Refusal::NotUpgraded.to_string()));
     }
-    match wanted {
-        RoomRequest::Create(wanted) => create(ctx, wanted).await,
-        RoomRequest::Set(wanted) => set_all(ctx, wanted).await,
-        RoomRequest::Role(wanted) => {
-            let room = room_name(&wanted.room)?;
-            let role = role_of_word(&wanted.role).filter(|role| *role != RoomRole::Invited);
+    match request {
+        RoomRequest::Create(request) => create(server, request).await,
+        RoomRequest::Set(request) => set_all(server, request).await,
+        RoomRequest::Role(request) => {
+            let room = room_name(&request.room)?;
+            let role = role_of_word(&request.role).filter(|role| *role != RoomRole::Invited);
             let role = role.ok_or_else(|| {
                 AdminError::malformed("the role must be owner, moderator, member, none or banned")
             })?;
-            set_role(ctx, &room, &wanted.user, role).await
+            set_role(server, &room, &request.user, role).await
         }
     }
 }
 
-async fn create(ctx: &ServerContext, wanted: &CreateRequest) -> Result<String, AdminError> {
-    let name = new_name(&wanted.room)?;
-    let topic = topic(&wanted.topic)?;
-    ctx.setup.state.read(|r| {
-        if let Some(owner) = &wanted.owner {
+async fn create(server: &ServerHandle, request: &CreateRequest) -> Result<String, AdminError> {
+    let name = new_name(&request.room)?;
+    let topic = topic(&request.topic)?;
+    server.state.read(|r| {
+        if let Some(owner) = &request.owner {
             user_named(&r.state, owner)?;
         }
-        let row = Room { private: wanted.private, ..Room::default() };
-        r.state.check_settings(&row, &[RoomSetting::Default(wanted.default)]).map_err(explain)
+        let row = Room { private: request.private, ..Room::default() };
+        r.state.check_settings(&row, &[RoomSetting::Default(request.default)]).map_err(explain)
     })?;
     let change = ChangeId(rand::random());
     let by = Requester::Operator;
     let room = ConversationId::default();
     let action =
-        RoomAction::Create { name: name.as_str().to_owned(), topic, private: wanted.private };
+        RoomAction::Create { name: name.as_str().to_owned(), topic, private: request.private };
     let order = ChangeRoom { by, change, room, action };
-    let outcome = |chat: &Chat| match chat.check_new_room(None, &name, wanted.private) {
-        _ if chat.shows(&order) => Some(Ok(())),
+    let outcome = |chat: &Chat| match chat.check_new_room(None, &name, request.private) {
+        _ if chat.reflects(&order) => Some(Ok(())),
         Ok(()) => None,
         Err(obstacle) => Some(Err(explain(obstacle))),
     };
-    commit(ctx, &[Command::ChangeRoom(order.clone())], outcome).await?;
-    if wanted.default {
-        let id = ctx.setup.state.read(|r| named(&r.state, &name).map(|room| room.row.id))?;
-        set(ctx, id, RoomSetting::Default(true)).await?;
+    commit(server, &[Command::ChangeRoom(order.clone())], outcome).await?;
+    if request.default {
+        let id = server.state.read(|r| named(&r.state, &name).map(|room| room.row.id))?;
+        set(server, id, RoomSetting::Default(true)).await?;
     }
-    let owner = match &wanted.owner {
-        Some(owner) => set_role(ctx, &name, owner, RoomRole::Owner).await?,
-        None if wanted.private => "nobody can join until it has an owner".to_owned(),
+    let owner = match &request.owner {
+        Some(owner) => set_role(server, &name, owner, RoomRole::Owner).await?,
+        None if request.private => "nobody can join until it has an owner".to_owned(),
         None => "the first user to join becomes its owner".to_owned(),
     };
     Ok(format!("{name} is created; {owner}"))
 }
 
-async fn set_all(ctx: &ServerContext, wanted: &SetRequest) -> Result<String, AdminError> {
-    let name = room_name(&wanted.room)?;
-    let new_name = wanted.name.as_deref().map(new_name).transpose()?;
-    let new_topic = wanted.topic.as_deref().map(topic).transpose()?;
+async fn set_all(server: &ServerHandle, request: &SetRequest) -> Result<String, AdminError> {
+    let name = room_name(&request.room)?;
+    let new_name = request.name.as_deref().map(new_name).transpose()?;
+    let new_topic = request.topic.as_deref().map(topic).transpose()?;
     // The room is closed first and opened after its new topic and name, so that outsiders see no
     // more of it than they should.
     let settings = [
-        wanted.private.filter(|on| *on).map(RoomSetting::Private),
+        request.private.filter(|on| *on).map(RoomSetting::Private),
         new_topic.map(RoomSetting::Topic),
         new_name.as_ref().map(|new| RoomSetting::Name(new.as_str().to_owned())),
-        wanted.private.filter(|on| !on).map(RoomSetting::Private),
-        wanted.moderated.map(RoomSetting::Moderated),
-        wanted.shared_history.map(RoomSetting::SharedHistory),
-        wanted.default.map(RoomSetting::Default),
-        wanted.archived.map(RoomSetting::Archived),
+        request.private.filter(|on| !on).map(RoomSetting::Private),
+        request.moderated.map(RoomSetting::Moderated),
+        request.shared_history.map(RoomSetting::SharedHistory),
+        request.default.map(RoomSetting::Default),
+        request.archived.map(RoomSetting::Archived),
     ];
     let settings: Vec<_> = settings.into_iter().flatten().collect();
-    let before = ctx.setup.state.read(|r| {
+    let before = server.state.read(|r| {
         let room = named(&r.state, &name)?;
         if room.row.original.is_some() {
             return Err(AdminError::refused(Refusal::LocalOnly.to_string()));
         }
         r.state.check_settings(&room.row, &settings).map_err(explain)?;
-        Ok((Room::clone(&room.row), is_open_to_clusters(room)))
+        Ok(Before { row: Room::clone(&room.row), was_open: is_open_to_clusters(room) })
     })?;
-    let id = before.0.id;
+    let id = before.row.id;
     for setting in settings {
-        set(ctx, id, setting).await?;
+        set(server, id, setting).await?;
     }
-    let version = ctx.setup.state.read(|r| r.state.room(id).map(|room| room.row.version));
-    let is_unchanged = version == Some(before.0.version);
-    let done = match (wanted.archived, new_name) {
+    let version = server.state.read(|r| r.state.room(id).map(|room| room.row.version));
+    let is_unchanged = version == Some(before.row.version);
+    let done = match (request.archived, new_name) {
         (Some(true), _) => format!("{name} is archived: it can only be read"),
         (Some(false), _) if is_unchanged => format!("{name} is not archived"),
         (Some(false), _) => format!("{name} is no longer archived"),
@@ -264,7 +264,7 @@ async fn set_all(ctx: &ServerContext, wanted: &SetRequest) -> Result<String, Adm
         (None, None) => format!("{name} is changed"),
     };
     let done = noting_no_change(done, is_unchanged);
-    let effects = ctx.setup.state.read(|r| r.state.room(id).map(|now| side_effects(&before, now)));
+    let effects = server.state.read(|r| r.state.room(id).map(|now| side_effects(&before, now)));
     Ok([vec![done.as_str()], effects.unwrap_or_default()].concat().join("; "))
 }
 
@@ -273,8 +273,15 @@ fn is_open_to_clusters(room: &RoomState) -> bool {
     room.members().iter().any(|member| member.user.number == 0 && member.role == RoomRole::Invited)
 }
 
+/// A room before its settings are changed.
+struct Before {
+    row: Room,
+    /// See [`is_open_to_clusters`].
+    was_open: bool,
+}
+
 /// The settings that changed because a room became private or public.
-fn side_effects((before, was_open): &(Room, bool), room: &RoomState) -> Vec<&'static str> {
+fn side_effects(Before { row: before, was_open }: &Before, room: &RoomState) -> Vec<&'static str> {
     let now = &room.row;
     let is_closed = now.private && !before.private;
     let is_opened = before.private && !now.private;
@@ -290,30 +297,30 @@ fn side_effects((before, was_open): &(Room, bool), room: &RoomState) -> Vec<&'st
 }
 
 async fn set(
-    ctx: &ServerContext,
+    server: &ServerHandle,
     id: ConversationId,
     setting: RoomSetting,
 ) -> Result<(), AdminError> {
     let version = |chat: &Chat| chat.room(id).map(|room| room.row.version);
-    let before = ctx.setup.state.read(|r| version(&r.state)).unwrap_or_default();
+    let before = server.state.read(|r| version(&r.state)).unwrap_or_default();
     let action = RoomAction::Set { setting, version: before };
     let change = ChangeId(rand::random());
     let order = ChangeRoom { by: Requester::Operator, change, room: id, action };
     let outcome = |chat: &Chat| match version(chat) {
-        _ if chat.shows(&order) => Some(Ok(())),
+        _ if chat.reflects(&order) => Some(Ok(())),
         Some(now) if now == before => None,
         _ => Some(Err(AdminError::unavailable(Refusal::RoomChanged.to_string()))),
     };
-    commit(ctx, &[Command::ChangeRoom(order.clone())], outcome).await
+    commit(server, &[Command::ChangeRoom(order.clone())], outcome).await
 }
 
 async fn set_role(
-    ctx: &ServerContext,
+    server: &ServerHandle,
     name: &RoomName,
     user: &str,
     role: RoomRole,
 ) -> Result<String, AdminError> {
-    let (id, user) = ctx.setup.state.read(|r| {
+    let (id, user) = server.state.read(|r| {
         let room = named(&r.state, name)?;
         let user = guest_named(&r.state, user)?;
         check_role(&r.state, room, user, role).map(|()| (room.row.id, user))
@@ -321,11 +328,11 @@ async fn set_role(
     let action = RoomAction::SetRole { user, role };
     let change = ChangeId(rand::random());
     let order = ChangeRoom { by: Requester::Operator, change, room: id, action };
-    let is_unchanged = ctx.setup.state.read(|r| r.state.shows(&order));
-    let outcome = |chat: &Chat| chat.shows(&order).then_some(Ok(()));
-    commit(ctx, &[Command::ChangeRoom(order.clone())], outcome).await?;
+    let is_unchanged = server.state.read(|r| r.state.reflects(&order));
+    let outcome = |chat: &Chat| chat.reflects(&order).then_some(Ok(()));
+    commit(server, &[Command::ChangeRoom(order.clone())], outcome).await?;
     // The first member of a room becomes its owner.
-    let (user, now) = ctx.setup.state.read(|r| {
+    let (user, now) = server.state.read(|r| {
         let now = r.state.room(id).map_or(RoomRole::None, |room| room.role(user));
         (r.state.name_of(user), now)
     });

@@ -3,8 +3,8 @@
 use super::caller::Caller;
 use super::state::AdminState;
 use super::{
-    access, accounts, audit, backup, hooks, invitations, links, metrics, orders, reply, rooms,
-    space, user_lists, users, verify,
+    access, accounts, audit, backup, hooks, invitations, links, metrics, orders, reply, retention,
+    rooms, user_lists, users, verify,
 };
 use axum::extract::{Query, State};
 use axum::http::{StatusCode, header};
@@ -60,9 +60,9 @@ fn commands() -> Router<AdminState> {
         .route("/v1/hooks", get(hooks::list).post(hooks::handle))
         .route("/v1/links", post(links::handle))
         .route("/v1/rooms", get(rooms::list).post(rooms::handle))
-        .route("/v1/retention", get(space::show_retention).post(space::set_retention))
-        .route("/v1/retention/scrub", post(space::scrub))
-        .route("/v1/quotas", get(space::show_quotas).post(space::set_quota))
+        .route("/v1/retention", get(retention::show_retention).post(retention::set_retention))
+        .route("/v1/retention/scrub", post(retention::scrub))
+        .route("/v1/quotas", get(retention::show_quotas).post(retention::set_quota))
         .route("/v1/verify", post(verify::run))
 }
 
@@ -82,17 +82,17 @@ async fn livez(State(state): State<AdminState>) -> Response {
     probe(&health::live(state.silence()))
 }
 
-async fn readyz(State(state): State<AdminState>, Query(wanted): Query<ProbeQuery>) -> Response {
+async fn readyz(State(state): State<AdminState>, Query(query): Query<ProbeQuery>) -> Response {
     let mut checks = health::live(state.silence());
     match state.current_status(None) {
         Some(status) => {
             checks.extend(health::ready(&status));
-            checks.extend(wanted.copies.is_some().then(|| health::copies(&status)));
+            checks.extend(query.copies.is_some().then(|| health::copies(&status)));
         }
         None => checks.push(Check::new("storage", false, "it is being opened")),
     }
-    let mut left_out: Vec<&str> = wanted.exclude.split(',').collect();
-    if wanted.local.is_some() {
+    let mut left_out: Vec<&str> = query.exclude.split(',').collect();
+    if query.local.is_some() {
         left_out.push("leader");
     }
     checks.retain(|check| !left_out.contains(&check.name));
@@ -118,7 +118,7 @@ async fn status(State(state): State<AdminState>) -> Response {
     let targets = vec![state.client().to_owned()];
     let rows = ask_all(targets, limits::ADMIN_STATUS_TIMEOUT, None, state.security()).await;
     let judgement = judge::judge(&rows);
-    let from = state.current_status(None).map(|status| status.seat);
+    let from = state.current_status(None).map(|status| status.node_id());
     reply::document(StatusCode::OK, &document::document(&rows, &judgement, now_ms(), from))
 }
 

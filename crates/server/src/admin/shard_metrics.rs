@@ -13,9 +13,14 @@ pub(super) fn gauges(
         shards.up().find(|server| server.raft_id == status.raft_id).copied().unwrap_or_default()
     } else {
         let bytes = status.space.map_or(0, |space| space.bytes);
-        let held = Slots::ALL;
-        let wanted = Slots::ALL;
-        HolderView { held, wanted, held_bytes: bytes, wanted_bytes: bytes, ..HolderView::default() }
+
+        HolderView {
+            held: Slots::ALL,
+            wanted: Slots::ALL,
+            held_bytes: bytes,
+            wanted_bytes: bytes,
+            ..HolderView::default()
+        }
     };
     let count = |slots: Slots| u64::from(slots.len());
     let missing = shards.missing_copies().into();

@@ -1,6 +1,6 @@
 //! The data for HTTP answers: the status of the running node or, while there is none, its last one.
 
-use crate::context::ServerContext;
+use super::services::AdminServices;
 use crate::liveness::Liveness;
 use crate::status;
 use rustchat_net::security::Security;
@@ -15,7 +15,7 @@ pub(crate) enum ServerPhase {
     /// It opens its store for the first time.
     #[default]
     Starting,
-    Serving(Arc<ServerContext>),
+    Serving(Arc<AdminServices>),
     /// It waits for its database.
     Unavailable(watch::Receiver<Status>),
 }
@@ -36,7 +36,7 @@ impl AdminState {
     /// `liveness` receives the server's keepalives. `client` is `host:port` of its client port, and
     /// `security` is for connections to other servers.
     #[must_use]
-    pub fn new(
+    pub(crate) fn new(
         phase: watch::Receiver<ServerPhase>,
         liveness: watch::Receiver<Liveness>,
         client: String,
@@ -46,10 +46,10 @@ impl AdminState {
     }
 
     /// The state for a connection that ends with this node.
-    pub(super) fn of_node(ctx: &Arc<ServerContext>) -> Self {
-        let phase = watch::channel(ServerPhase::Serving(Arc::clone(ctx))).1;
-        let client = ctx.address(ctx.setup.node_id).unwrap_or_default().for_clients();
-        Self::new(phase, ctx.liveness.clone(), client, ctx.security())
+    pub(super) fn of_node(admin: &Arc<AdminServices>) -> Self {
+        let phase = watch::channel(ServerPhase::Serving(Arc::clone(admin))).1;
+        let client = admin.server.address(admin.server.node_id).unwrap_or_default().for_clients();
+        Self::new(phase, admin.liveness.clone(), client, admin.server.security())
     }
 
     pub(super) const fn security(&self) -> Security {
@@ -57,9 +57,9 @@ impl AdminState {
     }
 
     /// The node, while one is running.
-    pub(super) fn node(&self) -> Option<Arc<ServerContext>> {
+    pub(super) fn node(&self) -> Option<Arc<AdminServices>> {
         match &*self.phase.borrow() {
-            ServerPhase::Serving(ctx) => Some(Arc::clone(ctx)),
+            ServerPhase::Serving(admin) => Some(Arc::clone(admin)),
             ServerPhase::Starting | ServerPhase::Unavailable(_) => None,
         }
     }
@@ -68,7 +68,7 @@ impl AdminState {
     pub(super) fn current_status(&self, events_after: Option<u64>) -> Option<Status> {
         match &*self.phase.borrow() {
             ServerPhase::Starting => None,
-            ServerPhase::Serving(ctx) => Some(status::answer(ctx, events_after)),
+            ServerPhase::Serving(admin) => Some(status::answer(&admin.reporter, events_after)),
             ServerPhase::Unavailable(known) => Some(known.borrow().clone()),
         }
     }

@@ -1,9 +1,9 @@
 //! Lists users, and the devices and conversations of one.
 
 use super::caller::Operator;
-use super::reply::AdminError;
+use super::reply::{AdminError, done};
 use super::state::AdminState;
-use super::users::{done, named};
+use super::user_changes::named;
 use axum::extract::{Query, State};
 use axum::response::Response;
 use rustchat_chat::ids::{ConversationId, UserId};
@@ -38,9 +38,9 @@ pub(super) struct ListQuery {
 pub(super) async fn list(
     State(state): State<AdminState>,
     _: Operator,
-    Query(wanted): Query<ListQuery>,
+    Query(query): Query<ListQuery>,
 ) -> Response {
-    read(&state, |chat| listed(chat, &wanted)).await
+    read(&state, |chat| listed(chat, &query)).await
 }
 
 /// Answers from the state after a quorum read or, without a majority, from what this server knows.
@@ -48,26 +48,29 @@ pub(super) async fn read(
     state: &AdminState,
     look: impl FnOnce(&Chat) -> Result<Value, AdminError>,
 ) -> Response {
-    let Some(ctx) = state.node() else {
+    let Some(admin) = state.node() else {
         return AdminError::unavailable("this server is not ready yet").into();
     };
-    if !matches!(tokio::time::timeout(BARRIER_TIMEOUT, ctx.node.read_barrier()).await, Ok(Ok(_))) {
+    if !matches!(
+        tokio::time::timeout(BARRIER_TIMEOUT, admin.server.node.read_barrier()).await,
+        Ok(Ok(_))
+    ) {
         tracing::debug!("no majority answered: the list may be out of date");
     }
-    ctx.setup.state.read(|r| look(&r.state)).map_or_else(Response::from, done)
+    admin.server.state.read(|r| look(&r.state)).map_or_else(Response::from, done)
 }
 
-fn listed(chat: &Chat, wanted: &ListQuery) -> Result<Value, AdminError> {
-    let after = wanted.after.as_str();
-    if let Some(name) = &wanted.name {
+fn listed(chat: &Chat, query: &ListQuery) -> Result<Value, AdminError> {
+    let after = query.after.as_str();
+    if let Some(name) = &query.name {
         return Ok(json!({ "user": user(chat, named(chat, name)?) }));
     }
-    if let Some(name) = &wanted.devices {
+    if let Some(name) = &query.devices {
         let rows = chat.devices_of(named(chat, name)?.id).map(|known| &known.row);
         let rows = rows.skip_while(|row| row.id.to_string().as_str() <= after);
         return Ok(page("devices", "id", rows.map(|row| device(chat, row))));
     }
-    if let Some(name) = &wanted.conversations {
+    if let Some(name) = &query.conversations {
         let user = named(chat, name)?.id;
         let after = ConversationId::parse(after);
         let ids = chat.conversations_ever_used_by(user).into_iter().filter(|id| Some(*id) > after);
@@ -163,8 +166,8 @@ mod tests {
         let mut seen = Vec::new();
         let mut next = Some(String::new());
         while let Some(after) = next {
-            let wanted = ListQuery { name: None, devices: None, conversations: None, after };
-            let page = listed(&chat, &wanted).unwrap();
+            let query = ListQuery { name: None, devices: None, conversations: None, after };
+            let page = listed(&chat, &query).unwrap();
             seen.extend(page["users"].as_array().unwrap().iter().map(|user| user["name"].clone()));
             next = page["next"].as_str().map(str::to_owned);
         }

@@ -20,7 +20,7 @@ pub(super) struct AuditFiles {
 }
 
 impl AuditFiles {
-    pub(super) fn kept_from_ms(&self, now_ms: u64) -> u64 {
+    pub(super) fn retained_from_ms(&self, now_ms: u64) -> u64 {
         now_ms.saturating_sub(u64::from(self.days) * DAY_MS)
     }
 
@@ -57,9 +57,9 @@ impl AuditFiles {
         for (_, path) in self.list()?.range(day(after / 1000)..) {
             for line in BufReader::new(File::open(path)?).split(b'\n') {
                 let line = line?;
-                let last = found.last_key_value().filter(|_| found.len() >= most);
-                let wanted = after.saturating_add(1)..last.map_or(u64::MAX, |(id, _)| *id);
-                if id_of(&line).is_some_and(|id| wanted.contains(&id))
+                let last = if found.len() >= most { found.last_key_value() } else { None };
+                let ids = after.saturating_add(1)..last.map_or(u64::MAX, |(id, _)| *id);
+                if id_of(&line).is_some_and(|id| ids.contains(&id))
                     && let Ok(record) = serde_json::from_slice::<Record>(&line)
                 {
                     found.insert(record.id, record);
@@ -78,7 +78,9 @@ impl AuditFiles {
     /// Removes the files whose records are all too old.
     pub(super) fn expire(&self, now_ms: u64) -> io::Result<()> {
         let files = self.list()?;
-        files.range(..day(self.kept_from_ms(now_ms))).try_for_each(|(_, old)| fs::remove_file(old))
+        files
+            .range(..day(self.retained_from_ms(now_ms)))
+            .try_for_each(|(_, old)| fs::remove_file(old))
     }
 
     fn list(&self) -> io::Result<BTreeMap<Date, PathBuf>> {

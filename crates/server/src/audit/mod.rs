@@ -4,9 +4,10 @@
 mod files;
 mod flood;
 
-use super::context::{ServerContext, lock};
+use super::handle::ServerHandle;
 use files::AuditFiles;
 use flood::{FloodLimit, WINDOW};
+use parking_lot::Mutex;
 use rustchat_chat::text::printable;
 use rustchat_os::clock::now_ms;
 use rustchat_report::audit::{AuditKind, Record};
@@ -16,7 +17,7 @@ use std::io;
 use std::net::IpAddr;
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::Notify;
 use tokio::task::spawn_blocking;
@@ -39,7 +40,7 @@ const WRITE_PAUSE: Duration = Duration::from_millis(250);
 /// An event to record. It must contain no secrets, and no unknown user names: people mistakenly
 /// type passwords into the name field.
 #[derive(Clone, Debug)]
-pub struct Entry {
+pub(crate) struct Entry {
     kind: AuditKind,
     granted: bool,
     /// Empty if unknown.
@@ -50,14 +51,14 @@ pub struct Entry {
 }
 
 impl Entry {
-    pub fn login(user: impl Into<String>, from: IpAddr, via: &'static str) -> Self {
+    pub(crate) fn login(user: impl Into<String>, from: IpAddr, via: &'static str) -> Self {
         let user = user.into();
         let from = from.to_canonical();
         let what = "logged in".to_owned();
         Self { kind: AuditKind::Login, granted: true, user, from, via, what }
     }
 
-    pub fn refused(
+    pub(crate) fn refused(
         user: impl Into<String>,
         from: IpAddr,
         via: &'static str,
@@ -67,7 +68,7 @@ impl Entry {
         Self { kind: AuditKind::Refused, granted: false, what, ..Self::login(user, from, via) }
     }
 
-    pub fn command(user: &str, from: IpAddr, via: &'static str, done: bool) -> Self {
+    pub(crate) fn command(user: &str, from: IpAddr, via: &'static str, done: bool) -> Self {
         Self { kind: AuditKind::Admin, granted: done, ..Self::login(user, from, via) }
     }
 
@@ -87,7 +88,7 @@ impl Entry {
     }
 }
 
-pub struct Audit {
+pub(crate) struct Audit {
     trail: Mutex<Trail>,
     files: Arc<AuditFiles>,
     wake: Notify,
@@ -158,8 +159,8 @@ impl Audit {
         Self { trail: Mutex::new(trail), files, wake: Notify::new() }
     }
 
-    pub fn record(&self, entry: Entry) {
-        let mut trail = lock(&self.trail);
+    pub(crate) fn record(&self, entry: Entry) {
+        let mut trail = self.trail.lock();
         let is_listed = match entry.kind {
             AuditKind::Admin => true,
             AuditKind::Login => trail.logins.admit(&entry.user),
@@ -173,9 +174,9 @@ impl Audit {
 
     /// A page of the records after this ID, oldest first, and whether more follow.
     pub(super) async fn page(&self, after: u64) -> io::Result<(Vec<Record>, bool)> {
-        let after = after.max(self.files.kept_from_ms(now_ms()) * 1000);
+        let after = after.max(self.files.retained_from_ms(now_ms()) * 1000);
         let (mut records, is_complete) = {
-            let trail = lock(&self.trail);
+            let trail = self.trail.lock();
             (trail.after(after), after >= trail.complete_after)
         };
         if !is_complete {
@@ -190,13 +191,13 @@ impl Audit {
     /// Writes what is new. After a failure, the next call tries the same records again.
     async fn write(&self) -> io::Result<()> {
         let new = {
-            let trail = lock(&self.trail);
+            let trail = self.trail.lock();
             trail.after(trail.written)
         };
         let Some(last) = new.last().map(|record| record.id) else { return Ok(()) };
         let files = Arc::clone(&self.files);
         spawn_blocking(move || files.append(&new)).await??;
-        lock(&self.trail).written = last;
+        self.trail.lock().written = last;
         Ok(())
     }
 }
@@ -212,22 +213,21 @@ pub fn keep_trail(old: &Path, new: &Path) -> io::Result<()> {
 }
 
 /// Writes the trail and removes its old files, until the server stops.
-pub(super) async fn run(ctx: Arc<ServerContext>) {
-    let audit = &ctx.audit;
+pub(super) async fn run(server: ServerHandle, audit: Arc<Audit>) {
     let mut windows = interval(WINDOW);
     let mut has_failed = false;
     loop {
         let ends_window = tokio::select! {
             () = audit.wake.notified() => false,
             _ = windows.tick() => true,
-            () = ctx.stop.cancelled() => true,
+            () = server.stop.cancelled() => true,
         };
-        let stops = ctx.stop.is_cancelled();
+        let stops = server.stop.is_cancelled();
         if ends_window || stops {
-            lock(&audit.trail).end_window();
+            audit.trail.lock().end_window();
         }
         let written = audit.write().await;
-        if let (Err(error), false) = (&written, has_failed) {
+        if !has_failed && let Err(error) = &written {
             tracing::warn!(%error, "cannot write the audit trail to {}", audit.files.dir.display());
         }
         has_failed = written.is_err();
@@ -235,14 +235,14 @@ pub(super) async fn run(ctx: Arc<ServerContext>) {
             return;
         }
         // Uses the cluster's time, so that one wrong clock does not empty the trail.
-        if ends_window && ctx.status().leader.is_some() {
+        if ends_window && server.node_status().leader.is_some() {
             let files = Arc::clone(&audit.files);
-            let now = ctx.node.now_ms().min(now_ms());
+            let now = server.node.now_ms().min(now_ms());
             if let Ok(Err(error)) = spawn_blocking(move || files.expire(now)).await {
                 tracing::debug!(%error, "cannot remove old files of the audit trail");
             }
         }
-        ctx.stop.run_until_cancelled(sleep(WRITE_PAUSE)).await;
+        server.stop.run_until_cancelled(sleep(WRITE_PAUSE)).await;
     }
 }
 
@@ -276,7 +276,7 @@ mod tests {
                 audit.write().await.unwrap();
             }
         }
-        lock(&audit.trail).end_window();
+        audit.trail.lock().end_window();
         let records = all(&audit).await;
         let of = |kind| {
             let same = records.iter().filter(|record| record.kind == kind);

@@ -90,13 +90,13 @@ impl Contents {
     fn take(&mut self, head: &Header, rows: Vec<Row>) -> Result<(), BackupError> {
         let mut expected = Vec::new();
         let mut found = Vec::new();
-        let mut told = Vec::new();
+        let mut exported = Vec::new();
         let mut indexed = Vec::new();
         for row in rows {
             match row.table {
                 Table::History => self.history(head, &row, &mut expected)?,
                 Table::Exports => {
-                    told.push(stored::parse_exports_key(&row.key).map_err(damaged)?);
+                    exported.push(stored::parse_exports_key(&row.key).map_err(damaged)?);
                     self.exports.take(&row).map_err(damaged)?;
                 }
                 // The index row of messages is implied by the history row before it. Exports can be
@@ -121,7 +121,7 @@ impl Contents {
         if expected != found {
             return Err(damaged("messages and their index differ"));
         }
-        if told != indexed {
+        if exported != indexed {
             return Err(damaged("the exports to other clusters and their index differ"));
         }
         Ok(())

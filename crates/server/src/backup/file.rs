@@ -169,11 +169,12 @@ impl<R: Read> Reader<R> {
 mod tests {
     use super::*;
     use rand::rngs::StdRng;
+    use rustchat_chat::ids::LogIndex;
     use rustchat_testing::fuzz::{self, fuzz};
     use rustchat_wire::{random, stored};
 
     fn whole(rng: &mut StdRng) -> Bytes {
-        let rows = stored::rows(7, &random::write(rng));
+        let rows = stored::rows(LogIndex(7), &random::write(rng));
         let mut writer = Writer::new();
         let pieces = [
             (PieceKind::Head, Bytes::from_static(b"{}")),
@@ -202,8 +203,8 @@ mod tests {
             assert_eq!(read(&good).unwrap(), 3);
             let bytes = fuzz::bytes(rng, |_| good.clone());
             let mut found = None;
-            let held = fuzz::most_held(|| found = Some(read(&bytes)));
-            assert!(held <= 64 * (bytes.len() as u64 + 4096), "{held} bytes for {}", bytes.len());
+            let peak = allocation_counter::measure(|| found = Some(read(&bytes))).bytes_max;
+            assert!(peak <= 64 * (bytes.len() as u64 + 4096), "{peak} bytes for {}", bytes.len());
             assert!(bytes == good || !matches!(found, Some(Ok(_))), "damage went unnoticed");
         });
     }

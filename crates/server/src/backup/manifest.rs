@@ -1,5 +1,6 @@
 //! The description of a backup: a head before the rows, and counts after them.
 
+use rustchat_chat::ids::{LogIndex, NodeId};
 use rustchat_chat::shards::{Slot, Slots};
 use rustchat_chat::state::{
     ADMIN_FORMAT, EDITS_FORMAT, ROOMS_FORMAT, SAFEGUARDS_FORMAT, SHARDS_FORMAT,
@@ -27,7 +28,7 @@ pub(super) const fn format_for(state: u32) -> u32 {
 /// The position of a log entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LogPosition {
-    pub index: u64,
+    pub index: LogIndex,
     pub term: u64,
 }
 
@@ -65,7 +66,7 @@ pub struct Header {
     pub offline: bool,
     /// The node ID of the server that made the backup.
     #[serde(rename = "seat")]
-    pub node_id: u32,
+    pub node_id: NodeId,
     /// No majority confirmed that the data was current.
     pub stale: bool,
     /// The kind of store that the server used: `embedded` or `mongodb`.
@@ -111,27 +112,14 @@ impl From<LogId> for LogPosition {
 }
 
 impl From<LogPosition> for LogId {
-    fn from(place: LogPosition) -> Self {
-        Self { index: place.index, term: place.term }
+    fn from(position: LogPosition) -> Self {
+        Self { index: position.index, term: position.term }
     }
-}
-
-#[must_use]
-pub(super) fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
 /// Parses a hash of 32 bytes.
-#[must_use]
 pub(super) fn unhex(text: &str) -> Option<[u8; 32]> {
-    let mut out = [0; 32];
-    if text.len() != 64 || !text.is_ascii() {
-        return None;
-    }
-    for (byte, pair) in out.iter_mut().zip(text.as_bytes().chunks(2)) {
-        *byte = u8::from_str_radix(std::str::from_utf8(pair).ok()?, 16).ok()?;
-    }
-    Some(out)
+    hex::FromHex::from_hex(text).ok()
 }
 
 /// The members in a checkpoint; none if they cannot be read, since nothing depends on them.

@@ -7,14 +7,14 @@ use super::restore::is_small;
 use super::stopped::{catch_up, committed};
 use super::{BackupError, damaged};
 use rustchat_chat::command::Command;
-use rustchat_chat::ids::{ClusterId, ConversationId};
+use rustchat_chat::ids::{ClusterId, ConversationId, LogIndex, Seq, SeqRange};
 use rustchat_chat::limits;
 use rustchat_chat::shards::{ShardCommand, Slots, ranges, slot_of};
 use rustchat_chat::state::State;
 use rustchat_raft::{Committed, recovery};
 use rustchat_store::record::{Row, Table};
 use rustchat_store::shards::Adoption;
-use rustchat_store::{Store, StoreError};
+use rustchat_store::{SnapshotPage, Store, StoreError};
 use rustchat_wire::{WireError, log, stored};
 use std::collections::BTreeMap;
 use std::io::Read;
@@ -27,7 +27,7 @@ const BUFFER: usize = 64 << 20;
 
 /// The messages that a store lacks: by conversation and first seq, the last seq.
 #[derive(Debug, Default)]
-struct Gaps(BTreeMap<(ConversationId, u64), u64>);
+struct Gaps(BTreeMap<(ConversationId, Seq), Seq>);
 
 /// How many messages a merge added, and how many are still missing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -42,7 +42,7 @@ pub struct Merge {
     store: Arc<dyn Store>,
     state: State,
     gaps: Gaps,
-    buffer: BTreeMap<ConversationId, Vec<(u64, bytes::Bytes)>>,
+    buffer: BTreeMap<ConversationId, Vec<(Seq, bytes::Bytes)>>,
     buffered: usize,
 }
 
@@ -55,10 +55,10 @@ fn unreadable(error: WireError) -> StoreError {
 }
 
 /// Conversation, first and last seq of a row of history.
-fn extent(row: &Row) -> Result<(ConversationId, u64, u64), StoreError> {
+fn extent(row: &Row) -> Result<(ConversationId, Seq, Seq), StoreError> {
     let (conversation, first) = stored::parse_history_key(&row.key).map_err(unreadable)?;
     let (runs, _) = stored::decode_runs(row.value.clone()).map_err(unreadable)?;
-    Ok((conversation, first, runs.last().map_or(first, |run| run.last_seq())))
+    Ok((conversation, first, runs.last().map_or(first, |run| run.last())))
 }
 
 impl Gaps {
@@ -66,36 +66,38 @@ impl Gaps {
         let mut gaps = Self::default();
         let mut seen = BTreeMap::new();
         let mut after = None;
-        let mut note = |id, first: u64, last: u64| {
+        let mut record = |id, first: Seq, last: Seq| {
             let seen = seen.entry(id).or_insert_with(|| state.removed_upto(id));
             if first > *seen + 1 {
                 gaps.0.insert((id, *seen + 1), first - 1);
             }
             *seen = last.max(*seen);
         };
-        let upto = store.checkpoint().applied.map_or(0, |id| id.index);
-        while let Some((rows, place)) = wait(store.export(after, upto, limits::SNAPSHOT_PAGE))? {
-            after = Some(place);
+        let upto = store.checkpoint().applied.map_or(LogIndex::ZERO, |id| id.index);
+        while let Some(SnapshotPage { rows, last }) =
+            wait(store.export(after, upto, limits::SNAPSHOT_PAGE))?
+        {
+            after = Some(last);
             for row in rows.iter().filter(|row| row.table == Table::History) {
                 let (id, first, last) = extent(row)?;
-                note(id, first, last);
+                record(id, first, last);
             }
         }
-        state.histories().for_each(|(id, last, _)| note(id, last + 1, last));
+        state.histories().for_each(|(id, last, _)| record(id, last + 1, last));
         Ok(gaps)
     }
 
-    fn contains(&self, id: ConversationId, seq: u64) -> bool {
-        self.0.range((id, 0)..=(id, seq)).next_back().is_some_and(|(_, last)| seq <= *last)
+    fn contains(&self, id: ConversationId, seq: Seq) -> bool {
+        self.0.range((id, Seq::ZERO)..=(id, seq)).next_back().is_some_and(|(_, last)| seq <= *last)
     }
 
     fn messages(&self) -> u64 {
-        self.0.iter().map(|((_, first), last)| last - first + 1).sum()
+        self.0.iter().map(|((_, first), last)| SeqRange::new(*first, *last).count()).sum()
     }
 
     fn slots(&self) -> Slots {
         let slots = self.0.iter().flat_map(|((id, first), last)| {
-            ranges((*first, *last)).map(move |(seq, _)| slot_of(*id, seq))
+            ranges(SeqRange::new(*first, *last)).map(move |seqs| slot_of(*id, seqs.from))
         });
         slots.collect()
     }
@@ -171,11 +173,11 @@ impl Merge {
     fn replay(
         &mut self,
         mut state: State,
-        applied: u64,
+        applied: LogIndex,
         mut hash: [u8; 32],
     ) -> Result<(), StoreError> {
-        let end = self.store.bounds().last.map_or(0, |id| id.index + 1);
-        for from in (applied + 1..end).step_by(limits::APPLY_ENTRIES) {
+        let end = self.store.bounds().last.map_or(LogIndex::ZERO, |id| id.index + 1);
+        for from in applied.next().through(end.previous()).step_by(limits::APPLY_ENTRIES) {
             let to = end.min(from + limits::APPLY_ENTRIES as u64);
             for entry in wait(self.store.read(from, to))? {
                 let entry = committed(entry)?;

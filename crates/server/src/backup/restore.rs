@@ -5,7 +5,7 @@ use super::check::inspect;
 use super::manifest::{LogPosition, unhex};
 use super::source::meta_of;
 use super::{BackupError, Checked, damaged};
-use rustchat_chat::ids::ClusterId;
+use rustchat_chat::ids::{ClusterId, LogIndex};
 use rustchat_chat::limits;
 use rustchat_chat::shards::Slots;
 use rustchat_chat::space::Retention;
@@ -80,7 +80,7 @@ fn collapse(state: &mut [Row], slots: Slots) -> Result<(), BackupError> {
         && let Write::Shards(mut shards) = stored::write_of(row).map_err(damaged)?
     {
         shards.collapse(slots);
-        let collapsed = stored::rows(0, &Write::Shards(shards)).pop();
+        let collapsed = stored::rows(LogIndex::ZERO, &Write::Shards(shards)).pop();
         *row = collapsed.ok_or_else(|| damaged("its shards are unreadable"))?;
     }
     Ok(())
@@ -94,7 +94,7 @@ fn lift_retention(row: &mut Row) -> Result<(), BackupError> {
         Write::Room(room) => room.space.retention = Retention::default(),
         _ => return Ok(()),
     }
-    if let Some(lifted) = stored::rows(0, &write).pop() {
+    if let Some(lifted) = stored::rows(LogIndex::ZERO, &write).pop() {
         *row = lifted;
     }
     Ok(())
@@ -120,7 +120,7 @@ fn rename(state: &mut [Row], new: &NewCluster) -> Result<Row, BackupError> {
     let at_ms = if after > now_ms.saturating_add(AHEAD_MS) { now_ms } else { now_ms.max(after) };
     meta.begin(1, at_ms, new.skip);
     meta.last_at_ms = at_ms;
-    let rows = stored::rows(0, &Write::Meta(meta));
+    let rows = stored::rows(LogIndex::ZERO, &Write::Meta(meta));
     *row = rows.into_iter().next().ok_or_else(|| damaged("it names no cluster"))?;
     Ok(row.clone())
 }
@@ -141,7 +141,7 @@ async fn found(
         peer: new.own.peer,
         client: new.own.client,
         incarnation: Some(fresh.incarnation),
-        held: false,
+        manual_promotion: false,
     };
-    recovery::finish_restore(store, identity, own, (applied.into(), hash), state).await
+    recovery::finish_restore(store, identity, own, applied.into(), hash, state).await
 }

@@ -7,13 +7,14 @@ use super::manifest::{self, Counts, Header};
 use crate::gather::{Merger, Pinned};
 use bytes::Bytes;
 use futures::Stream;
+use rustchat_chat::ids::LogIndex;
 use rustchat_chat::limits;
 use rustchat_chat::shards::Slots;
 use rustchat_chat::write::{Meta, Write};
 use rustchat_store::record::{Checkpoint, Row, Table};
 use rustchat_store::shards::history_values;
-use rustchat_store::{Store, clear_deleted};
-use rustchat_wire::peer::export::ExportPlace;
+use rustchat_store::{SnapshotPage, Store, clear_deleted};
+use rustchat_wire::peer::export::ExportKey;
 use rustchat_wire::stored;
 use std::io;
 use std::sync::Arc;
@@ -39,17 +40,17 @@ pub(super) enum History {
     Stored {
         store: Arc<dyn Store>,
         complete: Slots,
-        after: Option<ExportPlace>,
+        after: Option<ExportKey>,
     },
     Gathered(Box<Merger<Pinned>>),
 }
 
 impl History {
-    async fn next(&mut self, upto: u64) -> Result<Option<Vec<Row>>, BackupError> {
+    async fn next(&mut self, upto: LogIndex) -> Result<Option<Vec<Row>>, BackupError> {
         match self {
             Self::Stored { store, complete, after } => {
                 let page = store.export(*after, upto, limits::SNAPSHOT_PAGE).await?;
-                let Some((mut rows, last)) = page else { return Ok(None) };
+                let Some(SnapshotPage { mut rows, last }) = page else { return Ok(None) };
                 *after = Some(last);
                 clear_deleted(&**store, *complete, history_values(&mut rows)).await?;
                 Ok(Some(rows))
@@ -99,7 +100,7 @@ impl Source {
             cluster_name: meta.name,
             format: manifest::format_for(meta.format),
             generation: meta.generation,
-            hash: manifest::hex(&checkpoint.hash),
+            hash: hex::encode(checkpoint.hash),
             incomplete_slots: about.incomplete.iter().collect(),
             members: manifest::members(checkpoint),
             missing_slots: about.missing.iter().collect(),

@@ -3,7 +3,9 @@
 use super::BackupError;
 use super::source::{BackupOptions, History, Source};
 use crate::hub::Hub;
-use crate::replica::{Replica, StateReader};
+use crate::replica::Replica;
+use crate::state_reader::StateReader;
+use rustchat_chat::ids::LogIndex;
 use rustchat_chat::limits;
 use rustchat_os::clock::now_ms;
 use rustchat_raft::{Committed, Machine, recovery};
@@ -48,7 +50,7 @@ pub(super) async fn catch_up(
 ) -> Result<(Replica, StateReader), StoreError> {
     let (mut replica, state) =
         Replica::load(Arc::clone(store), Hub::default(), String::new()).await?;
-    let next = |id: Option<LogId>| id.map_or(0, |id| id.index + 1);
+    let next = |id: Option<LogId>| id.map_or(LogIndex::ZERO, |id| id.index + 1);
     let mut from = next(replica.checkpoint().applied);
     let to = next(recovery::last_committed(&**store).await?);
     while from < to {
@@ -56,7 +58,7 @@ pub(super) async fn catch_up(
         let entries = store.read(from, until).await?;
         let applied =
             replica.apply(entries.into_iter().map(committed).collect::<Result<_, _>>()?).await;
-        if ends_at_poison && state.integrity().poison().is_some() {
+        if ends_at_poison && state.integrity.poison().is_some() {
             // The entry may have changed a part of the state in memory.
             replica.reload().await?;
             break;
@@ -76,7 +78,8 @@ pub(super) fn committed(entry: LogEntry) -> Result<Committed, StoreError> {
         Payload::Blank => {}
         Payload::Batch(batch) => {
             let batch = Batch::decode(batch).map_err(wrong)?;
-            (committed.at_ms, committed.items) = (batch.at_ms, batch.items);
+            committed.at_ms = batch.at_ms;
+            committed.items = batch.items;
         }
         Payload::Membership(membership) => committed.membership = Some(membership.encode()),
     }

@@ -8,14 +8,13 @@ use async_trait::async_trait;
 use rand::SeedableRng;
 use rand::rngs::StdRng;
 use rustchat_chat::command::{ChangeRoom, Command, Requester, RoomAction};
-use rustchat_chat::ids::{ChangeId, ClusterId, ConversationId};
-use rustchat_chat::limits;
-use rustchat_chat::scripts;
+use rustchat_chat::ids::{ChangeId, ClusterId, ConversationId, LogIndex, NodeId};
 use rustchat_chat::state::ROOMS_FORMAT;
 use rustchat_chat::write::RoomRole;
-use rustchat_raft::node::Node;
-use rustchat_raft::{Committed, Machine, NodeConfig, RaftConfig};
+use rustchat_chat::{limits, scripts};
+use rustchat_raft::{Committed, Machine, Node, NodeConfig, RaftConfig};
 use rustchat_store::memory::Memory;
+use rustchat_store::prelude::*;
 use rustchat_store::record::{Checkpoint, LogEntry, LogId, Row, Table};
 use rustchat_store::{Store, StoreError};
 use rustchat_wire::log::encode_command;
@@ -27,7 +26,12 @@ use tokio_util::sync::CancellationToken;
 const DEADLINE: Duration = Duration::from_secs(20);
 
 fn node_config(own: u8, node_id: u32) -> NodeConfig {
-    NodeConfig { node_id, host: format!("127.95.{own}.{node_id}"), peer: 24_201, client: 24_101 }
+    NodeConfig {
+        node_id: NodeId(node_id),
+        host: format!("127.95.{own}.{node_id}"),
+        peer: 24_201,
+        client: 24_101,
+    }
 }
 
 /// A state machine that founds the cluster of the random logs.
@@ -77,7 +81,7 @@ async fn node(own: u8, n: u32, store: &Arc<Memory>) -> (Node, Holder) {
     let config = RaftConfig {
         cluster_name: "west".into(),
         cluster: None,
-        node_id: 1,
+        node_id: NodeId(1),
         nodes: (1..=n).map(|number| node_config(own, number)).collect(),
         listen: ([127, 95, own, 1], 24_201).into(),
         peers: None,
@@ -99,7 +103,7 @@ async fn node(own: u8, n: u32, store: &Arc<Memory>) -> (Node, Holder) {
 
 async fn leads(node: &Node) {
     let mut status = node.status();
-    let leads = status.wait_for(|status| status.leads_with_quorum && status.applied > 1);
+    let leads = status.wait_for(|status| status.leads_with_quorum && status.applied > LogIndex(1));
     tokio::time::timeout(DEADLINE, leads).await.expect("it leads in time").unwrap();
     let founded = async {
         let meta = |rows: Vec<Row>| rows.iter().find_map(super::source::meta_of);
@@ -132,7 +136,7 @@ fn room() -> Vec<Command> {
 fn commands(entries: usize) -> Vec<bytes::Bytes> {
     let mut rng = StdRng::seed_from_u64(7);
     let log = scripts::log(&mut rng, entries);
-    let first = scripts::links::told(77).into_iter().chain(room());
+    let first = scripts::links::message_to_remote_user(77).into_iter().chain(room());
     let all = first.chain(log.into_iter().flat_map(|(_, commands)| commands));
     all.map(|command| encode_command(&command)).collect()
 }
@@ -189,14 +193,14 @@ async fn drain(node: &Node, store: &Memory) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_is_backed_up_at_one_index_while_it_goes_on() {
-    let store = Arc::new(Memory::new(1));
+    let store = Arc::new(Memory::new(NodeId(1)));
     let (node, holder) = node(1, 1, &store).await;
     leads(&node).await;
     let busy = tokio::spawn({
         let node = node.clone();
         async move { submit(&node, commands(400)).await }
     });
-    let mut last = 0;
+    let mut last = LogIndex::ZERO;
     loop {
         let ended = busy.is_finished();
         let source = stream(&holder, false).await.unwrap();
@@ -235,10 +239,11 @@ async fn killed(voters: Vec<Vec<u64>>) -> Arc<dyn Store> {
     ];
     let payloads = payloads.into_iter().chain(commands(0).into_iter().take(2).map(batch));
     let id = |index| LogId { term: 1, index };
-    let entries = (0..).zip(payloads).map(|(at, it)| LogEntry { id: id(at), payload: it.encode() });
-    let store = Arc::new(Memory::new(1));
+    let entries =
+        (0..).zip(payloads).map(|(at, it)| LogEntry { id: id(LogIndex(at)), payload: it.encode() });
+    let store = Arc::new(Memory::new(NodeId(1)));
     store.append(entries.collect(), Box::new(Result::unwrap)).await.unwrap();
-    store.save_committed(Some(id(2))).await.unwrap();
+    store.save_committed(Some(id(LogIndex(2)))).await.unwrap();
     store
 }
 
@@ -252,13 +257,13 @@ async fn the_whole_log_of_a_killed_node_is_backed_up_only_if_it_is_the_only_vote
     ];
     for (voters, applied) in cases {
         let backup = gather(of_stopped(killed(voters.clone()).await).await.unwrap()).await;
-        assert_eq!(rows_of(&backup).0.head.applied.index, applied, "{voters:?}");
+        assert_eq!(rows_of(&backup).0.head.applied.index, LogIndex(applied), "{voters:?}");
     }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn without_a_majority_only_a_stale_backup_is_made() {
-    let store = Arc::new(Memory::new(1));
+    let store = Arc::new(Memory::new(NodeId(1)));
     let (node, holder) = node(2, 3, &store).await;
     let refused = stream(&holder, false).await;
     assert!(matches!(refused, Err(BackupError::NoQuorum)));
@@ -269,7 +274,7 @@ async fn without_a_majority_only_a_stale_backup_is_made() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_restored_node_leads_a_cluster_of_its_own_with_everything() {
-    let store = Arc::new(Memory::new(1));
+    let store = Arc::new(Memory::new(NodeId(1)));
     let (old, holder) = node(3, 1, &store).await;
     leads(&old).await;
     submit(&old, commands(60)).await;
@@ -278,7 +283,7 @@ async fn a_restored_node_leads_a_cluster_of_its_own_with_everything() {
     let backup = gather(stream(&holder, false).await.unwrap()).await;
     old.shutdown().await;
 
-    let fresh = Arc::new(Memory::new(1));
+    let fresh = Arc::new(Memory::new(NodeId(1)));
     let id = ClusterId([0xd5; 16]);
     let new = NewCluster { id, name: "west".into(), own: node_config(3, 1), skip: 1_000_000 };
     let into = Arc::clone(&fresh);
@@ -308,7 +313,7 @@ async fn a_restored_node_leads_a_cluster_of_its_own_with_everything() {
 }
 
 async fn small() -> Vec<u8> {
-    let store = Arc::new(Memory::new(1));
+    let store = Arc::new(Memory::new(NodeId(1)));
     let (node, holder) = node(4, 1, &store).await;
     leads(&node).await;
     submit(&node, commands(40)).await;

@@ -1,8 +1,8 @@
 //! Discovers other clusters while this node leads, by UDP and at configured addresses.
 //! [`rustchat_federation::discovery`] decides what to do with the answers.
 
+use super::links::Federation;
 use crate::backup::succession::is_copy;
-use crate::context::ServerContext;
 use futures::future::join_all;
 use rustchat_chat::limits;
 use rustchat_federation::announcement::announcement;
@@ -33,15 +33,15 @@ pub(crate) struct DiscoveryConfig {
 }
 
 /// Looks for other clusters until the server stops.
-pub async fn run(ctx: Arc<ServerContext>, config: DiscoveryConfig) {
-    let stop = ctx.stop.clone();
+pub(crate) async fn run(federation: Arc<Federation>, config: DiscoveryConfig) {
+    let stop = federation.server.stop.clone();
     stop.run_until_cancelled(async {
-        let mut status = ctx.node.status();
+        let mut status = federation.server.node.status();
         while status.wait_for(|status| status.leads_with_quorum).await.is_ok() {
             let mut discovery =
                 ClusterDiscovery::new(config.addresses.clone(), config.trust_new, Instant::now());
             while status.borrow().leads_with_quorum {
-                round(&ctx, &mut discovery, config.port).await;
+                round(&federation, &mut discovery, config.port).await;
                 sleep(limits::DISCOVERY_INTERVAL).await;
             }
         }
@@ -50,37 +50,38 @@ pub async fn run(ctx: Arc<ServerContext>, config: DiscoveryConfig) {
 }
 
 /// This cluster's identity and links; `None` if it cannot have links.
-fn local_view(ctx: &ServerContext) -> Option<LocalView> {
-    let key = ctx.keys()?.fingerprint.into();
-    let name = ctx.setup.cluster_name.clone();
-    let mut known = ctx.setup.state.read(|r| {
+fn local_view(federation: &Federation) -> Option<LocalView> {
+    let key = federation.keys()?.fingerprint.into();
+    let name = federation.server.cluster_name.clone();
+    let mut known = federation.server.state.read(|r| {
         let meta = r.state.meta();
         let ids = std::iter::once(meta.cluster).chain(meta.former.iter().copied()).collect();
         let links = r.state.links().cloned().collect();
         let down = Default::default();
-        LocalView { ids, name, key, links, down, now_ms: ctx.node.now_ms() }
+        LocalView { ids, name, key, links, down, now_ms: federation.server.node.now_ms() }
     });
     // A restored copy must not act for the original cluster.
     known.ids.first().filter(|id| **id != Default::default() && !is_copy(**id))?;
-    let is_down =
-        |number: &u64| matches!(ctx.link_statuses.of(*number).connection, ConnectionState::Down(_));
+    let is_down = |number: &u64| {
+        matches!(federation.link_statuses.of(*number).connection, ConnectionState::Down(_))
+    };
     known.down = known.links.iter().map(|link| link.number).filter(is_down).collect();
     Some(known)
 }
 
-async fn round(ctx: &ServerContext, discovery: &mut ClusterDiscovery, port: Option<u16>) {
-    let Some(before) = local_view(ctx) else { return };
+async fn round(federation: &Federation, discovery: &mut ClusterDiscovery, port: Option<u16>) {
+    let Some(before) = local_view(federation) else { return };
     let probes = discovery.probes(&before, Instant::now());
-    let looked = join_all(probes.iter().map(probe));
-    let (mut all, looked) = tokio::join!(announced_clusters(&before, port), looked);
-    for (probe, announcement) in probes.iter().zip(looked) {
+    let probed = join_all(probes.iter().map(probe));
+    let (mut all, probed) = tokio::join!(announced_clusters(&before, port), probed);
+    for (probe, announcement) in probes.iter().zip(probed) {
         discovery.on_probe(probe, announcement.is_some(), Instant::now());
         all.extend(announcement);
     }
     // The state may have changed meanwhile.
-    let Some(now) = local_view(ctx) else { return };
+    let Some(now) = local_view(federation) else { return };
     for command in discovery.on_round(now, all, Instant::now()) {
-        if !ctx.propose(&command) {
+        if !federation.propose(&command) {
             return;
         }
     }
@@ -108,27 +109,28 @@ async fn announced_clusters(known: &LocalView, port: Option<u16>) -> Vec<Announc
 }
 
 /// Finds out which cluster is at an address. Sends it only a hello.
-async fn probe(wanted: &Probe) -> Option<Announcement> {
-    let (cluster, key) = wanted.whose.unzip();
-    let looked = probe_address(&wanted.address, Security::of(key), cluster);
-    let connection = match timeout(limits::LINK_CONNECT, looked).await {
+async fn probe(target: &Probe) -> Option<Announcement> {
+    let (cluster, key) = target.expected.unzip();
+    let probed = probe_address(&target.address, Security::of(key), cluster);
+    let connection = match timeout(limits::LINK_CONNECT, probed).await {
         Ok(Ok(connection)) => connection,
         Ok(Err(why)) => {
-            let address = &wanted.address;
+            let address = &target.address;
             tracing::debug!(event = "seek.unseen", address, %why, "no cluster at this address");
             return None;
         }
         Err(_) => return None,
     };
-    let met = &connection.welcome;
+    let welcome = &connection.welcome;
     tracing::debug!(
         event = "seek.met",
-        address = wanted.address,
-        name = met.cluster_name,
+        address = target.address,
+        name = welcome.cluster_name,
         "found a cluster"
     );
-    let hear = announcement(met.cluster, &met.cluster_name, connection.key()?, &wanted.address)?;
-    Some(Announcement { cluster: hear, by_answer: false, others: addresses(&met.servers) })
+    let observed =
+        announcement(welcome.cluster, &welcome.cluster_name, connection.key()?, &target.address)?;
+    Some(Announcement { cluster: observed, by_answer: false, others: addresses(&welcome.servers) })
 }
 
 fn addresses(servers: &[ServerAddress]) -> Vec<String> {

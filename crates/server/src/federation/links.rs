@@ -1,8 +1,10 @@
 //! Gives the links to other clusters access to this server's state, and runs them while it leads.
 
 use crate::backup::succession::is_copy;
-use crate::context::ServerContext;
-use crate::presence;
+use crate::handle::ServerHandle;
+use crate::history::History;
+use crate::listener::Connection;
+use crate::presence::{self, Presence};
 use async_trait::async_trait;
 use bytes::Bytes;
 use rustchat_chat::command::{AddRemoteUser, Command};
@@ -13,10 +15,10 @@ use rustchat_chat::link::{
 };
 use rustchat_chat::name::UserName;
 use rustchat_chat::state::{ADMIN_FORMAT, EDITS_FORMAT, ROOMS_FORMAT, SAFEGUARDS_FORMAT};
-use rustchat_federation::{LocalCluster, LocalIdentity, dial, pull_loop, serve};
-use rustchat_net::connection::{ConnError, Reader, Writer};
+use rustchat_federation::{LinkStatuses, LocalCluster, LocalIdentity, dial, pull_loop, serve};
+use rustchat_net::connection::ConnError;
 use rustchat_net::tls::NodeKeys;
-use rustchat_store::disk::DiskRoom;
+use rustchat_store::disk::DiskSpace;
 use rustchat_wire::link::{LinkAnswer, LinkAsk, LinkReason};
 use rustchat_wire::log;
 use rustchat_wire::message::Challenge;
@@ -39,13 +41,21 @@ pub(crate) enum LookupError {
     Unreachable(String),
 }
 
+/// This cluster, as the links to other clusters see it.
+pub(crate) struct Federation {
+    pub server: ServerHandle,
+    pub history: History,
+    pub presence: Presence,
+    pub link_statuses: LinkStatuses,
+}
+
 #[async_trait]
-impl LocalCluster for ServerContext {
+impl LocalCluster for Federation {
     fn identity(&self) -> Option<LocalIdentity> {
-        let (cluster, generation) = self.setup.state.identity()?;
-        let name = self.setup.cluster_name.clone();
-        let node_id = self.setup.node_id;
-        let format = self.setup.state.read(|r| r.state.meta().format);
+        let (cluster, generation) = self.server.state.identity()?;
+        let name = self.server.cluster_name.clone();
+        let node_id = self.server.node_id;
+        let format = self.server.state.read(|r| r.state.meta().format);
         let rooms = if format >= ROOMS_FORMAT { KNOWS_ROOMS } else { 0 };
         let edits = if format >= EDITS_FORMAT { KNOWS_EDITS } else { 0 };
         let renames = if format >= ADMIN_FORMAT { KNOWS_RENAMES } else { 0 };
@@ -55,23 +65,23 @@ impl LocalCluster for ServerContext {
     }
 
     fn keys(&self) -> Option<Arc<NodeKeys>> {
-        self.keys.as_ref().map(|identity| identity.keys())
+        self.server.current_keys()
     }
 
     fn link(&self, cluster: ClusterId) -> Option<Link> {
-        self.setup.state.read(|r| r.state.link(cluster).cloned())
+        self.server.state.read(|r| r.state.link(cluster).cloned())
     }
 
     fn new_former_ids(&self, cluster: ClusterId, reported: &[ClusterId]) -> Vec<ClusterId> {
-        self.setup.state.read(|r| r.state.new_former_ids(cluster, reported))
+        self.server.state.read(|r| r.state.new_former_ids(cluster, reported))
     }
 
     fn user(&self, name: &UserName) -> Option<(UserId, UserName)> {
-        self.setup.state.read(|r| r.state.user_named(name).map(|u| (u.id, u.name.clone())))
+        self.server.state.read(|r| r.state.user_named(name).map(|u| (u.id, u.name.clone())))
     }
 
     fn is_user(&self, user: UserId) -> bool {
-        self.setup.state.read(|r| r.state.is_local(user) && r.state.user(user).is_some())
+        self.server.state.read(|r| r.state.is_local(user) && r.state.user(user).is_some())
     }
 
     async fn exports(
@@ -85,76 +95,78 @@ impl LocalCluster for ServerContext {
     }
 
     async fn catch_up(&self) -> bool {
-        self.node.read_barrier().await.is_ok()
+        self.server.node.read_barrier().await.is_ok()
     }
 
     fn propose(&self, command: &Command) -> bool {
         let messages = match command {
             // The disks are full. The import is pulled again later.
-            Command::Import(_) if self.node.room() != DiskRoom::Enough => return false,
+            Command::Import(_) if self.server.node.disk_space() != DiskSpace::Enough => {
+                return false;
+            }
             Command::Import(import) => import.items.len(),
             _ => 1,
         };
-        self.node.submit(log::encode_command(command), messages).is_ok()
+        self.server.node.submit(log::encode_command(command), messages).is_ok()
     }
 
     fn changed(&self) -> watch::Receiver<u64> {
-        self.setup.state.linked()
+        self.server.state.linked()
     }
 
     fn presence(&self, link: &Link) -> LinkPresence {
-        presence::for_link(self, link)
+        presence::for_link(&self.server.state, &self.presence, link)
     }
 
     fn on_presence(&self, link: &Link, presence: &LinkPresence) {
-        presence::on_link(self, link, presence);
+        presence::on_link(&self.server.state, &self.presence, link, presence);
     }
 }
 
 /// Pulls from every trusted cluster while this node leads.
-pub(crate) async fn pull_all(ctx: Arc<ServerContext>, tasks: TaskTracker) {
+pub(crate) async fn pull_all(federation: Arc<Federation>, tasks: TaskTracker) {
     let mut running: BTreeMap<ClusterId, DropGuard> = BTreeMap::new();
-    let mut status = ctx.node.status();
-    let mut changed = ctx.changed();
+    let mut status = federation.server.node.status();
+    let mut changed = federation.changed();
     loop {
         let leads = status.borrow_and_update().leads_with_quorum;
         // A restored copy must not act for the original cluster.
-        let copy = ctx.setup.state.identity().is_some_and(|(cluster, _)| is_copy(cluster));
+        let copy = federation.server.state.identity().is_some_and(|(cluster, _)| is_copy(cluster));
         changed.mark_unchanged();
-        let wanted: Vec<ClusterId> = ctx.setup.state.read(|r| {
+        let trusted: Vec<ClusterId> = federation.server.state.read(|r| {
             let links = r.state.links().filter(|link| leads && !copy && link.is_trusted());
             links.filter(|link| !link.address.is_empty()).map(|link| link.cluster).collect()
         });
-        running.retain(|cluster, _| wanted.contains(cluster));
-        for cluster in wanted {
+        running.retain(|cluster, _| trusted.contains(cluster));
+        for cluster in trusted {
             running.entry(cluster).or_insert_with(|| {
-                let stop = ctx.stop.child_token();
-                tasks.spawn(pull_one(Arc::clone(&ctx), cluster, stop.clone()));
+                let stop = federation.server.stop.child_token();
+                tasks.spawn(pull_one(Arc::clone(&federation), cluster, stop.clone()));
                 stop.drop_guard()
             });
         }
         tokio::select! {
-            () = ctx.stop.cancelled() => return,
+            () = federation.server.stop.cancelled() => return,
             changed = status.changed() => if changed.is_err() { return },
             changed = changed.changed() => if changed.is_err() { return },
         }
     }
 }
 
-async fn pull_one(ctx: Arc<ServerContext>, cluster: ClusterId, stop: CancellationToken) {
-    let mut changed = ctx.changed();
+async fn pull_one(federation: Arc<Federation>, cluster: ClusterId, stop: CancellationToken) {
+    let mut changed = federation.changed();
     let pulls = async {
         // `pull_loop::run` ends when the cluster is no longer trusted, which may change again.
         loop {
-            pull_loop::run(&*ctx, &ctx.link_statuses, cluster).await;
+            pull_loop::run(&*federation, &federation.link_statuses, cluster).await;
             if changed.changed().await.is_err() {
                 return;
             }
         }
     };
     stop.run_until_cancelled(pulls).await;
-    if let Some(link) = ctx.link(cluster) {
-        ctx.link_statuses.note(link.number, |now| now.connection = Default::default());
+    if let Some(link) = federation.link(cluster) {
+        federation.link_statuses.update(link.number, |now| now.connection = Default::default());
     }
 }
 
@@ -165,23 +177,30 @@ pub(crate) struct RelayedDevice {
     /// The cluster that relays the device.
     pub by: Link,
     /// The connection, on which the device has sent nothing yet.
-    pub connection: (Reader, Writer),
+    pub connection: Connection,
 }
 
 /// Serves a connection from another cluster until it closes, or until the other cluster uses it to
 /// relay a device.
 pub(crate) async fn serve(
-    ctx: &Arc<ServerContext>,
-    (mut reader, mut writer): (Reader, Writer),
+    federation: &Federation,
+    Connection { mut reader, mut writer }: Connection,
     challenge: Challenge,
     known: impl FnOnce(),
 ) -> Result<Option<RelayedDevice>, ConnError> {
     reader.set_limit(limits::FRAME_BEFORE_LOGIN);
-    let line = (&mut reader, &mut writer);
-    let talked = serve::run(&**ctx, &ctx.link_statuses, line, &challenge, known);
-    match ctx.stop.run_until_cancelled(talked).await {
+
+    let served = serve::run(
+        federation,
+        &federation.link_statuses,
+        &mut reader,
+        &mut writer,
+        &challenge,
+        known,
+    );
+    match federation.server.stop.run_until_cancelled(served).await {
         Some(Ok(serve::SessionEnd::Relay { user, by })) => {
-            Ok(Some(RelayedDevice { user, by, connection: (reader, writer) }))
+            Ok(Some(RelayedDevice { user, by, connection: Connection { reader, writer } }))
         }
         Some(Ok(serve::SessionEnd::Over)) | None => Ok(None),
         Some(Err(error)) => Err(error),
@@ -190,20 +209,20 @@ pub(crate) async fn serve(
 
 /// Finds the user `name` of the cluster that is called `alias` here. Asks the other cluster for
 /// unknown users and adds them to this cluster's log.
-pub async fn find(
-    ctx: &ServerContext,
+pub(crate) async fn find(
+    federation: &Federation,
     name: &UserName,
     alias: &str,
 ) -> Result<UserId, LookupError> {
-    let known = || ctx.setup.state.read(|r| r.state.user_by_name(name, Some(alias)));
+    let known = || federation.server.state.read(|r| r.state.user_by_name(name, Some(alias)));
     if let Some(user) = known() {
         return Ok(user);
     }
-    let link = ctx.setup.state.read(|r| r.state.link_by_alias(alias).cloned());
+    let link = federation.server.state.read(|r| r.state.link_by_alias(alias).cloned());
     let link = link.filter(Link::is_open).ok_or(LookupError::NotLinked)?;
     let unreachable =
         |why: dial::LinkConnectionError| LookupError::Unreachable(format!("{alias}: {why}"));
-    let mut connection = dial::connect(ctx, &link).await.map_err(unreachable)?;
+    let mut connection = dial::connect(federation, &link).await.map_err(unreachable)?;
     let ask = LinkAsk::Resolve(name.to_string());
     let user = match connection.ask(&ask, limits::LINK_ANSWER).await.map_err(unreachable)? {
         LinkAnswer::Resolved { user, .. } if link.owns(user) => user,
@@ -214,15 +233,16 @@ pub async fn find(
     };
     let cluster = link.cluster;
     let name = name.to_string();
-    let meet = Command::AddRemoteUser(AddRemoteUser { cluster, user, name });
-    let mut changed = ctx.changed();
-    if !ctx.propose(&meet) {
+    let command = Command::AddRemoteUser(AddRemoteUser { cluster, user, name });
+    let mut changed = federation.changed();
+    if !federation.propose(&command) {
         return Err(LookupError::Unreachable("this cluster has no leader now".to_owned()));
     }
-    let noted = async {
+    let committed = async {
         while known().is_none() && changed.changed().await.is_ok() {}
         known()
     };
-    let noted = timeout(limits::LINK_COMMIT, noted).await.ok().flatten();
-    noted.ok_or_else(|| LookupError::Unreachable("this cluster did not commit in time".to_owned()))
+    let committed = timeout(limits::LINK_COMMIT, committed).await.ok().flatten();
+    committed
+        .ok_or_else(|| LookupError::Unreachable("this cluster did not commit in time".to_owned()))
 }

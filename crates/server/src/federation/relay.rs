@@ -1,9 +1,9 @@
 //! Relays connections between clusters: guests here to their home cluster, and devices of local
 //! users that connect through another cluster.
 
-use super::links::RelayedDevice;
-use crate::context::ServerContext;
-use crate::login_limits::LoginPermit;
+use super::links::{Federation, RelayedDevice};
+use crate::listener::Connection;
+use crate::login_limits::{LoginPermit, PendingLogins};
 use bytes::Bytes;
 use rustchat_chat::limits;
 use rustchat_chat::link::Link;
@@ -11,15 +11,16 @@ use rustchat_federation::copy::copy_both;
 use rustchat_federation::guest_access::{
     GuestCredentials, GuestError, connect_home, distrusted, verify_guest,
 };
-use rustchat_federation::guest_slots::GuestSlot;
-use rustchat_net::connection::{ConnError, Reader, Writer, whole};
-use rustchat_net::tls::Stream;
+use rustchat_federation::guest_slots::{GuestSlot, GuestSlots};
+use rustchat_net::connection::{ConnError, Reader, Writer, into_stream};
+use rustchat_net::tls::{self, Stream};
 use rustchat_wire::client::{decode_client, encode_server};
 use rustchat_wire::message::{Challenge, ClientMsg, DeviceCertificate, ServerMsg};
 use std::io;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
+use tokio::sync::watch;
 use tokio::time::timeout;
 
 /// Time for a rejected guest to read the answer.
@@ -27,14 +28,28 @@ const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
 /// Delay before a guest that is sent away reconnects, in milliseconds.
 const RETRY_AFTER_MS: u32 = 1_000;
 
+/// What relayed connections share, in both directions.
+pub(crate) struct Relay {
+    pub federation: Arc<Federation>,
+    /// Devices of other clusters' users that are guests here.
+    pub guests: GuestSlots,
+    /// Devices of local users that other clusters relay to this server.
+    pub relayed: GuestSlots,
+    /// TLS for client connections, if enabled.
+    pub tls: Option<tls::Server>,
+    pub pending_logins: PendingLogins,
+    /// Whether this server sends its clients elsewhere.
+    pub draining: watch::Receiver<bool>,
+}
+
 /// Relays a guest to its home cluster until it disconnects. Its device must sign `challenge`.
 /// `permit` is held until the guest is authenticated.
 ///
 /// # Errors
 /// The connection to the guest or to its cluster is lost, or the guest sends an invalid message.
-pub(crate) async fn relay(
-    ctx: &ServerContext,
-    (mut reader, mut writer): (Reader, Writer),
+pub(crate) async fn serve_guest(
+    relay: &Relay,
+    Connection { mut reader, mut writer }: Connection,
     challenge: Challenge,
     mut permit: LoginPermit,
 ) -> Result<(), ConnError> {
@@ -48,20 +63,20 @@ pub(crate) async fn relay(
     };
     // From here on the guest waits for this server, so its login time does not run.
     permit.set_busy(true);
-    let (link, slot, home) = match authorize(ctx, &certificate, &signature, &challenge).await {
+    let (link, slot, home) = match authorize(relay, &certificate, &signature, &challenge).await {
         Ok(all) => all,
         Err(answer) => return reject(reader, writer, &answer).await,
     };
     drop(permit);
     writer.push(&encode_server(&ServerMsg::Visiting));
-    let guest = timeout(CLOSE_TIMEOUT, whole(reader, writer)).await;
+    let guest = timeout(CLOSE_TIMEOUT, into_stream(reader, writer)).await;
     let guest = guest.map_err(|_| io::Error::from(io::ErrorKind::TimedOut))??;
-    let mut draining = ctx.draining.clone();
+    let mut draining = relay.draining.clone();
     tokio::select! {
         carried = copy_both(guest, home) => carried?,
-        () = distrusted(ctx, link.cluster) => {}
+        () = distrusted(&*relay.federation, link.cluster) => {}
         Ok(_) = draining.wait_for(|draining| *draining) => {}
-        () = ctx.stop.cancelled() => {}
+        () = relay.federation.server.stop.cancelled() => {}
     }
     drop(slot);
     Ok(())
@@ -69,22 +84,30 @@ pub(crate) async fn relay(
 
 /// Checks a guest and connects it to its home cluster. The error is the answer to a rejected guest.
 async fn authorize(
-    ctx: &ServerContext,
+    relay: &Relay,
     certificate: &DeviceCertificate,
     signature: &Bytes,
     challenge: &Challenge,
 ) -> Result<(Link, GuestSlot, Stream), ServerMsg> {
-    if *ctx.draining.borrow() {
+    if *relay.draining.borrow() {
         let text = "this server is drained".to_owned();
         return Err(ServerMsg::GoAway { retry_after_ms: RETRY_AFTER_MS, text });
     }
     let proof = GuestCredentials { certificate, signature };
-    let link = verify_guest(ctx, proof, challenge, SystemTime::now()).map_err(|no| no.answer())?;
-    let slot = ctx.guests.acquire(link.number, certificate.user);
+    let link = verify_guest(&*relay.federation, proof, challenge, SystemTime::now())
+        .map_err(|no| no.answer())?;
+    let slot = relay.guests.acquire(link.number, certificate.user);
     let slot = slot.ok_or_else(|| GuestError::Full.answer())?;
-    let home = ctx
+    let home = relay
+        .federation
+        .server
         .stop
-        .run_until_cancelled(connect_home(ctx, &ctx.link_statuses, &link, certificate.user))
+        .run_until_cancelled(connect_home(
+            &*relay.federation,
+            &relay.federation.link_statuses,
+            &link,
+            certificate.user,
+        ))
         .await;
     let stops = || ServerMsg::GoAway {
         retry_after_ms: RETRY_AFTER_MS,
@@ -102,13 +125,13 @@ async fn reject(
     answer: &ServerMsg,
 ) -> Result<(), ConnError> {
     tracing::debug!(?answer, "a guest is refused");
-    let told = async {
+    let answered = async {
         writer.push(&encode_server(answer));
         writer.finish().await?;
         while reader.next().await?.is_some() {}
         Ok(())
     };
-    timeout(CLOSE_TIMEOUT, told).await.unwrap_or(Ok(()))
+    timeout(CLOSE_TIMEOUT, answered).await.unwrap_or(Ok(()))
 }
 
 /// A device of a local user that connects through another cluster.
@@ -121,22 +144,21 @@ pub(crate) struct RelayedClient {
     pub slot: GuestSlot,
 }
 
-/// Accepts a relayed device as if it had connected here directly; `None` if there is no room. It
+/// Accepts a relayed device as if it had connected here directly; `None` if a limit is reached. It
 /// counts towards the limits for the address of the other cluster's server.
 ///
 /// # Errors
 /// The device does not speak TLS, disconnects or takes too long.
 pub(crate) async fn accept_relayed(
-    ctx: &Arc<ServerContext>,
+    relay: &Relay,
     relayed: RelayedDevice,
     peer: SocketAddr,
 ) -> Result<Option<RelayedClient>, ConnError> {
-    let RelayedDevice { user, by, connection: (reader, writer) } = relayed;
-    let (Some(tls), Some(slot)) = (&ctx.tls, ctx.relayed.acquire(by.number, user)) else {
-        return Ok(None);
-    };
-    let Some(permit) = ctx.pending_logins.acquire(peer.ip()) else { return Ok(None) };
-    let accepted = async { Ok(tls.accept_within(whole(reader, writer).await?).await?) };
+    let RelayedDevice { user, by, connection: Connection { reader, writer } } = relayed;
+    let Some(tls) = &relay.tls else { return Ok(None) };
+    let Some(slot) = relay.relayed.acquire(by.number, user) else { return Ok(None) };
+    let Some(permit) = relay.pending_logins.acquire(peer.ip()) else { return Ok(None) };
+    let accepted = async { Ok(tls.accept_within(into_stream(reader, writer).await?).await?) };
     let accepted = permit.run(timeout(limits::LOGIN_TIME, accepted)).await;
     let late = || ConnError::from(io::Error::from(io::ErrorKind::TimedOut));
     let stream: Result<Stream, ConnError> = accepted.map_err(|_| late())?.map_err(|_| late())?;

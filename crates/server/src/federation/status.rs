@@ -1,9 +1,9 @@
 //! The status of other clusters and of the links to them, as this server reports it.
 
-use crate::context::ServerContext;
+use crate::state_reader::StateReader;
 use rustchat_chat::link::{Link, Stop, Trust};
 use rustchat_chat::state::State;
-use rustchat_federation::{ConnectionState, LinkStatus};
+use rustchat_federation::{ConnectionState, LinkStatus, LinkStatuses};
 use rustchat_net::tls::Fingerprint;
 use rustchat_wire::code::{LinkConnection, LinkTrust};
 use rustchat_wire::status::LinkView;
@@ -11,21 +11,20 @@ use rustchat_wire::status_details::LinkDetails;
 
 /// All known clusters, ordered by their numbers.
 #[must_use]
-pub(crate) fn link_views(ctx: &ServerContext) -> Vec<LinkView> {
-    let statuses = &ctx.link_statuses;
-    ctx.setup
-        .state
-        .read(|r| r.state.links().map(|l| link_view(&r.state, l, &statuses.of(l.number))).collect())
+pub(crate) fn link_views(state: &StateReader, link_statuses: &LinkStatuses) -> Vec<LinkView> {
+    state.read(|r| {
+        r.state.links().map(|l| link_view(&r.state, l, &link_statuses.of(l.number))).collect()
+    })
 }
 
 #[must_use]
-pub(crate) fn link_details(ctx: &ServerContext) -> Vec<LinkDetails> {
+pub(crate) fn link_details(state: &StateReader) -> Vec<LinkDetails> {
     let details = |&Link { cluster, refused, undelivered_ms, .. }: &Link| LinkDetails {
         cluster,
         refused,
         undelivered_ms,
     };
-    ctx.setup.state.read(|r| r.state.links().map(details).collect())
+    state.read(|r| r.state.links().map(details).collect())
 }
 
 fn link_view(chat: &State, link: &Link, now: &LinkStatus) -> LinkView {
@@ -41,12 +40,12 @@ fn link_view(chat: &State, link: &Link, now: &LinkStatus) -> LinkView {
         Trust::Distrusted => (LinkTrust::Distrusted, ""),
         Trust::Stopped(stop) => (LinkTrust::Stopped, stop_reason(stop)),
     };
-    let why = match chat.restored_as(link).filter(|_| !why.is_empty()) {
-        Some(new) => format!(
+    let why = match chat.restored_as(link) {
+        Some(new) if !why.is_empty() => format!(
             "it was restored from a backup, as {}: trust it again with `rustchat link trust {}`",
             new.cluster, link.alias
         ),
-        None => why.to_owned(),
+        _ => why.to_owned(),
     };
     LinkView {
         name: link.alias.clone(),
@@ -60,12 +59,12 @@ fn link_view(chat: &State, link: &Link, now: &LinkStatus) -> LinkView {
         why,
         round_trip_us: now.round_trip.map(|t| u64::try_from(t.as_micros()).unwrap_or(u64::MAX)),
         imported: link.imported.position,
-        theirs: now.theirs,
+        theirs: now.remote_position,
         exported: link.exported.position,
-        taken: now.taken.map(|(position, _)| position),
+        taken: now.pulled.map(|pulled| pulled.position),
         taken_ms: now
-            .taken
-            .map(|(_, at)| u64::try_from(at.elapsed().as_millis()).unwrap_or(u64::MAX)),
+            .pulled
+            .map(|pulled| u64::try_from(pulled.at.elapsed().as_millis()).unwrap_or(u64::MAX)),
         turned_down: link.turned_down,
         broken: now.broken,
     }

@@ -1,18 +1,19 @@
 //! Reads pages of this server's history, and keeps it pinned for the servers that ask for them.
 
-use crate::context::{ServerContext, lock};
-use crate::replica::StateReader;
+use crate::handle::ServerHandle;
+use crate::state_reader::StateReader;
 use futures::{StreamExt, stream};
+use parking_lot::Mutex;
+use rustchat_chat::ids::LogIndex;
 use rustchat_chat::limits;
 use rustchat_chat::shards::Slots;
 use rustchat_chat::state::State;
-use rustchat_raft::node::Node;
-use rustchat_raft::{PeerRequest, Topic};
+use rustchat_raft::{Node, PeerRequest, Topic};
 use rustchat_store::shards::{filter_page, history_values};
 use rustchat_store::{HistoryPin, Store, StoreError, clear_deleted};
 use rustchat_wire::peer::export::{ExportPage, ExportRange, ExportRequest};
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::time::sleep;
 
@@ -45,20 +46,20 @@ pub(crate) struct Holder {
 /// Number of messages that retention has cut off. It never decreases, so two states with the same
 /// number have the same cuts.
 pub(super) fn removed(state: &State) -> u64 {
-    state.histories().fold(0, |sum, (.., space)| sum.saturating_add(space.removed_upto))
+    state.histories().fold(0, |sum, (.., space)| sum.saturating_add(space.removed_upto.0))
 }
 
 impl Holder {
-    pub fn of(ctx: &ServerContext) -> Self {
-        let store = Arc::clone(&ctx.store);
-        let state = ctx.setup.state.clone();
-        Self { node: ctx.node.clone(), store, state }
+    pub(crate) fn of(server: &ServerHandle) -> Self {
+        let store = Arc::clone(&server.store);
+        let state = server.state.clone();
+        Self { node: server.node.clone(), store, state }
     }
 
     /// The slots that the store holds. Waits for the state, because a snapshot reaches the store
     /// first.
-    pub async fn held(&self) -> Slots {
-        let stored = self.store.checkpoint().applied.map_or(0, |id| id.index);
+    pub(crate) async fn held(&self) -> Slots {
+        let stored = self.store.checkpoint().applied.map_or(LogIndex::ZERO, |id| id.index);
         if self.state.read(|r| r.applied) < stored
             && !self.node.wait_applied(stored, limits::READ_TIME).await
         {
@@ -75,13 +76,13 @@ impl Holder {
     ) -> Result<ExportPage, StoreError> {
         let held = self.held().await;
         let copying =
-            || self.state.read(|r| r.state.shards().kept_by(self.node.raft_id())) & range.partial;
+            || self.state.read(|r| r.state.shards().stored_by(self.node.raft_id())) & range.partial;
         let before = range.slots & (held | copying());
         if before.is_empty() && !with_common {
             return Ok(ExportPage::default());
         }
         let page = self.store.export(range.after, range.upto, limits::SNAPSHOT_PAGE).await?;
-        let (rows, last) = page.unzip();
+        let (rows, last) = page.map(|page| (page.rows, page.last)).unzip();
         let mut rows = rows.unwrap_or_default();
         let complete = held - self.state.read(|r| r.state.shards().incomplete);
         clear_deleted(&*self.store, complete, history_values(&mut rows)).await?;
@@ -98,7 +99,7 @@ impl Holder {
         let expire = async {
             loop {
                 sleep(LEASE / 4).await;
-                lock(&leases).retain(|_, lease| lease.renewed.elapsed() < LEASE);
+                leases.lock().retain(|_, lease| lease.renewed.elapsed() < LEASE);
             }
         };
         tokio::select! {
@@ -111,7 +112,7 @@ impl Holder {
     async fn answer(&self, leases: &Leases, request: PeerRequest) {
         let Ok(asked) = ExportRequest::decode(request.payload.clone()) else { return };
         if asked.release {
-            lock(leases).remove(&asked.lease);
+            leases.lock().remove(&asked.lease);
             return request.answer(ExportPage::default().encode());
         }
         let Some((_pin, removed)) = self.renew(leases, asked.lease).await else { return };
@@ -135,15 +136,15 @@ impl Holder {
 
     /// Returns the pin of a lease and [`Lease::removed`]; `None` if there are too many leases.
     async fn renew(&self, leases: &Leases, id: u64) -> Option<(Arc<HistoryPin>, u64)> {
-        if !lock(leases).contains_key(&id) {
+        if !leases.lock().contains_key(&id) {
             let pin = Arc::new(self.store.upkeep().pin().await);
             let removed = self.state.read(|r| removed(&r.state));
-            let mut leases = lock(leases);
+            let mut leases = leases.lock();
             if leases.len() < LEASES {
                 leases.entry(id).or_insert(Lease { pin, removed, renewed: Instant::now() });
             }
         }
-        let mut leases = lock(leases);
+        let mut leases = leases.lock();
         let lease = leases.get_mut(&id)?;
         lease.renewed = Instant::now();
         Some((Arc::clone(&lease.pin), lease.removed))

@@ -1,11 +1,12 @@
 //! Merges the pages of several holders into one sequence, in the order of the log. Any holder can
 //! continue where another has stopped, so servers may fail and slots may move meanwhile.
 
+use rustchat_chat::ids::NodeId;
 use rustchat_chat::limits;
 use rustchat_chat::shards::{SLOTS, Slots};
 use rustchat_store::StoreError;
 use rustchat_store::record::{Row, Table};
-use rustchat_wire::peer::export::{ExportPage, ExportPlace};
+use rustchat_wire::peer::export::{ExportKey, ExportPage};
 use rustchat_wire::stored;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -23,21 +24,21 @@ pub(crate) enum GatherError {
 
 pub(crate) trait Holders: Send + Sync {
     /// Node IDs of the other servers, those with most of these slots first.
-    fn others(&self, slots: Slots) -> Vec<u32>;
+    fn others(&self, slots: Slots) -> Vec<NodeId>;
 
     fn own_page(
         &self,
         slots: Slots,
-        after: Option<ExportPlace>,
+        after: Option<ExportKey>,
         with_common: bool,
     ) -> impl Future<Output = Result<ExportPage, StoreError>> + Send;
 
     /// `None` if the server does not answer.
     fn page_of(
         &self,
-        node_id: u32,
+        node_id: NodeId,
         slots: Slots,
-        after: Option<ExportPlace>,
+        after: Option<ExportKey>,
     ) -> impl Future<Output = Option<ExportPage>> + Send;
 }
 
@@ -45,7 +46,7 @@ pub(crate) trait Holders: Send + Sync {
 #[derive(Clone, Copy)]
 struct Cursor {
     slots: Slots,
-    after: Option<ExportPlace>,
+    after: Option<ExportKey>,
     /// The cursor also reads the rows that every server has, from this server's store.
     with_common: bool,
 }
@@ -56,25 +57,25 @@ pub(crate) struct Merger<H> {
     /// The cursors that have not reached the end.
     cursors: Vec<Cursor>,
     /// Rows that some cursor has not passed yet: at most a page for each of the others.
-    read: BTreeMap<ExportPlace, Vec<Row>>,
+    read: BTreeMap<ExportKey, Vec<Row>>,
     /// Servers that did not answer once. They are asked last.
-    failed: BTreeSet<u32>,
+    failed: BTreeSet<NodeId>,
 }
 
 impl<H: Holders> Merger<H> {
     /// Reads these slots and the rows that every server has.
-    pub fn new(holders: H, slots: Slots) -> Self {
+    pub(crate) fn new(holders: H, slots: Slots) -> Self {
         Self { holders, slots, cursors: Vec::new(), read: BTreeMap::new(), failed: BTreeSet::new() }
     }
 
     /// Reads the first pages. Returns the slots without a holder: of these, the pages have only
     /// what happens to be on this server.
-    pub async fn start(&mut self, after: Option<ExportPlace>) -> Result<Slots, StoreError> {
+    pub(crate) async fn start(&mut self, after: Option<ExportKey>) -> Result<Slots, StoreError> {
         self.advance(Cursor { slots: self.slots, after, with_common: true }).await
     }
 
     /// The next page; `None` after the last. The merger must not be used after an error.
-    pub async fn next(&mut self) -> Result<Option<Vec<Row>>, GatherError> {
+    pub(crate) async fn next(&mut self) -> Result<Option<Vec<Row>>, GatherError> {
         loop {
             self.cursors.sort_by_key(|cursor| std::cmp::Reverse(cursor.after));
             let mut rows = Vec::new();
@@ -132,11 +133,12 @@ impl<H: Holders> Merger<H> {
         let is_index = |row: &Row| matches!(row.table, Table::HistoryIndex | Table::SentIndex);
         for group in page.rows.chunk_by(|_, row| is_index(row)) {
             let index = group.iter().find(|row| row.table == Table::HistoryIndex)?;
-            let place = stored::parse_history_index_key(&index.key).ok()?;
-            self.read.entry(place).or_insert_with(|| group.to_vec());
+            let key = stored::parse_history_index_key(&index.key).ok()?.into();
+            self.read.entry(key).or_insert_with(|| group.to_vec());
         }
         self.cursors.extend(next.after.map(|_| next));
-        (rest.slots, rest.with_common) = (rest.slots - next.slots, false);
+        rest.slots = rest.slots - next.slots;
+        rest.with_common = false;
         Some(())
     }
 }
@@ -145,10 +147,11 @@ impl<H: Holders> Merger<H> {
 mod tests {
     use super::*;
     use rand::rngs::StdRng;
+    use rustchat_chat::ids::LogIndex;
     use rustchat_chat::scripts::{log, seeds};
     use rustchat_chat::state::State;
-    use rustchat_store::Store;
     use rustchat_store::memory::Memory;
+    use rustchat_store::prelude::*;
     use rustchat_store::record::{Checkpoint, LogId};
     use rustchat_store::shards::filter_page;
     use std::sync::atomic::{AtomicU32, Ordering};
@@ -165,23 +168,24 @@ mod tests {
         async fn read(&self, server: u32, cursor: Cursor) -> ExportPage {
             let turn = server + self.calls.fetch_add(1, Ordering::Relaxed) / 11;
             let slots = cursor.slots.iter().filter(|s| (u32::from(*s) + turn) % 4 < 2).collect();
-            let page = self.store.export(cursor.after, u64::MAX, 300 * server as usize).await;
-            let (rows, last) = page.unwrap().unzip();
+            let page = self.store.export(cursor.after, LogIndex::MAX, 300 * server as usize).await;
+            let (rows, last) = page.unwrap().map(|page| (page.rows, page.last)).unzip();
             let rows = filter_page(self.store, slots, cursor.with_common, rows.unwrap_or_default());
-            let page = ExportPage { applied: 0, slots, rows: rows.await.unwrap(), last };
+            let page =
+                ExportPage { applied: LogIndex::ZERO, slots, rows: rows.await.unwrap(), last };
             ExportPage::decode(page.encode()).unwrap()
         }
     }
 
     impl Holders for Moving<'_> {
-        fn others(&self, _: Slots) -> Vec<u32> {
-            vec![1, 2, 3]
+        fn others(&self, _: Slots) -> Vec<NodeId> {
+            [1, 2, 3].map(NodeId).to_vec()
         }
 
         async fn own_page(
             &self,
             slots: Slots,
-            after: Option<ExportPlace>,
+            after: Option<ExportKey>,
             with_common: bool,
         ) -> Result<ExportPage, StoreError> {
             Ok(self.read(0, Cursor { slots, after, with_common }).await)
@@ -189,9 +193,9 @@ mod tests {
 
         async fn page_of(
             &self,
-            node_id: u32,
+            NodeId(node_id): NodeId,
             slots: Slots,
-            after: Option<ExportPlace>,
+            after: Option<ExportKey>,
         ) -> Option<ExportPage> {
             if node_id <= self.dying && self.calls.load(Ordering::Relaxed) > 3 {
                 return None;
@@ -201,12 +205,13 @@ mod tests {
     }
 
     async fn filled(rng: &mut StdRng) -> Memory {
-        let store = Memory::new(1);
+        let store = Memory::new(NodeId(1));
         let mut state = State::default();
         for (index, (at_ms, commands)) in (1..).zip(log(rng, 100)) {
             let writes = state.apply(at_ms, &commands).writes;
-            let rows = writes.iter().flat_map(|write| stored::rows(index, write)).collect();
-            let applied = Some(LogId { term: 1, index });
+            let rows =
+                writes.iter().flat_map(|write| stored::rows(LogIndex(index), write)).collect();
+            let applied = Some(LogId { term: 1, index: LogIndex(index) });
             store.commit(Checkpoint { applied, ..Default::default() }, writes, rows).await.unwrap();
         }
         store
@@ -228,11 +233,11 @@ mod tests {
         seeds(40, |rng| {
             runtime.block_on(async {
                 let store = filled(rng).await;
-                let whole = store.export(None, u64::MAX, usize::MAX).await.unwrap();
-                let Some((whole, _)) = whole else { return };
+                let whole = store.export(None, LogIndex::MAX, usize::MAX).await.unwrap();
+                let Some(whole) = whole.map(|page| page.rows) else { return };
                 for slots in [Slots::ALL, Slots::NONE, (0..128).collect()] {
-                    let wanted = filter_page(&store, slots, true, whole.clone()).await.unwrap();
-                    assert_eq!(merged(&store, slots, 1).await.unwrap(), wanted);
+                    let expected = filter_page(&store, slots, true, whole.clone()).await.unwrap();
+                    assert_eq!(merged(&store, slots, 1).await.unwrap(), expected);
                 }
                 let alone = merged(&store, Slots::ALL, 3).await;
                 assert!(matches!(alone, Err(GatherError::NoHolder(_))));

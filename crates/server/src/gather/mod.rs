@@ -17,11 +17,11 @@ pub(super) use holder::Holder;
 pub(super) use merger::{GatherError, Merger};
 pub(super) use view::{Pinned, View};
 
-use super::context::ServerContext;
+use super::shards::Shards;
 use std::sync::Arc;
 
 /// Provides the node's snapshots and answers the other servers, until this one stops.
-pub(super) async fn run(ctx: Arc<ServerContext>) {
-    ctx.node.set_snapshot_source(Box::new(snapshots::Snapshots(Arc::downgrade(&ctx))));
-    ctx.stop.run_until_cancelled(Holder::of(&ctx).serve()).await;
+pub(super) async fn run(shards: Arc<Shards>) {
+    shards.server.node.set_snapshot_source(Box::new(snapshots::Snapshots(Arc::downgrade(&shards))));
+    shards.server.stop.run_until_cancelled(Holder::of(&shards.server).serve()).await;
 }

@@ -1,23 +1,24 @@
 //! Gathers the history for a snapshot: the receiver's slots, from whichever servers hold them.
 
 use super::{GatherError, Holder, Merger, Pinned, View};
-use crate::context::ServerContext;
-use crate::shards::{self, CatchUp};
+use crate::handle::ServerHandle;
+use crate::shards::{self, CatchUp, Shards};
 use async_trait::async_trait;
 use rand::seq::IteratorRandom as _;
+use rustchat_chat::ids::{LogIndex, NodeId};
 use rustchat_chat::shards::Slots;
 use rustchat_raft::snapshot_source::{
     HistoryPages, OutgoingSnapshot, ReceiverPosition, SnapshotSource, SourceError,
 };
 use rustchat_store::record::Row;
-use rustchat_wire::peer::export::ExportPlace;
+use rustchat_wire::peer::export::ExportKey;
 use std::sync::Weak;
 
-/// Weak, because the context owns the node that owns this.
-pub(super) struct Snapshots(pub Weak<ServerContext>);
+/// Weak, because [`Shards`] has a handle of the node that owns this.
+pub(super) struct Snapshots(pub Weak<Shards>);
 
 struct GatheredHistory {
-    ctx: Weak<ServerContext>,
+    shards: Weak<Shards>,
     /// The receiver's Raft ID, and the slots that it keeps.
     target: u64,
     slots: Slots,
@@ -33,19 +34,24 @@ fn stopped() -> SourceError {
 #[async_trait]
 impl SnapshotSource for Snapshots {
     async fn open(&self, target: u64) -> Result<OutgoingSnapshot, SourceError> {
-        let ctx = self.0.upgrade().ok_or_else(stopped)?;
-        let is_voter = ctx.status().members.iter().any(|one| one.raft_id == target && one.voter);
+        let shards = self.0.upgrade().ok_or_else(stopped)?;
+        let is_voter = shards
+            .server
+            .node_status()
+            .members
+            .iter()
+            .any(|one| one.raft_id == target && one.voter);
         // Before the first plan a learner would get all history, which may not fit on its disk.
-        if !is_voter && shards::is_first_plan_due(&ctx).await {
+        if !is_voter && shards::is_first_plan_due(&shards).await {
             return Err(SourceError::NotNow("the history is about to be sharded".into()));
         }
-        let view = View::open(Holder::of(&ctx)).await.ok_or_else(stopped)?;
-        let View { checkpoint, state, shards, mut history } = view;
+        let view = View::open(Holder::of(&shards.server)).await.ok_or_else(stopped)?;
+        let View { checkpoint, state, shards: map, mut history } = view;
         history.except = Some(target);
         let history = Box::new(GatheredHistory {
-            ctx: self.0.clone(),
+            shards: self.0.clone(),
             target,
-            slots: shards.kept_by(target),
+            slots: map.stored_by(target),
             pinned: Some(history),
             merger: None,
         });
@@ -54,15 +60,15 @@ impl SnapshotSource for Snapshots {
 }
 
 /// Transfers leadership to one of these servers.
-async fn yield_to(ctx: &ServerContext, node_ids: Vec<u32>) -> SourceError {
+async fn yield_to(server: &ServerHandle, node_ids: Vec<NodeId>) -> SourceError {
     // Chosen at random, since a particular one may be unable to lead.
     let chosen = node_ids.into_iter().choose(&mut rand::rng());
     if let Some(node_id) = chosen {
         tracing::info!(
-            seat = node_id,
+            seat = node_id.0,
             "transferring leadership to the server whose log a member needs"
         );
-        ctx.node.yield_to(node_id).await;
+        server.node.yield_to(node_id).await;
     }
     SourceError::NotNow("it catches up from the log of another server".into())
 }
@@ -72,11 +78,12 @@ impl HistoryPages for GatheredHistory {
     async fn start(
         &mut self,
         receiver: ReceiverPosition,
-    ) -> Result<Option<ExportPlace>, SourceError> {
-        let (ctx, mut pinned) = self.ctx.upgrade().zip(self.pinned.take()).ok_or_else(stopped)?;
-        let gaps = match shards::catch_up(&ctx, self.target, receiver.applied) {
+    ) -> Result<Option<ExportKey>, SourceError> {
+        let (shards, mut pinned) =
+            self.shards.upgrade().zip(self.pinned.take()).ok_or_else(stopped)?;
+        let gaps = match shards::catch_up(&shards, self.target, receiver.applied) {
             CatchUp::Snapshot(gaps) => gaps,
-            CatchUp::FromLog(node_ids) => return Err(yield_to(&ctx, node_ids).await),
+            CatchUp::FromLog(node_ids) => return Err(yield_to(&shards.server, node_ids).await),
             CatchUp::WaitFor(node_id) => {
                 return Err(SourceError::NotNow(format!(
                     "server {node_id} may have the log or the history that it needs: start, \
@@ -94,8 +101,8 @@ impl HistoryPages for GatheredHistory {
                 ));
             }
             // The receiver has the only copy of the earlier messages, so it must keep its history.
-            after = (receiver.applied > 0).then_some(receiver.end());
-            if !shards::record_loss(&ctx, gaps.lost, self.target).await {
+            after = (receiver.applied > LogIndex::ZERO).then_some(receiver.end());
+            if !shards::record_loss(&shards, gaps.lost, self.target).await {
                 return Err(SourceError::NotNow(
                     "no server has the messages that it missed; it catches up without them once \
                      all servers are up and have this version"

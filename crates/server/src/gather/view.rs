@@ -3,13 +3,14 @@
 use super::holder::{Holder, LEASE, removed};
 use super::merger::Holders;
 use futures::future::join_all;
+use rustchat_chat::ids::{LogIndex, NodeId};
 use rustchat_chat::limits;
 use rustchat_chat::shards::{ShardMap, Slots};
 use rustchat_chat::state::State;
 use rustchat_raft::Topic;
 use rustchat_store::record::{Checkpoint, Row, Table};
 use rustchat_store::{HistoryPin, StoreError};
-use rustchat_wire::peer::export::{ExportPage, ExportPlace, ExportRange, ExportRequest};
+use rustchat_wire::peer::export::{ExportKey, ExportPage, ExportRange, ExportRequest};
 use rustchat_wire::stored;
 use std::cmp::Reverse;
 use std::time::Duration;
@@ -32,7 +33,7 @@ pub(crate) struct View {
 pub(crate) struct Pinned {
     own: Holder,
     lease: u64,
-    upto: u64,
+    upto: LogIndex,
     removed: u64,
     /// Raft ID of a server that is known to be behind.
     pub(super) except: Option<u64>,
@@ -44,7 +45,7 @@ pub(crate) struct Pinned {
 
 impl View {
     /// `None` if the node does not run.
-    pub async fn open(own: Holder) -> Option<Self> {
+    pub(crate) async fn open(own: Holder) -> Option<Self> {
         let lease = rand::random();
         let ended = CancellationToken::new();
         let request = ExportRequest { lease, ..ExportRequest::default() };
@@ -95,7 +96,7 @@ async fn renew(own: Holder, request: ExportRequest, ended: CancellationToken) {
 
 /// If the history is sharded, sends the request to all other servers. Returns their highest applied
 /// index.
-async fn ask_all(own: &Holder, request: ExportRequest) -> Option<u64> {
+async fn ask_all(own: &Holder, request: ExportRequest) -> Option<LogIndex> {
     if !own.state.read(|r| r.state.shards().is_sharded()) {
         return None;
     }
@@ -106,7 +107,7 @@ async fn ask_all(own: &Holder, request: ExportRequest) -> Option<u64> {
 
 async fn ask(
     own: &Holder,
-    node_id: u32,
+    node_id: NodeId,
     request: ExportRequest,
     deadline: Duration,
 ) -> Option<ExportPage> {
@@ -115,13 +116,13 @@ async fn ask(
 }
 
 impl Pinned {
-    const fn range(&self, slots: Slots, after: Option<ExportPlace>) -> ExportRange {
+    const fn range(&self, slots: Slots, after: Option<ExportKey>) -> ExportRange {
         ExportRange { slots, after, upto: self.upto, removed: self.removed, partial: self.partial }
     }
 }
 
 impl Holders for Pinned {
-    fn others(&self, slots: Slots) -> Vec<u32> {
+    fn others(&self, slots: Slots) -> Vec<NodeId> {
         let shards = self.own.state.read(|r| r.state.shards().clone());
         let mut others = self.own.node.request_peers();
         others.retain(|(_, id)| Some(*id) != self.except && shards.server(*id).is_some());
@@ -132,7 +133,7 @@ impl Holders for Pinned {
     async fn own_page(
         &self,
         slots: Slots,
-        after: Option<ExportPlace>,
+        after: Option<ExportKey>,
         with_common: bool,
     ) -> Result<ExportPage, StoreError> {
         self.own.page(self.range(slots, after), with_common).await
@@ -140,9 +141,9 @@ impl Holders for Pinned {
 
     async fn page_of(
         &self,
-        node_id: u32,
+        node_id: NodeId,
         slots: Slots,
-        after: Option<ExportPlace>,
+        after: Option<ExportKey>,
     ) -> Option<ExportPage> {
         let range = Some(self.range(slots, after));
         let request = ExportRequest { lease: self.lease, release: false, range };

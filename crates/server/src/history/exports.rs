@@ -1,23 +1,23 @@
 //! Reads the exports as another cluster may see them. It gets a room's messages only while the room
 //! is shared with it, so it gets no edits of the others, nor reactions to them.
 
-use super::{History, HistoryError, Values};
-use rustchat_chat::ids::ConversationId;
-use rustchat_chat::link::{Export, LinkNumber, RoomNews, chain_hash};
+use super::{History, HistoryError};
+use bytes::Bytes;
+use rustchat_chat::ids::{ConversationId, Seq, SeqRange};
+use rustchat_chat::link::{Export, LinkNumber, RoomUpdate, chain_hash};
 use rustchat_chat::message::Run;
 use rustchat_chat::visibility::{Subject, Visibility};
 use rustchat_wire::stored;
-use std::ops::RangeInclusive;
 
 impl History {
-    /// Like [`Store::exports`](rustchat_store::Store::exports), with tombstones in place of what the
+    /// Like `HistoryStore::exports`, with tombstones in place of what the
     /// cluster may not see. As after a deletion, such an export keeps its hash.
     pub(crate) async fn visible_exports(
         &self,
         link: LinkNumber,
         from: u64,
         max_bytes: usize,
-    ) -> Result<Values, HistoryError> {
+    ) -> Result<Vec<(u64, Bytes)>, HistoryError> {
         let mut values = self.store.exports(link, from, max_bytes).await?;
         for (_, value) in &mut values {
             let (before, mut items) = stored::decode_exports(value.clone())?;
@@ -28,7 +28,7 @@ impl History {
             for item in &mut items {
                 hash = chain_hash(&hash, item);
                 if let Export::Room(room) | Export::DeletedInRoom { room, .. } = item
-                    && let RoomNews::Posted { run, .. } = &mut room.news
+                    && let RoomUpdate::Posted { run, .. } = &mut room.update
                     && self.redact_export(link, run).await?
                 {
                     *item = Export::DeletedInRoom { room: room.clone(), hash };
@@ -48,17 +48,17 @@ impl History {
         // Every server stores the exported messages, so no holder is asked.
         let mut subjects =
             self.subjects(Visibility::All, run.conversation, vec![run.clone()]).await?;
-        let mut exported = vec![run.first_seq..=run.last_seq()];
+        let mut exported = vec![run.seqs()];
         for subject in subjects.values_mut() {
             let Subject::At(seq) = *subject else { continue };
-            if !exported.iter().any(|seqs| seqs.contains(&seq)) {
+            if !exported.iter().any(|seqs| seqs.contains(seq)) {
                 exported = self.exported_with(link, run.conversation, seq).await?;
             }
-            if !exported.iter().any(|seqs| seqs.contains(&seq)) {
+            if !exported.iter().any(|seqs| seqs.contains(seq)) {
                 *subject = Subject::Unknown;
             }
         }
-        Ok(Visibility::From(1).redact(std::slice::from_mut(run), &subjects))
+        Ok(Visibility::From(Seq::FIRST).redact(std::slice::from_mut(run), &subjects))
     }
 
     /// The seqs of a room that the log entry of this message has exported to the cluster.
@@ -66,10 +66,11 @@ impl History {
         &self,
         link: LinkNumber,
         room: ConversationId,
-        seq: u64,
-    ) -> Result<Vec<RangeInclusive<u64>>, HistoryError> {
+        seq: Seq,
+    ) -> Result<Vec<SeqRange>, HistoryError> {
         let mut seqs = Vec::new();
-        let Some((_, value)) = self.store.history(room, seq, seq, 1).await?.pop() else {
+        let Some((_, value)) = self.store.history(room, SeqRange::new(seq, seq), 1).await?.pop()
+        else {
             return Ok(seqs);
         };
         let (_, index) = stored::decode_runs(value)?;
@@ -77,7 +78,7 @@ impl History {
             if stored::parse_exports_key(&row.key)?.0 == link {
                 let (_, items) = stored::decode_exports(row.value)?;
                 let runs = items.iter().filter_map(posted).filter(|run| run.conversation == room);
-                seqs.extend(runs.map(|run| run.first_seq..=run.last_seq()));
+                seqs.extend(runs.map(Run::seqs));
             }
         }
         Ok(seqs)
@@ -87,6 +88,6 @@ impl History {
 /// The messages of one of this cluster's rooms that an export has.
 fn posted(export: &Export) -> Option<&Run> {
     let (Export::Room(room) | Export::DeletedInRoom { room, .. }) = export else { return None };
-    let RoomNews::Posted { run, .. } = &room.news else { return None };
+    let RoomUpdate::Posted { run, .. } = &room.update else { return None };
     Some(run)
 }

@@ -1,16 +1,15 @@
 //! Chooses which server is asked for history, and skips those that are down or slow.
 
-use crate::context::lock;
 use bytes::Bytes;
 use futures::future::BoxFuture;
 use futures::stream::FuturesUnordered;
 use futures::{FutureExt, StreamExt};
+use parking_lot::Mutex;
+use rustchat_chat::ids::NodeId;
 use rustchat_chat::shards::{ShardMap, Slot};
-use rustchat_raft::Topic;
-use rustchat_raft::node::Node;
+use rustchat_raft::{Node, Topic};
 use rustchat_wire::peer::history::{HistoryAnswer, HistoryRequest};
 use std::collections::BTreeMap;
-use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
 /// A read is hedged to the next server after this multiple of the usual latency, within these
@@ -59,7 +58,7 @@ pub(super) struct Holders {
 struct Timings {
     usual_page: Duration,
     /// By node ID.
-    avoided_until: BTreeMap<u32, Instant>,
+    avoided_until: BTreeMap<NodeId, Instant>,
 }
 
 impl Timings {
@@ -73,8 +72,14 @@ impl Timings {
 
     /// Orders the connected servers that keep a slot. Those that copy it come last: they may have
     /// the messages already, or hold it by now.
-    fn order(&self, map: &ShardMap, slot: Slot, mut up: Vec<(u32, u64)>, now: Instant) -> Vec<u32> {
-        up.retain(|(_, raft_id)| map.kept_by(*raft_id).contains(slot));
+    fn order(
+        &self,
+        map: &ShardMap,
+        slot: Slot,
+        mut up: Vec<(NodeId, u64)>,
+        now: Instant,
+    ) -> Vec<NodeId> {
+        up.retain(|(_, raft_id)| map.stored_by(*raft_id).contains(slot));
         // Spreads the slots over their holders. A slot always starts at the same holder, whose
         // cache is warm.
         let first = usize::from(slot) % up.len().max(1);
@@ -93,21 +98,21 @@ impl Holders {
     }
 
     /// Node IDs of the servers to ask for a slot, the best first.
-    pub(super) fn candidates(&self, map: &ShardMap, slot: Slot) -> Vec<u32> {
+    pub(super) fn candidates(&self, map: &ShardMap, slot: Slot) -> Vec<NodeId> {
         let up = self.node.request_peers();
-        lock(&self.timings).order(map, slot, up, Instant::now())
+        self.timings.lock().order(map, slot, up, Instant::now())
     }
 
     /// The first answer for which `accept` returns a value. The next server is asked when one fails
     /// or is late; a late answer still counts.
     pub(super) async fn ask_in_turn<T>(
         &self,
-        servers: Vec<u32>,
+        servers: Vec<NodeId>,
         request: &HistoryRequest,
         urgency: Urgency,
         accept: &(dyn Fn(HistoryAnswer) -> Option<T> + Sync),
     ) -> Option<T> {
-        let delay = lock(&self.timings).hedge_delay(urgency);
+        let delay = self.timings.lock().hedge_delay(urgency);
         let payload = request.encode();
         let mut calls = FuturesUnordered::new();
         let mut asked = 0;
@@ -124,14 +129,14 @@ impl Holders {
                 () = tokio::time::sleep(delay), if asked < servers.len() => continue,
             };
             if let Some(accepted) = answer.and_then(accept) {
-                self.note_answer(servers.get(..turn).unwrap_or_default(), urgency, took);
+                self.record_answer(servers.get(..turn).unwrap_or_default(), urgency, took);
                 return Some(accepted);
             }
         }
     }
 
-    fn note_answer(&self, overtaken: &[u32], urgency: Urgency, took: Duration) {
-        let mut timings = lock(&self.timings);
+    fn record_answer(&self, overtaken: &[NodeId], urgency: Urgency, took: Duration) {
+        let mut timings = self.timings.lock();
         let until = Instant::now() + AVOID_TIME;
         timings.avoided_until.extend(overtaken.iter().map(|node_id| (*node_id, until)));
         if urgency == Urgency::Page {
@@ -150,7 +155,12 @@ impl Holders {
         up.map(|(node_id, _)| self.ask(node_id, Urgency::Page, payload.clone()).boxed()).collect()
     }
 
-    async fn ask(&self, node_id: u32, urgency: Urgency, payload: Bytes) -> Option<HistoryAnswer> {
+    async fn ask(
+        &self,
+        node_id: NodeId,
+        urgency: Urgency,
+        payload: Bytes,
+    ) -> Option<HistoryAnswer> {
         let answer = self.node.ask(node_id, urgency.topic(), payload, urgency.deadline()).await;
         match answer.map(HistoryAnswer::decode) {
             Ok(Ok(answer)) => return Some(answer),
@@ -169,18 +179,18 @@ mod tests {
     #[test]
     fn holders_take_turns_and_a_slow_one_is_asked_last_for_a_while() {
         let server =
-            |raft_id, held| Holder { raft_id, held, wanted: Slots::ALL, ..Holder::default() };
+            |raft_id, held| Holder { raft_id, held, planned: Slots::ALL, ..Holder::default() };
         let mut servers = vec![server(1, Slots::NONE)];
         servers.extend((2..=5).map(|raft_id| server(raft_id, Slots::ALL)));
         let map = ShardMap { servers, ..ShardMap::default() };
         // 1 copies, 4 has a new data directory, and 5 is down.
-        let up = || vec![(1, 1), (2, 2), (3, 3), (4, 1004)];
+        let up = || vec![(NodeId(1), 1), (NodeId(2), 2), (NodeId(3), 3), (NodeId(4), 1004)];
         let mut timings = Timings::default();
         let now = Instant::now();
-        assert_eq!(timings.order(&map, 0, up(), now), [2, 3, 1]);
-        assert_eq!(timings.order(&map, 2, up(), now), [3, 2, 1]);
-        timings.avoided_until.insert(2, now + AVOID_TIME);
-        assert_eq!(timings.order(&map, 0, up(), now), [3, 2, 1]);
-        assert_eq!(timings.order(&map, 0, up(), now + AVOID_TIME), [2, 3, 1]);
+        assert_eq!(timings.order(&map, 0, up(), now), [2, 3, 1].map(NodeId));
+        assert_eq!(timings.order(&map, 2, up(), now), [3, 2, 1].map(NodeId));
+        timings.avoided_until.insert(NodeId(2), now + AVOID_TIME);
+        assert_eq!(timings.order(&map, 0, up(), now), [3, 2, 1].map(NodeId));
+        assert_eq!(timings.order(&map, 0, up(), now + AVOID_TIME), [2, 3, 1].map(NodeId));
     }
 }

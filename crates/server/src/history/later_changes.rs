@@ -3,7 +3,7 @@
 
 use super::{History, HistoryError};
 use futures::StreamExt;
-use rustchat_chat::ids::{ConversationId, MessageId};
+use rustchat_chat::ids::{ConversationId, MessageId, Seq, SeqRange};
 use rustchat_chat::limits;
 use rustchat_chat::message::Run;
 use rustchat_chat::shards::{Slots, ranges, slot_of};
@@ -16,51 +16,51 @@ use std::collections::BTreeMap;
 
 impl History {
     /// Appends to the runs of a visible page the last edit and the reactions of each message, if
-    /// they follow the page and have a seq up to `last`. To make room for long edits, the page may
+    /// they follow the page and have a seq up to `last`. So that long edits fit, the page may
     /// end earlier. Returns the seq at which it ends now; `None` if it is empty.
     pub(crate) async fn add_later_changes(
         &self,
         visibility: Visibility,
         page: &mut Vec<Run>,
-        last: u64,
-    ) -> Result<Option<u64>, HistoryError> {
+        last: Seq,
+    ) -> Result<Option<Seq>, HistoryError> {
         let Some(conversation) = page.first().map(|run| run.conversation) else { return Ok(None) };
         let each = page.iter().flat_map(|run| (0..run.bodies.len()).map(|at| run.part(at, 1)));
         let mut messages: Vec<Run> = each.take(limits::FETCH_MESSAGES as usize).collect();
         let mut changes = self.last_edits(conversation, &mut messages, last).await?;
-        let to = messages.last().map_or(0, Run::last_seq);
-        changes.retain(|edit| edit.first_seq > to);
+        let to = messages.last().map_or(Seq::ZERO, Run::last);
+        changes.retain(|edit| edit.first() > to);
 
         let changeable = messages.iter().filter(|message| is_changeable(message));
         let subjects: Subjects =
-            changeable.map(|message| (message.id(0), Subject::At(message.first_seq))).collect();
+            changeable.map(|message| (message.id(0), Subject::At(message.first()))).collect();
         if to < last && !subjects.is_empty() {
             let span = Span { conversation, from: to + 1, to: last, max_bytes: 0 };
             changes.extend(self.reactions(span, subjects.keys().copied().collect()).await?);
         }
         visibility.redact(&mut changes, &subjects);
-        changes.sort_by_key(|change| change.first_seq);
+        changes.sort_by_key(Run::first);
 
-        *page = page.drain(..).filter_map(|run| cut(run, 0, to)).chain(changes).collect();
+        *page = page.drain(..).filter_map(|run| cut(run, Seq::ZERO, to)).chain(changes).collect();
         Ok(Some(to))
     }
 
-    /// The last edit of each message. Drops the messages for which a page then has no room. Every
+    /// The last edit of each message. Drops the messages that then do not fit into a page. Every
     /// server stores all edits.
     async fn last_edits(
         &self,
         conversation: ConversationId,
         messages: &mut Vec<Run>,
-        last: u64,
+        last: Seq,
     ) -> Result<Vec<Run>, HistoryError> {
         let changeable = messages.iter().filter(|message| is_changeable(message));
         let mut ids: Vec<MessageId> = changeable.map(|message| message.id(0)).collect();
         // The stores look consecutive IDs up together.
         ids.sort_unstable();
-        let mut seqs: BTreeMap<MessageId, Vec<u64>> = BTreeMap::new();
-        for place in self.store.edits(&ids).await? {
-            if place.conversation == conversation && place.seq <= last {
-                seqs.entry(place.message).or_default().push(place.seq);
+        let mut seqs: BTreeMap<MessageId, Vec<Seq>> = BTreeMap::new();
+        for position in self.store.edits(&ids).await? {
+            if position.conversation == conversation && position.seq <= last {
+                seqs.entry(position.message).or_default().push(position.seq);
             }
         }
         let mut edits = Vec::new();
@@ -85,9 +85,11 @@ impl History {
     /// Those of holders that do not answer are left out, so that the page can still be read.
     async fn reactions(&self, span: Span, ids: Vec<MessageId>) -> Result<Vec<Run>, HistoryError> {
         let Span { conversation, from, to, .. } = span;
-        let slots: Slots = ranges((from, to)).map(|(seq, _)| slot_of(conversation, seq)).collect();
+        let slots: Slots =
+            ranges(SeqRange::new(from, to)).map(|seqs| slot_of(conversation, seqs.from)).collect();
         let mut missing = slots - self.holding().held;
-        let mut found = reactions(&*self.store, conversation, (from, to), &ids).await?;
+        let mut found =
+            reactions(&*self.store, conversation, SeqRange::new(from, to), &ids).await?;
         // Older servers would not answer.
         if missing.is_empty() || self.state.read(|r| r.state.meta().format) < SAFEGUARDS_FORMAT {
             return Ok(found);
@@ -98,12 +100,12 @@ impl History {
             && let Some(answer) = answers.next().await
         {
             if let Some(answer) = answer {
-                missing = missing - answer.held;
+                missing = missing - answer.held_slots;
                 found.extend(answer.matches);
             }
         }
-        found.sort_by_key(|reaction| reaction.first_seq);
-        found.dedup_by_key(|reaction| reaction.first_seq);
+        found.sort_by_key(|reaction| reaction.first());
+        found.dedup_by_key(|reaction| reaction.first());
         Ok(found.split_off(found.len().saturating_sub(limits::PAGE_REACTIONS)))
     }
 }

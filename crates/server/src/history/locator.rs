@@ -1,19 +1,18 @@
 //! Finds messages by their IDs.
 
-use super::{History, HistoryError, Values};
-use rustchat_chat::ids::{ConversationId, MessageId};
+use super::{History, HistoryError, Values, seq_in};
+use rustchat_chat::ids::{ConversationId, MessageId, Seq, SeqRange};
 use rustchat_chat::message::{Body, Run};
-use rustchat_chat::write::SentIndex;
 use rustchat_store::Store;
 use rustchat_wire::stored;
 use std::collections::BTreeMap;
 
 /// Rows that were read are forgotten once they have more bytes.
-const KEPT_BYTES: usize = 1 << 20;
+const CACHE_BYTES: usize = 1 << 20;
 
 pub(crate) struct Located {
     pub conversation: ConversationId,
-    pub seq: u64,
+    pub seq: Seq,
     pub body: Body,
 }
 
@@ -41,13 +40,13 @@ impl Locator {
             && let Some(sent) = store.sent_index(id.device, id.group, id.number).await?
         {
             let seq = seq_in(sent, id);
-            self.add_values(store.history(sent.conversation, seq, seq, 1).await?)?;
+            self.add_values(store.history(sent.conversation, SeqRange::new(seq, seq), 1).await?)?;
         }
         Ok(self.get(id))
     }
 
     /// Finds a message in the whole history.
-    pub async fn find(
+    pub(crate) async fn find(
         &mut self,
         history: &History,
         id: MessageId,
@@ -62,7 +61,7 @@ impl Locator {
     }
 
     fn add_values(&mut self, values: Values) -> Result<(), HistoryError> {
-        if self.bytes > KEPT_BYTES {
+        if self.bytes > CACHE_BYTES {
             *self = Self::default();
         }
         for (_, value) in values {
@@ -77,12 +76,7 @@ impl Locator {
         let offset = id.number.checked_sub(first.number)?;
         let body = run.bodies.get(usize::try_from(offset).ok()?)?;
         let conversation = run.conversation;
-        let seq = run.first_seq + offset;
+        let seq = run.first() + offset;
         (run.id(offset) == id).then(|| Located { conversation, seq, body: body.clone() })
     }
-}
-
-/// The seq of a message that is among those of `sent`.
-pub(super) const fn seq_in(sent: SentIndex, id: MessageId) -> u64 {
-    sent.first_seq + id.number.saturating_sub(sent.first_number)
 }

@@ -4,6 +4,7 @@
 mod exports;
 mod holders;
 mod later_changes;
+mod local;
 mod locator;
 mod pages;
 mod recent_sends;
@@ -16,18 +17,18 @@ pub(crate) use recent_sends::RecentSends;
 pub(crate) use serving::serve;
 pub(crate) use visible::push_subjects;
 
-use super::context::ServerContext;
-use super::replica::StateReader;
+use super::state_reader::StateReader;
 use bytes::Bytes;
 use futures::StreamExt;
 use holders::{Holders, Urgency};
-use rustchat_chat::ids::{ConversationId, DeviceId, Group, MessageId};
+use local::read_store;
+use rustchat_chat::ids::{ConversationId, DeviceId, Group, LogIndex, MessageId, Seq, SeqRange};
 use rustchat_chat::message::Run;
 use rustchat_chat::shards::{Slot, Slots, range_of, ranges, slot_of};
 use rustchat_chat::write::SentIndex;
-use rustchat_raft::node::Node;
+use rustchat_raft::Node;
 use rustchat_store::{Matches, Store, StoreError};
-use rustchat_wire::history_filter::Probe;
+use rustchat_wire::history_filter::HistoryFilter;
 use rustchat_wire::peer::history::{HistoryAnswer, HistoryRequest, Read, Span};
 use rustchat_wire::{WireError, client, stored};
 use std::sync::Arc;
@@ -36,9 +37,9 @@ use std::time::Duration;
 /// How long a read waits until this server has applied what another one has.
 const CATCH_UP: Duration = Duration::from_secs(2);
 
-/// An encoded `Runs` with its first seq.
-type Value = (u64, Bytes);
-type Values = Vec<Value>;
+/// Encoded `Runs`, each with its first seq.
+type Values = Vec<(Seq, Bytes)>;
+type Page = [(Seq, Bytes)];
 
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum HistoryError {
@@ -58,7 +59,7 @@ impl From<WireError> for HistoryError {
 
 /// The reader; cheap to clone.
 #[derive(Clone)]
-pub struct History {
+pub(crate) struct History {
     store: Arc<dyn Store>,
     state: StateReader,
     /// `None` without a cluster.
@@ -75,15 +76,15 @@ struct Holding {
 }
 
 impl Holding {
-    fn has_all(self, conversation: ConversationId, seqs: (u64, u64)) -> bool {
+    fn has_all(self, conversation: ConversationId, seqs: SeqRange) -> bool {
         let missing = !self.held | self.incomplete;
-        missing.is_empty() || !missing.touches(conversation, seqs)
+        missing.is_empty() || !missing.overlaps(conversation, seqs)
     }
 }
 
 impl History {
     #[must_use]
-    pub fn new(store: Arc<dyn Store>, state: StateReader, node: Node) -> Self {
+    pub(crate) fn new(store: Arc<dyn Store>, state: StateReader, node: Node) -> Self {
         Self { store, state, holders: Some(Arc::new(Holders::new(node))) }
     }
 
@@ -99,24 +100,25 @@ impl History {
     }
 
     #[must_use]
-    pub fn is_sharded(&self) -> bool {
+    pub(crate) fn is_sharded(&self) -> bool {
         self.state.read(|r| r.state.shards().is_sharded())
     }
 
-    /// Like [`Store::history`], but the page may end earlier: continue after its last seq. It has
-    /// no gaps above the retention bound that this server's state has on return. Stand-ins replace
-    /// messages of which all copies were lost; see [`is_lost`]. Not for readers: see
+    /// Like `HistoryStore::history`, but the page may end earlier: continue after its last seq. It
+    /// has no gaps above the retention bound that this server's state has on return. Stand-ins
+    /// replace messages of which all copies were lost; see [`is_lost`]. Not for readers: see
     /// [`History::visible_page`].
-    pub async fn page(
+    pub(crate) async fn page(
         &self,
         conversation: ConversationId,
-        from: u64,
-        to: u64,
+        from: Seq,
+        to: Seq,
         max_bytes: usize,
     ) -> Result<Values, HistoryError> {
+        let seqs = SeqRange::new(from, to);
         let holding = self.holding();
-        if holding.has_all(conversation, (from, to)) {
-            let values = self.store.history(conversation, from, to, max_bytes).await?;
+        if holding.has_all(conversation, seqs) {
+            let values = self.store.history(conversation, seqs, max_bytes).await?;
             if self.holding() == holding {
                 return Ok(values);
             }
@@ -126,10 +128,10 @@ impl History {
     }
 
     /// The message at a seq, as a run of its own.
-    pub async fn message(
+    pub(crate) async fn message(
         &self,
         conversation: ConversationId,
-        seq: u64,
+        seq: Seq,
     ) -> Result<Option<Run>, HistoryError> {
         let page = self.page(conversation, seq, seq, 1).await?;
         let Some((_, value)) = page.into_iter().next() else { return Ok(None) };
@@ -137,32 +139,35 @@ impl History {
         Ok(runs.into_iter().find_map(|run| client::cut(run, seq, seq)))
     }
 
-    /// The newest part of `from..=to` that one server can search.
+    /// The newest part of these seqs that one server can search.
     #[must_use]
-    pub(crate) fn searchable(&self, id: ConversationId, (from, to): (u64, u64)) -> (u64, u64) {
-        let is_here = self.holding().has_all(id, (from, to));
-        (if is_here { from } else { from.max(range_of(to).0) }, to)
+    pub(crate) fn searchable(&self, id: ConversationId, seqs: SeqRange) -> SeqRange {
+        if self.holding().has_all(id, seqs) {
+            return seqs;
+        }
+        SeqRange { from: seqs.from.max(range_of(seqs.to).from), ..seqs }
     }
 
-    /// Like [`Store::find`], within [`History::searchable`]. May block the calling thread.
-    pub async fn find(
+    /// Like `HistoryStore::find`, within [`History::searchable`]. May block the calling thread.
+    pub(crate) async fn find(
         &self,
         conversation: ConversationId,
-        (from, to): (u64, u64),
-        probe: &Probe,
+        seqs: SeqRange,
+        filter: &HistoryFilter,
         max_bytes: usize,
     ) -> Result<Matches, HistoryError> {
         let holding = self.holding();
-        if holding.has_all(conversation, (from, to)) {
-            let found = self.store.find(conversation, (from, to), probe, max_bytes).await?;
+        if holding.has_all(conversation, seqs) {
+            let found = self.store.find(conversation, seqs, filter, max_bytes).await?;
             if self.holding() == holding {
                 return Ok(found);
             }
         }
+        let SeqRange { from, to } = seqs;
         let slot = slot_of(conversation, to);
-        let span = Span { conversation, from: from.max(range_of(to).0), to, max_bytes };
-        let request = self.request(Read::Find(span, probe.clone()));
-        let of_holder = |answer: HistoryAnswer| answer.held.contains(slot).then_some(answer);
+        let span = Span { conversation, from: from.max(range_of(to).from), to, max_bytes };
+        let request = self.request(Read::Find(span, filter.clone()));
+        let of_holder = |answer: HistoryAnswer| answer.held_slots.contains(slot).then_some(answer);
         let answer = self.read_slot(slot, &request, Urgency::Search, &of_holder).await?;
         // The time of a lost message is unknown.
         let has_time = !holding.incomplete.contains(slot);
@@ -170,37 +175,41 @@ impl History {
         Ok(Matches { runs: answer.matches, from: answer.searched_from, at_ms })
     }
 
-    /// Like [`Store::sent_index`]. The slot cannot be derived from the number, so all servers are
-    /// asked, and `None` needs answers for all slots.
+    /// Like `HistoryStore::sent_index`. The slot cannot be derived from the number, so all servers
+    /// are asked, and `None` needs answers for all slots.
     pub(crate) async fn sent_index(
         &self,
         device: DeviceId,
         group: Group,
         number: u64,
     ) -> Result<Option<SentIndex>, HistoryError> {
-        self.sent_in(Slots::ALL, (device, group, number)).await
+        self.sent_in(Slots::ALL, device, group, number).await
     }
 
-    /// The seq of a message, if it is in this conversation and not before the seq `from`. Needs only
-    /// the holders of that part.
+    /// The seq of a message, if it is in this conversation and not before the seq `from`. Needs
+    /// only the holders of that part.
     pub(crate) async fn seq_of(
         &self,
         conversation: ConversationId,
-        from: u64,
+        from: Seq,
         id: MessageId,
-    ) -> Result<Option<u64>, HistoryError> {
-        let last = self.state.read(|r| r.state.last_seq(conversation).unwrap_or(0));
-        let slots = ranges((from, last)).map(|(seq, _)| slot_of(conversation, seq)).collect();
-        let sent = self.sent_in(slots, (id.device, id.group, id.number)).await?;
+    ) -> Result<Option<Seq>, HistoryError> {
+        let last = self.state.read(|r| r.state.last_seq(conversation).unwrap_or_default());
+        let slots = ranges(SeqRange::new(from, last))
+            .map(|seqs| slot_of(conversation, seqs.from))
+            .collect();
+        let sent = self.sent_in(slots, id.device, id.group, id.number).await?;
         let sent = sent.filter(|sent| sent.conversation == conversation);
-        Ok(sent.map(|sent| locator::seq_in(sent, id)).filter(|seq| *seq >= from))
+        Ok(sent.map(|sent| seq_in(sent, id)).filter(|seq| *seq >= from))
     }
 
     /// `None` if the message is in none of these slots.
     async fn sent_in(
         &self,
         slots: Slots,
-        (device, group, number): (DeviceId, Group, u64),
+        device: DeviceId,
+        group: Group,
+        number: u64,
     ) -> Result<Option<SentIndex>, HistoryError> {
         let holding = self.holding();
         if (slots - (holding.held - holding.incomplete)).is_empty() {
@@ -209,10 +218,11 @@ impl History {
                 return Ok(found);
             }
         }
-        if let Some(found) = self.state.recent_sends().find(device, group, number) {
+        if let Some(found) = self.state.recent_sends.find(device, group, number) {
             return Ok(Some(found));
         }
-        Box::pin(self.sent_anywhere(slots, self.request(Read::Sent(device, group, number)))).await
+        Box::pin(self.sent_anywhere(slots, self.request(Read::Sent { device, group, number })))
+            .await
     }
 
     async fn sent_anywhere(
@@ -220,11 +230,12 @@ impl History {
         slots: Slots,
         request: HistoryRequest,
     ) -> Result<Option<SentIndex>, HistoryError> {
-        let HistoryAnswer { mut sent, held: mut covered, .. } = self.read_here(&request).await?;
+        let HistoryAnswer { mut sent, held_slots: mut covered, .. } =
+            self.read_here(&request).await?;
         let mut answers = self.holders()?.ask_all(&request);
         while sent.is_none() && !(slots - covered).is_empty() {
             if let Some(answer) = answers.next().await.ok_or(HistoryError::NoHolder)? {
-                covered |= answer.held;
+                covered |= answer.held_slots;
                 sent = answer.sent;
             }
         }
@@ -237,7 +248,7 @@ impl History {
 
     fn holding(&self) -> Holding {
         let raft_id = self.holders.as_ref().map_or(0, |holders| holders.node.raft_id());
-        let stored = self.store.checkpoint().applied.map_or(0, |id| id.index);
+        let stored = self.store.checkpoint().applied.map_or(LogIndex::ZERO, |id| id.index);
         self.state.read(|r| {
             let map = r.state.shards();
             // A snapshot reaches the store before the state, and may lack slots that were released.
@@ -253,7 +264,7 @@ impl History {
     }
 
     /// Waits until the local store has this log entry.
-    async fn catch_up(&self, index: u64) -> Result<(), HistoryError> {
+    async fn catch_up(&self, index: LogIndex) -> Result<(), HistoryError> {
         let is_applied = self.holders()?.node.wait_applied(index, CATCH_UP).await;
         is_applied.then_some(()).ok_or(HistoryError::NoHolder)
     }
@@ -263,7 +274,7 @@ impl History {
         self.catch_up(request.applied).await?;
         loop {
             let holding = self.holding();
-            let mut answer = serving::read_store(&*self.store, &request.read).await?;
+            let mut answer = read_store(&*self.store, &request.read).await?;
             if self.holding() != holding {
                 continue;
             }
@@ -271,7 +282,7 @@ impl History {
                 (answer.applied, answer.removed_upto) =
                     self.state.read(|r| (r.applied, r.state.removed_upto(span.conversation)));
             }
-            return Ok(HistoryAnswer { held: holding.held, ..answer });
+            return Ok(HistoryAnswer { held_slots: holding.held, ..answer });
         }
     }
 
@@ -309,45 +320,55 @@ impl History {
 /// cut off or lost are missing, so the result may be empty. A holder whose values fail `is_whole`
 /// is skipped.
 pub(crate) async fn copy_page(
-    ctx: &ServerContext,
+    history: &History,
     conversation: ConversationId,
-    (from, to): (u64, u64),
+    SeqRange { from, to }: SeqRange,
     max_bytes: usize,
-    is_whole: &(dyn Fn(&[Value]) -> bool + Sync),
+    is_whole: &(dyn Fn(&Page) -> bool + Sync),
 ) -> Result<Values, HistoryError> {
     if from > to {
         return Ok(Vec::new());
     }
     let slot = slot_of(conversation, from);
-    let to = to.min(range_of(from).1);
-    let request = ctx.history.request(Read::Page(Span { conversation, from, to, max_bytes }));
+    let to = to.min(range_of(from).to);
+    let request = history.request(Read::Page(Span { conversation, from, to, max_bytes }));
     let of_holder = |answer: HistoryAnswer| {
-        (answer.held.contains(slot) && is_whole(&answer.values)).then_some(answer.values)
+        (answer.held_slots.contains(slot) && is_whole(&answer.values)).then_some(answer.values)
     };
-    ctx.history.read_elsewhere(slot, &request, Urgency::Copy, &of_holder).await
+    history.read_elsewhere(slot, &request, Urgency::Copy, &of_holder).await
+}
+
+/// The seq of a message that is among those of `sent`.
+fn seq_in(sent: SentIndex, id: MessageId) -> Seq {
+    sent.first_seq + id.number.saturating_sub(sent.first_number)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use rustchat_chat::ids::NodeId;
     use rustchat_chat::shards::{Holder, ShardMap};
     use rustchat_chat::state::State;
     use rustchat_chat::write::Write;
     use rustchat_store::memory::Memory;
+    use rustchat_store::prelude::*;
     use rustchat_store::record::{Checkpoint, LogId};
 
     #[tokio::test]
     async fn a_state_that_is_older_than_the_store_does_not_vouch_for_its_slots() {
-        let store = Arc::new(Memory::new(1));
-        let applied = Some(LogId { term: 1, index: 9 });
+        let store = Arc::new(Memory::new(NodeId(1)));
+        let applied = Some(LogId { term: 1, index: LogIndex(9) });
         store.install(Checkpoint { applied, ..Checkpoint::default() }, Vec::new()).await.unwrap();
         let servers = vec![Holder { held: Slots::ALL, ..Holder::default() }];
         let mut state = State::default();
         state.load(Write::Shards(ShardMap { version: 1, servers, ..ShardMap::default() }));
-        for (applied, is_held) in [(8, false), (9, true)] {
-            let state = StateReader::fixed(state.clone(), applied);
+        for (applied, is_readable) in [(8, false), (9, true)] {
+            let state = StateReader::fixed(state.clone(), LogIndex(applied));
             let history = History { state, ..History::local(store.clone()) };
-            assert_eq!(history.holding().has_all(ConversationId(1), (1, 5)), is_held);
+            assert_eq!(
+                history.holding().has_all(ConversationId(1), SeqRange::new(Seq(1), Seq(5))),
+                is_readable
+            );
         }
     }
 }

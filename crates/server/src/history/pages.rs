@@ -3,7 +3,7 @@
 
 use super::holders::Urgency;
 use super::{History, HistoryError, Values};
-use rustchat_chat::ids::{ConversationId, DeviceId, Group, UserId};
+use rustchat_chat::ids::{ConversationId, DeviceId, Group, LogIndex, Seq, SeqRange, UserId};
 use rustchat_chat::limits;
 use rustchat_chat::message::Run;
 use rustchat_chat::shards::{Slot, Slots, range_of, ranges, slot_of};
@@ -28,7 +28,7 @@ enum FirstMessage {
     /// It is in the first value, and the others follow without a gap.
     Stored(Values),
     /// Retention has cut it off, at this log index or before.
-    Removed(u64),
+    Removed(LogIndex),
     /// It is lost. The values are later ones.
     Lost(Values),
 }
@@ -40,11 +40,12 @@ fn start_of(answer: HistoryAnswer, span: Span, may_be_lost: bool) -> Option<Firs
     let mut count = 0;
     for (first_seq, value) in &values {
         let (runs, _) = stored::decode_runs(value.clone()).ok()?;
-        let last_seq = runs.last()?.last_seq();
+        let last_seq = runs.last()?.last();
         if !(*first_seq..=last_seq).contains(&next) {
             break;
         }
-        (next, count) = (last_seq.saturating_add(1), count + 1);
+        next = last_seq.saturating_add(1);
+        count += 1;
     }
     if answer.removed_upto >= span.from {
         Some(FirstMessage::Removed(answer.applied))
@@ -52,20 +53,22 @@ fn start_of(answer: HistoryAnswer, span: Span, may_be_lost: bool) -> Option<Firs
         values.truncate(count);
         Some(FirstMessage::Stored(values))
     } else {
-        let is_holder = answer.held.contains(slot_of(span.conversation, span.from));
+        let is_holder = answer.held_slots.contains(slot_of(span.conversation, span.from));
         (may_be_lost && is_holder).then_some(FirstMessage::Lost(values))
     }
 }
 
 impl History {
     /// The page at the start of a span, within one range.
-    pub(super) async fn sharded_page(&self, wanted: Span) -> Result<Values, HistoryError> {
-        let id = wanted.conversation;
+    pub(super) async fn sharded_page(&self, requested: Span) -> Result<Values, HistoryError> {
+        let id = requested.conversation;
         loop {
-            let (removed, last) =
-                self.state.read(|r| (r.state.removed_upto(id), r.state.last_seq(id).unwrap_or(0)));
-            let from = wanted.from.max(removed + 1);
-            let span = Span { from, to: wanted.to.min(last).min(range_of(from).1), ..wanted };
+            let (removed, last) = self
+                .state
+                .read(|r| (r.state.removed_upto(id), r.state.last_seq(id).unwrap_or_default()));
+            let from = requested.from.max(removed + 1);
+            let span =
+                Span { from, to: requested.to.min(last).min(range_of(from).to), ..requested };
             if span.from > span.to {
                 return Ok(Vec::new());
             }
@@ -85,7 +88,7 @@ impl History {
         let may_be_lost = self.holding().incomplete.contains(slot);
         let request = self.request(Read::Page(span));
         let accept = move |answer: HistoryAnswer| {
-            let is_complete = answer.held.contains(slot) && !may_be_lost;
+            let is_complete = answer.held_slots.contains(slot) && !may_be_lost;
             Some((start_of(answer, span, may_be_lost)?, is_complete))
         };
         let (mut start, is_complete) =
@@ -106,7 +109,7 @@ impl History {
 
     fn keeps(&self, slot: Slot) -> bool {
         let raft_id = self.store.identity().raft_id;
-        self.state.read(|r| r.state.shards().kept_by(raft_id).contains(slot))
+        self.state.read(|r| r.state.shards().stored_by(raft_id).contains(slot))
     }
 
     /// Stand-ins for the lost messages at the start of a span. They get the time and log index of
@@ -115,13 +118,13 @@ impl History {
         &self,
         span: Span,
         mut later: Values,
-        last: u64,
+        last: Seq,
     ) -> Result<Values, HistoryError> {
         let Span { conversation, from, .. } = span;
         let to = later.first().map_or(span.to, |(first_seq, _)| first_seq.saturating_sub(1));
         let to = to.min(from + limits::FETCH_MESSAGES - 1).clamp(from, span.to);
         if later.is_empty() {
-            later = self.first_stored(conversation, (span.to + 1, last)).await?;
+            later = self.first_stored(conversation, SeqRange::new(span.to + 1, last)).await?;
         }
         let next = later.into_iter().next().map(|(_, value)| stored::decode_runs(value));
         let next = next.transpose()?.and_then(|(runs, index)| Some((runs.first()?.at_ms, index)));
@@ -132,7 +135,7 @@ impl History {
             (r.state.meta().cluster, (at_ms, r.applied))
         });
         let (at_ms, index) = next.unwrap_or(latest);
-        let removed = placeholders(cluster, conversation, (from, to), at_ms);
+        let removed = placeholders(cluster, conversation, SeqRange::new(from, to), at_ms);
         let lost = Run {
             sender: UserId { cluster, number: LOST_SENDER },
             sender_name: LOST_NAME.to_owned(),
@@ -148,9 +151,9 @@ impl History {
     async fn first_stored(
         &self,
         conversation: ConversationId,
-        seqs: (u64, u64),
+        seqs: SeqRange,
     ) -> Result<Values, HistoryError> {
-        for (from, to) in ranges(seqs) {
+        for SeqRange { from, to } in ranges(seqs) {
             match self.read_start(Span { conversation, from, to, max_bytes: 1 }).await {
                 Ok(FirstMessage::Stored(values) | FirstMessage::Lost(values))
                     if !values.is_empty() =>
@@ -170,21 +173,26 @@ mod tests {
     use super::*;
     use rustchat_chat::ids::ClusterId;
 
-    const SPAN: Span = Span { conversation: ConversationId(1), from: 5, to: 20, max_bytes: 1000 };
+    const SPAN: Span =
+        Span { conversation: ConversationId(1), from: Seq(5), to: Seq(20), max_bytes: 1000 };
 
     fn values(rows: &[(u64, u64)]) -> Values {
-        let run = |seqs| placeholders(ClusterId::default(), SPAN.conversation, seqs, 1);
-        rows.iter().map(|seqs| (seqs.0, stored::encode_runs(&[run(*seqs)], 1))).collect()
+        let value = |&(from, to): &(u64, u64)| {
+            let seqs = SeqRange::new(Seq(from), Seq(to));
+            let run = placeholders(ClusterId::default(), SPAN.conversation, seqs, 1);
+            (seqs.from, stored::encode_runs(&[run], LogIndex(1)))
+        };
+        rows.iter().map(value).collect()
     }
 
-    fn answer(held: Slots, rows: &[(u64, u64)]) -> HistoryAnswer {
-        HistoryAnswer { held, values: values(rows), ..HistoryAnswer::default() }
+    fn answer(held_slots: Slots, rows: &[(u64, u64)]) -> HistoryAnswer {
+        HistoryAnswer { held_slots, values: values(rows), ..HistoryAnswer::default() }
     }
 
     #[test]
     fn a_page_ends_before_its_first_gap() {
-        for held in [Slots::ALL, Slots::NONE] {
-            let start = start_of(answer(held, &[(3, 6), (7, 7), (9, 12)]), SPAN, true);
+        for held_slots in [Slots::ALL, Slots::NONE] {
+            let start = start_of(answer(held_slots, &[(3, 6), (7, 7), (9, 12)]), SPAN, true);
             assert_eq!(start, Some(FirstMessage::Stored(values(&[(3, 6), (7, 7)]))));
         }
     }
@@ -201,7 +209,11 @@ mod tests {
 
     #[test]
     fn a_cut_that_only_the_holder_has_applied_is_neither_a_gap_nor_a_loss() {
-        let ahead = HistoryAnswer { applied: 40, removed_upto: 5, ..answer(Slots::ALL, &[(6, 9)]) };
-        assert_eq!(start_of(ahead, SPAN, true), Some(FirstMessage::Removed(40)));
+        let ahead = HistoryAnswer {
+            applied: LogIndex(40),
+            removed_upto: Seq(5),
+            ..answer(Slots::ALL, &[(6, 9)])
+        };
+        assert_eq!(start_of(ahead, SPAN, true), Some(FirstMessage::Removed(LogIndex(40))));
     }
 }

@@ -2,11 +2,10 @@
 //! client that lost its server sends its last messages again, and later acknowledgements wait for
 //! theirs. So their lookup must not depend on their holder, which may be the lost server.
 
-use crate::context::lock;
+use parking_lot::Mutex;
 use rustchat_chat::ids::{DeviceId, Group};
 use rustchat_chat::write::{SentIndex, Write};
 use std::collections::VecDeque;
-use std::sync::Mutex;
 
 /// Number of remembered runs: 1 MiB, or some seconds of traffic in a busy cluster.
 const RUNS: usize = 16_384;
@@ -16,8 +15,8 @@ pub(crate) struct RecentSends(Mutex<VecDeque<SentIndex>>);
 
 impl RecentSends {
     /// Adds the messages of an applied entry.
-    pub fn note(&self, writes: &[Write]) {
-        let mut recent = lock(&self.0);
+    pub(crate) fn record(&self, writes: &[Write]) {
+        let mut recent = self.0.lock();
         for write in writes {
             if let Write::SentIndex(sent) = write {
                 if recent.len() == RUNS {
@@ -29,7 +28,7 @@ impl RecentSends {
     }
 
     pub(super) fn find(&self, device: DeviceId, group: Group, number: u64) -> Option<SentIndex> {
-        lock(&self.0).iter().copied().rfind(|sent| {
+        self.0.lock().iter().copied().rfind(|sent| {
             let numbers = sent.first_number..=sent.last_number;
             (sent.device, sent.group) == (device, group) && numbers.contains(&number)
         })

@@ -1,9 +1,9 @@
 //! Reads the history as one reader may see it: looks up the subjects of edits and reactions, which
 //! [`Visibility::redact`] needs.
 
-use super::locator::{Locator, seq_in};
-use super::{History, HistoryError, RecentSends, Values};
-use rustchat_chat::ids::{ConversationId, MessageId};
+use super::locator::Locator;
+use super::{History, HistoryError, RecentSends, Values, seq_in};
+use rustchat_chat::ids::{ConversationId, MessageId, SeqRange};
 use rustchat_chat::message::{Body, Run};
 use rustchat_chat::visibility::{LONGEST_CHAIN, Subject, Subjects, Visibility};
 use rustchat_store::Store;
@@ -20,7 +20,7 @@ impl History {
         &self,
         visibility: Visibility,
         conversation: ConversationId,
-        (from, to): (u64, u64),
+        SeqRange { from, to }: SeqRange,
         max_bytes: usize,
     ) -> Result<Values, HistoryError> {
         let values = self.page(conversation, from, to, max_bytes).await?;

@@ -4,15 +4,17 @@
 mod post;
 mod rejection;
 mod request;
+mod shared;
 
-use super::audit::Entry;
-use super::context::ServerContext;
+use super::audit::{Audit, Entry};
+use super::handle::ServerHandle;
 use super::listener::ClientListener;
 use super::login_limits::{LoginPermit, PendingLogins};
 use hyper::service::service_fn;
 use hyper_util::rt::TokioIo;
 use rejection::Rejection;
 use rustchat_chat::limits;
+use shared::Hooks;
 use std::convert::Infallible;
 use std::io;
 use std::sync::Arc;
@@ -36,18 +38,6 @@ const HEADER_BYTES: usize = 16 * 1024;
 /// Time for the body and the answer of a request with a valid URL.
 const REQUEST_TIME: Duration = Duration::from_secs(60);
 
-/// What the requests of one server share.
-struct Hooks {
-    ctx: Arc<ServerContext>,
-    listener: ClientListener,
-    requests: Semaphore,
-    /// One permit for each byte.
-    bodies: Semaphore,
-    /// One permit, since a parsed body needs several times the memory of its text.
-    parser: Arc<Semaphore>,
-    posts: Semaphore,
-}
-
 /// The slot of a connection that has not shown a valid URL.
 enum Slot {
     Fair(LoginPermit),
@@ -67,13 +57,19 @@ impl Slot {
 }
 
 /// Serves webhooks until the server stops.
-pub(super) async fn accept(ctx: Arc<ServerContext>, listener: ClientListener, tasks: TaskTracker) {
+pub(super) async fn accept(
+    server: ServerHandle,
+    audit: Arc<Audit>,
+    listener: ClientListener,
+    tasks: TaskTracker,
+) {
     // Separate from the clients' slots, so that a flood here cannot block logins.
     let fair = PendingLogins::default();
     let spare = Arc::new(Semaphore::new(SPARE_CONNECTIONS));
-    let stop = ctx.stop.clone();
+    let stop = server.stop.clone();
     let hooks = Arc::new(Hooks {
-        ctx,
+        server,
+        audit,
         listener,
         requests: Semaphore::new(REQUESTS),
         bodies: Semaphore::new(BODIES_BYTES),
@@ -104,7 +100,7 @@ async fn serve(hooks: &Hooks, stream: TcpStream, slot: Slot) -> io::Result<()> {
         let service = service_fn(move |request| async move {
             let result = request::handle(hooks, request, admitted).await;
             if let Err(why @ (Rejection::Unknown | Rejection::Refused(_))) = result {
-                hooks.ctx.audit.record(Entry::refused("", from, "hook", why));
+                hooks.audit.record(Entry::refused("", from, "hook", why));
             }
             Ok::<_, Infallible>(rejection::answer(result))
         });
@@ -123,6 +119,6 @@ async fn serve(hooks: &Hooks, stream: TcpStream, slot: Slot) -> io::Result<()> {
     tokio::select! {
         done = exchange => done,
         () = deadline => Err(io::ErrorKind::TimedOut.into()),
-        () = hooks.ctx.stop.cancelled() => Ok(()),
+        () = hooks.server.stop.cancelled() => Ok(()),
     }
 }

@@ -1,14 +1,14 @@
 //! Submits a webhook's post to the log, and waits until this server has applied it.
 
-use super::Hooks;
 use super::rejection::Rejection;
-use crate::context::ServerContext;
+use super::shared::Hooks;
+use crate::handle::ServerHandle;
 use rustchat_chat::command::{AccountCommand, Command, HookPost};
 use rustchat_chat::message::Body;
 use rustchat_gateways::hooks::duplicates::{Identity, identify};
 use rustchat_gateways::hooks::secret::Credential;
 use rustchat_gateways::hooks::{Key, Post};
-use rustchat_store::disk::DiskRoom;
+use rustchat_store::disk::DiskSpace;
 use rustchat_wire::log;
 use std::time::{Duration, Instant};
 use tokio::time::{sleep_until, timeout};
@@ -29,10 +29,10 @@ const RETRY_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Checks whether a hook may post. A refusal is final for the sender and this replica may be
 /// behind, so it is checked again after a quorum read.
-pub(super) async fn authorize(ctx: &ServerContext, hook: Credential) -> Result<(), Rejection> {
-    let check = || ctx.setup.state.read(|r| r.state.hook_room(hook.device, hook.token_hash));
+pub(super) async fn authorize(server: &ServerHandle, hook: Credential) -> Result<(), Rejection> {
+    let check = || server.state.read(|r| r.state.hook_room(hook.device, hook.token_hash));
     if check().is_err() {
-        let read = timeout(READ_TIME, ctx.node.read_barrier()).await;
+        let read = timeout(READ_TIME, server.node.read_barrier()).await;
         read.ok().and_then(Result::ok).ok_or(Rejection::NoMajority)?;
         check()?;
     }
@@ -51,7 +51,7 @@ pub(super) async fn publish(
         Key::Content(_) => CONTENT_WINDOW,
     });
     let committed = async {
-        match command(&hooks.ctx, hook, post, window).await? {
+        match command(&hooks.server, hook, post, window).await? {
             Some(command) => commit(hooks, &command).await,
             None => Ok(()),
         }
@@ -61,7 +61,7 @@ pub(super) async fn publish(
 
 /// `None` for a copy. Submitting it would evict another one from the hook's recent posts.
 async fn command(
-    ctx: &ServerContext,
+    server: &ServerHandle,
     Credential { device, token_hash }: Credential,
     post: Post,
     window: Duration,
@@ -71,9 +71,9 @@ async fn command(
         Some(Identity::unique(post.key, id))
     } else {
         // Another server may have acknowledged a post that this one has not applied yet.
-        ctx.node.read_barrier().await.map_err(|_| Rejection::NoMajority)?;
-        let now_ms = ctx.node.now_ms();
-        ctx.setup.state.read(|r| identify(post.key, r.state.recent_posts(device), now_ms))
+        server.node.read_barrier().await.map_err(|_| Rejection::NoMajority)?;
+        let now_ms = server.node.now_ms();
+        server.state.read(|r| identify(post.key, r.state.recent_posts(device), now_ms))
     };
     let Some(Identity { subject, key }) = identity else { return Ok(None) };
     let bodies = post.texts.into_iter().map(Body::text).collect();
@@ -82,24 +82,24 @@ async fn command(
 }
 
 async fn commit(hooks: &Hooks, post: &HookPost) -> Result<(), Rejection> {
-    let ctx = &hooks.ctx;
+    let server = &hooks.server;
     let _turn = hooks.posts.acquire().await;
-    if ctx.node.room() != DiskRoom::Enough {
+    if server.node.disk_space() != DiskSpace::Enough {
         return Err(Rejection::DiskFull);
     }
     let item = log::encode_command(&Command::Account(AccountCommand::HookPost(post.clone())));
     let mut submit_at = Instant::now();
     loop {
-        let (outcome, applied) = ctx.setup.state.read(|r| (r.state.hook_outcome(post), r.applied));
+        let (outcome, applied) = server.state.read(|r| (r.state.hook_outcome(post), r.applied));
         if let Some(outcome) = outcome {
             return Ok(outcome?);
         }
         let now = Instant::now();
         if now >= submit_at {
-            let queued = ctx.node.submit(item.clone(), post.bodies.len());
+            let queued = server.node.submit(item.clone(), post.bodies.len());
             submit_at = now + if queued.is_ok() { RESUBMIT } else { RETRY_INTERVAL };
         }
-        if !ctx.node.wait_applied(applied + 1, submit_at - now).await {
+        if !server.node.wait_applied(applied + 1, submit_at - now).await {
             // A node that has stopped does not wait.
             sleep_until(submit_at.into()).await;
         }

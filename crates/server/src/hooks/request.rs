@@ -1,8 +1,8 @@
 //! Checks and reads one webhook request.
 
-use super::Hooks;
 use super::post::{authorize, publish};
 use super::rejection::Rejection;
+use super::shared::Hooks;
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, Method, Request, header};
 use http_body_util::BodyExt;
@@ -47,7 +47,7 @@ async fn admit<'a>(
     if !matches!(head.method, Method::POST | Method::PUT) {
         return Err(Rejection::Method);
     }
-    authorize(&hooks.ctx, credential).await?;
+    authorize(&hooks.server, credential).await?;
     Ok((credential, hooks.requests.try_acquire().map_err(|_| Rejection::Busy)?))
 }
 
@@ -109,15 +109,15 @@ async fn read<'a>(
         let bytes = u32::try_from(bytes).map_err(|_| Rejection::Busy)?;
         hooks.bodies.try_acquire_many(bytes).map_err(|_| Rejection::Busy)
     };
-    let mut kept = Vec::new();
+    let mut content = Vec::new();
     let mut dropped = 0_usize;
     let mut memory = reserve(0)?;
     let mut overflow = blake3::Hasher::new();
     while let Some(frame) = body.frame().await {
         let data = frame.map_err(|_| Rejection::Incomplete)?.into_data().unwrap_or_default();
-        let (fits, over) = data.split_at(data.len().min(BODY_BYTES - kept.len()));
+        let (fits, over) = data.split_at(data.len().min(BODY_BYTES - content.len()));
         memory.merge(reserve(fits.len())?);
-        kept.extend_from_slice(fits);
+        content.extend_from_slice(fits);
         overflow.update(over);
         dropped = dropped.saturating_add(over.len());
     }
@@ -125,7 +125,7 @@ async fn read<'a>(
     let query = query.filter(|pair| !pair.is_empty() && !pair.starts_with("window="));
     let content_type = head.headers.get(header::CONTENT_TYPE).map(|value| value.as_bytes());
     let request = rustchat_gateways::hooks::Request {
-        body: kept,
+        body: content,
         dropped,
         unshown: hash(query.chain([overflow.finalize().to_hex().as_str()])),
         content_type: String::from_utf8_lossy(content_type.unwrap_or_default()).into_owned(),

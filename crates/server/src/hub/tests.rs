@@ -1,15 +1,15 @@
 //! Which sessions get which events, and when a session ends.
 
 use super::*;
-use rustchat_chat::ids::LoginId;
+use rustchat_chat::ids::{LogIndex, LoginId, Seq};
 
 const USER: UserId = UserId { cluster: rustchat_chat::ids::ClusterId([1; 16]), number: 1 };
 
 fn posted(seq: u64, push: usize) -> Vec<(Audience, SessionEvent)> {
     let note = SessionEvent::Posted(Posted {
         conversation: ConversationId(1),
-        first_seq: seq,
-        last_seq: seq,
+        first_seq: Seq(seq),
+        last_seq: Seq(seq),
         only: Some(DeviceId([9; 16])),
         push: Some(Bytes::from(vec![0; push])),
         oldest_subject: None,
@@ -29,17 +29,17 @@ fn a_full_session_lags_without_affecting_others() {
     let mut fast = member(&hub, 1);
     let mut slow = member(&hub, 2);
     for seq in 1..=2 * limits::SESSION_EVENTS as u64 {
-        hub.publish(seq, posted(seq, 10));
-        assert_eq!(fast.try_next().unwrap().index, seq);
+        hub.publish(LogIndex(seq), posted(seq, 10));
+        assert_eq!(fast.try_next().unwrap().index, LogIndex(seq));
         assert!(!fast.take_behind());
     }
     assert!(!slow.take_behind(), "what is queued comes first");
-    let queued: Vec<u64> = std::iter::from_fn(|| slow.try_next()).map(|d| d.index).collect();
+    let queued: Vec<u64> = std::iter::from_fn(|| slow.try_next()).map(|d| d.index.0).collect();
     assert_eq!(queued, (1..=limits::SESSION_EVENTS as u64).collect::<Vec<_>>());
     assert!(slow.take_behind());
     assert!(!slow.take_behind(), "only once");
-    hub.publish(500, posted(500, 10));
-    assert_eq!(slow.try_next().unwrap().index, 500);
+    hub.publish(LogIndex(500), posted(500, 10));
+    assert_eq!(slow.try_next().unwrap().index, LogIndex(500));
 }
 
 #[test]
@@ -47,15 +47,15 @@ fn pushes_that_wait_take_bounded_memory() {
     let hub = Hub::default();
     let mut slow = member(&hub, 1);
     for seq in 1..=20 {
-        hub.publish(seq, posted(seq, limits::SESSION_QUEUE_BYTES / 4));
+        hub.publish(LogIndex(seq), posted(seq, limits::SESSION_QUEUE_BYTES / 4));
     }
     let pushes = |mailbox: &mut Mailbox| {
-        let notes = std::iter::from_fn(|| mailbox.try_next()).flat_map(|d| d.events);
-        notes.filter(|n| matches!(n, SessionEvent::Posted(Posted { push: Some(_), .. }))).count()
+        let events = std::iter::from_fn(|| mailbox.try_next()).flat_map(|d| d.events);
+        events.filter(|n| matches!(n, SessionEvent::Posted(Posted { push: Some(_), .. }))).count()
     };
     assert_eq!(pushes(&mut slow), 4);
     assert!(!slow.take_behind(), "the others are known, only without their bytes");
-    hub.publish(21, posted(21, 3 * limits::SESSION_QUEUE_BYTES));
+    hub.publish(LogIndex(21), posted(21, 3 * limits::SESSION_QUEUE_BYTES));
     assert_eq!(pushes(&mut slow), 1, "one always fits");
 }
 
@@ -70,8 +70,8 @@ fn a_newer_connection_of_a_device_takes_over() {
     drop(older);
     assert_eq!(hub.logged_in(), 1);
     let event = SessionEvent::Event(Event::Opened { conversation: ConversationId(1) });
-    hub.publish(1, vec![(Audience::Device(DeviceId([1; 16])), event)]);
-    assert_eq!(newer.try_next().unwrap().index, 1);
+    hub.publish(LogIndex(1), vec![(Audience::Device(DeviceId([1; 16])), event)]);
+    assert_eq!(newer.try_next().unwrap().index, LogIndex(1));
     drop(newer);
     assert_eq!(hub.logged_in(), 0);
     let tables = hub.lock();
@@ -79,20 +79,20 @@ fn a_newer_connection_of_a_device_takes_over() {
 }
 
 #[test]
-fn news_about_others_are_merged_for_those_who_want_them() {
+fn presence_updates_are_merged_for_subscribers() {
     let hub = Hub::default();
     let one = member(&hub, 1);
     let other = member(&hub, 2);
     one.watch_presence(true);
     let tell = |online| {
-        hub.queue_presence(&[USER], |news| {
-            news.users.insert(USER, online);
+        hub.queue_presence(&[USER], |updates| {
+            updates.users.insert(USER, online);
         });
     };
     tell(true);
     tell(false);
-    let news = one.take_presence().map(|news| news.users);
-    assert_eq!(news, Some(BTreeMap::from([(USER, false)])));
+    let updates = one.take_presence().map(|updates| updates.users);
+    assert_eq!(updates, Some(BTreeMap::from([(USER, false)])));
     assert_eq!((one.take_presence(), other.take_presence()), (None, None));
     one.watch_presence(false);
     tell(true);
@@ -111,9 +111,9 @@ fn a_login_anywhere_ends_the_older_sessions_of_the_device() {
     let device = DeviceId([1; 16]);
     let here = member(&hub, 1);
     let other = member(&hub, 2);
-    hub.publish(7, attached(device, 1));
+    hub.publish(LogIndex(7), attached(device, 1));
     assert!(!here.replaced(), "its own login");
-    hub.publish(8, attached(device, 2));
+    hub.publish(LogIndex(8), attached(device, 2));
     assert!(here.replaced() && !other.replaced());
 }
 
@@ -126,21 +126,24 @@ fn a_superseded_login_ends_on_arrival() {
     first.begin_login(device);
     second.begin_login(device);
     // Both logins are applied before either session joins.
-    hub.publish(7, attached(device, 5));
-    hub.publish(8, attached(device, 6));
-    assert_eq!((first.try_next().unwrap().index, second.try_next().unwrap().index), (7, 7));
+    hub.publish(LogIndex(7), attached(device, 5));
+    hub.publish(LogIndex(8), attached(device, 6));
+    assert_eq!(
+        (first.try_next().unwrap().index, second.try_next().unwrap().index),
+        (LogIndex(7), LogIndex(7))
+    );
     second.finish_login(USER, device, 6);
     first.finish_login(USER, device, 5);
     assert!(first.replaced() && !second.replaced());
     hub.publish(
-        9,
+        LogIndex(9),
         vec![(
             Audience::Device(device),
             SessionEvent::Event(Event::Opened { conversation: ConversationId(1) }),
         )],
     );
-    assert_eq!(second.try_next().map(|d| d.index), Some(8));
-    assert_eq!(second.try_next().map(|d| d.index), Some(9));
+    assert_eq!(second.try_next().map(|d| d.index), Some(LogIndex(8)));
+    assert_eq!(second.try_next().map(|d| d.index), Some(LogIndex(9)));
     drop((first, second));
     let tables = hub.lock();
     assert!(tables.sessions.is_empty() && tables.logging_in.is_empty());
@@ -151,7 +154,7 @@ fn a_superseded_login_ends_on_arrival() {
 fn own_messages_are_told_without_their_bytes() {
     let hub = Hub::default();
     let mut own = member(&hub, 9);
-    hub.publish(1, posted(1, 10));
+    hub.publish(LogIndex(1), posted(1, 10));
     let delivery = own.try_next().unwrap();
     assert!(matches!(&delivery.events[..], [SessionEvent::Posted(Posted { push: None, .. })]));
 }
@@ -165,7 +168,7 @@ fn a_revoked_device_is_told_nothing_more_wherever_it_stands() {
     let arriving = hub.attach();
     arriving.begin_login(device);
     let event = SessionEvent::Event(Event::Revoked { device, epoch: 3 });
-    hub.publish(7, vec![(Audience::Revoked(device, 3), event)]);
+    hub.publish(LogIndex(7), vec![(Audience::Revoked(device, 3), event)]);
     assert!(here.revoked() && !other.revoked() && !other.replaced());
     arriving.finish_login(USER, device, 2);
     assert!(arriving.replaced(), "it was let in before");
@@ -183,8 +186,8 @@ fn the_connected_members_of_a_room_are_told_however_many_there_are() {
     for members in [vec![2, 5], (1..100).filter(|number| number % 3 == 2).collect()] {
         let members: Vec<UserId> = members.into_iter().map(user).collect();
         let event = SessionEvent::Event(Event::RoomChanged { room: ConversationId(1) });
-        hub.publish(1, vec![(Audience::Users(members.into()), event)]);
-        let told: Vec<bool> = mailboxes.iter_mut().map(|m| m.try_next().is_some()).collect();
-        assert_eq!(told, [false, true, false, false, true, false]);
+        hub.publish(LogIndex(1), vec![(Audience::Users(members.into()), event)]);
+        let has_events: Vec<bool> = mailboxes.iter_mut().map(|m| m.try_next().is_some()).collect();
+        assert_eq!(has_events, [false, true, false, false, true, false]);
     }
 }

@@ -1,7 +1,9 @@
 //! Compares the digests of all servers, and finds those that no majority agrees with.
 
-use super::digest::{DigestRequest, Digests, WRITES};
+use super::digest::DigestRequest;
+use super::findings::{Digests, WRITES};
 use futures::future::join_all;
+use rustchat_chat::ids::{LogIndex, NodeId};
 use rustchat_chat::shards::Slot;
 use rustchat_report::verification::{NodeResult, Verification};
 use std::collections::{BTreeMap, BTreeSet};
@@ -12,29 +14,34 @@ const RANGES: u64 = 16;
 /// Attempts to read a range before it is skipped because its messages keep being removed.
 const ROUNDS: usize = 8;
 
-pub trait Servers: Sync {
+pub(crate) trait Servers: Sync {
     fn ask(
         &self,
-        node_id: u32,
+        node_id: NodeId,
         question: DigestRequest,
     ) -> impl Future<Output = io::Result<Digests>> + Send;
 }
 
-type Results = BTreeMap<u32, NodeResult>;
-type Answers = BTreeMap<u32, Digests>;
+type Results = BTreeMap<NodeId, NodeResult>;
+type Answers = BTreeMap<NodeId, Digests>;
 /// The parts of a range on which servers disagree, with the hash of each server that has the part.
 /// `None` is the part that all servers have.
-type Disputes = BTreeMap<Option<Slot>, BTreeMap<u32, String>>;
+type Disputes = BTreeMap<Option<Slot>, BTreeMap<NodeId, String>>;
 
 /// Compares the servers at the marked entry `index`, and sends each its result.
-pub(crate) async fn compare(servers: &impl Servers, node_ids: &[u32], index: u64) -> Verification {
-    let result = |id: &u32| (*id, NodeResult { id: id.to_string(), ..NodeResult::default() });
+pub(crate) async fn compare(
+    servers: &impl Servers,
+    node_ids: &[NodeId],
+    index: LogIndex,
+) -> Verification {
+    let result = |id: &NodeId| (*id, NodeResult { id: id.to_string(), ..NodeResult::default() });
     let mut results: Results = node_ids.iter().map(result).collect();
     let states = ask_all(servers, &mut results, DigestRequest::State { index }).await;
     let parts: BTreeSet<_> = states.values().flat_map(|state| state.parts.keys()).collect();
     for (id, own) in &states {
         let result = results.entry(*id).or_default();
-        (result.hash, result.rows) = (own.parts.get(WRITES).cloned(), own.rows);
+        result.hash = own.parts.get(WRITES).cloned();
+        result.rows = own.rows;
         for part in &parts {
             if !has_majority(&states, |other| other.parts.get(*part) == own.parts.get(*part)) {
                 result.differs.push((*part).clone());
@@ -42,11 +49,11 @@ pub(crate) async fn compare(servers: &impl Servers, node_ids: &[u32], index: u64
         }
     }
     let mut skipped = Vec::new();
-    let width = index / RANGES + 1;
+    let width = index.0 / RANGES + 1;
     let mut has_tie = false;
-    for range in 0..=index / width {
-        let from = range * width;
-        let to = index.min((range + 1) * width - 1);
+    for range in 0..=index.0 / width {
+        let from = LogIndex(range * width);
+        let to = index.min(from + (width - 1));
         let Some(answers) =
             settled(servers, &mut results, DigestRequest::History { from, to }).await
         else {
@@ -89,11 +96,11 @@ fn disputes(answers: &Answers) -> Disputes {
     all
 }
 
-fn is_outvoted(hashes: &BTreeMap<u32, String>, id: u32) -> bool {
+fn is_outvoted(hashes: &BTreeMap<NodeId, String>, id: NodeId) -> bool {
     hashes.get(&id).is_some_and(|own| !has_majority(hashes, |other| other == own))
 }
 
-fn has_majority<T>(answers: &BTreeMap<u32, T>, agrees: impl Fn(&T) -> bool) -> bool {
+fn has_majority<T>(answers: &BTreeMap<NodeId, T>, agrees: impl Fn(&T) -> bool) -> bool {
     2 * answers.values().filter(|other| agrees(other)).count() > answers.len()
 }
 
@@ -125,7 +132,7 @@ async fn ask_all(
     results: &mut Results,
     question: DigestRequest,
 ) -> Answers {
-    let mut ids: Vec<u32> = results.keys().copied().collect();
+    let mut ids: Vec<NodeId> = results.keys().copied().collect();
     ids.retain(|id| results.get(id).is_some_and(|result| result.error.is_none()));
     let asked: Vec<_> = ids.iter().map(|id| servers.ask(*id, question.clone())).collect();
     let mut answers = Answers::new();
@@ -148,9 +155,13 @@ mod tests {
     struct Scripted(fn(u32, u32) -> Option<u32>, AtomicU32);
 
     impl Servers for Scripted {
-        async fn ask(&self, node_id: u32, question: DigestRequest) -> io::Result<Digests> {
+        async fn ask(
+            &self,
+            NodeId(node_id): NodeId,
+            question: DigestRequest,
+        ) -> io::Result<Digests> {
             let content = match question {
-                DigestRequest::History { from, to } if (from..=to).contains(&100) => {
+                DigestRequest::History { from, to } if (from..=to).contains(&LogIndex(100)) => {
                     self.0(self.1.fetch_add(1, Ordering::Relaxed) / 3, node_id)
                 }
                 _ => Some(0),
@@ -166,7 +177,9 @@ mod tests {
 
     /// The verdict, the servers that differ, and the number of ranges left out.
     async fn outcome(content: fn(u32, u32) -> Option<u32>) -> (Verdict, String, usize) {
-        let found = compare(&Scripted(content, AtomicU32::new(0)), &[1, 2, 3], 100).await;
+        let found =
+            compare(&Scripted(content, AtomicU32::new(0)), &[1, 2, 3].map(NodeId), LogIndex(100))
+                .await;
         let differ = found.nodes.iter().filter(|node| !node.differs.is_empty());
         (found.verdict, differ.map(|node| node.id.as_str()).collect(), found.skipped.len())
     }
@@ -176,7 +189,7 @@ mod tests {
     struct OneSlot(&'static str);
 
     impl Servers for OneSlot {
-        async fn ask(&self, node_id: u32, _: DigestRequest) -> io::Result<Digests> {
+        async fn ask(&self, NodeId(node_id): NodeId, _: DigestRequest) -> io::Result<Digests> {
             let hash = self.0.chars().nth(node_id as usize - 1).filter(|hash| *hash != '-');
             let slots = hash.map(|hash| (7, hash.to_string())).into_iter().collect();
             let has_deleted_text = hash.is_none() && self.0.ends_with('!') && node_id == 4;
@@ -193,7 +206,8 @@ mod tests {
             ("-ab-a", "3", true),
             ("a--b-", "14", false),
         ] {
-            let found = compare(&OneSlot(hashes), &[1, 2, 3, 4, 5], 100).await;
+            let found =
+                compare(&OneSlot(hashes), &[1, 2, 3, 4, 5].map(NodeId), LogIndex(100)).await;
             let nodes = found.nodes.iter().filter(|node| !node.differs.is_empty());
             assert_eq!(nodes.map(|node| node.id.as_str()).collect::<String>(), differ);
             assert_eq!(found.to_string().contains("replace the data"), replaces, "{found}");

@@ -1,19 +1,21 @@
 //! Hashes one server's data for `verify`. The state is hashed while apply is paused at a marked log
 //! entry, so all servers hash the same state, whatever the load. The history is read afterwards.
 
-use super::{Check, set_diverged};
-use crate::context::{ServerContext, lock};
+use super::findings::{Check, Digests, WRITES};
+use super::set_diverged;
 use crate::gather::Holder;
-use crate::replica::StateReader;
+use crate::handle::ServerHandle;
+use crate::state_reader::StateReader;
 use bytes::Bytes;
 use rustchat_chat::command::Command;
-use rustchat_chat::ids::ConversationId;
+use rustchat_chat::ids::{ConversationId, LogIndex, SeqRange};
 use rustchat_chat::limits;
 use rustchat_chat::shards::{Slot, Slots, ranges, slot_of};
 use rustchat_chat::state::State;
 use rustchat_store::record::{Row, Table};
 use rustchat_store::shards::filter_page;
-use rustchat_store::{Removals, Store, StoreError, keeps_deleted_text};
+use rustchat_store::{Removals, SnapshotPage, Store, StoreError, keeps_deleted_text};
+use rustchat_wire::peer::export::ExportKey;
 use rustchat_wire::{log, stored};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -23,12 +25,10 @@ use std::time::Duration;
 use tokio::task::spawn_blocking;
 use tokio::time::sleep;
 
-/// The name of the part that is the rolling hash of all writes.
-pub(super) const WRITES: &str = "applied writes";
 /// The name of the part that is a range of the history; if that is sharded, of its common rows.
 const HISTORY: &str = "messages";
 /// Marked entries whose digests are kept, for verifications that run at the same time.
-const KEPT: usize = 16;
+const RECENT_DIGESTS: usize = 16;
 /// Time for a server to reach the marked entry.
 const CATCH_UP: Duration = Duration::from_secs(20);
 /// Attempts to submit the marker, and polls for it after each attempt.
@@ -43,25 +43,11 @@ static MARKER: LazyLock<Bytes> = LazyLock::new(|| log::encode_command(&Command::
 #[serde(rename_all = "snake_case")]
 pub(crate) enum DigestRequest {
     /// The state at this marked entry.
-    State { index: u64 },
+    State { index: LogIndex },
     /// The messages of these log entries, both included, after a quorum read.
-    History { from: u64, to: u64 },
+    History { from: LogIndex, to: LogIndex },
     /// Tells a server the result: the parts in which it differs.
     Verdict { differs: Vec<String> },
-}
-
-#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
-pub(crate) struct Digests {
-    /// Hashes in hexadecimal, by the name of the part. Empty if rows are missing or unreadable.
-    pub parts: BTreeMap<String, String>,
-    /// Stored rows that were read.
-    pub rows: u64,
-    /// Of a sharded history: a hash for each slot that the server held throughout the read.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub slots: BTreeMap<Slot, String>,
-    /// Some row has text that the server's own history deletes, in whichever slot.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub has_deleted_text: bool,
 }
 
 /// An order-independent hash of rows, since each kind of store has its own order.
@@ -85,15 +71,15 @@ pub(crate) fn is_marked(items: &[Bytes]) -> bool {
 }
 
 /// Puts a marked entry into the log, and returns its index once it is applied here.
-pub(crate) async fn mark_log(ctx: &ServerContext) -> Option<u64> {
-    let state = &ctx.setup.state;
+pub(crate) async fn mark_log(server: &ServerHandle) -> Option<LogIndex> {
+    let state = &server.state;
     let before = state.read(|r| r.applied);
     for _ in 0..SUBMISSIONS {
         let mut is_queued = false;
         for _ in 0..POLLS {
-            is_queued = is_queued || ctx.node.submit(MARKER.clone(), 1).is_ok();
+            is_queued = is_queued || server.node.submit(MARKER.clone(), 1).is_ok();
             sleep(POLL_INTERVAL).await;
-            let last = lock(&state.integrity().0).digests.keys().next_back().copied();
+            let last = state.integrity.findings.lock().digests.keys().next_back().copied();
             if last > Some(before) {
                 return last;
             }
@@ -103,13 +89,13 @@ pub(crate) async fn mark_log(ctx: &ServerContext) -> Option<u64> {
 }
 
 /// Hashes the state in memory and in the store. Apply must be paused at this rolling hash.
-pub async fn capture(reader: &StateReader, store: &dyn Store, hash: [u8; 32]) {
+pub(crate) async fn capture(reader: &StateReader, store: &dyn Store, hash: [u8; 32]) {
     let index = reader.read(|r| r.applied);
     let digests = of_state(reader.clone(), store, hash).await.map_err(|why| why.to_string());
-    let kept = &mut lock(&reader.integrity().0).digests;
-    kept.insert(index, digests);
-    if kept.len() > KEPT {
-        kept.pop_first();
+    let recent = &mut reader.integrity.findings.lock().digests;
+    recent.insert(index, digests);
+    if recent.len() > RECENT_DIGESTS {
+        recent.pop_first();
     }
 }
 
@@ -127,32 +113,39 @@ async fn of_state(reader: StateReader, store: &dyn Store, hash: [u8; 32]) -> io:
     Ok(digests.await?)
 }
 
-fn of_tables(state: &State, place: &str) -> BTreeMap<String, String> {
+fn of_tables(state: &State, location: &str) -> BTreeMap<String, String> {
     let mut sums: BTreeMap<_, RowSum> = BTreeMap::new();
-    for row in state.rows().flat_map(|write| stored::rows(0, &write)) {
+    for row in state.rows().flat_map(|write| stored::rows(LogIndex::ZERO, &write)) {
         sums.entry(row.table).or_default().add(&row);
     }
     sums.iter()
-        .map(|(table, sum)| (format!("{table:?} {place}").to_lowercase(), sum.hex()))
+        .map(|(table, sum)| (format!("{table:?} {location}").to_lowercase(), sum.hex()))
         .collect()
 }
 
-async fn of_history(ctx: &ServerContext, from: u64, to: u64) -> Result<Digests, StoreError> {
-    let _pin = ctx.store.upkeep().pin().await;
-    let removals = ctx.setup.state.read(|r| Removals::of(&r.state));
-    let own = Holder::of(ctx);
-    let shards = ctx.setup.state.read(|r| r.state.shards().clone());
+async fn of_history(
+    server: &ServerHandle,
+    from: LogIndex,
+    to: LogIndex,
+) -> Result<Digests, StoreError> {
+    let _pin = server.store.upkeep().pin().await;
+    let removals = server.state.read(|r| Removals::of(&r.state));
+    let own = Holder::of(server);
+    let shards = server.state.read(|r| r.state.shards().clone());
     let everywhere = if shards.is_sharded() { Slots::NONE } else { Slots::ALL };
     // The holders of a lost slot may have different parts of it.
     let mut held = own.held().await - everywhere - shards.incomplete;
     let mut sums: BTreeMap<Slot, RowSum> = BTreeMap::new();
-    let mut after = from.checked_sub(1).map(|index| (index, ConversationId(u64::MAX)));
+    let mut after = (from > LogIndex::ZERO)
+        .then(|| ExportKey { index: from - 1, conversation: ConversationId(u64::MAX) });
     let mut sum = RowSum::default();
     let mut rows = 0;
     let mut has_deleted_text = false;
-    while let Some((page, last)) = ctx.store.export(after, to, limits::SNAPSHOT_PAGE).await? {
+    while let Some(SnapshotPage { rows: page, last }) =
+        server.store.export(after, to, limits::SNAPSHOT_PAGE).await?
+    {
         after = Some(last);
-        has_deleted_text = has_deleted_text || keeps_deleted_text(&*ctx.store, &page).await?;
+        has_deleted_text = has_deleted_text || keeps_deleted_text(&*server.store, &page).await?;
         let page = page.into_iter().filter_map(|row| removals.comparable(row).transpose());
         let page = page.collect::<Result<Vec<Row>, _>>()?;
         rows += page.len() as u64;
@@ -166,7 +159,10 @@ async fn of_history(ctx: &ServerContext, from: u64, to: u64) -> Result<Digests, 
             }
             slots.iter().for_each(|slot| sums.entry(*slot).or_default().add(row));
         }
-        filter_page(&*ctx.store, everywhere, true, page).await?.iter().for_each(|row| sum.add(row));
+        filter_page(&*server.store, everywhere, true, page)
+            .await?
+            .iter()
+            .for_each(|row| sum.add(row));
     }
     held = held & own.held().await;
     let slots = held.iter().map(|slot| (slot, sums.entry(slot).or_default().hex())).collect();
@@ -180,27 +176,28 @@ fn slots_of(row: &Row) -> Result<Vec<Slot>, StoreError> {
     let (conversation, first) = stored::parse_history_key(&row.key).map_err(unreadable)?;
     let (runs, _) = stored::decode_runs(row.value.clone()).map_err(unreadable)?;
     let count: u64 = runs.iter().map(|run| run.count()).sum();
-    let seqs = (first, first.saturating_add(count.saturating_sub(1)));
-    Ok(ranges(seqs).map(|(seq, _)| slot_of(conversation, seq)).collect())
+    let seqs = SeqRange::new(first, first.saturating_add(count.saturating_sub(1)));
+    Ok(ranges(seqs).map(|seqs| slot_of(conversation, seqs.from)).collect())
 }
 
-pub(crate) async fn answer(ctx: &ServerContext, question: DigestRequest) -> io::Result<Digests> {
+pub(crate) async fn answer(server: &ServerHandle, question: DigestRequest) -> io::Result<Digests> {
     match question {
         DigestRequest::State { index } => {
-            if !ctx.node.wait_applied(index, CATCH_UP).await {
+            if !server.node.wait_applied(index, CATCH_UP).await {
                 return Err(io::Error::other("it has not applied the log that far"));
             }
-            let kept = lock(&ctx.setup.state.integrity().0).digests.get(&index).cloned();
+            let digests = server.state.integrity.findings.lock().digests.get(&index).cloned();
             let missed =
                 || Err("it was restarted or got a snapshot just now: try again".to_owned());
-            kept.unwrap_or_else(missed).map_err(io::Error::other)
+            digests.unwrap_or_else(missed).map_err(io::Error::other)
         }
         DigestRequest::History { from, to } => {
-            ctx.node
+            server
+                .node
                 .read_barrier()
                 .await
                 .map_err(|_| io::Error::other("it reaches no majority"))?;
-            match of_history(ctx, from, to).await {
+            match of_history(server, from, to).await {
                 Err(StoreError::Corrupt(why)) => {
                     tracing::error!(why, "the history is damaged");
                     Ok(Digests::default())
@@ -209,7 +206,7 @@ pub(crate) async fn answer(ctx: &ServerContext, question: DigestRequest) -> io::
             }
         }
         DigestRequest::Verdict { differs } => {
-            set_diverged(ctx, Check::Verify, (!differs.is_empty()).then(|| differs.join(", ")));
+            set_diverged(server, Check::Verify, (!differs.is_empty()).then(|| differs.join(", ")));
             Ok(Digests::default())
         }
     }

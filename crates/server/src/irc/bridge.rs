@@ -1,10 +1,10 @@
 //! Connects a translator and a session, sans-IO. The session produces only while the translator has
-//! room, so a slow IRC client falls behind and is served from the store like any other.
+//! capacity, so a slow IRC client falls behind and is served from the store like any other.
 
 use crate::hub::{Mailbox, SessionEvent};
 use crate::session::{Output, Session, SessionContext};
 use rustchat_chat::event::Event;
-use rustchat_chat::ids::UserId;
+use rustchat_chat::ids::{LogIndex, UserId};
 use rustchat_gateways::irc::{Action, Translator, View};
 use rustchat_wire::client::decode_server;
 use rustchat_wire::message::ClientMsg;
@@ -14,14 +14,18 @@ use std::time::Instant;
 pub(crate) struct Bridge {
     pub translator: Translator,
     pub session: Session,
-    setup: Arc<SessionContext>,
+    context: Arc<SessionContext>,
     /// The session knows of all its messages up to this log index.
-    known: u64,
+    known: LogIndex,
 }
 
 impl Bridge {
-    pub const fn new(translator: Translator, session: Session, setup: Arc<SessionContext>) -> Self {
-        Self { translator, session, setup, known: 0 }
+    pub(crate) const fn new(
+        translator: Translator,
+        session: Session,
+        context: Arc<SessionContext>,
+    ) -> Self {
+        Self { translator, session, context, known: LogIndex::ZERO }
     }
 
     /// Does one piece of work, after which the translator's actions and the session's outputs must
@@ -36,15 +40,15 @@ impl Bridge {
         if self.session.next_tick().is_some_and(|at| now >= at) {
             self.session.on_tick(now);
         }
-        let presence = &self.setup.presence;
+        let presence = &self.context.presence;
         let is_online =
             &|user: UserId| presence.look_up([user].into_iter()).get(&user) == Some(&true);
-        let translated = self.setup.state.read(|r| {
+        let translated = self.context.state.read(|r| {
             let state = &r.state;
             let applied = r.applied;
             self.translator.advance(View { state, applied, is_online, now, now_ms })
         });
-        translated || (self.translator.has_room() && self.advance_session(mailbox, now))
+        translated || (self.translator.has_capacity() && self.advance_session(mailbox, now))
     }
 
     /// Ends the session if its device was revoked or has connected again. Returns whether it was.
@@ -62,7 +66,7 @@ impl Bridge {
     fn advance_session(&mut self, mailbox: &mut Mailbox, now: Instant) -> bool {
         // Check the flag first: an empty mailbox then means that nothing up to `known` was dropped.
         if mailbox.take_behind() {
-            self.note_scan();
+            self.record_scan();
             self.session.on_behind(now);
         } else if let Some(delivery) = mailbox.try_next() {
             // Events after the end of this session are not for it.
@@ -76,8 +80,8 @@ impl Bridge {
                 }
             }
             self.session.on_events(delivery, now);
-        } else if let Some(news) = mailbox.take_presence() {
-            self.session.on_presence(news, now);
+        } else if let Some(updates) = mailbox.take_presence() {
+            self.session.on_presence(updates, now);
         } else if !self.session.advance(now) {
             if self.session.is_caught_up() {
                 return self.translator.on_caught_up(self.known, now);
@@ -88,15 +92,15 @@ impl Bridge {
     }
 
     /// Notes that the session is about to look up all its conversations in the state.
-    fn note_scan(&mut self) {
-        self.known = self.setup.state.read(|r| r.applied);
+    fn record_scan(&mut self) {
+        self.known = self.context.state.read(|r| r.applied);
     }
 
     /// Executes an action that is for the session, and returns any other.
     pub(crate) fn on_action(&mut self, action: Action, now: Instant) -> Option<Action> {
         let Action::Send(message) = action else { return Some(action) };
         if matches!(message, ClientMsg::Resume { .. }) {
-            self.note_scan();
+            self.record_scan();
         }
         self.session.on_frame(message, now);
         None

@@ -2,8 +2,8 @@
 //! indexes are found by binary search, because histories are keyed by seq.
 
 use crate::history::{History, HistoryError};
-use crate::replica::StateReader;
-use rustchat_chat::ids::{ConversationId, UserId};
+use crate::state_reader::StateReader;
+use rustchat_chat::ids::{ConversationId, LogIndex, Seq, SeqRange, UserId};
 use rustchat_chat::limits;
 use rustchat_chat::message::Run;
 use rustchat_chat::note::Note;
@@ -46,10 +46,16 @@ async fn read(
         state.read(|r| match r.state.visibility(user, id) {
             Ok(visibility) => {
                 let first = visibility.first_seq().max(r.state.removed_upto(id) + 1);
-                let last = r.state.last_seq(id).unwrap_or(0);
+                let last = r.state.last_seq(id).unwrap_or_default();
                 Readable { history, id, visibility, first, last }
             }
-            Err(_) => Readable { history, id, visibility: Visibility::All, first: 1, last: 0 },
+            Err(_) => Readable {
+                history,
+                id,
+                visibility: Visibility::All,
+                first: Seq::FIRST,
+                last: Seq::ZERO,
+            },
         })
     };
     let mut answer = QueryResult::default();
@@ -68,17 +74,17 @@ async fn read(
         }
         Query::Message(id, seq) => answer.runs = readable(id).messages(seq, seq).await?,
         Query::OwnNote(id) => answer.runs.extend(own_note(history, state, user, id).await?),
-        Query::History(wanted) => {
-            answer.runs = readable(wanted.conversation).select(&wanted).await?
+        Query::History(selection) => {
+            answer.runs = readable(selection.conversation).select(&selection).await?
         }
     }
     Ok(answer)
 }
 
 /// A user's conversations, each with the last seq before they joined it.
-fn conversations(state: &StateReader, user: UserId) -> Vec<(ConversationId, u64)> {
+fn conversations(state: &StateReader, user: UserId) -> Vec<(ConversationId, Seq)> {
     let entry = |listed: Listed<'_>| match listed {
-        Listed::Direct(direct) => (direct.row.id, 0),
+        Listed::Direct(direct) => (direct.row.id, Seq::ZERO),
         Listed::Room(own) => (own.id(), own.member.since.saturating_sub(1)),
     };
     state.read(|r| r.state.listed_after(user, Bound::Unbounded).map(entry).collect())
@@ -93,7 +99,7 @@ async fn own_note(
     id: ConversationId,
 ) -> Result<Option<Run>, HistoryError> {
     let (name, removed, last) = state.read(|r| {
-        (r.state.name_of(user), r.state.removed_upto(id), r.state.last_seq(id).unwrap_or(0))
+        (r.state.name_of(user), r.state.removed_upto(id), r.state.last_seq(id).unwrap_or_default())
     });
     let all = Readable { history, id, visibility: Visibility::All, first: removed + 1, last };
     let recent = all.messages(last.saturating_sub(NOTE_SEQS), last).await?;
@@ -109,8 +115,8 @@ struct Readable<'a> {
     history: &'a History,
     id: ConversationId,
     visibility: Visibility,
-    first: u64,
-    last: u64,
+    first: Seq,
+    last: Seq,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -121,9 +127,13 @@ enum Direction {
 
 impl Readable<'_> {
     /// The first stored runs in a range.
-    async fn runs(&self, from: u64, to: u64) -> Result<Vec<Run>, HistoryError> {
-        let page =
-            self.history.visible_page(self.visibility, self.id, (from, to), limits::PAGE_BYTES);
+    async fn runs(&self, from: Seq, to: Seq) -> Result<Vec<Run>, HistoryError> {
+        let page = self.history.visible_page(
+            self.visibility,
+            self.id,
+            SeqRange::new(from, to),
+            limits::PAGE_BYTES,
+        );
         let mut all = Vec::new();
         for (_, value) in page.await? {
             let (runs, _) = stored::decode_runs(value)?;
@@ -133,23 +143,23 @@ impl Readable<'_> {
     }
 
     /// The commit time and the log index of a message, if it is stored.
-    async fn time_and_index(&self, seq: u64) -> Result<Option<(u64, u64)>, HistoryError> {
+    async fn time_and_index(&self, seq: Seq) -> Result<Option<(u64, LogIndex)>, HistoryError> {
         let page = self.history.page(self.id, seq, seq, 1).await?;
         let Some((_, value)) = page.into_iter().next() else { return Ok(None) };
         let (runs, index) = stored::decode_runs(value)?;
-        let run = runs.iter().find(|run| (run.first_seq..=run.last_seq()).contains(&seq));
+        let run = runs.iter().find(|run| run.seqs().contains(seq));
         Ok(run.map(|run| (run.at_ms, index)))
     }
 
     /// The messages in a range, each as a run of its own.
-    async fn messages(&self, from: u64, to: u64) -> Result<Vec<Run>, HistoryError> {
+    async fn messages(&self, from: Seq, to: Seq) -> Result<Vec<Run>, HistoryError> {
         let mut from = from.max(self.first);
         let to = to.min(self.last);
         let mut messages = Vec::new();
         while from <= to {
             let runs = self.runs(from, to).await?;
             let Some(last) = runs.last() else { break };
-            from = last.last_seq() + 1;
+            from = last.last() + 1;
             for run in &runs {
                 messages.extend((0..run.bodies.len()).map(|offset| run.part(offset, 1)));
             }
@@ -158,7 +168,10 @@ impl Readable<'_> {
     }
 
     /// The last seq whose time and log index are early enough, or the one before `first`.
-    async fn last_where(&self, is_early: impl Fn(u64, u64) -> bool) -> Result<u64, HistoryError> {
+    async fn last_where(
+        &self,
+        is_early: impl Fn(u64, LogIndex) -> bool,
+    ) -> Result<Seq, HistoryError> {
         // Goes back from the last message in doubling steps: most searches end near it, and older
         // ranges may be on servers that are down.
         let mut low = self.first - 1;
@@ -170,67 +183,79 @@ impl Readable<'_> {
                 Some((at_ms, index)) if is_early(at_ms, index) => low = probe,
                 _ => high = probe - 1,
             }
-            probe = (low + high).div_ceil(2).max(high.saturating_sub(self.last - high));
+            probe =
+                Seq((low.0 + high.0).div_ceil(2)).max(high.saturating_sub(self.last.since(high)));
         }
         Ok(low)
     }
 
     /// The last seq before an anchor and the first one after it; `None` for an unknown message.
-    async fn locate(&self, anchor: Anchor) -> Result<Option<(u64, u64)>, HistoryError> {
+    async fn locate(&self, anchor: Anchor) -> Result<Option<(Seq, Seq)>, HistoryError> {
         Ok(match anchor {
-            Anchor::Start => Some((0, self.first)),
-            Anchor::End => Some((self.last, u64::MAX)),
+            Anchor::Start => Some((Seq::ZERO, self.first)),
+            Anchor::End => Some((self.last, Seq::MAX)),
             Anchor::Time(time) => {
                 let before = self.last_where(|at_ms, _| at_ms < time).await?;
                 Some((before, self.last_where(|at_ms, _| at_ms <= time).await? + 1))
             }
             Anchor::Message(id) => {
-                let seq = self.history.seq_of(self.id, 1, id).await?;
+                let seq = self.history.seq_of(self.id, Seq::FIRST, id).await?;
                 seq.map(|seq| (seq.saturating_sub(1), seq + 1))
             }
         })
     }
 
-    async fn select(&self, wanted: &Selection) -> Result<Vec<Run>, HistoryError> {
-        let Some((before, after)) = self.locate(wanted.from).await? else { return Ok(Vec::new()) };
-        let Some(towards) = wanted.towards else {
-            let mut page =
-                self.page(wanted, (0, before), Direction::Older, wanted.limit / 2).await?;
-            let rest = wanted.limit.saturating_sub(page.len()).max(1);
-            page.extend(self.page(wanted, (before + 1, self.last), Direction::Newer, rest).await?);
+    async fn select(&self, selection: &Selection) -> Result<Vec<Run>, HistoryError> {
+        let Some((before, after)) = self.locate(selection.from).await? else {
+            return Ok(Vec::new());
+        };
+        let Some(towards) = selection.towards else {
+            let mut page = self
+                .page(
+                    selection,
+                    SeqRange::new(Seq::ZERO, before),
+                    Direction::Older,
+                    selection.limit / 2,
+                )
+                .await?;
+            let rest = selection.limit.saturating_sub(page.len()).max(1);
+            page.extend(
+                self.page(selection, SeqRange::new(before + 1, self.last), Direction::Newer, rest)
+                    .await?,
+            );
             return Ok(page);
         };
         let (seqs, direction) = match self.locate(towards).await? {
-            Some((end, _)) if after <= end => ((after, end), Direction::Newer),
-            Some((_, start)) => ((start, before), Direction::Older),
+            Some((end, _)) if after <= end => (SeqRange::new(after, end), Direction::Newer),
+            Some((_, start)) => (SeqRange::new(start, before), Direction::Older),
             None => return Ok(Vec::new()),
         };
-        self.page(wanted, seqs, direction, wanted.limit).await
+        self.page(selection, seqs, direction, selection.limit).await
     }
 
     /// The first `limit` messages of a range in this direction, in order of seq. Unless the client
     /// pages by ID, those of the last one's millisecond are added: its next page would skip them.
     async fn page(
         &self,
-        wanted: &Selection,
-        (from, to): (u64, u64),
+        selection: &Selection,
+        SeqRange { from, to }: SeqRange,
         direction: Direction,
         limit: usize,
     ) -> Result<Vec<Run>, HistoryError> {
         let from = from.max(self.first);
         let to = to.min(self.last);
-        let is_by_id = matches!(wanted.from, Anchor::Message(_));
+        let is_by_id = matches!(selection.from, Anchor::Message(_));
         let most = limit + if is_by_id { 0 } else { 2 * limits::ENTRY_MESSAGES };
         let mut page = Vec::<Run>::new();
         let mut passed = 0;
-        'read: while from <= to && passed <= (to - from).min(PAGE_SEQS) {
+        'read: while from <= to && passed <= to.since(from).min(PAGE_SEQS) {
             let near = passed;
-            let far = (passed + STEP - 1).min(to - from);
+            let far = (passed + STEP - 1).min(to.since(from));
             let mut messages = match direction {
                 Direction::Newer => self.messages(from + near, from + far).await?,
                 Direction::Older => self.messages(to - far, to - near).await?,
             };
-            messages.retain(|run| run.bodies.iter().all(|body| wanted.includes(body)));
+            messages.retain(|run| run.bodies.iter().all(|body| selection.includes(body)));
             if direction == Direction::Older {
                 messages.reverse();
             }
@@ -243,7 +268,7 @@ impl Readable<'_> {
             }
             passed += STEP;
         }
-        page.sort_by_key(|run| run.first_seq);
+        page.sort_by_key(Run::first);
         Ok(page)
     }
 }

@@ -1,14 +1,15 @@
 //! Replicates the replay positions of IRC devices and the read times of their users. Both only move
 //! forward, so submitting them again is safe.
 
-use crate::context::{ServerContext, lock};
+use crate::handle::ServerHandle;
+use parking_lot::Mutex;
 use rustchat_chat::command::{AccountCommand, Command};
-use rustchat_chat::ids::{ConversationId, DeviceId, UserId};
+use rustchat_chat::ids::{ConversationId, DeviceId, LogIndex, UserId};
 use rustchat_chat::limits;
 use rustchat_chat::state::State;
 use rustchat_wire::log;
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::sleep;
 
@@ -16,53 +17,53 @@ use tokio::time::sleep;
 /// since then again.
 const INTERVAL: Duration = Duration::from_secs(5);
 
-type Reader = (UserId, ConversationId);
-
 /// Positions and read times that are not applied yet. Cheap to clone.
 #[derive(Clone, Default)]
 pub(super) struct Positions(Arc<Mutex<Unapplied>>);
 
 #[derive(Default)]
 struct Unapplied {
-    replayed: BTreeMap<DeviceId, u64>,
-    read_times: BTreeMap<Reader, u64>,
+    replayed: BTreeMap<DeviceId, LogIndex>,
+    read_times: BTreeMap<(UserId, ConversationId), u64>,
 }
 
 impl Positions {
-    pub(super) fn set_replayed(&self, ctx: &ServerContext, device: DeviceId, index: u64) {
-        let is_new = raise(&mut lock(&self.0).replayed, device, index);
-        let has_none = |state: &State| state.device(device).is_some_and(|d| d.row.replayed == 0);
+    pub(super) fn set_replayed(&self, server: &ServerHandle, device: DeviceId, index: LogIndex) {
+        let is_new = raise(&mut self.0.lock().replayed, device, index);
+        let has_none =
+            |state: &State| state.device(device).is_some_and(|d| d.row.replayed == LogIndex::ZERO);
         // Without any position, a device would miss what its user reads elsewhere.
-        if is_new && ctx.setup.state.read(|r| has_none(&r.state)) {
-            self.submit_of(ctx, device);
+        if is_new && server.state.read(|r| has_none(&r.state)) {
+            self.submit_of(server, device);
         }
     }
 
     /// Submits one device's position at once.
-    pub(super) fn submit_of(&self, ctx: &ServerContext, device: DeviceId) {
-        let index = lock(&self.0).replayed.get(&device).copied();
+    pub(super) fn submit_of(&self, server: &ServerHandle, device: DeviceId) {
+        let index = self.0.lock().replayed.get(&device).copied();
         if let Some(index) = index {
-            submit(ctx, AccountCommand::Replayed(vec![(device, index)]));
+            submit(server, AccountCommand::Replayed(vec![(device, index)]));
         }
     }
 
     pub(super) fn set_read_time(
         &self,
-        ctx: &ServerContext,
-        (user, conversation): Reader,
+        server: &ServerHandle,
+        user: UserId,
+        conversation: ConversationId,
         at_ms: u64,
     ) {
-        if ctx.setup.state.read(|r| r.state.read_time(user, conversation)) < Some(at_ms) {
-            raise(&mut lock(&self.0).read_times, (user, conversation), at_ms);
-            submit(ctx, AccountCommand::ReadTime { user, conversation, at_ms });
+        if server.state.read(|r| r.state.read_time(user, conversation)) < Some(at_ms) {
+            raise(&mut self.0.lock().read_times, (user, conversation), at_ms);
+            submit(server, AccountCommand::ReadTime { user, conversation, at_ms });
         }
     }
 
     /// Runs until the server stops.
-    pub(super) async fn run(self, ctx: Arc<ServerContext>) {
-        while ctx.stop.run_until_cancelled(sleep(INTERVAL)).await.is_some() {
-            let commands = ctx.setup.state.read(|r| lock(&self.0).commands(&r.state));
-            commands.into_iter().for_each(|command| submit(&ctx, command));
+    pub(super) async fn run(self, server: ServerHandle) {
+        while server.stop.run_until_cancelled(sleep(INTERVAL)).await.is_some() {
+            let commands = server.state.read(|r| self.0.lock().commands(&r.state));
+            commands.into_iter().for_each(|command| submit(&server, command));
         }
     }
 }
@@ -88,7 +89,7 @@ impl Unapplied {
 }
 
 /// Returns whether the key is new. Beyond the limit, new ones are dropped.
-fn raise<K: Ord>(map: &mut BTreeMap<K, u64>, key: K, value: u64) -> bool {
+fn raise<K: Ord, V: Ord + Copy>(map: &mut BTreeMap<K, V>, key: K, value: V) -> bool {
     if let Some(known) = map.get_mut(&key) {
         *known = value.max(*known);
         return false;
@@ -96,9 +97,9 @@ fn raise<K: Ord>(map: &mut BTreeMap<K, u64>, key: K, value: u64) -> bool {
     map.len() < limits::MARKS && map.insert(key, value).is_none()
 }
 
-fn submit(ctx: &ServerContext, command: AccountCommand) {
-    if ctx.setup.state.read(|r| r.state.check_admin_format()).is_ok()
-        && let Err(error) = ctx.node.submit(log::encode_command(&Command::Account(command)), 1)
+fn submit(server: &ServerHandle, command: AccountCommand) {
+    if server.state.read(|r| r.state.check_admin_format()).is_ok()
+        && let Err(error) = server.node.submit(log::encode_command(&Command::Account(command)), 1)
     {
         tracing::debug!(?error, "an IRC position is submitted again later");
     }

@@ -1,11 +1,13 @@
 //! Drives one IRC connection: its socket, queries and timers.
 
 use super::bridge::Bridge;
-use super::{IrcGateway, history, socket};
-use crate::context::{ServerContext, cluster_state};
+use super::positions::Positions;
+use super::{history, socket};
+use crate::history::History;
+use crate::listener::Permits;
 use crate::login_limits::Eviction;
-use crate::session::Session;
-use crate::session::task::{CLOSE_TIMEOUT, Driver, Permits, evicted};
+use crate::session::services::SessionServices;
+use crate::session::task::{CLOSE_TIMEOUT, Driver, evicted};
 use futures::StreamExt;
 use futures::future::{BoxFuture, OptionFuture};
 use rustchat_chat::limits;
@@ -24,9 +26,16 @@ use tokio::time::{sleep_until, timeout};
 /// Pieces of work that are done in a row before other connections get their turn.
 const BATCH: usize = 256;
 
+/// What the IRC connections of a server share.
+pub(super) struct IrcGateway {
+    pub name: Arc<str>,
+    pub sessions: Arc<SessionServices>,
+    pub history: History,
+    pub positions: Positions,
+}
+
 struct IrcTask {
-    ctx: Arc<ServerContext>,
-    gateway: IrcGateway,
+    gateway: Arc<IrcGateway>,
     bridge: Bridge,
     driver: Driver,
     reader: ReadHalf,
@@ -36,37 +45,31 @@ struct IrcTask {
     /// The TLS layer may have buffered bytes that need a flush.
     unflushed: bool,
     /// When the client last accepted bytes, and when the output was last empty.
-    taken: Instant,
+    written_at: Instant,
     drained: Instant,
 }
 
 pub(super) async fn serve(
-    gateway: IrcGateway,
-    ctx: Arc<ServerContext>,
+    gateway: Arc<IrcGateway>,
     stream: Stream,
     peer: SocketAddr,
     permits: Permits,
 ) -> io::Result<()> {
-    let mut task = IrcTask::new(gateway, ctx, stream, peer, permits)?;
+    let mut task = IrcTask::new(gateway, stream, peer, permits)?;
     let ended = task.run().await;
     drop(task.driver.permits.before_login.take());
     if let Some(device) = task.driver.device {
         // Submitted now, because the client may reconnect to another server at once.
-        task.gateway.positions.submit_of(&task.ctx, device);
+        task.gateway.positions.submit_of(&task.gateway.sessions.server, device);
     }
     ended?;
     let close = socket::close(&mut task.reader, &mut task.writer, task.bridge.translator.output());
     timeout(CLOSE_TIMEOUT, close).await?
 }
 
-fn new_session(ctx: &ServerContext, now: Instant) -> Session {
-    Session::new(ctx.current_setup(), cluster_state(&ctx.status()), rand::random(), now)
-}
-
 impl IrcTask {
     fn new(
-        gateway: IrcGateway,
-        ctx: Arc<ServerContext>,
+        gateway: Arc<IrcGateway>,
         stream: Stream,
         peer: SocketAddr,
         permits: Permits,
@@ -76,24 +79,27 @@ impl IrcTask {
         let now = Instant::now();
         let translator = Translator::new(Arc::clone(&gateway.name), rand::random(), now);
         Ok(Box::new(Self {
-            bridge: Bridge::new(translator, new_session(&ctx, now), Arc::clone(&ctx.setup)),
-            driver: Driver::new(Arc::clone(&ctx), peer, "irc", permits),
-            ctx,
+            bridge: Bridge::new(
+                translator,
+                gateway.sessions.new_session(now),
+                gateway.sessions.current_context(),
+            ),
+            driver: Driver::new(Arc::clone(&gateway.sessions), peer, "irc", permits),
             gateway,
             reader,
             writer,
             reading: None,
             unflushed: false,
-            taken: now,
+            written_at: now,
             drained: now,
         }))
     }
 
     /// Runs until the last line is in the output.
     async fn run(&mut self) -> io::Result<()> {
-        let mut cluster = self.ctx.cluster.clone();
-        let mut draining = self.ctx.draining.clone();
-        let stop = self.ctx.stop.clone();
+        let mut cluster = self.gateway.sessions.cluster_state.clone();
+        let mut draining = self.gateway.sessions.draining.clone();
+        let stop = self.gateway.sessions.server.stop.clone();
         draining.mark_unchanged();
         loop {
             let has_more = self.advance();
@@ -120,7 +126,7 @@ impl IrcTask {
                 written = socket::write(&mut self.writer, translator.output()), if writes => {
                     self.on_written(written.ok());
                 }
-                Some(answer) = self.driver.queries.next(), if translator.has_room() => {
+                Some(answer) = self.driver.queries.next(), if translator.has_capacity() => {
                     self.bridge.session.on_answer(answer, Instant::now());
                 }
                 Some(answer) = OptionFuture::from(self.reading.as_mut()) => self.on_answer(answer),
@@ -140,8 +146,8 @@ impl IrcTask {
 
     /// The next deadline. Fails if the client has stopped reading, or reads too slowly.
     fn next_tick(&self) -> io::Result<Instant> {
-        let stuck =
-            (self.taken + limits::CLIENT_WRITE_TIMEOUT).min(self.drained + limits::CLIENT_SLOW);
+        let stuck = (self.written_at + limits::CLIENT_WRITE_TIMEOUT)
+            .min(self.drained + limits::CLIENT_SLOW);
         if Instant::now() >= stuck {
             return Err(io::ErrorKind::TimedOut.into());
         }
@@ -154,7 +160,7 @@ impl IrcTask {
         let translator = &mut self.bridge.translator;
         translator.on_written(count.unwrap_or(translator.output().len()));
         self.unflushed = count.is_some_and(|count| count > 0);
-        self.taken = Instant::now();
+        self.written_at = Instant::now();
     }
 
     fn on_answer(&mut self, answer: Result<QueryResult, StoreError>) {
@@ -173,7 +179,8 @@ impl IrcTask {
         let now = Instant::now();
         let now_ms = clock::now_ms();
         if self.bridge.translator.output().is_empty() {
-            (self.taken, self.drained) = (now, now);
+            self.written_at = now;
+            self.drained = now;
         }
         self.act(now);
         (0..BATCH).all(|_| {
@@ -187,20 +194,29 @@ impl IrcTask {
         for action in self.bridge.translator.actions() {
             match self.bridge.on_action(action, now) {
                 Some(Action::NewSession) => {
-                    self.bridge.session = new_session(&self.ctx, now);
-                    self.driver.mailbox = self.ctx.hub.attach();
+                    self.bridge.session = self.gateway.sessions.new_session(now);
+                    self.driver.mailbox = self.gateway.sessions.hub.attach();
                 }
                 Some(Action::Read(user, query)) => {
-                    let all = self.ctx.history.clone();
-                    let state = self.ctx.setup.state.clone();
+                    let all = self.gateway.history.clone();
+                    let state = self.gateway.sessions.server.state.clone();
                     let answer = async move { history::answer(&all, &state, user, query).await };
                     self.reading = Some(Box::pin(answer));
                 }
                 Some(Action::Replayed(device, index)) => {
-                    self.gateway.positions.set_replayed(&self.ctx, device, index);
+                    self.gateway.positions.set_replayed(
+                        &self.gateway.sessions.server,
+                        device,
+                        index,
+                    );
                 }
                 Some(Action::ReadTime(user, conversation, at_ms)) => {
-                    self.gateway.positions.set_read_time(&self.ctx, (user, conversation), at_ms);
+                    self.gateway.positions.set_read_time(
+                        &self.gateway.sessions.server,
+                        user,
+                        conversation,
+                        at_ms,
+                    );
                 }
                 Some(Action::Send(_)) | None => {}
             }

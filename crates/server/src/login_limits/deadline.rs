@@ -49,10 +49,10 @@ mod tests {
         let start = Instant::now();
         let mut owed = LoginDeadline::new(start);
         assert_eq!(owed.deadline(), Some(start + limits::LOGIN_STEP_TIME));
-        let said = start + limits::LOGIN_STEP_TIME / 2;
-        owed.set_client_turn(false, said);
+        let spoke_at = start + limits::LOGIN_STEP_TIME / 2;
+        owed.set_client_turn(false, spoke_at);
         assert_eq!(owed.deadline(), None);
-        let answered = said + limits::LOGIN_STEP_TIME * 3;
+        let answered = spoke_at + limits::LOGIN_STEP_TIME * 3;
         owed.set_client_turn(true, answered);
         assert_eq!(owed.deadline(), Some(answered + limits::LOGIN_STEP_TIME / 2));
     }

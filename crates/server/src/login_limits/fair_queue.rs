@@ -16,13 +16,13 @@ pub(crate) struct FairQueue<T> {
 impl<T> FairQueue<T> {
     /// A queue for `capacity` items, at most `per_origin` from one origin.
     #[must_use]
-    pub const fn new(capacity: usize, per_origin: usize) -> Self {
+    pub(crate) const fn new(capacity: usize, per_origin: usize) -> Self {
         Self { capacity, per_origin, count: 0, waiting: VecDeque::new() }
     }
 
-    /// Adds an item. Returns the item that was evicted for it, or `item` itself if there is no
-    /// room.
-    pub fn push(&mut self, origin: Origin, item: T) -> Option<T> {
+    /// Adds an item. Returns the item that was evicted for it, or `item` itself if it does
+    /// not fit.
+    pub(crate) fn push(&mut self, origin: Origin, item: T) -> Option<T> {
         let own = self.waiting.iter().find(|(other, _)| *other == origin);
         let own = own.map_or(0, |(_, items)| items.len());
         if own >= self.per_origin {
@@ -45,7 +45,7 @@ impl<T> FairQueue<T> {
     }
 
     /// Removes the oldest item of the origin whose turn it is.
-    pub fn pop(&mut self) -> Option<T> {
+    pub(crate) fn pop(&mut self) -> Option<T> {
         let (origin, mut items) = self.waiting.pop_front()?;
         let item = items.pop_front();
         self.count -= usize::from(item.is_some());
@@ -57,7 +57,7 @@ impl<T> FairQueue<T> {
 
     #[must_use]
     #[cfg(test)]
-    pub const fn len(&self) -> usize {
+    pub(crate) const fn len(&self) -> usize {
         self.count
     }
 
@@ -106,13 +106,13 @@ mod tests {
             let mut inside: BTreeMap<(u8, u32), u32> = BTreeMap::new();
             let mut turn = 0;
             for number in 0..400 {
-                let held = |inside: &BTreeMap<(u8, u32), u32>, n: u8| {
+                let queued = |inside: &BTreeMap<(u8, u32), u32>, n: u8| {
                     inside.keys().filter(|(of, _)| *of == n).count()
                 };
                 if rng.random_bool(0.7) {
                     let n = rng.random_range(0..8);
-                    let own = held(&inside, n);
-                    let most = (0..8).map(|n| held(&inside, n)).max().unwrap_or(0);
+                    let own = queued(&inside, n);
+                    let most = (0..8).map(|n| queued(&inside, n)).max().unwrap_or(0);
                     let full = inside.len() >= all;
                     match queue.push(origin(n), (n, number)) {
                         None => assert!(own < each && !full),
@@ -121,7 +121,7 @@ mod tests {
                             continue;
                         }
                         Some(gone) => {
-                            assert!(full && own < each && held(&inside, gone.0) == most);
+                            assert!(full && own < each && queued(&inside, gone.0) == most);
                             inside.remove(&gone).expect("it was in");
                         }
                     }
@@ -136,7 +136,7 @@ mod tests {
                     assert!(inside.is_empty());
                 }
                 assert_eq!(queue.len(), inside.len());
-                assert!(inside.len() <= all && (0..8).all(|n| held(&inside, n) <= each));
+                assert!(inside.len() <= all && (0..8).all(|n| queued(&inside, n) <= each));
             }
         });
     }

@@ -8,13 +8,13 @@ pub(super) mod origin;
 pub(super) mod passwords;
 mod slots;
 
-use super::context::lock;
-use super::login_limits::origin::Origin;
 use deadline::LoginDeadline;
+use origin::Origin;
+use parking_lot::Mutex;
 use rustchat_wire::message::ServerMsg;
 use slots::{Admission, Slots, Ticket};
 use std::net::IpAddr;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Instant;
 use tokio::time::sleep_until;
 use tokio_util::sync::CancellationToken;
@@ -58,7 +58,7 @@ impl PendingLogins {
         let origin = Origin::of(address);
         let evicted = CancellationToken::new();
         let now = Instant::now();
-        let ticket = match lock(&self.slots).acquire(origin, evicted.clone(), now) {
+        let ticket = match self.slots.lock().acquire(origin, evicted.clone(), now) {
             Admission::Admitted(ticket) => ticket,
             Admission::Evicts(ticket, gone) => {
                 gone.cancel();
@@ -101,7 +101,7 @@ impl LoginPermit {
         if self.client_turn != awaits_client {
             self.client_turn = awaits_client;
             self.deadline.set_client_turn(awaits_client, Instant::now());
-            lock(&self.slots).set_client_turn(self.origin, self.ticket, awaits_client);
+            self.slots.lock().set_client_turn(self.origin, self.ticket, awaits_client);
         }
     }
 
@@ -109,7 +109,7 @@ impl LoginPermit {
     ///
     /// # Errors
     /// Why the client must be disconnected.
-    pub async fn run<T>(&self, what: impl Future<Output = T>) -> Result<T, Eviction> {
+    pub(crate) async fn run<T>(&self, what: impl Future<Output = T>) -> Result<T, Eviction> {
         tokio::select! {
             out = self.evicted() => Err(out),
             done = what => Ok(done),
@@ -134,7 +134,7 @@ impl LoginPermit {
 impl Eviction {
     /// The last message to the client.
     #[must_use]
-    pub fn message(self) -> ServerMsg {
+    pub(crate) fn message(self) -> ServerMsg {
         match self {
             Self::Displaced => ServerMsg::Busy { retry_after_ms: RETRY_AFTER_MS },
             Self::TooSlow => {
@@ -147,7 +147,7 @@ impl Eviction {
 
 impl Drop for LoginPermit {
     fn drop(&mut self) {
-        lock(&self.slots).release(self.origin, self.ticket);
+        self.slots.lock().release(self.origin, self.ticket);
     }
 }
 
@@ -163,7 +163,7 @@ mod tests {
         let pending_logins = PendingLogins::default();
         let home = IpAddr::from([127, 0, 0, 1]);
         let mut permit = pending_logins.acquire(home).unwrap();
-        let taken = || lock(&pending_logins.slots).taken();
+        let taken = || pending_logins.slots.lock().taken();
         permit.set_busy(true);
         assert_eq!(permit.deadline.deadline(), None, "its password is looked at");
         permit.begin_login();
@@ -196,6 +196,6 @@ mod tests {
         assert_eq!(guests[each].evicted().now_or_never(), Some(Eviction::Displaced));
         assert_eq!(guests[each + 1].evicted().now_or_never(), None);
         guests.remove(each);
-        assert_eq!(lock(&pending_logins.slots).taken(), limits::PENDING_LOGINS);
+        assert_eq!(pending_logins.slots.lock().taken(), limits::PENDING_LOGINS);
     }
 }

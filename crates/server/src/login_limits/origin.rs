@@ -5,7 +5,7 @@ use std::net::{IpAddr, Ipv6Addr};
 
 /// An address or network whose clients share one limit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct Origin(IpAddr);
+pub(crate) struct Origin(IpAddr);
 
 /// The bits of an IPv6 address that name a network.
 const NETWORK: u128 = !0 << 64;
@@ -13,7 +13,7 @@ const NETWORK: u128 = !0 << 64;
 impl Origin {
     /// The origin of an address. An IPv4-mapped IPv6 address counts as its IPv4 address.
     #[must_use]
-    pub fn of(address: IpAddr) -> Self {
+    pub(crate) fn of(address: IpAddr) -> Self {
         Self(match address.to_canonical() {
             IpAddr::V6(six) => Ipv6Addr::from_bits(six.to_bits() & NETWORK).into(),
             four @ IpAddr::V4(_) => four,

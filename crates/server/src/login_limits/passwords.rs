@@ -3,16 +3,16 @@
 
 use super::fair_queue::FairQueue;
 use super::origin::Origin;
-use crate::context::lock;
 use argon2::password_hash::{Output, ParamsString, PasswordHash, Salt, SaltString};
 use argon2::{Algorithm, Argon2, Block, Params, Version};
+use parking_lot::{Condvar, Mutex};
 use rustchat_chat::limits;
 use rustchat_chat::password::{forms, prepared};
 use rustchat_os::priority::lower_priority_moderately;
 use std::collections::BTreeMap;
 use std::io;
 use std::net::IpAddr;
-use std::sync::{Arc, Condvar, Mutex, PoisonError};
+use std::sync::Arc;
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 use tokio::sync::oneshot;
@@ -72,13 +72,13 @@ struct JobQueue {
 impl JobQueue {
     /// Waits for the next job; `None` once the queue is closed and empty.
     fn next(&self) -> Option<Job> {
-        let mut queue = lock(&self.queue);
+        let mut queue = self.queue.lock();
         loop {
             let job = queue.jobs.pop();
             if job.is_some() || queue.closed {
                 return job;
             }
-            queue = self.changed.wait(queue).unwrap_or_else(PoisonError::into_inner);
+            self.changed.wait(&mut queue);
         }
     }
 }
@@ -88,7 +88,7 @@ struct QueueHandle(Arc<JobQueue>);
 
 impl Drop for QueueHandle {
     fn drop(&mut self) {
-        lock(&self.0.queue).closed = true;
+        self.0.queue.lock().closed = true;
         self.0.changed.notify_all();
     }
 }
@@ -124,7 +124,7 @@ impl HashQueue {
     ///
     /// # Errors
     /// The system cannot create another thread.
-    pub fn start() -> io::Result<(Self, JoinHandle<()>)> {
+    pub(crate) fn start() -> io::Result<(Self, JoinHandle<()>)> {
         Self::start_with(Argon)
     }
 
@@ -142,7 +142,11 @@ impl HashQueue {
     ///
     /// # Errors
     /// See [`PasswordError`].
-    pub async fn hash(&self, from: IpAddr, password: String) -> Result<String, PasswordError> {
+    pub(crate) async fn hash(
+        &self,
+        from: IpAddr,
+        password: String,
+    ) -> Result<String, PasswordError> {
         let (answer, hashed) = oneshot::channel();
         self.submit(from, Job::Hash { password, answer });
         hashed.await.map_err(|_| PasswordError::Full)?.ok_or(PasswordError::Failed)
@@ -153,7 +157,7 @@ impl HashQueue {
     ///
     /// # Errors
     /// See [`PasswordError`].
-    pub async fn verify(
+    pub(crate) async fn verify(
         &self,
         from: IpAddr,
         password: String,
@@ -168,7 +172,7 @@ impl HashQueue {
     /// answer.
     fn submit(&self, from: IpAddr, job: Job) {
         let QueueHandle(waiting) = &*self.queue_handle;
-        drop(lock(&waiting.queue).jobs.push(Origin::of(from), job));
+        drop(waiting.queue.lock().jobs.push(Origin::of(from), job));
         waiting.changed.notify_one();
     }
 }
@@ -191,12 +195,12 @@ fn work(queue: &JobQueue, hashing: &impl Hashing) {
                     let known = hash.is_some();
                     let hash = hash.unwrap_or_else(|| dummy.clone());
                     let begin = Instant::now();
-                    let right = verify_forms(hashing, &password, &hash);
-                    let right = right.map(|right| right && known);
-                    if answer.send(right).is_err() {
+                    let is_correct = verify_forms(hashing, &password, &hash);
+                    let is_correct = is_correct.map(|is_correct| is_correct && known);
+                    if answer.send(is_correct).is_err() {
                         tracing::debug!("nobody waits for this password any more");
                     }
-                    if right != Some(true) {
+                    if is_correct != Some(true) {
                         // Guessing costs processor time and memory bandwidth at any thread
                         // priority.
                         std::thread::park_timeout((begin.elapsed() * PAUSE_FACTOR).min(MAX_PAUSE));
@@ -209,14 +213,14 @@ fn work(queue: &JobQueue, hashing: &impl Hashing) {
 
 /// Checks each form of the password against the hash. Most passwords have one form.
 fn verify_forms(hashing: &impl Hashing, password: &str, hash: &str) -> Option<bool> {
-    let mut right = None;
+    let mut is_correct = None;
     for form in forms(password) {
-        right = hashing.verify(form.as_bytes(), hash);
-        if right != Some(false) {
+        is_correct = hashing.verify(form.as_bytes(), hash);
+        if is_correct != Some(false) {
             break;
         }
     }
-    right
+    is_correct
 }
 
 /// Runs Argon2 in memory that is returned to the system at once.
@@ -281,7 +285,7 @@ pub(crate) struct Throttle {
 impl Throttle {
     /// How long this name must still wait before its next attempt from this address.
     #[must_use]
-    pub fn wait(&self, name: &str, address: IpAddr, now: Instant) -> Option<Duration> {
+    pub(crate) fn wait(&self, name: &str, address: IpAddr, now: Instant) -> Option<Duration> {
         let origin = Origin::of(address);
         let pair = self.failed.get(&(name.to_owned(), origin));
         let for_name = pair.map(|failed| failed.until.saturating_duration_since(now));
@@ -292,10 +296,10 @@ impl Throttle {
     }
 
     /// Counts a wrong password and sets the delay before the next attempt.
-    pub fn failed(&mut self, name: &str, address: IpAddr, now: Instant) {
+    pub(crate) fn failed(&mut self, name: &str, address: IpAddr, now: Instant) {
         self.charge(Origin::of(address), now);
         if self.failed.len() >= limits::FAILED_LOGINS {
-            self.make_room(now);
+            self.evict_oldest(now);
         }
         let fresh = FailedAttempts { tries: 0, until: now };
         let failed = self.failed.entry((name.to_owned(), Origin::of(address))).or_insert(fresh);
@@ -321,11 +325,11 @@ impl Throttle {
 
     /// Forgets the name's failed attempts after a correct password. Those of the address stay, or
     /// one account would be enough to guess without a limit.
-    pub fn passed(&mut self, name: &str, address: IpAddr) {
+    pub(crate) fn passed(&mut self, name: &str, address: IpAddr) {
         self.failed.remove(&(name.to_owned(), Origin::of(address)));
     }
 
-    fn make_room(&mut self, now: Instant) {
+    fn evict_oldest(&mut self, now: Instant) {
         self.failed.retain(|_, failed| failed.until + MAX_WAIT > now);
         while self.failed.len() >= limits::FAILED_LOGINS {
             let oldest = self.failed.iter().min_by_key(|(_, failed)| failed.until);

@@ -42,7 +42,7 @@ pub(super) struct Slots<T> {
     per_origin: usize,
     next: Ticket,
     /// By origin, then in order of arrival.
-    held: BTreeMap<Origin, BTreeMap<Ticket, Slot<T>>>,
+    by_origin: BTreeMap<Origin, BTreeMap<Ticket, Slot<T>>>,
     count: usize,
 }
 
@@ -56,7 +56,7 @@ impl<T> Slots<T> {
     /// `capacity` slots, of which one origin has at most `per_origin`.
     #[must_use]
     pub(super) const fn new(capacity: usize, per_origin: usize) -> Self {
-        Self { capacity, per_origin, next: 0, held: BTreeMap::new(), count: 0 }
+        Self { capacity, per_origin, next: 0, by_origin: BTreeMap::new(), count: 0 }
     }
 
     #[must_use]
@@ -68,7 +68,7 @@ impl<T> Slots<T> {
     /// Requests a slot for a connection from `origin`. `holder` is returned when the connection is
     /// evicted.
     pub(super) fn acquire(&mut self, origin: Origin, holder: T, now: Instant) -> Admission<T> {
-        let own = self.held.get(&origin).map_or(0, BTreeMap::len);
+        let own = self.by_origin.get(&origin).map_or(0, BTreeMap::len);
         let gone = if own >= self.per_origin {
             let Some(ticket) = self.eviction_candidate(origin, own, own, now) else {
                 return Admission::Full;
@@ -85,24 +85,25 @@ impl<T> Slots<T> {
         self.next += 1;
         let ticket = self.next;
         let slot = Slot { since: now, client_turn: true, holder };
-        self.held.entry(origin).or_default().insert(ticket, slot);
+        self.by_origin.entry(origin).or_default().insert(ticket, slot);
         self.count += 1;
         gone.map_or(Admission::Admitted(ticket), |gone| Admission::Evicts(ticket, gone))
     }
 
     /// Notes whether the server waits for the client with this slot.
     pub(super) fn set_client_turn(&mut self, origin: Origin, ticket: Ticket, awaits_client: bool) {
-        if let Some(slot) = self.held.get_mut(&origin).and_then(|held| held.get_mut(&ticket)) {
+        if let Some(slot) = self.by_origin.get_mut(&origin).and_then(|slots| slots.get_mut(&ticket))
+        {
             slot.client_turn = awaits_client;
         }
     }
 
     /// Releases a slot. Does nothing if it is already free.
     pub(super) fn release(&mut self, origin: Origin, ticket: Ticket) -> Option<T> {
-        let held = self.held.get_mut(&origin)?;
-        let slot = held.remove(&ticket)?;
-        if held.is_empty() {
-            self.held.remove(&origin);
+        let slots = self.by_origin.get_mut(&origin)?;
+        let slot = slots.remove(&ticket)?;
+        if slots.is_empty() {
+            self.by_origin.remove(&origin);
         }
         self.count -= 1;
         Some(slot.holder)
@@ -111,8 +112,8 @@ impl<T> Slots<T> {
     /// The connection to evict for an origin that holds `own` slots: the oldest evictable one of
     /// the origins that hold most.
     fn eviction_overall(&self, own: usize, now: Instant) -> Option<(Origin, Ticket)> {
-        let most = self.held.values().map(BTreeMap::len).max()?;
-        let greatest = self.held.iter().filter(|(_, held)| held.len() == most);
+        let most = self.by_origin.values().map(BTreeMap::len).max()?;
+        let greatest = self.by_origin.iter().filter(|(_, slots)| slots.len() == most);
         let oldest = greatest.filter_map(|(origin, _)| {
             Some((*origin, self.eviction_candidate(*origin, most, own, now)?))
         });
@@ -127,7 +128,7 @@ impl<T> Slots<T> {
         own: usize,
         now: Instant,
     ) -> Option<Ticket> {
-        let mut waiting = self.held.get(&origin)?.iter().filter(|(_, slot)| slot.client_turn);
+        let mut waiting = self.by_origin.get(&origin)?.iter().filter(|(_, slot)| slot.client_turn);
         let (ticket, slot) = waiting.next()?;
         // Evict at once only if the new connection's origin would still hold less than half as many
         // slots. With a lower threshold, origins that connect many clients at once, as after the
@@ -204,8 +205,8 @@ mod tests {
             Admission::Full,
             "it holds as many as others"
         );
-        let held: Vec<_> = slots.held.values().map(BTreeMap::len).collect();
-        assert_eq!(held, [3, 4, 4, 1]);
+        let counts: Vec<_> = slots.by_origin.values().map(BTreeMap::len).collect();
+        assert_eq!(counts, [3, 4, 4, 1]);
     }
 
     struct PendingLogin {
@@ -306,7 +307,7 @@ mod tests {
             while let Some(ticket) = world.some(rng) {
                 world.leave(ticket);
             }
-            assert!(world.slots.held.is_empty(), "nobody is remembered");
+            assert!(world.slots.by_origin.is_empty(), "nobody is remembered");
         });
     }
 }

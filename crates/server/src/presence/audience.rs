@@ -1,7 +1,9 @@
 //! The users who see that a user is online or writing: those who share a direct conversation or a
 //! small room with them. The members of larger rooms are told only how many are online.
 
-use crate::context::ServerContext;
+use super::Presence;
+use crate::hub::Hub;
+use crate::state_reader::StateReader;
 use rustchat_chat::ids::{ConversationId, UserId};
 use rustchat_chat::state::{Listed, State};
 use rustchat_wire::presence::Writer;
@@ -43,15 +45,21 @@ impl Audience {
 }
 
 /// Tells the sessions here that a user came online or went offline.
-pub(super) fn publish_user(ctx: &ServerContext, user: UserId, online: bool) {
+pub(super) fn publish_user(
+    state: &StateReader,
+    presence: &Presence,
+    hub: &Hub,
+    user: UserId,
+    online: bool,
+) {
     let mut after = Bound::Unbounded;
     loop {
-        let page = ctx.setup.state.read(|r| Audience::page(&r.state, user, after));
+        let page = state.read(|r| Audience::page(&r.state, user, after));
         let users: Vec<UserId> = page.users.into_iter().collect();
-        ctx.hub.queue_presence(&users, |news| {
-            news.users.insert(user, online);
+        hub.queue_presence(&users, |updates| {
+            updates.users.insert(user, online);
         });
-        page.large_rooms.into_iter().for_each(|room| ctx.setup.presence.rooms().on_changed(room));
+        page.large_rooms.into_iter().for_each(|room| presence.rooms().on_changed(room));
         match page.last {
             Some(last) => after = Bound::Excluded(last),
             None => return,
@@ -74,26 +82,29 @@ pub(crate) fn readers(state: &State, (conversation, user): Writer) -> Vec<UserId
 }
 
 /// Tells the sessions here that a user is writing.
-pub(super) fn publish_writer(ctx: &ServerContext, writer: Writer) {
-    let readers = ctx.setup.state.read(|r| readers(&r.state, writer));
-    ctx.hub.queue_presence(&readers, |news| {
-        news.writing.insert(writer);
+pub(super) fn publish_writer(state: &StateReader, hub: &Hub, writer: Writer) {
+    let readers = state.read(|r| readers(&r.state, writer));
+    hub.queue_presence(&readers, |updates| {
+        updates.writing.insert(writer);
     });
 }
 
 /// Counts the online members of larger rooms, and tells them if the number has changed.
-pub(super) fn count_rooms(ctx: &ServerContext, now: Instant) {
-    let due = ctx.setup.presence.rooms().due(now);
+pub(super) fn count_rooms(state: &StateReader, presence: &Presence, hub: &Hub, now: Instant) {
+    let due = presence.rooms().due(now);
     for id in due {
-        let members = ctx.setup.state.read(|r| {
+        let members = state.read(|r| {
             let room = r.state.room(id).filter(|room| !room.shares_markers())?;
             Some(Arc::clone(room.present()))
         });
-        let online = members.as_ref().map(|members| ctx.setup.presence.roster().count(members));
-        let is_news = ctx.setup.presence.rooms().set(id, online, now);
-        if let (true, Some(members), Some(online)) = (is_news, members, online) {
-            ctx.hub.queue_presence(&members, |news| {
-                news.rooms.insert(id, online);
+        let online = members.as_ref().map(|members| presence.roster().count(members));
+        let has_changed = presence.rooms().set(id, online, now);
+        if has_changed
+            && let Some(members) = members
+            && let Some(online) = online
+        {
+            hub.queue_presence(&members, |updates| {
+                updates.rooms.insert(id, online);
             });
         }
     }

@@ -1,8 +1,8 @@
 //! Presence of users in linked clusters. The leader requests it between pulls, and forwards it to
 //! the other servers of this cluster.
 
-use super::readers;
-use crate::context::{ServerContext, lock};
+use super::{Presence, readers};
+use crate::state_reader::StateReader;
 use rustchat_chat::ids::UserId;
 use rustchat_chat::limits;
 use rustchat_chat::link::Link;
@@ -35,46 +35,52 @@ fn writing_to(state: &State, link: &Link, writers: Vec<Writer>) -> BTreeSet<(Use
 /// The presence to report to another cluster, limited to local users who have conversations with
 /// its users.
 #[must_use]
-pub(crate) fn for_link(ctx: &ServerContext, link: &Link) -> LinkPresence {
+pub(crate) fn for_link(state: &StateReader, presence: &Presence, link: &Link) -> LinkPresence {
     let now = Instant::now();
-    let state = &ctx.setup.state;
+
     let is_new = |at: Instant| now.duration_since(at) < limits::PRESENCE_INTERVAL;
-    let last = lock(&ctx.setup.presence.shared.answers).get(&link.number).cloned();
+    let last = presence.shared.answers.lock().get(&link.number).cloned();
     if let Some((_, answer)) = last.filter(|(at, _)| is_new(*at)) {
         return answer;
     }
     let contacts = state.read(|r| contacts(&r.state, link));
-    let known = ctx.setup.presence.look_up(contacts.into_iter());
+    let known = presence.look_up(contacts.into_iter());
     let online = known.into_iter().filter(|(_, online)| *online).map(|(user, _)| user);
-    let writers: Vec<Writer> = ctx.setup.presence.roster().writing().collect();
+    let writers: Vec<Writer> = presence.roster().writing().collect();
     let writing = state.read(|r| writing_to(&r.state, link, writers));
     let answer = LinkPresence { online: online.take(limits::LINK_PRESENCE).collect(), writing };
-    lock(&ctx.setup.presence.shared.answers).insert(link.number, (now, answer.clone()));
+    presence.shared.answers.lock().insert(link.number, (now, answer.clone()));
     answer
 }
 
 /// Handles the answer of another cluster, which may report only its own users.
-pub(crate) fn on_link(ctx: &ServerContext, link: &Link, presence: &LinkPresence) {
-    let writers: Vec<Writer> = ctx.setup.state.read(|r| {
+pub(crate) fn on_link(
+    state: &StateReader,
+    presence: &Presence,
+    link: &Link,
+    reported: &LinkPresence,
+) {
+    let writers: Vec<Writer> = state.read(|r| {
         let valid =
             |(writer, reader): &&(UserId, UserId)| link.owns(*writer) && r.state.is_local(*reader);
-        let valid = presence.writing.iter().filter(valid);
+        let valid = reported.writing.iter().filter(valid);
         let writer = |(writer, reader): &(UserId, UserId)| {
             Some((r.state.direct(*writer, *reader)?, *writer))
         };
         valid.filter_map(writer).collect()
     });
     let now = Instant::now();
-    let mut roster = ctx.setup.presence.roster();
-    roster.on_link(|user| link.owns(user), &presence.online, now);
+    let mut roster = presence.roster();
+    roster.on_link(|user| link.owns(user), &reported.online, now);
     writers.into_iter().for_each(|writer| roster.write(writer, now));
     drop(roster);
-    ctx.setup.presence.shared.wake.notify_one();
+    presence.shared.wake.notify_one();
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use rustchat_chat::ids::Seq;
     use rustchat_chat::ids::{ClusterId, ConversationId};
     use rustchat_chat::write::{Conversation, Meta, Room, RoomMember, RoomRole, Write};
 
@@ -92,7 +98,7 @@ mod tests {
         state.load(Write::Conversation(Conversation {
             id: direct,
             members,
-            last_seq: 0,
+            last_seq: Seq::ZERO,
             last_at_ms: 0,
             space: Default::default(),
             trail: Vec::new(),

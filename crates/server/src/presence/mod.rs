@@ -15,9 +15,9 @@ mod tests;
 
 pub(crate) use audience::readers;
 pub(crate) use links::{for_link, on_link};
-pub use task::run;
+pub(crate) use task::run;
 
-use super::context::lock;
+use parking_lot::{Mutex, MutexGuard};
 use rooms::RoomCounts;
 use roster::Roster;
 use rustchat_chat::ids::{ConversationId, UserId};
@@ -25,14 +25,14 @@ use rustchat_chat::limits;
 use rustchat_chat::link::LinkNumber;
 use rustchat_wire::presence::{LinkPresence, Writer};
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Instant;
 use tokio::sync::Notify;
 
 /// This server's view of presence. Cheap to clone.
 #[derive(Clone, Debug, Default)]
-pub struct Presence {
+pub(crate) struct Presence {
     shared: Arc<PresenceState>,
 }
 
@@ -51,18 +51,18 @@ struct PresenceState {
 
 /// The recipients of presence messages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Receiver {
+pub(crate) enum Receiver {
     Clients,
     Servers,
 }
 
 impl Presence {
     fn roster(&self) -> MutexGuard<'_, Roster> {
-        lock(&self.shared.roster)
+        self.shared.roster.lock()
     }
 
     fn rooms(&self) -> MutexGuard<'_, RoomCounts> {
-        lock(&self.shared.rooms)
+        self.shared.rooms.lock()
     }
 
     fn sent(&self, to: Receiver) -> &AtomicU64 {
@@ -74,14 +74,14 @@ impl Presence {
 
     /// Shows a user as online until the returned value is dropped, and for a little longer.
     #[must_use]
-    pub fn enter(&self, user: UserId) -> VisibleSession {
+    pub(crate) fn enter(&self, user: UserId) -> VisibleSession {
         self.roster().enter(user);
         self.shared.wake.notify_one();
         VisibleSession { presence: self.clone(), user, lingers: true }
     }
 
     /// Tells the others in the conversation that somebody is writing there.
-    pub fn write(&self, writer: Writer) {
+    pub(crate) fn write(&self, writer: Writer) {
         self.roster().write(writer, Instant::now());
         self.shared.wake.notify_one();
     }
@@ -96,7 +96,7 @@ impl Presence {
     /// How many members of a larger room are online; `None` if they are yet to be counted. The
     /// count is then sent to all members soon.
     #[must_use]
-    pub fn count(&self, room: ConversationId) -> Option<u32> {
+    pub(crate) fn count(&self, room: ConversationId) -> Option<u32> {
         self.rooms().get(room)
     }
 
@@ -124,7 +124,7 @@ pub(crate) struct VisibleSession {
 
 impl VisibleSession {
     /// Shows the user as offline without the usual delay, because they chose to be invisible.
-    pub fn hide(mut self) {
+    pub(crate) fn hide(mut self) {
         self.lingers = false;
     }
 }

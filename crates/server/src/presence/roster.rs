@@ -6,7 +6,7 @@
 //! checksum requests the whole list again. When a server disconnects, its list stays valid for a
 //! short time: most of its clients connect to others meanwhile.
 
-use rustchat_chat::ids::UserId;
+use rustchat_chat::ids::{NodeId, UserId};
 use rustchat_chat::limits;
 use rustchat_wire::presence::{PeerPresence, Writer, checksum};
 use std::collections::{BTreeMap, BTreeSet};
@@ -14,7 +14,7 @@ use std::mem::take;
 use std::time::Instant;
 
 /// Used in place of a node ID for this server.
-const OWN: u32 = 0;
+const OWN: NodeId = NodeId::ZERO;
 
 /// Users, with the checksum of all of them.
 #[derive(Clone, Debug, Default)]
@@ -147,7 +147,7 @@ pub(super) struct Roster {
     own: BTreeMap<UserId, OnlineReason>,
     /// The same users, as the list that is sent to the other servers.
     list: UserList,
-    servers: BTreeMap<u32, Server>,
+    servers: BTreeMap<NodeId, Server>,
     /// Users whose state differs from what the sessions were last told.
     changed: BTreeSet<UserId>,
     /// Until when somebody counts as writing.
@@ -166,7 +166,7 @@ impl Roster {
     }
 
     /// Whether the user is online at any server other than `than`.
-    fn is_elsewhere(&self, user: UserId, than: u32) -> bool {
+    fn is_elsewhere(&self, user: UserId, than: NodeId) -> bool {
         let mut others = self.servers.iter().filter(|(node_id, _)| **node_id != than);
         (than != OWN && self.list.users.contains(&user))
             || others.any(|(_, server)| server.list.users.contains(&user))
@@ -217,7 +217,7 @@ impl Roster {
     }
 
     /// Notes that a user came online or went offline at a server.
-    fn on_changed(&mut self, user: UserId, node_id: u32) {
+    fn on_changed(&mut self, user: UserId, node_id: NodeId) {
         // Two changes cancel out.
         if !self.is_elsewhere(user, node_id) && !self.changed.remove(&user) {
             self.changed.insert(user);
@@ -231,10 +231,10 @@ impl Roster {
                 server.writers.insert(writer);
             }
         }
-        self.note_writer(writer, now);
+        self.record_writer(writer, now);
     }
 
-    fn note_writer(&mut self, writer: Writer, now: Instant) {
+    fn record_writer(&mut self, writer: Writer, now: Instant) {
         if self.writing.len() < limits::PRESENCE_USERS {
             self.writing.insert(writer, now + limits::WRITING_TIME);
             self.writers.insert(writer);
@@ -246,7 +246,7 @@ impl Roster {
     }
 
     /// Handles a message of the server with this node ID.
-    pub(super) fn on_message(&mut self, from: u32, message: PeerPresence, now: Instant) {
+    pub(super) fn on_message(&mut self, from: NodeId, message: PeerPresence, now: Instant) {
         let own = &self.list;
         let server = self.servers.entry(from).or_insert_with(|| Server::new(own, now));
         if message.resend {
@@ -259,11 +259,11 @@ impl Roster {
         }
         let changed = server.on_message(&message);
         changed.into_iter().for_each(|user| self.on_changed(user, from));
-        message.writing.into_iter().for_each(|writer| self.note_writer(writer, now));
+        message.writing.into_iter().for_each(|writer| self.record_writer(writer, now));
     }
 
     /// Notes which servers are connected and support presence, and drops expired entries.
-    pub(super) fn on_tick(&mut self, connected: &BTreeSet<u32>, now: Instant) {
+    pub(super) fn on_tick(&mut self, connected: &BTreeSet<NodeId>, now: Instant) {
         let own = &self.list;
         for node_id in connected {
             let server = self.servers.entry(*node_id).or_insert_with(|| Server::new(own, now));
@@ -297,14 +297,14 @@ impl Roster {
     }
 
     /// The messages that are due, by node ID.
-    pub(super) fn messages(&mut self, now: Instant) -> Vec<(u32, PeerPresence)> {
+    pub(super) fn messages(&mut self, now: Instant) -> Vec<(NodeId, PeerPresence)> {
         let own = &self.list;
         let due = self.servers.iter_mut().filter(|(_, server)| server.is_due(now));
         due.map(|(node_id, server)| (*node_id, server.message(own, now))).collect()
     }
 
     /// Handles a failed send: the changes go out with the next message.
-    pub(super) fn on_not_sent(&mut self, node_id: u32, message: PeerPresence) {
+    pub(super) fn on_not_sent(&mut self, node_id: NodeId, message: PeerPresence) {
         let Some(server) = self.servers.get_mut(&node_id) else { return };
         server.all |= message.all;
         server.resend |= message.resend;

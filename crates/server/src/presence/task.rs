@@ -1,56 +1,62 @@
 //! Sends presence to the other servers and to local sessions, and handles the other servers'
 //! messages.
 
-use super::{Receiver, audience};
-use crate::context::ServerContext;
+use super::{Presence, Receiver, audience};
+use crate::handle::ServerHandle;
+use crate::hub::Hub;
 use bytes::Bytes;
+use rustchat_chat::ids::NodeId;
+use rustchat_raft::PresenceMessage;
 use rustchat_wire::presence::PeerPresence;
-use std::sync::Arc;
 use std::time::Instant;
 use tokio::time::sleep_until;
 
 /// Runs until the server stops.
-pub async fn run(ctx: Arc<ServerContext>) {
-    let mut received = ctx.node.presence_messages();
+pub(crate) async fn run(server: ServerHandle, presence: Presence, hub: Hub) {
+    let mut received = server.node.presence_messages();
     let work = async {
         loop {
-            let next = step(&ctx, Instant::now());
+            let next = step(&server, &presence, &hub, Instant::now());
             tokio::select! {
-                Some((from, payload)) = received.recv() => on_message(&ctx, from, payload),
-                () = ctx.setup.presence.shared.wake.notified() => {}
+                Some(PresenceMessage { from, payload }) = received.recv() => on_message(&presence, from, payload),
+                () = presence.shared.wake.notified() => {}
                 () = sleep_until(next.into()) => {}
             }
         }
     };
-    ctx.stop.run_until_cancelled(work).await;
+    server.stop.run_until_cancelled(work).await;
 }
 
-fn on_message(ctx: &ServerContext, from: u32, payload: Bytes) {
+fn on_message(presence: &Presence, from: NodeId, payload: Bytes) {
     match PeerPresence::decode(payload) {
-        Ok(message) => ctx.setup.presence.roster().on_message(from, message, Instant::now()),
-        Err(error) => tracing::warn!(from, %error, "cannot read who is online at server {from}"),
+        Ok(message) => presence.roster().on_message(from, message, Instant::now()),
+        Err(error) => {
+            tracing::warn!(from = from.0, %error, "cannot read who is online at server {from}")
+        }
     }
 }
 
 /// Sends everything that is due. Returns when to do so again.
-fn step(ctx: &ServerContext, now: Instant) -> Instant {
-    let connected = ctx.node.presence_peers();
+fn step(server: &ServerHandle, presence: &Presence, hub: &Hub, now: Instant) -> Instant {
+    let connected = server.node.presence_peers();
     let (messages, (users, writers)) = {
-        let mut roster = ctx.setup.presence.roster();
+        let mut roster = presence.roster();
         roster.on_tick(&connected, now);
         (roster.messages(now), roster.take_changes())
     };
     for (node_id, message) in messages {
         let payload = message.encode();
         let bytes = payload.len();
-        if ctx.node.send_presence(node_id, payload) {
-            ctx.setup.presence.add_sent(Receiver::Servers, bytes);
+        if server.node.send_presence(node_id, payload) {
+            presence.add_sent(Receiver::Servers, bytes);
         } else {
-            ctx.setup.presence.roster().on_not_sent(node_id, message);
+            presence.roster().on_not_sent(node_id, message);
         }
     }
-    users.into_iter().for_each(|(user, online)| audience::publish_user(ctx, user, online));
-    writers.into_iter().for_each(|writer| audience::publish_writer(ctx, writer));
-    audience::count_rooms(ctx, now);
-    ctx.setup.presence.roster().next(now)
+    users.into_iter().for_each(|(user, online)| {
+        audience::publish_user(&server.state, presence, hub, user, online)
+    });
+    writers.into_iter().for_each(|writer| audience::publish_writer(&server.state, hub, writer));
+    audience::count_rooms(&server.state, presence, hub, now);
+    presence.roster().next(now)
 }

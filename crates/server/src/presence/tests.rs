@@ -4,7 +4,7 @@
 use super::roster::Roster;
 use rand::Rng;
 use rand::rngs::StdRng;
-use rustchat_chat::ids::{ClusterId, ConversationId, UserId};
+use rustchat_chat::ids::{ClusterId, ConversationId, NodeId, UserId};
 use rustchat_chat::limits;
 use rustchat_chat::scripts::seeds;
 use rustchat_wire::presence::PeerPresence;
@@ -26,7 +26,7 @@ struct Server {
     /// The user of each visible session.
     sessions: Vec<UserId>,
     /// The online users, as reported to the sessions.
-    told: BTreeSet<UserId>,
+    shown_online: BTreeSet<UserId>,
 }
 
 struct World<'a> {
@@ -102,12 +102,16 @@ impl<'a> World<'a> {
         let now = self.now;
         let Some(server) = self.servers.get_mut(&node_id) else { return };
         let Some(roster) = &mut server.roster else { return };
-        roster.on_tick(&connected, now);
+        roster.on_tick(&connected.into_iter().map(NodeId).collect(), now);
         for (user, online) in roster.take_changes().0 {
-            let is_news = if online { server.told.insert(user) } else { server.told.remove(&user) };
-            assert!(is_news, "told twice that {user:?} is online: {online}");
+            let has_changed = if online {
+                server.shown_online.insert(user)
+            } else {
+                server.shown_online.remove(&user)
+            };
+            assert!(has_changed, "told twice that {user:?} is online: {online}");
         }
-        for (to, message) in roster.messages(now) {
+        for (NodeId(to), message) in roster.messages(now) {
             if let Some(last) = self.sent.insert((node_id, to), now) {
                 assert!(now - last >= limits::PRESENCE_INTERVAL, "too many messages");
             }
@@ -129,7 +133,7 @@ impl<'a> World<'a> {
             if self.connected(to).contains(&from)
                 && let Some(roster) = self.servers.get_mut(&to).and_then(|s| s.roster.as_mut())
             {
-                roster.on_message(from, message, self.now);
+                roster.on_message(NodeId(from), message, self.now);
             }
         }
     }
@@ -162,7 +166,7 @@ fn all_servers_come_to_know_who_is_online() {
         let up = || world.servers.iter().filter(|(_, server)| server.roster.is_some());
         let online: BTreeSet<_> = up().flat_map(|(_, server)| &server.sessions).copied().collect();
         for (node_id, server) in up() {
-            assert_eq!(server.told, online, "told by server {node_id}");
+            assert_eq!(server.shown_online, online, "told by server {node_id}");
             let roster = server.roster.as_ref().unwrap();
             let known = (1..=USERS).map(user).filter(|user| roster.is_online(*user));
             assert_eq!(known.collect::<BTreeSet<_>>(), online, "known to server {node_id}");
@@ -192,14 +196,14 @@ impl Pair {
         let mut sizes = Vec::new();
         for _ in 0..seconds {
             self.now += Duration::from_secs(1);
-            self.one.on_tick(&BTreeSet::from([2]), self.now);
-            self.two.on_tick(&BTreeSet::from([1]), self.now);
+            self.one.on_tick(&BTreeSet::from([NodeId(2)]), self.now);
+            self.two.on_tick(&BTreeSet::from([NodeId(1)]), self.now);
             for (_, message) in self.one.messages(self.now) {
                 sizes.push(message.encode().len());
-                self.two.on_message(1, message, self.now);
+                self.two.on_message(NodeId(1), message, self.now);
             }
             for (_, message) in self.two.messages(self.now) {
-                self.one.on_message(2, message, self.now);
+                self.one.on_message(NodeId(2), message, self.now);
             }
         }
         sizes
@@ -231,8 +235,8 @@ fn a_quick_reconnect_keeps_a_user_online() {
             }
             pair.two.on_tick(&BTreeSet::new(), pair.now);
         }
-        let news = pair.two.take_changes().0;
-        assert_eq!(news, if comes_back { vec![] } else { vec![(user(1), false)] });
+        let changes = pair.two.take_changes().0;
+        assert_eq!(changes, if comes_back { vec![] } else { vec![(user(1), false)] });
     }
 }
 

@@ -40,9 +40,8 @@ impl Replica {
         let state = self.reader.read(|r| r.state.clone());
         let entry = entry.clone();
         let cleaned = spawn_blocking(move || clean(&state, entry)).await;
-        let membership = Membership::decode(self.checkpoint.membership.clone());
-        let (Ok(Some(Cleaned { entry, rows, left_out })), Ok(membership)) = (cleaned, membership)
-        else {
+        let Ok(Some(Cleaned { entry, rows, left_out })) = cleaned else { return Err(error) };
+        let Ok(membership) = Membership::decode(self.checkpoint.membership.clone()) else {
             return Err(error);
         };
         let hash = stored::next_hash(&self.checkpoint.hash, &rows);
@@ -125,11 +124,13 @@ fn describe(state: &State, command: &Command) -> String {
 mod tests {
     use super::*;
     use crate::hub::Hub;
+    use rustchat_chat::ids::LogIndex;
+    use rustchat_chat::ids::NodeId;
     use rustchat_chat::scripts::CLUSTER;
     use rustchat_chat::space::SpaceCommand;
     use rustchat_chat::write::{Meta, Registration, Write};
-    use rustchat_store::Store as _;
     use rustchat_store::memory::Memory;
+    use rustchat_store::prelude::*;
     use rustchat_store::record::{Checkpoint, LogId};
     use std::sync::Arc;
 
@@ -141,10 +142,10 @@ mod tests {
     async fn replica(format: u32) -> Replica {
         let mut meta = Meta { cluster: CLUSTER, format, ..Meta::default() };
         meta.space.settings = u64::MAX;
-        let store = Memory::new(1);
+        let store = Memory::new(NodeId(1));
         let write = Write::Meta(meta);
-        let applied = Some(LogId { term: 1, index: 1 });
-        let rows = stored::rows(1, &write).into_iter().collect();
+        let applied = Some(LogId { term: 1, index: LogIndex(1) });
+        let rows = stored::rows(LogIndex(1), &write).into_iter().collect();
         store
             .commit(Checkpoint { applied, ..Default::default() }, vec![write], rows)
             .await
@@ -154,7 +155,12 @@ mod tests {
 
     fn entry(commands: &[Command]) -> Vec<Committed> {
         let items = commands.iter().map(log::encode_command).collect();
-        vec![Committed { id: LogId { term: 1, index: 2 }, at_ms: 5, items, membership: None }]
+        vec![Committed {
+            id: LogId { term: 1, index: LogIndex(2) },
+            at_ms: 5,
+            items,
+            membership: None,
+        }]
     }
 
     #[tokio::test]
@@ -182,7 +188,8 @@ mod tests {
             let before = replica.state_rows();
             let mut cases = replica.poison_entries();
             tokio::spawn(async move {
-                cases.recv().await.filter(|_| agrees).map(|case| case.agreed.send(()))
+                let case = cases.recv().await?;
+                agrees.then(|| case.agreed.send(()))
             });
             assert!(replica.apply(entry(&[CLOSE, PANICS])).await.is_err());
             assert_eq!(replica.state_rows(), before);

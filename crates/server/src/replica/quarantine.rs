@@ -2,13 +2,12 @@
 //! cannot carry that decision, since apply is blocked at the entry. So the servers compare the
 //! hashes that they would have after it.
 
-use crate::context::ServerContext;
+use crate::handle::ServerHandle;
 use futures::future::join_all;
-use rustchat_raft::types::EventKind;
-use rustchat_raft::{PeerRequest, Topic};
+use rustchat_chat::ids::LogIndex;
+use rustchat_raft::{EventKind, PeerRequest, Topic};
 use rustchat_wire::peer::quarantine::{EntryResult, decode_question, encode_question};
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::sync::{mpsc, oneshot, watch};
 
@@ -23,7 +22,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// A poison entry at which apply waits for the other servers' agreement.
 pub(crate) struct PoisonCase {
-    pub(super) index: u64,
+    pub(super) index: LogIndex,
     /// The rolling hash after the entry without the commands that fail.
     pub(super) hash: [u8; 32],
     /// Raft IDs; two sets while the membership changes.
@@ -34,25 +33,25 @@ pub(crate) struct PoisonCase {
 }
 
 /// Index and hash of the last case.
-type Proposal = watch::Sender<Option<(u64, [u8; 32])>>;
+type Proposal = watch::Sender<Option<(LogIndex, [u8; 32])>>;
 
 /// Decides this server's cases and answers for those of others, until the server stops.
-pub async fn run(ctx: Arc<ServerContext>, cases: mpsc::Receiver<PoisonCase>) {
+pub(crate) async fn run(server: ServerHandle, cases: mpsc::Receiver<PoisonCase>) {
     let proposal = Proposal::default();
-    let mut requests = ctx.node.requests(Topic::Quarantine);
+    let mut requests = server.node.requests(Topic::Quarantine);
     let answers = async {
         while let Some(request) = requests.recv().await {
-            answer(&ctx, &proposal, request).await;
+            answer(&server, &proposal, request).await;
         }
     };
-    let both = async { tokio::join!(answers, decide(&ctx, &proposal, cases)) };
-    ctx.stop.run_until_cancelled(both).await;
+    let both = async { tokio::join!(answers, decide(&server, &proposal, cases)) };
+    server.stop.run_until_cancelled(both).await;
 }
 
-async fn answer(ctx: &ServerContext, proposal: &Proposal, request: PeerRequest) {
+async fn answer(server: &ServerHandle, proposal: &Proposal, request: PeerRequest) {
     let Ok(index) = decode_question(request.payload.clone()) else { return };
-    let result = if ctx.store.checkpoint().applied.is_some_and(|id| id.index >= index) {
-        ctx.store.hash_at(index).await.ok().flatten().map(EntryResult::Applied)
+    let result = if server.store.checkpoint().applied.is_some_and(|id| id.index >= index) {
+        server.store.hash_at(index).await.ok().flatten().map(EntryResult::Applied)
     } else {
         proposal
             .borrow()
@@ -62,16 +61,19 @@ async fn answer(ctx: &ServerContext, proposal: &Proposal, request: PeerRequest) 
     request.answer(result.unwrap_or(EntryResult::Unknown).encode());
 }
 
-async fn decide(ctx: &ServerContext, proposal: &Proposal, mut cases: mpsc::Receiver<PoisonCase>) {
+async fn decide(server: &ServerHandle, proposal: &Proposal, mut cases: mpsc::Receiver<PoisonCase>) {
     let count = metrics::counter!("rustchat_raft_poison_entries_total");
     let mut last: Option<Instant> = None;
     while let Some(case) = cases.recv().await {
         let index = case.index;
-        tracing::warn!(index, "an entry cannot be applied: asking the other servers");
+        tracing::warn!(index = index.0, "an entry cannot be applied: asking the other servers");
         proposal.send_replace(Some((index, case.hash)));
         let is_repeat = last.is_some_and(|last| last.elapsed() < REPEATS);
-        if !agree(ctx, &case, is_repeat).await {
-            tracing::error!(index, "another server has applied the entry: install its version");
+        if !agree(server, &case, is_repeat).await {
+            tracing::error!(
+                index = index.0,
+                "another server has applied the entry: install its version"
+            );
             proposal.send_replace(None);
             continue;
         }
@@ -82,27 +84,27 @@ async fn decide(ctx: &ServerContext, proposal: &Proposal, mut cases: mpsc::Recei
         count.increment(1);
         let left_out = Vec::from_iter(case.left_out).join(", ");
         let text = format!("entry {index} of the log is quarantined, left out: {left_out}");
-        tracing::error!(event = "raft.quarantine", index, "{text}");
+        tracing::error!(event = "raft.quarantine", index = index.0, "{text}");
         if !is_repeat {
-            ctx.node.note(EventKind::Storage, false, text);
+            server.node.record_event(EventKind::Storage, false, text);
         }
         // A program without the bug must not find the entry: it would apply all of it.
-        ctx.node.discard_log(index);
+        server.node.discard_log(index);
     }
 }
 
 /// Asks until the answers suffice. Returns whether the commands may be left out.
-async fn agree(ctx: &ServerContext, case: &PoisonCase, is_repeat: bool) -> bool {
+async fn agree(server: &ServerHandle, case: &PoisonCase, is_repeat: bool) -> bool {
     let begin = Instant::now();
     loop {
-        let connected = ctx.node.request_peers();
+        let connected = server.node.request_peers();
         let asked = connected.clone().into_iter().map(|(node_id, raft_id)| async move {
             let question = encode_question(case.index);
-            let answer = ctx.node.ask(node_id, Topic::Quarantine, question, ASK_TIMEOUT).await;
+            let answer = server.node.ask(node_id, Topic::Quarantine, question, ASK_TIMEOUT).await;
             Some((raft_id, EntryResult::decode(answer.ok()?).ok()?))
         });
         let mut results: BTreeMap<_, _> = join_all(asked).await.into_iter().flatten().collect();
-        results.insert(ctx.node.raft_id(), EntryResult::Proposed(case.hash));
+        results.insert(server.node.raft_id(), EntryResult::Proposed(case.hash));
         let is_connected = |id| connected.iter().any(|(_, raft_id)| *raft_id == id);
         let is_awaited = |id| begin.elapsed() < GRACE && (!is_repeat || is_connected(id));
         if let Some(agreed) = verdict(case.hash, &case.voters, &results, is_awaited) {

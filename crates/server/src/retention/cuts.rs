@@ -3,7 +3,7 @@
 use super::ROWS_PER_COMMAND;
 use super::pages::{Pages, read};
 use crate::history::{HistoryError, is_lost};
-use rustchat_chat::ids::{ConversationId, DeviceId, Group};
+use rustchat_chat::ids::{ConversationId, DeviceId, Group, Seq, SeqRange};
 use rustchat_chat::message::{Body, KIND_NOTE, Run};
 use rustchat_chat::shards::{Slots, range_of, slot_of};
 use rustchat_chat::space::{
@@ -28,11 +28,11 @@ pub(crate) struct Limits {
     version: u64,
     retention: Retention,
     pub(super) bytes: u64,
-    pub(super) histories: Vec<(ConversationId, u64, HistorySpace)>,
+    pub(super) histories: Vec<(ConversationId, Seq, HistorySpace)>,
 }
 
 impl Limits {
-    pub fn of(state: &State) -> Self {
+    pub(crate) fn of(state: &State) -> Self {
         let space = state.meta().space;
         let histories = state.histories().filter(|(_, last, own)| *last > own.removed_upto);
         let histories = histories.collect();
@@ -46,7 +46,7 @@ impl Limits {
     }
 
     /// The limits as they would be with this retention of a room, or of the cluster.
-    pub fn with(mut self, room: Option<ConversationId>, new: Retention) -> Self {
+    pub(crate) fn with(mut self, room: Option<ConversationId>, new: Retention) -> Self {
         match room {
             Some(room) => {
                 self.histories.retain(|(id, ..)| *id == room);
@@ -71,7 +71,7 @@ const fn excess(bytes: u64, max_bytes: u64) -> u64 {
 /// A message without its text.
 #[derive(Clone, Copy)]
 struct Message {
-    place: LastRemoved,
+    position: LastRemoved,
     /// The device whose byte count includes it, if any.
     device: Option<DeviceId>,
     bytes: u64,
@@ -80,10 +80,10 @@ struct Message {
 
 fn messages(run: &Run) -> impl Iterator<Item = Message> {
     run.bodies.iter().zip(0..).map(|(body, offset)| Message {
-        place: LastRemoved {
+        position: LastRemoved {
             number: run.first_number + offset,
             conversation: run.conversation,
-            seq: run.first_seq + offset,
+            seq: run.first() + offset,
             at_ms: run.at_ms,
         },
         device: (run.group == 0).then_some(run.device),
@@ -108,13 +108,15 @@ impl Reader<'_> {
     async fn read(
         &mut self,
         id: ConversationId,
-        (from, to): (u64, u64),
+        SeqRange { from, to }: SeqRange,
         max_bytes: usize,
     ) -> Result<Vec<Run>, HistoryError> {
         let slot = slot_of(id, from);
         if !self.unreachable.contains(slot) {
-            match read(self.history, id, (from, to.min(range_of(from).1)), max_bytes).await {
-                Ok(runs) if runs.first().is_some_and(|run| run.first_seq == from) => {
+            match read(self.history, id, SeqRange::new(from, to.min(range_of(from).to)), max_bytes)
+                .await
+            {
+                Ok(runs) if runs.first().is_some_and(|run| run.first() == from) => {
                     return Ok(runs);
                 }
                 Ok(_) | Err(HistoryError::NoHolder) => self.unreachable.set(slot, true),
@@ -128,8 +130,8 @@ impl Reader<'_> {
 /// A conversation that has a limit.
 struct Candidate {
     /// Seqs of the first message that is kept so far, and of the last one.
-    next: u64,
-    last: u64,
+    next: Seq,
+    last: Seq,
     /// Messages before this time are too old; those before `overdue_ms` cause a cut.
     expired_ms: u64,
     overdue_ms: u64,
@@ -139,7 +141,7 @@ struct Candidate {
 }
 
 impl Candidate {
-    fn new(last: u64, own: HistorySpace, cluster: Retention, now_ms: u64) -> Self {
+    fn new(last: Seq, own: HistorySpace, cluster: Retention, now_ms: u64) -> Self {
         let ages = [own.retention.max_age_s, cluster.max_age_s];
         let age_ms = ages.into_iter().find(|age| *age > 0).unwrap_or(u64::MAX).saturating_mul(1000);
         let expired_ms = now_ms.saturating_sub(age_ms);
@@ -160,7 +162,7 @@ impl Candidate {
         id: ConversationId,
     ) -> Result<Option<Message>, HistoryError> {
         if self.page.is_empty() && self.next <= self.last {
-            let runs = reader.read(id, (self.next, self.last), PAGE_BYTES).await?;
+            let runs = reader.read(id, SeqRange::new(self.next, self.last), PAGE_BYTES).await?;
             self.page.extend(runs.iter().flat_map(messages));
         }
         Ok(self.page.front().copied())
@@ -169,12 +171,12 @@ impl Candidate {
 
 /// The cuts for one command.
 #[derive(Default)]
-pub struct Plan {
+pub(crate) struct Plan {
     pub messages: u64,
     /// Some messages could not be read, and may be beyond a limit, too.
     pub is_partial: bool,
     /// If a size limit removes messages: the conversations that are cut, each with its last seq.
-    pub(super) by_size: BTreeMap<ConversationId, u64>,
+    pub(super) by_size: BTreeMap<ConversationId, Seq>,
     version: u64,
     histories: BTreeMap<ConversationId, HistoryAdjustment>,
     devices: BTreeMap<DeviceId, DeviceAdjustment>,
@@ -189,16 +191,16 @@ impl Plan {
 
     fn add(&mut self, message: Message) {
         self.messages += 1;
-        let history = self.histories.entry(message.place.conversation).or_default();
-        history.conversation = message.place.conversation;
-        history.remove_upto = message.place.seq;
+        let history = self.histories.entry(message.position.conversation).or_default();
+        history.conversation = message.position.conversation;
+        history.remove_upto = message.position.seq;
         history.bytes -= message.bytes.cast_signed();
         history.notes += u64::from(message.is_note);
         if let Some(id) = message.device {
             let device = self.devices.entry(id).or_default();
             device.device = id;
             device.bytes -= message.bytes.cast_signed();
-            device.last_removed = device.last_removed.max(message.place);
+            device.last_removed = device.last_removed.max(message.position);
         }
     }
 
@@ -215,13 +217,13 @@ impl Plan {
 #[derive(Default)]
 pub(crate) struct Planner {
     /// Seq and time of each conversation's oldest message, so that only cuts read the store.
-    oldest: BTreeMap<ConversationId, (u64, u64)>,
+    oldest: BTreeMap<ConversationId, (Seq, u64)>,
 }
 
 impl Planner {
     /// # Errors
     /// This server's store cannot be read.
-    pub async fn plan(
+    pub(crate) async fn plan(
         &mut self,
         history: &dyn Pages,
         limits: Limits,
@@ -247,7 +249,9 @@ impl Planner {
         // Cuts by age or by a room's size come first, because they also reduce the cluster's size.
         for is_for_all in [false, true] {
             let mut queue = std::mem::take(&mut by_time);
-            while let Some((at_ms, id)) = queue.pop_first().filter(|_| !plan.is_full()) {
+            while !plan.is_full()
+                && let Some((at_ms, id)) = queue.pop_first()
+            {
                 let Some(one) = candidates.get_mut(&id) else { continue };
                 // Messages that cannot be read may be the oldest of all.
                 let is_oldest = is_for_all && of_all > 0 && reader.unreachable.is_empty();
@@ -260,10 +264,12 @@ impl Planner {
                 plan.add(message);
                 has_sizes |= is_young;
                 one.page.pop_front();
-                one.next = message.place.seq + 1;
+                one.next = message.position.seq + 1;
                 one.excess = one.excess.saturating_sub(message.bytes);
                 of_all = of_all.saturating_sub(message.bytes);
-                queue.extend(one.first(&mut reader, id).await?.map(|next| (next.place.at_ms, id)));
+                queue.extend(
+                    one.first(&mut reader, id).await?.map(|next| (next.position.at_ms, id)),
+                );
             }
         }
         let cut = candidates.iter().filter(|(id, _)| has_sizes && plan.histories.contains_key(id));
@@ -275,12 +281,12 @@ impl Planner {
         &mut self,
         reader: &mut Reader<'_>,
         id: ConversationId,
-        seq: u64,
+        seq: Seq,
     ) -> Result<Option<u64>, HistoryError> {
         if let Some((_, at_ms)) = self.oldest.get(&id).filter(|(known, _)| *known == seq) {
             return Ok(Some(*at_ms));
         }
-        let at_ms = reader.read(id, (seq, seq), 1).await?.first().map(|run| run.at_ms);
+        let at_ms = reader.read(id, SeqRange::new(seq, seq), 1).await?.first().map(|run| run.at_ms);
         self.oldest.extend(at_ms.map(|at_ms| (id, (seq, at_ms))));
         Ok(at_ms)
     }

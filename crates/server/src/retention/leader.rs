@@ -5,9 +5,10 @@ use super::pages::visit;
 use super::recount::Counts;
 use super::sizes::{Sizes, deletions};
 use super::{Limits, POLL_INTERVAL, Planner};
-use crate::context::ServerContext;
-use crate::history::HistoryError;
+use crate::handle::ServerHandle;
+use crate::history::{History, HistoryError};
 use rustchat_chat::command::Command;
+use rustchat_chat::ids::SeqRange;
 use rustchat_chat::space::{Adjustment, SpaceCommand};
 use rustchat_chat::state::State;
 use rustchat_wire::log;
@@ -20,10 +21,11 @@ const RECOUNT_PAUSE: u32 = 50;
 /// After a count that has failed, mostly by waiting for other servers, the pause is shorter.
 const RETRY_PAUSE: u32 = 5;
 
-pub(super) async fn run(ctx: &ServerContext) {
-    let status = ctx.node.status();
+pub(super) async fn run(server: &ServerHandle, history: &History) {
+    let status = server.node.status();
     let mut leader = Leader {
-        ctx,
+        server,
+        history,
         planner: Planner::default(),
         recount_at: Instant::now(),
         counted_losses: None,
@@ -38,7 +40,8 @@ pub(super) async fn run(ctx: &ServerContext) {
 }
 
 struct Leader<'a> {
-    ctx: &'a ServerContext,
+    server: &'a ServerHandle,
+    history: &'a History,
     planner: Planner,
     recount_at: Instant,
     /// The value of [`losses`] at this server's last count.
@@ -52,8 +55,7 @@ fn losses(state: &State) -> Option<u64> {
 
 impl Leader<'_> {
     async fn round(&mut self) -> Result<(), HistoryError> {
-        let ctx = self.ctx;
-        let settings = ctx.setup.state.read(|r| r.state.meta().space.settings);
+        let settings = self.server.state.read(|r| r.state.meta().space.settings);
         let mut sizes = self.recount().await;
         while settings > 0
             && let Some(plan) = self.plan(sizes.as_mut()).await?
@@ -75,64 +77,61 @@ impl Leader<'_> {
 
     /// The next cut, if one is due. `sizes` are those of a count in this round.
     async fn plan(&mut self, sizes: Option<&mut Sizes>) -> Result<Option<Plan>, HistoryError> {
-        let ctx = self.ctx;
-        let (mut limits, space, lost, applied) = ctx
-            .setup
+        let (mut limits, space, lost, applied) = self
+            .server
             .state
             .read(|r| (Limits::of(&r.state), r.state.meta().space, losses(&r.state), r.applied));
-        if !ctx.node.wait_applied(applied, TIMEOUT).await {
+        if !self.server.node.wait_applied(applied, TIMEOUT).await {
             return Ok(None);
         }
         match sizes {
             _ if lost != self.counted_losses => limits.keep_only_ages(),
             _ if space.deletions == 0 => {}
-            Some(sizes) => sizes.lower(&ctx.history, &mut limits).await?,
+            Some(sizes) => sizes.lower(self.history, &mut limits).await?,
             None => limits.keep_only_ages(),
         }
-        let plan = self.planner.plan(&ctx.history, limits, ctx.node.now_ms()).await?;
+        let plan = self.planner.plan(self.history, limits, self.server.node.now_ms()).await?;
         Ok((plan.messages > 0 && !self.may_be_too_deep(&plan).await?).then_some(plan))
     }
 
     /// Whether the plan may cut too much: it does not count the space that was freed by deletions
     /// while it was made.
     async fn may_be_too_deep(&self, plan: &Plan) -> Result<bool, HistoryError> {
-        let ctx = self.ctx;
         if plan.by_size.is_empty() {
             return Ok(false);
         }
         // The servers that were read may be ahead of this one.
-        if ctx.node.read_barrier().await.is_err() {
+        if self.server.node.read_barrier().await.is_err() {
             return Ok(true);
         }
         let mut deleted = 0;
         for (id, planned) in &plan.by_size {
-            let (last, applied) = ctx.setup.state.read(|r| (r.state.last_seq(*id), r.applied));
-            if !ctx.node.wait_applied(applied, TIMEOUT).await {
+            let (last, applied) = self.server.state.read(|r| (r.state.last_seq(*id), r.applied));
+            if !self.server.node.wait_applied(applied, TIMEOUT).await {
                 return Ok(true);
             }
-            let new = (planned + 1, last.unwrap_or(0));
-            visit(&ctx.history, *id, new, |run| deleted += deletions(run)).await?;
+            let new = SeqRange::new(planned.next(), last.unwrap_or_default());
+            visit(self.history, *id, new, |run| deleted += deletions(run)).await?;
         }
-        Ok(deleted > 0 || ctx.setup.state.read(|r| losses(&r.state)) != self.counted_losses)
+        Ok(deleted > 0 || self.server.state.read(|r| losses(&r.state)) != self.counted_losses)
     }
 
     /// Corrects the counts, if that is due and the whole history can be read.
     async fn recount(&mut self) -> Option<Sizes> {
-        let ctx = self.ctx;
         let begin = Instant::now();
         if begin < self.recount_at {
             return None;
         }
-        let (counts, lost, applied) = ctx.setup.state.read(|r| {
+        let (counts, lost, applied) = self.server.state.read(|r| {
             let lost = losses(&r.state);
             let after_loss = || (lost != self.counted_losses).then(|| Counts::of(&r.state));
             Some((Counts::if_stale(&r.state).or_else(after_loss)?, lost, r.applied))
         })?;
-        if !ctx.node.wait_applied(applied, TIMEOUT).await {
+        if !self.server.node.wait_applied(applied, TIMEOUT).await {
             return None;
         }
         let settings = counts.cluster.settings;
-        let (corrections, sizes) = match counts.corrections(&ctx.history).await {
+        let (corrections, sizes) = match counts.corrections(self.history).await {
             Ok(counted) => counted,
             Err(error) => {
                 tracing::warn!(%error, "cannot count the messages: size limits are paused");
@@ -146,25 +145,25 @@ impl Leader<'_> {
                 return None;
             }
         }
-        (self.recount_at, self.counted_losses) = (Instant::now() + pause, lost);
+        self.recount_at = Instant::now() + pause;
+        self.counted_losses = lost;
         Some(sizes)
     }
 
     /// Returns whether the adjustment was applied before any limit changed.
     async fn propose(&self, adjustment: Adjustment, settings: u64) -> bool {
-        let ctx = self.ctx;
         let version = adjustment.version;
         let end = Instant::now() + TIMEOUT;
         let item = log::encode_command(&Command::Space(SpaceCommand::Adjust(adjustment)));
-        if ctx.node.submit(item, 1).is_err() {
+        if self.server.node.submit(item, 1).is_err() {
             return false;
         }
         while Instant::now() < end {
-            let (space, applied) = ctx.setup.state.read(|r| (r.state.meta().space, r.applied));
+            let (space, applied) = self.server.state.read(|r| (r.state.meta().space, r.applied));
             if space.version != version {
                 return space.settings == settings;
             }
-            if !ctx.node.wait_applied(applied + 1, TIMEOUT).await {
+            if !self.server.node.wait_applied(applied + 1, TIMEOUT).await {
                 break;
             }
         }

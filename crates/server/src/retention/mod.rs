@@ -8,18 +8,19 @@ mod recount;
 mod removal;
 mod scrub;
 mod sizes;
+mod task;
 #[cfg(test)]
 mod tests;
 
 pub(super) use cuts::{Limits, Planner};
 pub(super) use scrub::scrub;
+pub(super) use task::run;
 
-use super::context::ServerContext;
+use super::handle::ServerHandle;
 use rustchat_chat::space::Retention;
 use rustchat_chat::state::{ADMIN_FORMAT, State};
 use rustchat_os::clock::now_ms;
 use rustchat_wire::space_status::SpaceStatus;
-use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
@@ -28,25 +29,13 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// Conversations, and devices, in one command: it has to fit into a log entry.
 const ROWS_PER_COMMAND: usize = 256;
 
-/// Runs until the server stops.
-pub(super) async fn run(ctx: Arc<ServerContext>) {
-    let error = tokio::select! {
-        biased;
-        () = ctx.stop.cancelled() => return,
-        () = leader::run(&ctx) => return,
-        () = scrub::daily(&ctx) => return,
-        error = removal::run(&ctx) => error,
-    };
-    ctx.node.stop_for_store(error);
-}
-
 /// `None` until all servers are upgraded, since nothing is counted before.
-pub fn status(ctx: &ServerContext) -> Option<SpaceStatus> {
-    let removal_lag_s = match ctx.store.upkeep().behind_since_ms.load(Ordering::Relaxed) {
+pub(crate) fn status(server: &ServerHandle) -> Option<SpaceStatus> {
+    let removal_lag_s = match server.store.upkeep().behind_since_ms.load(Ordering::Relaxed) {
         0 => 0,
         since_ms => now_ms().saturating_sub(since_ms) / 1000 + 1,
     };
-    ctx.setup.state.read(|r| {
+    server.state.read(|r| {
         let is_counted = r.state.meta().format >= ADMIN_FORMAT;
         is_counted.then(|| SpaceStatus { removal_lag_s, ..status_of(&r.state) })
     })

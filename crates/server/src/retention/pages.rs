@@ -3,7 +3,7 @@
 use crate::history::{History, HistoryError};
 use async_trait::async_trait;
 use bytes::Bytes;
-use rustchat_chat::ids::ConversationId;
+use rustchat_chat::ids::{ConversationId, Seq, SeqRange};
 use rustchat_chat::limits;
 use rustchat_chat::message::Run;
 use rustchat_store::StoreError;
@@ -15,9 +15,9 @@ pub(crate) trait Pages: Sync {
     async fn values(
         &self,
         id: ConversationId,
-        seqs: (u64, u64),
+        seqs: SeqRange,
         max_bytes: usize,
-    ) -> Result<Vec<(u64, Bytes)>, HistoryError>;
+    ) -> Result<Vec<(Seq, Bytes)>, HistoryError>;
 }
 
 #[async_trait]
@@ -25,9 +25,9 @@ impl Pages for History {
     async fn values(
         &self,
         id: ConversationId,
-        (from, to): (u64, u64),
+        SeqRange { from, to }: SeqRange,
         max_bytes: usize,
-    ) -> Result<Vec<(u64, Bytes)>, HistoryError> {
+    ) -> Result<Vec<(Seq, Bytes)>, HistoryError> {
         self.page(id, from, to, max_bytes).await
     }
 }
@@ -36,11 +36,11 @@ impl Pages for History {
 pub(super) async fn read(
     history: &dyn Pages,
     id: ConversationId,
-    (from, to): (u64, u64),
+    SeqRange { from, to }: SeqRange,
     max_bytes: usize,
 ) -> Result<Vec<Run>, HistoryError> {
     let mut all = Vec::new();
-    for (_, value) in history.values(id, (from, to), max_bytes).await? {
+    for (_, value) in history.values(id, SeqRange::new(from, to), max_bytes).await? {
         let unreadable = |error| StoreError::Corrupt(format!("a value of history is {error}"));
         let (runs, _) = stored::decode_runs(value).map_err(unreadable)?;
         all.extend(runs.into_iter().filter_map(|run| client::cut(run, from, to)));
@@ -52,12 +52,12 @@ pub(super) async fn read(
 pub(super) async fn visit(
     history: &dyn Pages,
     id: ConversationId,
-    (mut from, to): (u64, u64),
+    SeqRange { mut from, to }: SeqRange,
     mut on_run: impl FnMut(&Run) + Send,
 ) -> Result<(), HistoryError> {
     while from <= to {
-        let runs = read(history, id, (from, to), limits::PAGE_BYTES).await?;
-        from = runs.last().ok_or(HistoryError::NoHolder)?.last_seq() + 1;
+        let runs = read(history, id, SeqRange::new(from, to), limits::PAGE_BYTES).await?;
+        from = runs.last().ok_or(HistoryError::NoHolder)?.last() + 1;
         runs.iter().for_each(&mut on_run);
     }
     Ok(())

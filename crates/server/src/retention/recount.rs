@@ -5,7 +5,7 @@ use super::ROWS_PER_COMMAND;
 use super::pages::{Pages, visit};
 use super::sizes::Sizes;
 use crate::history::HistoryError;
-use rustchat_chat::ids::{ConversationId, DeviceId};
+use rustchat_chat::ids::{ConversationId, DeviceId, Seq, SeqRange};
 use rustchat_chat::message::Run;
 use rustchat_chat::space::{
     Adjustment, ClusterSpace, DeviceAdjustment, HistoryAdjustment, HistorySpace,
@@ -15,7 +15,7 @@ use std::collections::BTreeMap;
 
 pub(super) struct Counts {
     pub cluster: ClusterSpace,
-    histories: Vec<(ConversationId, u64, HistorySpace)>,
+    histories: Vec<(ConversationId, Seq, HistorySpace)>,
     /// Negated, so that adding the stored messages gives the corrections.
     devices: BTreeMap<DeviceId, i64>,
 }
@@ -48,11 +48,13 @@ impl Counts {
             let add = |run: &Run| {
                 let before = size.bytes;
                 size.add(run);
-                if let Some(sum) = self.devices.get_mut(&run.device).filter(|_| run.group == 0) {
+                if run.group == 0
+                    && let Some(sum) = self.devices.get_mut(&run.device)
+                {
                     *sum += (size.bytes - before).cast_signed();
                 }
             };
-            visit(history, conversation, (own.removed_upto + 1, last), add).await?;
+            visit(history, conversation, SeqRange::new(own.removed_upto + 1, last), add).await?;
             let bytes = size.bytes.cast_signed() - own.bytes.cast_signed();
             if bytes != 0 {
                 histories.push(HistoryAdjustment { conversation, bytes, ..Default::default() });

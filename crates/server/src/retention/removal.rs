@@ -1,7 +1,7 @@
 //! Removes what retention has cut off from this server's store and log, and frees its space.
 
 use super::POLL_INTERVAL;
-use crate::context::ServerContext;
+use crate::handle::ServerHandle;
 use rustchat_os::clock::now_ms;
 use rustchat_store::{Recheck, Removals, StoreError, Sweeper};
 use std::sync::atomic::Ordering;
@@ -15,9 +15,9 @@ const LONGEST_PAUSE: Duration = Duration::from_secs(24 * 3600);
 const RETRY_INTERVAL: Duration = Duration::from_secs(60);
 
 /// Runs until the store fails.
-pub(super) async fn run(ctx: &ServerContext) -> StoreError {
+pub(super) async fn run(server: &ServerHandle) -> StoreError {
     let mut remover = Remover {
-        ctx,
+        server,
         sweeper: Sweeper::default(),
         recheck: Recheck::default(),
         removed: 0,
@@ -41,7 +41,7 @@ pub(super) async fn run(ctx: &ServerContext) -> StoreError {
 }
 
 struct Remover<'a> {
-    ctx: &'a ServerContext,
+    server: &'a ServerHandle,
     sweeper: Sweeper,
     recheck: Recheck,
     /// The state's count of removed messages at the last complete sweep.
@@ -52,9 +52,8 @@ struct Remover<'a> {
 
 impl Remover<'_> {
     async fn sweep(&mut self) -> Result<(), StoreError> {
-        let ctx = self.ctx;
-        let store = &*self.ctx.store;
-        let removed = ctx.setup.state.read(|r| r.state.meta().space.removed);
+        let store = &*self.server.store;
+        let removed = self.server.state.read(|r| r.state.meta().space.removed);
         let began = Instant::now();
         let behind = &store.upkeep().behind_since_ms;
         if removed == 0 {
@@ -70,8 +69,8 @@ impl Remover<'_> {
             return Ok(());
         }
         let is_recheck = self.removed > 0;
-        let (removals, applied) = ctx.setup.state.read(|r| (Removals::of(&r.state), r.applied));
-        if ctx.node.wait_applied(applied, POLL_INTERVAL).await
+        let (removals, applied) = self.server.state.read(|r| (Removals::of(&r.state), r.applied));
+        if self.server.node.wait_applied(applied, POLL_INTERVAL).await
             && self.sweeper.sweep(store, &removals).await?
         {
             self.removed = removed;
@@ -86,7 +85,7 @@ impl Remover<'_> {
             self.recheck.done(began);
         }
         if let Some(index) = self.sweeper.last_entry.take() {
-            ctx.node.discard_log(index);
+            self.server.node.discard_log(index);
             self.has_garbage = true;
         }
         Ok(())
@@ -97,7 +96,7 @@ impl Remover<'_> {
         if !self.has_garbage || begin < self.reclaim_at {
             return Ok(());
         }
-        self.has_garbage = !self.ctx.store.reclaim().await?;
+        self.has_garbage = !self.server.store.reclaim().await?;
         let pause = if self.has_garbage {
             tracing::warn!(
                 "the disk is too full or too slow to rewrite the history without the removed \

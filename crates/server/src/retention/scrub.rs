@@ -1,7 +1,8 @@
 //! Rewrites this server's files, so that deleted and removed text is not left in any of them.
 
 use super::POLL_INTERVAL;
-use crate::context::ServerContext;
+use crate::handle::ServerHandle;
+use rustchat_chat::ids::LogIndex;
 use rustchat_store::{Removals, StoreError, Sweeper};
 use std::time::{Duration, Instant};
 use tokio::time::sleep;
@@ -25,18 +26,18 @@ pub(crate) enum ScrubError {
 }
 
 /// Scrubs daily if anything was deleted, and soon after a start, when that is not known.
-pub(super) async fn daily(ctx: &ServerContext) {
+pub(super) async fn daily(server: &ServerHandle) {
     // The servers of a cluster should not all rewrite their files at once.
     let mut pause = HOUR.mul_f64(1.0 + rand::random::<f64>());
     let mut scrubbed = (0, 0);
     loop {
         sleep(std::mem::replace(&mut pause, INTERVAL)).await;
         // Cuts raise the version, and so does each count that lowers the deletions.
-        let space = ctx.setup.state.read(|r| r.state.meta().space);
+        let space = server.state.read(|r| r.state.meta().space);
         if scrubbed == (space.version, space.deletions) {
             continue;
         }
-        match scrub(ctx).await {
+        match scrub(server).await {
             Ok(()) => scrubbed = (space.version, space.deletions),
             Err(error) => {
                 tracing::warn!(%error, "removed text may still be in this server's files");
@@ -48,30 +49,30 @@ pub(super) async fn daily(ctx: &ServerContext) {
 }
 
 /// Returns once no file has text that was deleted or cut off before the call.
-pub(crate) async fn scrub(ctx: &ServerContext) -> Result<(), ScrubError> {
+pub(crate) async fn scrub(server: &ServerHandle) -> Result<(), ScrubError> {
     let failed = |error: StoreError| {
         let text = error.to_string();
         if !error.is_temporary() {
-            ctx.node.stop_for_store(error);
+            server.node.stop_for_store(error);
         }
         ScrubError::Store(text)
     };
-    let (removals, applied) = ctx.setup.state.read(|r| (Removals::of(&r.state), r.applied));
-    if !ctx.node.wait_applied(applied, PURGE_TIME).await {
+    let (removals, applied) = server.state.read(|r| (Removals::of(&r.state), r.applied));
+    if !server.node.wait_applied(applied, PURGE_TIME).await {
         return Err(ScrubError::LogNeeded);
     }
     let mut sweeper = Sweeper::default();
     let end = Instant::now() + PURGE_TIME;
-    while !sweeper.sweep(&*ctx.store, &removals).await.map_err(failed)? {
+    while !sweeper.sweep(&*server.store, &removals).await.map_err(failed)? {
         pause_before(end, ScrubError::Pinned).await?;
     }
-    if !ctx.store.scrub().await.map_err(failed)? {
+    if !server.store.scrub().await.map_err(failed)? {
         return Err(ScrubError::DiskFull);
     }
-    let last = ctx.store.bounds().last.map_or(0, |id| id.index);
-    ctx.node.discard_log(last);
+    let last = server.store.bounds().last.map_or(LogIndex::ZERO, |id| id.index);
+    server.node.discard_log(last);
     let end = Instant::now() + PURGE_TIME;
-    while ctx.store.bounds().purged.is_none_or(|id| id.index < last) {
+    while server.store.bounds().purged.is_none_or(|id| id.index < last) {
         pause_before(end, ScrubError::LogNeeded).await?;
     }
     tracing::info!(event = "retention.scrubbed", "no file has deleted or removed text");

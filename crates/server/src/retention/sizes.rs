@@ -4,7 +4,7 @@
 use super::Limits;
 use super::pages::{Pages, visit};
 use crate::history::HistoryError;
-use rustchat_chat::ids::ConversationId;
+use rustchat_chat::ids::{ConversationId, Seq, SeqRange};
 use rustchat_chat::message::{KIND_DELETION, KIND_EDIT, Run};
 use rustchat_chat::space::{Adjustment, counted_bytes};
 use std::collections::BTreeMap;
@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 #[derive(Clone, Copy, Default)]
 pub(super) struct Size {
     pub bytes: u64,
-    last_seq: u64,
+    last_seq: Seq,
     /// Each deletion frees at most `largest` bytes; all together free at most `edits` bytes more.
     largest: u64,
     edits: u64,
@@ -21,7 +21,7 @@ pub(super) struct Size {
 
 impl Size {
     pub(super) fn add(&mut self, run: &Run) {
-        self.last_seq = run.last_seq();
+        self.last_seq = run.last();
         for body in &run.bodies {
             let bytes = counted_bytes(body);
             self.bytes += bytes;
@@ -49,7 +49,7 @@ impl Sizes {
             let size = self.0.entry(*id).or_default();
             let before = *size;
             let mut deleted = 0;
-            let new = (size.last_seq.max(own.removed_upto) + 1, *last);
+            let new = SeqRange::new(size.last_seq.max(own.removed_upto) + 1, *last);
             let add = |run: &Run| {
                 size.add(run);
                 deleted += deletions(run);

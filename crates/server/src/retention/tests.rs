@@ -10,7 +10,9 @@ use bytes::Bytes;
 use futures::FutureExt as _;
 use rand::Rng;
 use rustchat_chat::command::{ChangeRoom, Command, Register, Requester, RoomAction, Send, Target};
-use rustchat_chat::ids::{ChangeId, ConversationId, LoginId, MessageId};
+use rustchat_chat::ids::{
+    ChangeId, ConversationId, LogIndex, LoginId, MessageId, NodeId, Seq, SeqRange,
+};
 use rustchat_chat::message::{Body, KIND_TEXT};
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::scripts::{CLUSTER, device, seeds, user};
@@ -18,8 +20,9 @@ use rustchat_chat::space::{Retention, SpaceCommand, UNLIMITED, counted_bytes};
 use rustchat_chat::state::{ADMIN_FORMAT, EDITS_FORMAT, State};
 use rustchat_chat::write::RoomRole;
 use rustchat_store::memory::Memory;
+use rustchat_store::prelude::*;
 use rustchat_store::record::{Checkpoint, LogId};
-use rustchat_store::{Removals, Store, Sweeper};
+use rustchat_store::{Removals, Sweeper};
 use rustchat_wire::{log, stored};
 
 const ROOM: ConversationId = ConversationId(1);
@@ -42,20 +45,24 @@ impl Pages for World {
     async fn values(
         &self,
         id: ConversationId,
-        (from, to): (u64, u64),
+        SeqRange { from, to }: SeqRange,
         max_bytes: usize,
-    ) -> Result<Vec<(u64, Bytes)>, HistoryError> {
+    ) -> Result<Vec<(Seq, Bytes)>, HistoryError> {
         if self.unreachable == Some(id) {
             return Err(HistoryError::NoHolder);
         }
-        Ok(self.store.history(id, from, to, max_bytes).await?)
+        Ok(self.store.history(id, SeqRange::new(from, to), max_bytes).await?)
     }
 }
 
 impl World {
     fn new(format: u32) -> Self {
-        let mut world =
-            Self { state: State::default(), store: Memory::new(1), index: 1000, unreachable: None };
+        let mut world = Self {
+            state: State::default(),
+            store: Memory::new(NodeId(1)),
+            index: 1000,
+            unreachable: None,
+        };
         world.apply(Command::InitCluster { cluster: CLUSTER, name: "west".into() });
         world.apply(Command::SetFormat(format));
         let mut actions = Vec::new();
@@ -85,8 +92,9 @@ impl World {
         assert_eq!(log::decode_command(log::encode_command(&command)).unwrap(), command);
         self.index += 1;
         let writes = self.state.apply(self.index * 1000, &[command]).writes;
-        let rows = writes.iter().flat_map(|write| stored::rows(self.index, write)).collect();
-        let applied = Some(LogId { term: 1, index: self.index });
+        let rows =
+            writes.iter().flat_map(|write| stored::rows(LogIndex(self.index), write)).collect();
+        let applied = Some(LogId { term: 1, index: LogIndex(self.index) });
         let checkpoint = Checkpoint { applied, ..Checkpoint::default() };
         block_on(self.store.commit(checkpoint, writes, rows)).unwrap();
         assert_eq!(block_on(self.store.load()).unwrap(), self.state.rows().collect::<Vec<_>>());
@@ -139,7 +147,8 @@ impl World {
 
     /// All bodies that the store has from a seq on.
     fn stored(&self, id: ConversationId, from: u64) -> Vec<Body> {
-        let runs = block_on(read(self, id, (from, u64::MAX), usize::MAX)).unwrap();
+        let runs =
+            block_on(read(self, id, SeqRange::new(Seq(from), Seq::MAX), usize::MAX)).unwrap();
         runs.into_iter().flat_map(|run| run.bodies).collect()
     }
 
@@ -245,8 +254,9 @@ fn bytes_and_unread_messages_are_what_the_store_has() {
             let is_note = |body: &&Body| body.kind == rustchat_chat::message::KIND_NOTE;
             let notes: u64 = all.iter().filter(is_note).map(counted_bytes).sum();
             assert_eq!(state.bytes_of(user(1)), bytes - notes);
-            let kept = world.stored(ROOM, state.removed_upto(ROOM) + 1);
-            let unread = kept.iter().filter(|body| !is_note(body) && !body.is_change()).count();
+            let remaining = world.stored(ROOM, (state.removed_upto(ROOM) + 1).0);
+            let unread =
+                remaining.iter().filter(|body| !is_note(body) && !body.is_change()).count();
             let room = state.room(ROOM).unwrap();
             assert_eq!(room.unread(room.member(user(2)).unwrap()), unread as u64);
             assert_eq!(state.markers(user(2), DIRECT).unwrap().read, state.removed_upto(DIRECT));
@@ -269,7 +279,7 @@ fn no_message_is_removed_in_place_of_one_that_was_deleted_during_a_count() {
         let mut limits = Limits::of(&world.state);
         block_on(sizes.lower(&world, &mut limits)).unwrap();
         world.apply(world.plan_for(limits));
-        assert_eq!(world.state.removed_upto(DIRECT), removed);
+        assert_eq!(world.state.removed_upto(DIRECT), Seq(removed));
     }
 }
 

@@ -5,15 +5,15 @@
 
 use super::{Reader, SearchOrder};
 use crate::history::HistoryError;
-use crate::replica::StateReader;
-use rustchat_chat::ids::{ConversationId, UserId};
+use crate::state_reader::StateReader;
+use rustchat_chat::ids::{ConversationId, Seq, SeqRange, UserId};
 use rustchat_chat::limits;
 use rustchat_chat::message::Run;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::search::Pattern;
 use rustchat_chat::state::{Listed, State};
 use rustchat_store::StoreError;
-use rustchat_wire::history_filter::Probe;
+use rustchat_wire::history_filter::HistoryFilter;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
@@ -25,7 +25,7 @@ const LISTED: usize = 1024;
 #[derive(Clone, Copy, Debug)]
 struct SearchCursor {
     /// Seq of the last unsearched message.
-    to: u64,
+    to: Seq,
     /// Number of messages to search next.
     step: u64,
     /// Each message is at least as new as the one before it. Messages from other clusters may not
@@ -38,7 +38,7 @@ struct SearchCursor {
 /// The progress of a search.
 pub(crate) struct Finder {
     order: SearchOrder,
-    probe: Probe,
+    filter: HistoryFilter,
     state: StateReader,
     /// Keyed by an upper bound of the time of their unsearched messages.
     cursors: BTreeMap<(u64, ConversationId), SearchCursor>,
@@ -46,7 +46,7 @@ pub(crate) struct Finder {
     found: Vec<Run>,
     /// Results that were sent, for deduplication: an edited message is found both at its own seq
     /// and through its edits.
-    sent: BTreeSet<(ConversationId, u64)>,
+    sent: BTreeSet<(ConversationId, Seq)>,
     /// Number of results that may still be sent.
     left: usize,
     searched: u64,
@@ -55,13 +55,14 @@ pub(crate) struct Finder {
 }
 
 impl Finder {
-    pub fn new(state: StateReader, order: SearchOrder) -> Self {
-        let probe = Probe::new(Pattern::new(&order.words).unwrap_or_default(), order.author);
+    pub(crate) fn new(state: StateReader, order: SearchOrder) -> Self {
+        let filter =
+            HistoryFilter::new(Pattern::new(&order.words).unwrap_or_default(), order.author);
         let left = order.limit.min(limits::SEARCH_RESULTS);
         let cursors = cursors(&state, &order);
         let found = Vec::new();
         let sent = BTreeSet::new();
-        Self { order, probe, state, cursors, found, sent, left, searched: 0, is_cut: false }
+        Self { order, filter, state, cursors, found, sent, left, searched: 0, is_cut: false }
     }
 
     /// Searches this many messages first, for tests with short conversations.
@@ -88,7 +89,7 @@ impl Finder {
 
     /// Where the newest message that was not searched may be: its latest possible time, its
     /// conversation and seq.
-    fn newest(&self) -> Option<(u64, ConversationId, u64)> {
+    fn newest(&self) -> Option<(u64, ConversationId, Seq)> {
         self.cursors.last_key_value().map(|((at_ms, id), cursor)| (*at_ms, *id, cursor.to))
     }
 
@@ -100,23 +101,23 @@ impl Finder {
         let Some(((at_ms, id), mut cursor)) = self.cursors.pop_last() else { return Ok(false) };
         let user = self.order.user;
         // The user may have left the conversation since the last step.
-        let Ok(first) = self.state.read(|r| kept_from(&r.state, user, id)) else {
+        let Ok(first) = self.state.read(|r| readable_from(&r.state, user, id)) else {
             return Ok(true);
         };
         if cursor.is_ordered && at_ms < self.order.after_ms {
             return Ok(true);
         }
         if !std::mem::replace(&mut cursor.is_begun, true) {
-            cursor.to = self.last_wanted(reader, (id, at_ms), cursor, first)?;
+            cursor.to = self.last_old_enough(reader, id, at_ms, cursor, first)?;
         }
         if cursor.to < first {
             return Ok(true);
         }
         let from = first.max((cursor.to + 1).saturating_sub(cursor.step));
-        let found = reader.find(id, (from, cursor.to), &self.probe)?;
+        let found = reader.find(id, SeqRange::new(from, cursor.to), &self.filter)?;
         // Only this clamp guarantees that the search makes progress.
         let from = found.from.clamp(from, cursor.to);
-        self.searched += cursor.to + 1 - from;
+        self.searched += SeqRange::new(from, cursor.to).count();
         self.add(found.runs, first);
         if from > first {
             cursor.to = from - 1;
@@ -128,15 +129,16 @@ impl Finder {
 
     /// Seq of the last message of a conversation that is old enough. In short conversations each
     /// message is checked instead.
-    fn last_wanted(
+    fn last_old_enough(
         &self,
         reader: &Reader,
-        (id, at_ms): (ConversationId, u64),
+        id: ConversationId,
+        at_ms: u64,
         cursor: SearchCursor,
-        first: u64,
-    ) -> Result<u64, StoreError> {
+        first: Seq,
+    ) -> Result<Seq, StoreError> {
         let before_ms = self.order.before_ms;
-        let is_long = cursor.to.saturating_sub(first) > cursor.step;
+        let is_long = cursor.to.since(first) > cursor.step;
         if !cursor.is_ordered || !is_long || at_ms < before_ms {
             return Ok(cursor.to);
         }
@@ -144,7 +146,7 @@ impl Finder {
         let mut low = first;
         let mut high = cursor.to + 1;
         while low < high {
-            let middle = low + (high - low) / 2;
+            let middle = low + high.since(low) / 2;
             match reader.time_of(id, middle) {
                 Ok(Some(at_ms)) if at_ms < before_ms => low = middle + 1,
                 Ok(_) => high = middle,
@@ -158,14 +160,14 @@ impl Finder {
 
     /// Adds results of a conversation in which the user may read the messages from `first` on. An
     /// edit is found as its message, so that message's seq decides.
-    fn add(&mut self, found: Vec<Run>, first: u64) {
+    fn add(&mut self, found: Vec<Run>, first: Seq) {
         let times = self.order.after_ms..self.order.before_ms;
-        let key = |run: &Run| (run.conversation, run.first_seq);
+        let key = |run: &Run| (run.conversation, run.first());
         self.found.extend(found.into_iter().filter(|run| {
-            let is_new = run.first_seq >= first && !self.sent.contains(&key(run));
+            let is_new = run.first() >= first && !self.sent.contains(&key(run));
             is_new && times.contains(&run.at_ms)
         }));
-        self.found.sort_by_key(|run| Reverse((run.at_ms, run.conversation, run.first_seq)));
+        self.found.sort_by_key(|run| Reverse((run.at_ms, run.conversation, run.first())));
         self.found.dedup_by_key(|run| key(run));
         if self.found.len() > self.left {
             self.found.truncate(self.left);
@@ -174,9 +176,9 @@ impl Finder {
     }
 
     /// Takes the results that nothing newer can precede, the newest first.
-    pub fn take(&mut self) -> Vec<Run> {
+    pub(crate) fn take(&mut self) -> Vec<Run> {
         let newest = self.newest();
-        let key = |run: &Run| (run.at_ms, run.conversation, run.first_seq);
+        let key = |run: &Run| (run.at_ms, run.conversation, run.first());
         let is_ready = |run: &Run| newest.is_none_or(|newest| key(run) > newest);
         let ready = self.found.partition_point(is_ready);
         let mut ready: Vec<Run> = self.found.drain(..ready).collect();
@@ -185,12 +187,12 @@ impl Finder {
             // The user may have left a conversation since these were found.
             self.state.read(|r| {
                 ready.retain(|run| {
-                    let first = kept_from(&r.state, user, run.conversation);
-                    first.is_ok_and(|first| run.first_seq >= first)
+                    let first = readable_from(&r.state, user, run.conversation);
+                    first.is_ok_and(|first| run.first() >= first)
                 });
             });
         }
-        self.sent.extend(ready.iter().map(|run| (run.conversation, run.first_seq)));
+        self.sent.extend(ready.iter().map(|run| (run.conversation, run.first())));
         self.left -= ready.len().min(self.left);
         ready
     }
@@ -211,8 +213,8 @@ fn cursors(
         });
         let Some(((_, last), _)) = part.last() else { return cursors };
         after = Bound::Excluded(*last);
-        let is_wanted = |id: ConversationId| order.place.is_none_or(|only| only == id);
-        cursors.extend(part.into_iter().filter(|((_, id), _)| is_wanted(*id)));
+        let is_searched = |id: ConversationId| order.conversation.is_none_or(|only| only == id);
+        cursors.extend(part.into_iter().filter(|((_, id), _)| is_searched(*id)));
     }
 }
 
@@ -232,6 +234,6 @@ fn cursor(state: &State, listed: Listed<'_>) -> ((u64, ConversationId), SearchCu
 }
 
 /// Seq of the first message that a user may read, and that retention has not removed.
-fn kept_from(state: &State, user: UserId, id: ConversationId) -> Result<u64, Refusal> {
+fn readable_from(state: &State, user: UserId, id: ConversationId) -> Result<Seq, Refusal> {
     Ok(state.visibility(user, id)?.first_seq().max(state.removed_upto(id) + 1))
 }

@@ -8,8 +8,8 @@ pub(crate) use finder::Finder;
 pub(crate) use reader::Reader;
 
 use super::history::History;
-use super::replica::StateReader;
 use super::shares::Shares;
+use super::state_reader::StateReader;
 use bytes::Bytes;
 use rustchat_chat::ids::{ConversationId, UserId};
 use rustchat_chat::limits;
@@ -44,7 +44,7 @@ pub(crate) struct SearchOrder {
     pub words: Vec<String>,
     pub author: Option<UserId>,
     /// The only conversation to search.
-    pub place: Option<ConversationId>,
+    pub conversation: Option<ConversationId>,
     /// Committed at this time or later, in milliseconds of UNIX time.
     pub after_ms: u64,
     /// Committed before this time.
@@ -69,7 +69,7 @@ impl Default for Searches {
 impl Searches {
     /// Starts a search, unless too many run. Returns the encoded messages for the client: `Matches`
     /// and, at the end, `Searched` or `Refused`. Dropping the receiver ends the search.
-    pub fn start(
+    pub(crate) fn start(
         &self,
         history: History,
         state: StateReader,
@@ -102,7 +102,7 @@ impl Searches {
     }
 
     /// Resolves when no search runs. Searches end soon after their sessions.
-    pub async fn ended(&self) {
+    pub(crate) async fn ended(&self) {
         let all = u32::try_from(limits::SEARCHES).unwrap_or(u32::MAX);
         drop(self.all.acquire_many(all).await);
     }

@@ -1,12 +1,12 @@
 //! Reads the history for a search, from threads outside the tokio runtime.
 
 use crate::history::{History, HistoryError};
-use rustchat_chat::ids::{ConversationId, MessageId};
+use rustchat_chat::ids::{ConversationId, MessageId, Seq, SeqRange};
 use rustchat_chat::limits;
 use rustchat_chat::message::{KIND_EDIT, KIND_TEXT, Run};
 use rustchat_os::priority::lower_priority;
 use rustchat_store::{Matches, StoreError, with_last_texts};
-use rustchat_wire::history_filter::Probe;
+use rustchat_wire::history_filter::HistoryFilter;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use tokio::runtime::Handle;
@@ -21,7 +21,7 @@ pub(crate) struct Reader {
 }
 
 impl Reader {
-    pub const fn new(history: History, runtime: Handle) -> Self {
+    pub(crate) const fn new(history: History, runtime: Handle) -> Self {
         Self { history, runtime, has_skipped: AtomicBool::new(false) }
     }
 
@@ -46,14 +46,14 @@ impl Reader {
     pub(super) fn find(
         &self,
         conversation: ConversationId,
-        seqs: (u64, u64),
-        probe: &Probe,
+        seqs: SeqRange,
+        filter: &HistoryFilter,
     ) -> Result<Matches, StoreError> {
         let seqs = self.history.searchable(conversation, seqs);
-        let Some(found) = self.unless_skipped(self.find_texts(conversation, seqs, probe))? else {
-            return Ok(Matches { runs: Vec::new(), from: seqs.0, at_ms: u64::MAX });
+        let Some(found) = self.unless_skipped(self.find_texts(conversation, seqs, filter))? else {
+            return Ok(Matches { runs: Vec::new(), from: seqs.from, at_ms: u64::MAX });
         };
-        let runs = self.runtime.block_on(self.with_last_texts(found.runs, probe))?;
+        let runs = self.runtime.block_on(self.with_last_texts(found.runs, filter))?;
         Ok(Matches { runs, ..found })
     }
 
@@ -61,11 +61,11 @@ impl Reader {
     async fn with_last_texts(
         &self,
         found: Vec<Run>,
-        probe: &Probe,
+        filter: &HistoryFilter,
     ) -> Result<Vec<Run>, StoreError> {
         let store = self.history.own_store();
         if !self.history.is_sharded() {
-            return with_last_texts(store, found, probe).await;
+            return with_last_texts(store, found, filter).await;
         }
         let mut messages = Vec::new();
         let mut space = String::new();
@@ -76,8 +76,8 @@ impl Reader {
                 None => Some(run),
             });
         }
-        let messages = with_last_texts(store, messages, probe).await?.into_iter();
-        Ok(messages.flat_map(|run| probe.matches(run, &mut space)).collect())
+        let messages = with_last_texts(store, messages, filter).await?.into_iter();
+        Ok(messages.flat_map(|run| filter.matches(run, &mut space)).collect())
     }
 
     /// The message with this ID, if it is a text of the conversation.
@@ -86,7 +86,9 @@ impl Reader {
         conversation: ConversationId,
         id: MessageId,
     ) -> Result<Option<Run>, HistoryError> {
-        let Some(seq) = self.history.seq_of(conversation, 1, id).await? else { return Ok(None) };
+        let Some(seq) = self.history.seq_of(conversation, Seq::FIRST, id).await? else {
+            return Ok(None);
+        };
         let is_text = |run: &Run| run.id(0) == id && run.bodies.iter().all(|b| b.kind == KIND_TEXT);
         Ok(self.history.message(conversation, seq).await?.filter(is_text))
     }
@@ -94,24 +96,24 @@ impl Reader {
     fn find_texts(
         &self,
         conversation: ConversationId,
-        (from, to): (u64, u64),
-        probe: &Probe,
+        SeqRange { from, to }: SeqRange,
+        filter: &HistoryFilter,
     ) -> Result<Matches, HistoryError> {
-        let find = |seqs: (u64, u64)| {
+        let find = |seqs: SeqRange| {
             let most = limits::SEARCH_STEP_BYTES;
-            self.runtime.block_on(self.history.find(conversation, seqs, probe, most))
+            self.runtime.block_on(self.history.find(conversation, seqs, filter, most))
         };
-        if to - from < SHARED_PART {
-            return find((from, to));
+        if to.since(from) < SHARED_PART {
+            return find(SeqRange::new(from, to));
         }
-        let middle = from + (to - from) / 2;
+        let middle = from + to.since(from) / 2;
         let (newer, older) = thread::scope(|scope| {
             let second = thread::Builder::new().name("search".to_owned());
             let second = second.spawn_scoped(scope, || {
                 lower_priority();
-                find((from, middle))
+                find(SeqRange::new(from, middle))
             });
-            let newer = find((middle + 1, to));
+            let newer = find(SeqRange::new(middle + 1, to));
             (newer, second.ok().and_then(|second| second.join().ok()))
         });
         let newer = newer?;
@@ -130,7 +132,7 @@ impl Reader {
     pub(super) fn time_of(
         &self,
         conversation: ConversationId,
-        seq: u64,
+        seq: Seq,
     ) -> Result<Option<u64>, HistoryError> {
         let run = self.runtime.block_on(self.history.message(conversation, seq))?;
         Ok(run.map(|run| run.at_ms))

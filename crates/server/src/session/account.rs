@@ -1,9 +1,11 @@
 //! Account changes by a logged-in user: revoking devices and changing the password. A change is
 //! submitted to the log until this server has applied it, and answered then.
 
-use super::{Account, Failure, PasswordChange, Query, Session};
-use rustchat_chat::command::{AccountCommand, AddToken, Requester};
-use rustchat_chat::command::{Command, RemoveDevice, SessionRef, SetPassword};
+use super::phase::{Account, PendingChange};
+use super::{Failure, PasswordChange, Query, Session};
+use rustchat_chat::command::{
+    AccountCommand, AddToken, Command, RemoveDevice, Requester, SessionRef, SetPassword,
+};
 use rustchat_chat::ids::{ChangeId, DeviceId, UserId};
 use rustchat_chat::limits;
 use rustchat_chat::refusal::Refusal;
@@ -17,22 +19,12 @@ const RESUBMIT: Duration = Duration::from_secs(1);
 /// A change fails after this time, before the client gives up by itself.
 const TIMEOUT: Duration = Duration::from_secs(8);
 
-/// A change that was submitted to Raft.
-#[derive(Debug)]
-pub(super) struct PendingChange {
-    request: u32,
-    command: Command,
-    /// When to submit it again.
-    again: Instant,
-    until: Instant,
-}
-
 impl Session {
     pub(super) fn on_devices(&mut self, own: Account, request: u32) {
         if request == 0 {
             return self.reject("request numbers start at 1");
         }
-        let mut devices: Vec<DeviceInfo> = self.setup.state.read(|r| {
+        let mut devices: Vec<DeviceInfo> = self.context.state.read(|r| {
             let info = |known: &Device| DeviceInfo {
                 id: known.row.id,
                 added_at_ms: known.row.added_at_ms,
@@ -70,7 +62,7 @@ impl Session {
         let by = Requester::User { user, by: SessionRef { device: own.device, epoch: own.epoch } };
         let add = AddToken { by, change, user, device, token_hash, label, no_replay, hook: None };
         // Older servers must not get the command at all.
-        if let Some(Err(refusal)) = self.setup.state.read(|r| r.state.token_outcome(&add)) {
+        if let Some(Err(refusal)) = self.context.state.read(|r| r.state.token_outcome(&add)) {
             return self.refuse(request, refusal, "");
         }
         if self.admit(request) {
@@ -83,16 +75,16 @@ impl Session {
         }
     }
 
-    pub(super) fn on_change_password(&mut self, user: UserId, wanted: ChangePassword) {
+    pub(super) fn on_change_password(&mut self, user: UserId, change: ChangePassword) {
         let fits = |password: &String| (1..=limits::PASSWORD_BYTES).contains(&password.len());
-        if !(fits(&wanted.old) && fits(&wanted.new)) {
+        if !(fits(&change.old) && fits(&change.new)) {
             let text = format!("a password has 1 to {} bytes", limits::PASSWORD_BYTES);
-            return self.refuse(wanted.request, Refusal::BadCredentials, text);
+            return self.refuse(change.request, Refusal::BadCredentials, text);
         }
-        if !self.admit(wanted.request) {
+        if !self.admit(change.request) {
             return;
         }
-        self.ask(Query::NewPassword { user, wanted });
+        self.ask(Query::NewPassword { user, change });
     }
 
     pub(super) fn on_new_password(
@@ -153,11 +145,11 @@ impl Session {
             Command::Account(AccountCommand::AddToken(add)) => {
                 state.token_outcome(add) == Some(Ok(()))
             }
-            Command::ChangeRoom(change) => state.shows(change),
+            Command::ChangeRoom(change) => state.reflects(change),
             _ => false,
         };
         let open = self.changes.iter();
-        let done: Vec<ChangeId> = self.setup.state.read(|r| {
+        let done: Vec<ChangeId> = self.context.state.read(|r| {
             open.filter(|(_, c)| shows(&r.state, &c.command)).map(|(id, _)| *id).collect()
         });
         done.into_iter().for_each(|id| self.on_changed(id, Ok(())));

@@ -2,32 +2,32 @@
 //! After a gap, messages are read from the store, page by page, as fast as the client reads them.
 //! Sans-IO.
 
+use super::describe::{describe, info, with_start};
 use crate::hub::Posted;
-use crate::session::rooms::{describe, with_start};
 use bytes::Bytes;
-use rustchat_chat::ids::{ConversationId, DeviceId, UserId};
+use rustchat_chat::ids::{ConversationId, DeviceId, Seq, UserId};
 use rustchat_chat::limits;
 use rustchat_chat::rooms::ListedRoom;
 use rustchat_chat::state::{ConversationState, Listed, State};
 use rustchat_chat::visibility::Visibility;
-use rustchat_chat::write::{Kind, RoomRole};
-use rustchat_wire::message::{ConversationInfo, MarkEntry, Member};
+use rustchat_chat::write::{MarkerPair, RoomRole};
+use rustchat_wire::message::{ConversationInfo, MarkEntry};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Position {
     /// All messages up to this seq were pushed, or are not needed.
-    sent: u64,
+    sent: Seq,
     /// The last seq of the conversation, as far as the session knows.
-    last: u64,
+    last: Seq,
     /// Up to this seq the device's own messages are pushed too: the client may lack them.
-    echo: u64,
+    echo: Seq,
     visibility: Visibility,
 }
 
 impl Position {
-    const fn new(sent: u64, last: u64, echo: u64) -> Self {
+    const fn new(sent: Seq, last: Seq, echo: Seq) -> Self {
         Self { sent, last, echo, visibility: Visibility::All }
     }
 
@@ -43,10 +43,11 @@ impl Position {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct PageRequest {
     pub conversation: ConversationId,
-    pub from: u64,
-    pub to: u64,
-    /// Above this seq, values with messages of this device only are left out.
-    pub own: (DeviceId, u64),
+    pub from: Seq,
+    pub to: Seq,
+    pub device: DeviceId,
+    /// Above this seq, values with messages of `device` only are left out.
+    pub echo: Seq,
     pub visibility: Visibility,
 }
 
@@ -64,7 +65,7 @@ pub(super) struct Delivery {
     device: DeviceId,
     /// The client supports rooms; otherwise they are left out.
     with_rooms: bool,
-    have: BTreeMap<ConversationId, u64>,
+    received: BTreeMap<ConversationId, Seq>,
     positions: BTreeMap<ConversationId, Position>,
     /// Conversations with messages that were not pushed.
     lagging: BTreeSet<ConversationId>,
@@ -77,26 +78,26 @@ pub(super) struct Delivery {
     turn: ConversationId,
     scan: Option<ConversationScan>,
     /// Changed markers to send, merged: up to which seq a user has received and read.
-    marks: BTreeMap<(ConversationId, UserId), (u64, u64)>,
+    marks: BTreeMap<(ConversationId, UserId), MarkerPair>,
     /// The first listing is complete: conversations that appear later are new.
     started: bool,
 }
 
 impl Delivery {
-    /// Starts after the messages that the client has, given by `have`, or after those its user has
-    /// read.
+    /// Starts after the messages that the client has, given by `received`, or after those its user
+    /// has read.
     #[must_use]
     pub(super) fn new(
         user: UserId,
         device: DeviceId,
-        have: Vec<(ConversationId, u64)>,
+        received: BTreeMap<ConversationId, Seq>,
         with_rooms: bool,
     ) -> Self {
         Self {
             user,
             device,
             with_rooms,
-            have: have.into_iter().collect(),
+            received,
             positions: BTreeMap::new(),
             lagging: BTreeSet::new(),
             unwritten: BTreeSet::new(),
@@ -124,11 +125,11 @@ impl Delivery {
 
     /// Returns the next conversations to list. Fewer than a frame's worth end the listing.
     pub(super) fn step(&mut self, state: &State) -> Vec<ConversationInfo> {
-        let Some(walk) = &mut self.scan else { return Vec::new() };
-        let after = walk.after.map_or(Bound::Unbounded, Bound::Excluded);
+        let Some(scan) = &mut self.scan else { return Vec::new() };
+        let after = scan.after.map_or(Bound::Unbounded, Bound::Excluded);
         let listed = state.listed_after(self.user, after);
         let listed: Vec<Listed<'_>> = listed.take(limits::CONVERSATIONS_PER_FRAME).collect();
-        walk.after = listed.last().map(Listed::id);
+        scan.after = listed.last().map(Listed::id);
         let is_last = listed.len() < limits::CONVERSATIONS_PER_FRAME;
         let infos = listed.into_iter().filter_map(|one| match one {
             Listed::Direct(direct) => {
@@ -146,21 +147,22 @@ impl Delivery {
             infos.extend(self.forget_left_rooms(state));
             self.scan = None;
             self.started = true;
-            self.have.clear();
+            self.received.clear();
         }
         infos
     }
 
-    fn add_direct(&mut self, room: &ConversationState) {
-        let id = room.row.id;
-        let last = room.row.last_seq;
-        let read = room.marks.get(&self.user).map_or(0, |(_, read)| *read);
-        let have = if self.started { 0 } else { self.have.get(&id).copied().unwrap_or(read) };
-        self.track(id, have, last);
+    fn add_direct(&mut self, direct: &ConversationState) {
+        let id = direct.row.id;
+        let last = direct.row.last_seq;
+        let read = direct.marks.get(&self.user).map_or(Seq::ZERO, |marks| marks.read);
+        let received =
+            if self.started { Seq::ZERO } else { self.received.get(&id).copied().unwrap_or(read) };
+        self.track(id, received, last);
     }
 
     /// Returns the first seq of the room to push. A user who is only invited gets no messages.
-    fn add_room(&mut self, listed: ListedRoom<'_>) -> u64 {
+    fn add_room(&mut self, listed: ListedRoom<'_>) -> Seq {
         let row = &listed.room.row;
         let member = listed.member;
         if !member.role.is_present() {
@@ -168,8 +170,8 @@ impl Delivery {
             return row.last_seq + 1;
         }
         let recent = row.last_seq.saturating_sub(limits::ROOM_BACKLOG);
-        let start = match self.have.get(&row.id) {
-            Some(have) if !self.started => *have,
+        let start = match self.received.get(&row.id) {
+            Some(received) if !self.started => *received,
             // The first message after joining is the note about it.
             _ if self.started => member.since.saturating_sub(1),
             _ => member.read.max(recent),
@@ -179,14 +181,14 @@ impl Delivery {
         let Some(position) = self.positions.get_mut(&row.id) else { return row.last_seq + 1 };
         if row.original.is_some() {
             // The client learns the seqs of its own messages from the push.
-            position.echo = u64::MAX;
+            position.echo = Seq::MAX;
         }
         position.restrict(listed);
         position.sent + 1
     }
 
-    fn track(&mut self, id: ConversationId, have: u64, last: u64) {
-        let fresh = Position::new(have.min(last), last, last);
+    fn track(&mut self, id: ConversationId, received: Seq, last: Seq) {
+        let fresh = Position::new(received.min(last), last, last);
         let position = self.positions.entry(id).or_insert(fresh);
         position.last = position.last.max(last);
         if position.sent < position.last {
@@ -196,7 +198,7 @@ impl Delivery {
 
     /// Handles a changed room. Returns the first seq to push if the room must be sent to the client
     /// now; `None` if the listing will cover it, or the client need not know.
-    pub(super) fn on_room(&mut self, listed: ListedRoom<'_>, is_own_role: bool) -> Option<u64> {
+    pub(super) fn on_room(&mut self, listed: ListedRoom<'_>, is_own_role: bool) -> Option<Seq> {
         let id = listed.id();
         let member = listed.member;
         let is_listed_later = |scan: &ConversationScan| scan.after.is_none_or(|after| after < id);
@@ -210,7 +212,7 @@ impl Delivery {
         }
         let first = member.since.saturating_sub(1);
         // Messages since the user joined follow as events.
-        let echo = if listed.room.row.original.is_some() { u64::MAX } else { first };
+        let echo = if listed.room.row.original.is_some() { Seq::MAX } else { first };
         let position = self.positions.entry(id).or_insert(Position::new(first, first, echo));
         position.restrict(listed);
         position.last = position.last.max(position.sent);
@@ -240,12 +242,12 @@ impl Delivery {
         state: &State,
         id: ConversationId,
     ) -> Option<ConversationInfo> {
-        let room = state.conversation(id)?;
+        let direct = state.conversation(id)?;
         if self.scan.is_some() || self.positions.contains_key(&id) {
             return None;
         }
-        self.positions.insert(id, Position::new(0, 0, 0));
-        Some(info(state, room))
+        self.positions.insert(id, Position::new(Seq::ZERO, Seq::ZERO, Seq::ZERO));
+        Some(info(state, direct))
     }
 
     /// The direct conversation with a user, if it was listed already.
@@ -285,15 +287,16 @@ impl Delivery {
         &mut self,
         conversation: ConversationId,
         user: UserId,
-        delivered: u64,
-        read: u64,
+        delivered: Seq,
+        read: Seq,
     ) {
         // The client may not know the conversation: a room that the user has left, or any room.
         if !self.positions.contains_key(&conversation) {
             return;
         }
         let mark = self.marks.entry((conversation, user)).or_default();
-        *mark = (mark.0.max(delivered), mark.1.max(read));
+        mark.delivered = mark.delivered.max(delivered);
+        mark.read = mark.read.max(read);
     }
 
     /// Takes the changed markers to send. There are none while conversations are being listed,
@@ -303,11 +306,11 @@ impl Delivery {
             return Vec::new();
         }
         let marks = std::mem::take(&mut self.marks).into_iter();
-        let marks = marks.map(|((conversation, user), (delivered, read))| MarkEntry {
+        let marks = marks.map(|((conversation, user), marks)| MarkEntry {
             conversation,
             user: Some(user),
-            delivered,
-            read,
+            delivered: marks.delivered.0,
+            read: marks.read.0,
         });
         marks.collect()
     }
@@ -325,16 +328,19 @@ impl Delivery {
         let position = self.positions.get(&id)?;
         self.reading = Some(id);
         self.turn = id;
-        let own = (self.device, position.echo);
-        let from = position.sent + 1;
-        let to = position.last;
-        let visibility = position.visibility;
-        Some(PageRequest { conversation: id, from, to, own, visibility })
+        Some(PageRequest {
+            conversation: id,
+            from: position.sent + 1,
+            to: position.last,
+            device: self.device,
+            echo: position.echo,
+            visibility: position.visibility,
+        })
     }
 
     /// Notes that messages up to `upto` were read. Returns how many of these seqs are to be sent: 0
     /// if the user has left the room meanwhile.
-    pub(super) fn on_page(&mut self, conversation: ConversationId, upto: u64) -> u64 {
+    pub(super) fn on_page(&mut self, conversation: ConversationId, upto: Seq) -> u64 {
         self.reading = None;
         let Some(position) = self.positions.get_mut(&conversation) else { return 0 };
         if upto <= position.sent {
@@ -342,7 +348,7 @@ impl Delivery {
             self.unwritten.insert(conversation);
             return 0;
         }
-        let seqs = upto - position.sent;
+        let seqs = upto.since(position.sent);
         position.sent = upto;
         position.last = position.last.max(upto);
         if position.sent == position.last {
@@ -383,24 +389,5 @@ impl Delivery {
     #[must_use]
     pub(super) fn is_caught_up(&self) -> bool {
         self.scan.is_none() && self.lagging.is_empty()
-    }
-}
-
-/// A conversation as its members are told about it.
-#[must_use]
-pub fn info(state: &State, room: &ConversationState) -> ConversationInfo {
-    let member = |user: &UserId| {
-        let (delivered, read) = room.marks.get(user).copied().unwrap_or_default();
-        let role = RoomRole::None;
-        Member { user: *user, name: state.name_of(*user), delivered, read, role }
-    };
-    ConversationInfo {
-        id: room.row.id,
-        kind: Kind::Direct,
-        members: room.row.members.iter().map(member).collect(),
-        last_seq: room.row.last_seq,
-        title: String::new(),
-        last_at_ms: room.row.last_at_ms,
-        room: None,
     }
 }

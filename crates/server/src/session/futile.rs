@@ -2,9 +2,9 @@
 //! Apply cannot: it knows who sent a message, but not where, nor whether it was deleted.
 
 use crate::history::{History, HistoryError, Locator};
-use crate::replica::StateReader;
+use crate::state_reader::StateReader;
 use rustchat_chat::command::{Send, Target};
-use rustchat_chat::ids::{ConversationId, MessageId, UserId};
+use rustchat_chat::ids::{ConversationId, MessageId, Seq, SeqRange, UserId};
 use rustchat_chat::message::{Body, KIND_DELETION};
 use rustchat_chat::state::State;
 
@@ -92,6 +92,9 @@ fn is_on_its_way(state: &State, room: ConversationId, message: MessageId) -> boo
 fn may_be_gone(state: &State, id: ConversationId, message: MessageId) -> bool {
     let sent = state.sent(message.device, message.group);
     let is_old = sent.is_some_and(|sent| message.number <= sent.space.last_removed.number);
-    let is_lost = state.shards().incomplete.touches(id, (1, state.last_seq(id).unwrap_or(0)));
-    (is_old && state.removed_upto(id) > 0) || is_lost
+    let is_lost = state
+        .shards()
+        .incomplete
+        .overlaps(id, SeqRange::new(Seq::FIRST, state.last_seq(id).unwrap_or_default()));
+    (is_old && state.removed_upto(id) > Seq::ZERO) || is_lost
 }

@@ -3,11 +3,12 @@
 
 use super::delivery::Delivery;
 use super::futile::Change;
+use super::output::{Outcomes, Pushes};
 use super::pending_sends::{PendingSends, WindowExceeded, unplaced};
-use super::{Account, Failure, Live, Output, Phase, Query, Session};
-use bytes::Bytes;
+use super::phase::{Account, Live, Phase};
+use super::{Failure, Output, Query, Session};
 use rustchat_chat::command::{Advance, Command};
-use rustchat_chat::ids::{ConversationId, MessageId, Position, UserId};
+use rustchat_chat::ids::{ConversationId, LogIndex, MessageId, Position, Seq, UserId};
 use rustchat_chat::limits;
 use rustchat_chat::message::Body;
 use rustchat_chat::name::{EVERYBODY, FullName};
@@ -16,6 +17,7 @@ use rustchat_chat::state::EDITS_FORMAT;
 use rustchat_wire::message::{
     Ack, ClientMsg, Cursor, Fetch, MarkEntry, OutcomeRun, Ready, SendRun, ServerMsg,
 };
+use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 /// Retry delay for reads of what was applied but is not in the store yet.
@@ -29,17 +31,17 @@ const LAST_NUMBER: u64 = 1 << 62;
 
 impl Session {
     pub(super) fn on_caught_up(&mut self) {
-        if let Phase::Waiting { account, have } = &mut self.phase {
+        if let Phase::Waiting { account, received } = &mut self.phase {
             let account = *account;
-            let have = std::mem::take(have);
-            self.start(account, have);
+            let received = std::mem::take(received);
+            self.start(account, received);
         }
     }
 
     /// Starts to push, since this server has applied everything that the client has seen.
-    pub(super) fn start(&mut self, account: Account, have: Vec<(ConversationId, u64)>) {
+    pub(super) fn start(&mut self, account: Account, received: BTreeMap<ConversationId, Seq>) {
         let delivery =
-            Box::new(Delivery::new(account.user, account.device, have, self.knows_rooms));
+            Box::new(Delivery::new(account.user, account.device, received, self.knows_rooms));
         self.phase = Phase::Starting { account, delivery };
         if self.presence.is_watched() {
             // Before the members of the conversations are looked up, so that no change is missed.
@@ -48,15 +50,15 @@ impl Session {
     }
 
     /// Sends the next conversations, or asks for the next page. The driver calls this while the
-    /// output buffer has room, until it returns false.
+    /// output buffer is not full, until it returns false.
     pub(crate) fn advance(&mut self, now: Instant) -> bool {
         self.ask_for_outcomes(now);
         let Some(delivery) = self.phase.delivery() else { return false };
         if delivery.is_scanning() {
-            let infos = self.setup.state.read(|r| delivery.step(&r.state));
+            let infos = self.context.state.read(|r| delivery.step(&r.state));
             let over = !delivery.is_scanning();
             if !infos.is_empty() {
-                self.note_members(&infos);
+                self.add_presence_of_members(&infos);
                 self.send(ServerMsg::Conversations(infos));
             }
             if over {
@@ -80,12 +82,12 @@ impl Session {
     /// Enters the live phase, once the client has the list of its conversations.
     fn ready(&mut self, account: Account, delivery: Delivery, now: Instant) {
         let Account { device, epoch, .. } = account;
-        let (last, unplaced, index, cursor) = self.setup.state.read(|r| {
+        let (last, unplaced, index, cursor) = self.context.state.read(|r| {
             let sent = r.state.sent(device, 0);
             let last = sent.map_or(0, |sent| sent.last_number);
             let unplaced = sent.map_or_else(Vec::new, |sent| unplaced(sent, 0, u64::MAX));
             let meta = r.state.meta();
-            let positions = vec![Position { group: 0, index: r.applied }];
+            let positions = vec![Position::new(0, r.applied)];
             let cursor = Cursor { cluster: meta.cluster, generation: meta.generation, positions };
             (last, unplaced, r.applied, cursor)
         });
@@ -109,12 +111,14 @@ impl Session {
     }
 
     /// Sends the outcomes of messages that were accepted for rooms of other clusters.
-    pub(super) fn send_unplaced(&mut self, outcomes: Vec<OutcomeRun>, index: u64) {
+    pub(super) fn send_unplaced(&mut self, outcomes: Vec<OutcomeRun>, index: LogIndex) {
         let last = |run: &OutcomeRun| run.first_number + u64::from(run.count) - 1;
         // Clients that do not know rooms could not read it.
-        let upto = outcomes.iter().map(last).max().filter(|_| self.knows_rooms);
-        let Some(upto) = upto else { return };
-        self.send(ServerMsg::Ack(Ack { group: 0, upto, outcomes, expected: None, index }));
+        if !self.knows_rooms {
+            return;
+        }
+        let Some(upto) = outcomes.iter().map(last).max() else { return };
+        self.send(ServerMsg::Ack(Ack { group: 0, upto, outcomes, expected: None, index: index.0 }));
     }
 
     pub(super) fn on_live_message(&mut self, account: Account, message: ClientMsg, now: Instant) {
@@ -135,9 +139,9 @@ impl Session {
             ClientMsg::Devices { request } => self.on_devices(account, request),
             ClientMsg::Revoke { request, device } => self.on_revoke(account, request, device, now),
             ClientMsg::Certify { request } => self.on_certify(account, request),
-            ClientMsg::ChangePassword(wanted) => self.on_change_password(account.user, wanted),
+            ClientMsg::ChangePassword(change) => self.on_change_password(account.user, change),
             ClientMsg::ChangeRoom { request, room, action } => {
-                self.on_change_room(account, (request, room, action), now);
+                self.on_change_room(account, request, room, action, now);
             }
             ClientMsg::Rooms { request, search, after } => {
                 self.on_rooms(account.user, request, &search, &after);
@@ -145,7 +149,7 @@ impl Session {
             ClientMsg::Members { request, room, after } => {
                 self.on_members(account.user, request, room, after);
             }
-            ClientMsg::Search(wanted) => self.on_search(account.user, wanted),
+            ClientMsg::Search(search) => self.on_search(account.user, search),
             ClientMsg::StopSearch { request } => self.out.push(Output::StopSearch(request)),
             ClientMsg::SetPresence { visible, others } => {
                 self.on_set_presence(account, visible, others);
@@ -168,7 +172,7 @@ impl Session {
         // In an older format, edits, deletions and reactions would be stored as ordinary messages,
         // and get another meaning after the upgrade.
         let has_changes = runs.iter().any(|run| run.bodies.iter().any(Body::is_change));
-        if has_changes && self.setup.state.read(|r| r.state.meta().format) < EDITS_FORMAT {
+        if has_changes && self.context.state.read(|r| r.state.meta().format) < EDITS_FORMAT {
             let refusal = Refusal::NoEditsYet;
             let text = Refusal::NoEditsYet.to_string();
             return self.end(ServerMsg::Refused { request: 0, refusal, text });
@@ -180,13 +184,14 @@ impl Session {
     }
 
     fn on_mark(&mut self, user: UserId, marks: &[MarkEntry]) {
-        let advances: Vec<Advance> = self.setup.state.read(|r| {
+        let advances: Vec<Advance> = self.context.state.read(|r| {
             let advance = |mark: &MarkEntry| {
                 let known = r.state.markers(user, mark.conversation)?;
-                let delivered = mark.delivered.min(known.last);
-                let read = mark.read.min(known.last);
-                let is_news = (delivered > known.delivered && known.is_shared) || read > known.read;
-                is_news.then_some(Advance {
+                let delivered = mark.delivered_seq().min(known.last);
+                let read = mark.read_seq().min(known.last);
+                let advances_marker =
+                    (delivered > known.delivered && known.is_shared) || read > known.read;
+                advances_marker.then_some(Advance {
                     user,
                     conversation: mark.conversation,
                     delivered,
@@ -205,10 +210,11 @@ impl Session {
             return self.reject("request numbers start at 1");
         }
         let id = fetch.conversation;
-        match self.setup.state.read(|r| r.state.visibility(user, id)) {
+        match self.context.state.read(|r| r.state.visibility(user, id)) {
             Err(refusal) => self.refuse(fetch.request, refusal, ""),
             Ok(visibility) => {
-                let fetch = Fetch { from: fetch.from.max(visibility.first_seq()), ..fetch };
+                let fetch =
+                    Fetch { from: fetch.first_seq().max(visibility.first_seq()).0, ..fetch };
                 self.request(fetch.request, Query::History(user, fetch));
             }
         }
@@ -224,7 +230,7 @@ impl Session {
         if request == 0 {
             return self.reject("request numbers start at 1");
         }
-        match self.setup.state.read(|r| r.state.visibility(user, conversation)) {
+        match self.context.state.read(|r| r.state.visibility(user, conversation)) {
             Err(refusal) => self.refuse(request, refusal, ""),
             Ok(visibility) => {
                 let first = visibility.first_seq();
@@ -251,7 +257,7 @@ impl Session {
 
     /// Finds the ID that stands for all users of another cluster.
     fn on_lookup_everybody(&mut self, request: u32, alias: &str) {
-        let found = self.setup.state.read(|r| {
+        let found = self.context.state.read(|r| {
             let link = r.state.link_by_alias(alias).filter(|link| link.is_open())?;
             let user = UserId { cluster: link.cluster, number: 0 };
             Some((user, r.state.name_of(user)))
@@ -292,19 +298,19 @@ impl Session {
     pub(super) fn on_page(
         &mut self,
         conversation: ConversationId,
-        result: Result<(Vec<Bytes>, u64), Failure>,
+        result: Result<Pushes, Failure>,
         now: Instant,
     ) {
         let Phase::Live(live) = &mut self.phase else { return };
         match result {
-            Ok((pushes, upto)) => {
+            Ok(Pushes { encoded, upto }) => {
                 let seqs = live.delivery.on_page(conversation, upto);
                 if live.delivery.has_unwritten() {
                     live.read_again = Some(now + STORE_RETRY);
                 }
                 if seqs > 0 {
                     self.pushed += seqs;
-                    pushes.into_iter().for_each(|push| self.send_encoded(push));
+                    encoded.into_iter().for_each(|push| self.send_encoded(push));
                 }
             }
             Err(Failure::NoHolder) => {
@@ -317,9 +323,9 @@ impl Session {
 
     pub(super) fn on_opened(&mut self, conversation: ConversationId) {
         let Some(delivery) = self.phase.delivery() else { return };
-        let info = self.setup.state.read(|r| delivery.on_opened(&r.state, conversation));
+        let info = self.context.state.read(|r| delivery.on_opened(&r.state, conversation));
         if let Some(info) = info {
-            self.note_members(std::slice::from_ref(&info));
+            self.add_presence_of_members(std::slice::from_ref(&info));
             self.send(ServerMsg::Conversations(vec![info]));
         }
     }
@@ -327,15 +333,15 @@ impl Session {
     /// Describes the conversation with a user again, so that the client has their present name.
     pub(super) fn on_renamed(&mut self, user: UserId) {
         let Some(delivery) = self.phase.delivery() else { return };
-        if let Some(info) = self.setup.state.read(|r| delivery.listed_with(&r.state, user)) {
+        if let Some(info) = self.context.state.read(|r| delivery.listed_with(&r.state, user)) {
             self.send(ServerMsg::Conversations(vec![info]));
         }
     }
 
-    pub(super) fn on_expected(&mut self, next: u64, index: u64, now: Instant) {
+    pub(super) fn on_expected(&mut self, next: u64, index: LogIndex, now: Instant) {
         let Phase::Live(live) = &mut self.phase else { return };
         let device = live.account.device;
-        let full = self.setup.state.read(|r| {
+        let full = self.context.state.read(|r| {
             r.state.sent(device, 0).is_some_and(|sent| sent.refusals.len() >= limits::REFUSALS)
         });
         live.sends.on_expected(next, full, index, now);
@@ -349,26 +355,22 @@ impl Session {
         }
         live.look_again = None;
         let device = live.account.device;
-        if let Some((from, to)) = live.sends.wanted() {
+        if let Some((from, to)) = live.sends.next_lookup() {
             self.ask(Query::Outcomes { device, from, to });
         }
     }
 
-    pub(super) fn on_outcomes(
-        &mut self,
-        result: Result<(Vec<OutcomeRun>, u64, u64), Failure>,
-        now: Instant,
-    ) {
+    pub(super) fn on_outcomes(&mut self, result: Result<Outcomes, Failure>, now: Instant) {
         let Phase::Live(live) = &mut self.phase else { return };
         match result {
-            Ok((runs, upto, index)) => {
-                if !live.sends.on_looked_up(runs, upto, index) {
+            Ok(Outcomes { runs, upto, applied }) => {
+                if !live.sends.on_looked_up(runs, upto, applied) {
                     live.look_again = Some(now + STORE_RETRY);
                 }
                 self.pump(now);
             }
             Err(Failure::NoHolder) => {
-                live.sends.on_looked_up(Vec::new(), 0, 0);
+                live.sends.on_looked_up(Vec::new(), 0, LogIndex::ZERO);
                 live.look_again = Some(now + HOLDER_RETRY);
             }
             Err(_) => self.close_with("this server cannot read its store now"),

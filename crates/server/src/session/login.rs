@@ -1,13 +1,13 @@
 //! A session up to the login: hello, redirect, registration and authentication.
 
-use super::audit::LoginResult;
-use super::signature;
-use super::{Account, Failure, Output, PeerKind, Phase, Query, Session, Verified};
+use super::login_attempt::LoginResult;
+use super::phase::{Account, Attempt, Phase, ProposedLogin, TokenProof};
+use super::{Failure, Output, PeerKind, Query, Session, Verified, signature};
 use crate::backup::succession::{self, is_copy};
-use crate::replica::AppliedState;
+use crate::state_reader::AppliedState;
 use bytes::Bytes;
 use rustchat_chat::command::{AddDevice, Attach, Command, Register};
-use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, LoginId, UserId};
+use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, LogIndex, LoginId, Seq, UserId};
 use rustchat_chat::limits;
 use rustchat_chat::name::UserName;
 use rustchat_chat::refusal::Refusal;
@@ -24,55 +24,9 @@ use std::time::{Duration, Instant};
 /// A registration or login without an outcome after this time is submitted again.
 const RESUBMIT: Duration = Duration::from_secs(1);
 
-/// An attempt to log in or register.
-#[derive(Debug)]
-pub(super) enum Attempt {
-    /// None is in progress.
-    None,
-    /// This server would refuse the registration. Waits for a quorum read, since its state may be
-    /// behind.
-    Registering { name: UserName, credentials: Credentials },
-    /// The registration is refused. Only a client with the right password learns that the name is
-    /// taken, and then logs in.
-    Refusing(Refusal),
-    /// Hashes a new user's password.
-    Hashing { name: UserName, credentials: Credentials },
-    /// Checks a known user's password. `wrong` is the answer if it is wrong.
-    Verifying { name: UserName, key: Option<PublicKey>, wrong: Refusal },
-    /// This server does not accept the token. Waits for a quorum read, since its state may be
-    /// behind.
-    Token(TokenProof),
-    /// The command was submitted to Raft.
-    Proposed(Box<ProposedLogin>),
-}
-
-/// A login with a token instead of a password.
-#[derive(Debug)]
-pub(super) struct TokenProof {
-    name: String,
-    /// The hash of the token.
-    hash: blake3::Hash,
-    /// Made with the device's key, if it has one.
-    signature: Bytes,
-}
-
-/// A registration or login that was submitted to Raft.
-#[derive(Debug)]
-pub(super) struct ProposedLogin {
-    command: Command,
-    session: LoginId,
-    /// The device's new token; empty after a login with a token.
-    token: Bytes,
-    name: UserName,
-    /// Set for a registration: if the name is taken, it may be the client's own.
-    credentials: Option<Credentials>,
-    /// When to submit the command again.
-    again: Instant,
-}
-
 impl Session {
     pub(super) fn on_login_message(&mut self, message: ClientMsg, now: Instant) {
-        self.note_claimed_name(&message);
+        self.record_claimed_name(&message);
         match (&self.phase, message) {
             (Phase::Hello, ClientMsg::Hello(hello)) => self.on_hello(&hello),
             (_, ClientMsg::Register(_) | ClientMsg::Login(_)) if self.relayed_for.is_some() => {
@@ -91,8 +45,8 @@ impl Session {
                 let proof = TokenProof { name, hash: blake3::hash(&token), signature };
                 self.on_token(device, proof, now);
             }
-            (&Phase::Authenticated(account), ClientMsg::Resume { cursor, have }) => {
-                self.on_resume(account, &cursor, have, now);
+            (&Phase::Authenticated(account), ClientMsg::Resume { cursor, have: received }) => {
+                self.on_resume(account, &cursor, received, now);
             }
             _ => self.reject("this message is not allowed at this point"),
         }
@@ -104,11 +58,11 @@ impl Session {
             let refusal = Refusal::Version;
             return self.end(ServerMsg::Refused { request: 0, refusal, text });
         }
-        let identity = self.setup.state.identity();
-        if let (Some(wanted), Some((cluster, _))) = (hello.cluster, identity)
-            && wanted != cluster
+        let identity = self.context.state.identity();
+        if let (Some(expected), Some((cluster, _))) = (hello.cluster, identity)
+            && expected != cluster
             && hello.purpose != Purpose::Visit
-            && !self.succeeds(cluster, wanted)
+            && !self.succeeds(cluster, expected)
         {
             return;
         }
@@ -143,9 +97,9 @@ impl Session {
     }
 
     /// Whether this cluster replaces the one that the client wants. If not, tells the client so.
-    fn succeeds(&mut self, own: ClusterId, wanted: ClusterId) -> bool {
-        let name = &self.setup.cluster_name;
-        let restored = self.setup.state.read(|r| r.state.meta().former.contains(&wanted));
+    fn succeeds(&mut self, own: ClusterId, expected: ClusterId) -> bool {
+        let name = &self.context.cluster_name;
+        let restored = self.context.state.read(|r| r.state.meta().former.contains(&expected));
         if !restored {
             let text = format!("this is the cluster {name} ({own})");
             let refusal = Refusal::WrongCluster;
@@ -168,10 +122,10 @@ impl Session {
 
     /// `asked` are the features of the hello that concern the welcome.
     pub(super) fn send_welcome(&mut self, asked: u64) {
-        self.welcome_identity = self.setup.state.identity();
+        self.welcome_identity = self.context.state.identity();
         let (cluster, generation) = self.welcome_identity.unwrap_or_default();
         let meta = |r: &AppliedState| (r.state.meta().began_ms, r.state.meta().former.clone());
-        let (began_ms, mut former) = self.setup.state.read(meta);
+        let (began_ms, mut former) = self.context.state.read(meta);
         if asked & wire::link::ALL_FORMER_IDS == 0 {
             former.drain(..former.len().saturating_sub(limits::FORMER_CLUSTERS_OF_OLD_PROGRAMS));
         }
@@ -181,10 +135,10 @@ impl Session {
             version: wire::VERSION,
             features,
             cluster,
-            cluster_name: self.setup.cluster_name.clone(),
+            cluster_name: self.context.cluster_name.clone(),
             generation,
-            seat: self.setup.node_id,
-            servers: self.setup.servers.clone(),
+            seat: self.context.node_id.0,
+            servers: self.context.servers.clone(),
             state: self.cluster,
             began_ms,
             former,
@@ -194,13 +148,13 @@ impl Session {
 
     /// The feature flags that a welcome would have now.
     fn features(&self) -> u64 {
-        let (cluster, former, format) = self.setup.state.read(|r| {
+        let (cluster, former, format) = self.context.state.read(|r| {
             let meta = r.state.meta();
             (meta.cluster, meta.former.clone(), meta.format)
         });
         let edits = if format >= EDITS_FORMAT { HAS_EDITS } else { 0 };
         let known = HAS_ROOMS | HAS_SEARCH | HAS_PRESENCE | HAS_TOKENS | edits;
-        self.setup.features | succession::features(cluster, &former) | known
+        self.context.features | succession::features(cluster, &former) | known
     }
 
     /// Tells the client once all servers are upgraded, so that it may edit messages.
@@ -216,7 +170,7 @@ impl Session {
 
     /// Refuses a login attempt. The client may try again.
     fn refuse_login(&mut self, refusal: Refusal, text: impl Into<String>) {
-        self.note_failed_login(LoginResult::Refused(refusal));
+        self.record_failed_login(LoginResult::Refused(refusal));
         self.refuse(0, refusal, text);
     }
 
@@ -246,7 +200,7 @@ impl Session {
 
     fn may_register(&self, credentials: &Credentials) -> Result<(), Refusal> {
         let invite = invite_hash(&credentials.invite);
-        self.setup.state.read(|r| r.state.may_register(invite))
+        self.context.state.read(|r| r.state.may_register(invite))
     }
 
     fn hash(&mut self, device: DeviceId, name: UserName, credentials: Credentials) {
@@ -260,7 +214,7 @@ impl Session {
         name: UserName,
         credentials: Credentials,
     ) {
-        let owner = self.setup.state.read(|r| r.state.user_named(&name).map(|user| user.id));
+        let owner = self.context.state.read(|r| r.state.user_named(&name).map(|user| user.id));
         match (self.may_register(&credentials), owner) {
             (Ok(()), None) => self.hash(device, name, credentials),
             (Ok(()), Some(owner)) => self.on_name_taken(device, name, owner, credentials),
@@ -275,7 +229,7 @@ impl Session {
     }
 
     fn is_device_of(&self, device: DeviceId, user: UserId) -> bool {
-        self.setup.state.read(|r| r.state.device(device).is_some_and(|d| d.row.user == user))
+        self.context.state.read(|r| r.state.device(device).is_some_and(|d| d.row.user == user))
     }
 
     /// If the name is taken by the device's own user, the answer to its registration was lost:
@@ -358,7 +312,7 @@ impl Session {
         let Some((device, attempt)) = self.take_attempt() else { return };
         match (attempt, result) {
             (_, Err(busy @ Failure::Busy(_))) => {
-                self.note_failed_login(LoginResult::Deferred);
+                self.record_failed_login(LoginResult::Deferred);
                 self.defer_login(busy);
             }
             (_, Err(failure)) => self.defer_login(failure),
@@ -390,7 +344,7 @@ impl Session {
 
     /// The device's epoch, as far as this server knows.
     fn epoch(&self, device: DeviceId) -> u64 {
-        self.setup.state.read(|r| r.state.device(device).map_or(0, |known| known.row.epoch))
+        self.context.state.read(|r| r.state.device(device).map_or(0, |known| known.row.epoch))
     }
 
     fn propose(&mut self, device: DeviceId, login: ProposedLogin) {
@@ -450,7 +404,7 @@ impl Session {
         };
         let device = *device;
         let session = login.session;
-        let found = self.setup.state.read(|r| {
+        let found = self.context.state.read(|r| {
             let row = &r.state.device(device).filter(|d| d.row.session == session)?.row;
             Some((row.user, row.epoch))
         });
@@ -462,7 +416,7 @@ impl Session {
     pub(super) fn on_attached(&mut self, session: LoginId, user: UserId, epoch: u64) {
         let Some((device, login)) = self.take_proposed_login(session) else { return };
         // Only a welcome tells the client that its positions are from before a recovery.
-        if self.welcome_identity != self.setup.state.identity() {
+        if self.welcome_identity != self.context.state.identity() {
             return self.close_with("the cluster was recovered during the login");
         }
         let token = login.token;
@@ -472,7 +426,7 @@ impl Session {
             Command::AddDevice(_) => LoginResult::WithPassword,
             _ => LoginResult::WithToken,
         };
-        self.note_login(name.clone(), result);
+        self.record_login(name.clone(), result);
         self.phase = Phase::Authenticated(Account { user, device, epoch });
         self.out.push(Output::FinishLogin { user, device, epoch });
         self.send(ServerMsg::Authenticated { user, name, token });
@@ -486,7 +440,7 @@ impl Session {
             return self.close_with("another login of this device came first");
         }
         let ProposedLogin { name, credentials, .. } = login;
-        let owner = self.setup.state.read(|r| r.state.user_named(&name).map(|user| user.id));
+        let owner = self.context.state.read(|r| r.state.user_named(&name).map(|user| user.id));
         match (refusal, owner, credentials) {
             (Refusal::NameTaken, Some(owner), Some(credentials)) => {
                 self.on_name_taken(device, name, owner, credentials);
@@ -530,7 +484,7 @@ impl Session {
     /// The user that the token belongs to, as far as this server knows.
     fn verify_token(&self, device: DeviceId, proof: &TokenProof) -> Result<UserName, Refusal> {
         let challenge = self.challenge();
-        self.setup.state.read(|r| {
+        self.context.state.read(|r| {
             let row = &r.state.device(device).ok_or(Refusal::UnknownDevice)?.row;
             // A relayed client must be a device with a key, of the user that the other cluster
             // named.
@@ -540,9 +494,9 @@ impl Session {
             }
             let owner = &r.state.user(row.user).ok_or(Refusal::UnknownDevice)?.name;
             // `blake3::Hash` compares in constant time.
-            let right = blake3::Hash::from_bytes(row.token_hash) == proof.hash;
+            let is_correct = blake3::Hash::from_bytes(row.token_hash) == proof.hash;
             let text = login(r.state.meta().cluster, device, &challenge);
-            let proven = right
+            let proven = is_correct
                 && owner.as_str() == proof.name
                 && signature::verify(&row.key, &text, &proof.signature);
             proven.then(|| owner.clone()).ok_or(Refusal::BadCredentials)
@@ -573,22 +527,23 @@ impl Session {
         &mut self,
         account: Account,
         cursor: &Cursor,
-        have: Vec<(ConversationId, u64)>,
+        received: Vec<(ConversationId, u64)>,
         now: Instant,
     ) {
         self.deadline = now + limits::LOGIN_TIME;
         let fresh = cursor.cluster == ClusterId::default();
-        let ours = self.setup.state.identity() == Some((cursor.cluster, cursor.generation));
+        let ours = self.context.state.identity() == Some((cursor.cluster, cursor.generation));
         // Positions in another cluster, or in a state before a restore, mean nothing here.
-        let have = if ours { have } else { Vec::new() };
-        let seen = cursor.positions.iter().filter(|p| p.group == 0).map(|p| p.index).max();
-        let seen = seen.filter(|_| ours && !fresh).unwrap_or(0);
-        let behind = self.setup.state.read(|r| r.applied < seen);
+        let received = if ours { received } else { Vec::new() };
+        let received = received.into_iter().map(|(id, seq)| (id, Seq(seq))).collect();
+        let seen = cursor.positions.iter().filter(|p| p.group == 0).map(|p| p.log_index()).max();
+        let seen = if ours && !fresh { seen.unwrap_or_default() } else { LogIndex::ZERO };
+        let behind = self.context.state.read(|r| r.applied < seen);
         if behind {
-            self.phase = Phase::Waiting { account, have };
+            self.phase = Phase::Waiting { account, received };
             self.ask(Query::Applied(seen));
         } else {
-            self.start(account, have);
+            self.start(account, received);
         }
     }
 }

@@ -4,16 +4,22 @@
 mod account;
 mod audit;
 mod delivery;
+mod describe;
 mod futile;
 mod live;
 mod login;
+mod login_attempt;
 mod output;
+pub(super) mod passwords;
 mod pending_sends;
+mod phase;
 mod presence;
+mod presence_feed;
 pub(super) mod queries;
 mod redirect;
 mod rooms;
 mod search;
+pub(super) mod services;
 mod signature;
 pub(super) mod task;
 #[cfg(test)]
@@ -21,23 +27,20 @@ mod tests;
 mod warnings;
 
 pub(crate) use delivery::PageRequest;
-pub use output::Failure;
+pub(crate) use output::Failure;
 pub(crate) use output::{Output, PasswordChange, PeerKind, Query, QueryResult, Verified};
-pub(crate) use pending_sends::{refused, unplaced};
 
 use super::hub::{SessionEvent, SessionEvents};
 use super::presence::Presence;
-use super::replica::StateReader;
-use account::PendingChange;
-use audit::LoginAttempt;
+use super::state_reader::StateReader;
 use bytes::Bytes;
-use delivery::Delivery;
-use login::Attempt;
-use pending_sends::PendingSends;
-use presence::PresenceFeed;
+use login_attempt::LoginAttempt;
+use pending_sends::unplaced;
+use phase::{PendingChange, Phase};
+use presence_feed::PresenceFeed;
 use rustchat_chat::command::Command;
 use rustchat_chat::event::{Event, Outcome};
-use rustchat_chat::ids::{ChangeId, ClusterId, ConversationId, DeviceId, UserId};
+use rustchat_chat::ids::{ChangeId, ClusterId, LogIndex, NodeId, UserId};
 use rustchat_chat::limits;
 use rustchat_chat::name::UserName;
 use rustchat_chat::refusal::Refusal;
@@ -57,7 +60,7 @@ const SUBMIT_PAUSE: Duration = Duration::from_millis(100);
 #[derive(Clone, Debug)]
 pub(crate) struct SessionContext {
     pub cluster_name: String,
-    pub node_id: u32,
+    pub node_id: NodeId,
     pub servers: Vec<ServerAddress>,
     /// Feature flags of the welcome.
     pub features: u64,
@@ -65,100 +68,9 @@ pub(crate) struct SessionContext {
     pub presence: Presence,
 }
 
-/// The progress of a session, with the data of each step.
-#[derive(Debug)]
-enum Phase {
-    /// Waits for the hello.
-    Hello,
-    /// Waits for the choice of the client's server. A guest has no `device` here: it logs in to its
-    /// home cluster.
-    Locating {
-        device: Option<DeviceId>,
-    },
-    /// Waits for the login, or for its result.
-    Login {
-        device: DeviceId,
-        attempt: Attempt,
-    },
-    /// Logged in. Waits for `Resume`.
-    Authenticated(Account),
-    /// The client has seen more than this server: waits until the server has caught up.
-    Waiting {
-        account: Account,
-        have: Vec<(ConversationId, u64)>,
-    },
-    /// Sends the list of conversations.
-    Starting {
-        account: Account,
-        delivery: Box<Delivery>,
-    },
-    /// Sends and receives messages.
-    Live(Box<Live>),
-    Closed,
-}
-
-impl Phase {
-    fn account(&self) -> Option<Account> {
-        match self {
-            Self::Hello | Self::Locating { .. } | Self::Login { .. } | Self::Closed => None,
-            Self::Authenticated(account)
-            | Self::Waiting { account, .. }
-            | Self::Starting { account, .. } => Some(*account),
-            Self::Live(live) => Some(live.account),
-        }
-    }
-
-    fn delivery(&mut self) -> Option<&mut Delivery> {
-        match self {
-            Self::Starting { delivery, .. } => Some(delivery),
-            Self::Live(live) => Some(&mut live.delivery),
-            _ => None,
-        }
-    }
-}
-
-/// The device that a session is logged in as.
-#[derive(Clone, Copy, Debug)]
-struct Account {
-    user: UserId,
-    device: DeviceId,
-    epoch: u64,
-}
-
-/// The data of a session in [`Phase::Live`].
-#[derive(Debug)]
-struct Live {
-    account: Account,
-    sends: PendingSends,
-    delivery: Delivery,
-    /// Nothing is submitted to Raft before this time.
-    paused_until: Option<Instant>,
-    /// Outcomes that were not found are looked up again after this time.
-    look_again: Option<Instant>,
-    /// Pages that were not in the store yet are read again after this time.
-    read_again: Option<Instant>,
-    /// Pages whose holders did not answer are read again after this time.
-    ask_holders_again: Option<Instant>,
-}
-
-impl Live {
-    fn next_tick(&self) -> Option<Instant> {
-        [
-            self.sends.next(),
-            self.paused_until,
-            self.look_again,
-            self.read_again,
-            self.ask_holders_again,
-        ]
-        .into_iter()
-        .flatten()
-        .min()
-    }
-}
-
 #[derive(Debug)]
 pub(crate) struct Session {
-    setup: Arc<SessionContext>,
+    context: Arc<SessionContext>,
     /// Random and secret. Everything random that the session sends is derived from it.
     seed: [u8; 32],
     /// How many IDs were derived from the seed.
@@ -195,14 +107,14 @@ pub(crate) struct Session {
 impl Session {
     /// A session for a new connection. `seed` must be random.
     #[must_use]
-    pub fn new(
-        setup: Arc<SessionContext>,
+    pub(crate) fn new(
+        context: Arc<SessionContext>,
         cluster: ClusterState,
         seed: [u8; 32],
         now: Instant,
     ) -> Self {
         Self {
-            setup,
+            context,
             seed,
             made: 0,
             phase: Phase::Hello,
@@ -276,7 +188,7 @@ impl Session {
 
     /// Bytes of message bodies that wait to be committed.
     #[must_use]
-    pub(crate) fn held_bytes(&self) -> usize {
+    pub(crate) fn pending_bytes(&self) -> usize {
         match &self.phase {
             Phase::Live(live) => live.sends.bytes(),
             _ => 0,
@@ -308,7 +220,9 @@ impl Session {
     /// Handles the answer to a query.
     pub(crate) fn on_answer(&mut self, answer: QueryResult, now: Instant) {
         match answer {
-            QueryResult::Destination(place, address) => self.on_destination(place, address),
+            QueryResult::Destination(destination, address) => {
+                self.on_destination(destination, address)
+            }
             QueryResult::Message(message) => self.send_encoded(message),
             QueryResult::Hashed(result) => self.on_hashed(result, now),
             QueryResult::Verified(result) => self.on_verified(result, now),
@@ -337,11 +251,12 @@ impl Session {
 
     /// Handles the events of an applied entry.
     pub(crate) fn on_events(&mut self, delivery: SessionEvents, now: Instant) {
-        for note in delivery.events {
-            match note {
+        for event in delivery.events {
+            match event {
                 SessionEvent::Posted(posted) => {
-                    let messages = posted.last_seq + 1 - posted.first_seq;
-                    let push = self.phase.delivery().and_then(|flow| flow.on_posted(posted));
+                    let messages = posted.last_seq.next().since(posted.first_seq);
+                    let push =
+                        self.phase.delivery().and_then(|delivery| delivery.on_posted(posted));
                     if let Some(push) = push {
                         self.pushed += messages;
                         self.send_encoded(push);
@@ -354,7 +269,7 @@ impl Session {
         self.pump(now);
     }
 
-    fn on_event(&mut self, event: Event, index: u64, now: Instant) {
+    fn on_event(&mut self, event: Event, index: LogIndex, now: Instant) {
         match event {
             Event::Attached { session, user, epoch, .. } => self.on_attached(session, user, epoch),
             Event::DeviceRefused { session, refusal, .. } => {
@@ -406,7 +321,7 @@ impl Session {
         self.check_epoch();
         if let Phase::Live(live) = &mut self.phase {
             let device = live.account.device;
-            let (last, unplaced, applied) = self.setup.state.read(|r| {
+            let (last, unplaced, applied) = self.context.state.read(|r| {
                 let sent = r.state.sent(device, 0);
                 let unplaced = sent.map_or_else(Vec::new, |sent| unplaced(sent, 0, u64::MAX));
                 (sent.map_or(0, |sent| sent.last_number), unplaced, r.applied)
@@ -520,7 +435,7 @@ impl Session {
     fn check_epoch(&mut self) {
         let Some(own) = self.phase.account() else { return };
         let known = self
-            .setup
+            .context
             .state
             .read(|r| r.state.device(own.device).map(|known| (known.row.epoch, known.row.revoked)));
         match known {

@@ -6,7 +6,7 @@ use crate::placement::Destination;
 use crate::search::SearchOrder;
 use bytes::Bytes;
 use rustchat_chat::command::{Advance, Command};
-use rustchat_chat::ids::{ConversationId, DeviceId, MessageId, UserId};
+use rustchat_chat::ids::{ConversationId, DeviceId, LogIndex, MessageId, Seq, UserId};
 use rustchat_chat::name::{FullName, UserName};
 use rustchat_wire::message::{
     Challenge, ChangePassword, Fetch, OutcomeRun, ServerAddress, ServerMsg,
@@ -81,7 +81,7 @@ pub(crate) enum Query {
     /// Hash a new password, and create a token.
     Hash(String),
     /// Check the old password against the current state, and hash the new one.
-    NewPassword { user: UserId, wanted: ChangePassword },
+    NewPassword { user: UserId, change: ChangePassword },
     /// Check a password against the current state, and create a token.
     Verify {
         name: UserName,
@@ -91,7 +91,7 @@ pub(crate) enum Query {
     /// A quorum read. Answered when this server has applied everything that was committed.
     Barrier,
     /// Wait until this server has applied the index.
-    Applied(u64),
+    Applied(LogIndex),
     /// Messages from the store.
     Page(PageRequest),
     /// The outcomes of a device's messages `from..=to`.
@@ -109,7 +109,7 @@ pub(crate) enum Query {
         /// The user who asks.
         user: UserId,
         /// Seq of the first message that the user may read.
-        first: u64,
+        first: Seq,
     },
     /// A certificate for a device. Answered with [`QueryResult::Request`].
     Certify {
@@ -132,7 +132,7 @@ pub(crate) enum Query {
 
 /// Why a query failed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Failure {
+pub(crate) enum Failure {
     /// Overloaded: retry after this many milliseconds.
     Busy(u32),
     /// No majority answered in time.
@@ -169,6 +169,24 @@ pub(crate) enum PasswordChange {
     },
 }
 
+/// A page of stored messages.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Pushes {
+    pub encoded: Vec<Bytes>,
+    /// The last seq that they cover. Below the first requested one: not in the store yet.
+    pub upto: Seq,
+}
+
+/// The outcomes of a device's messages.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Outcomes {
+    /// In order.
+    pub runs: Vec<OutcomeRun>,
+    /// The last send number that they cover. Below the first requested one: none.
+    pub upto: u64,
+    pub applied: LogIndex,
+}
+
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum QueryResult {
     /// To `Destination`: the server to use, with its address if it is another one.
@@ -191,12 +209,10 @@ pub(crate) enum QueryResult {
     Barrier(Result<(), Failure>),
     /// To `Applied`: whether the index was applied in time.
     Applied(bool),
-    /// To `Page`: the encoded pushes, and the last seq they cover (below `from`: not in the store
-    /// yet).
-    Page(ConversationId, Result<(Vec<Bytes>, u64), Failure>),
-    /// To `Outcomes`: the outcomes in order, the last number they cover (below `from`: none), and
-    /// the applied index.
-    Outcomes(Result<(Vec<OutcomeRun>, u64, u64), Failure>),
+    /// To `Page`.
+    Page(ConversationId, Result<Pushes, Failure>),
+    /// To `Outcomes`.
+    Outcomes(Result<Outcomes, Failure>),
     /// To `Futile`: those changes, in order.
     Futile(Result<Vec<Change>, Failure>),
     /// To `History`, `Message`, `Certify`, `IrcAccess` and `Lookup`: the encoded message to send.

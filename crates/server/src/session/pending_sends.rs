@@ -5,7 +5,7 @@
 use super::futile::{Change, void};
 use rustchat_chat::command::Send;
 use rustchat_chat::event::Outcome;
-use rustchat_chat::ids::DeviceId;
+use rustchat_chat::ids::{DeviceId, LogIndex};
 use rustchat_chat::limits;
 use rustchat_chat::message::Body;
 use rustchat_chat::write::{Sent, Unplaced};
@@ -99,7 +99,7 @@ pub(super) struct PendingSends {
     asked: bool,
     is_checking: bool,
     upto: u64,
-    index: u64,
+    index: LogIndex,
     expected: Option<u64>,
     gap: Option<Gap>,
     moved: Instant,
@@ -123,7 +123,7 @@ impl PendingSends {
             asked: false,
             is_checking: false,
             upto: 0,
-            index: 0,
+            index: LogIndex::ZERO,
             expected: None,
             gap: None,
             moved: now,
@@ -181,9 +181,11 @@ impl PendingSends {
                 self.request_outcomes(number, last);
                 continue;
             }
-            let room = self.pending.range(number..).next().map_or(u64::MAX, |(n, _)| n - number);
-            let room = usize::try_from(room).unwrap_or(usize::MAX);
-            let rest = bodies.split_off(independent(self.device, number, &bodies).min(room));
+            let until_pending =
+                self.pending.range(number..).next().map_or(u64::MAX, |(n, _)| n - number);
+            let until_pending = usize::try_from(until_pending).unwrap_or(usize::MAX);
+            let rest =
+                bodies.split_off(independent(self.device, number, &bodies).min(until_pending));
             let count = bodies.len() as u64;
             let check = if bodies.iter().any(Body::is_change) { Check::Due } else { Check::Done };
             self.insert(PendingSend {
@@ -304,7 +306,7 @@ impl PendingSends {
     }
 
     /// Handles an outcome. All earlier messages have an outcome, too.
-    pub(super) fn on_outcome(&mut self, run: OutcomeRun, index: u64, now: Instant) {
+    pub(super) fn on_outcome(&mut self, run: OutcomeRun, index: LogIndex, now: Instant) {
         self.on_state(run.first_number.saturating_sub(1), index, now);
         for (from, to) in self.settle(run.first_number, u64::from(run.count), now) {
             self.answers.push_back(PendingAck::Known(part(run, from, to)));
@@ -315,7 +317,7 @@ impl PendingSends {
 
     /// Notes that all messages up to this number have an outcome. Those still pending are looked
     /// up.
-    pub(super) fn on_state(&mut self, last_number: u64, index: u64, now: Instant) {
+    pub(super) fn on_state(&mut self, last_number: u64, index: LogIndex, now: Instant) {
         for (from, to) in self.settle(0, last_number.saturating_add(1), now) {
             self.request_outcomes(from, to);
         }
@@ -335,7 +337,7 @@ impl PendingSends {
 
     /// Handles a command that apply ignored because it expected `next`. Either an earlier command
     /// was lost or, if the device's list of refusals is `full`, the client must confirm some first.
-    pub(super) fn on_expected(&mut self, next: u64, full: bool, index: u64, now: Instant) {
+    pub(super) fn on_expected(&mut self, next: u64, full: bool, index: LogIndex, now: Instant) {
         self.on_state(next.saturating_sub(1), index, now);
         let Some(first) = self.pending.keys().next().copied() else { return };
         let gap = self.gap.filter(|gap| gap.next == next);
@@ -393,7 +395,7 @@ impl PendingSends {
     }
 
     /// Takes the next range whose outcomes must be looked up. Returns each range once.
-    pub(super) fn wanted(&mut self) -> Option<(u64, u64)> {
+    pub(super) fn next_lookup(&mut self) -> Option<(u64, u64)> {
         // Skips outcomes that the client knows: the record of a confirmed refusal may be gone.
         while !self.asked
             && let Some(PendingAck::Lookup { from, to }) = self.answers.front_mut()
@@ -412,9 +414,14 @@ impl PendingSends {
         Some((*from, *to))
     }
 
-    /// Handles outcomes from a lookup, in order from the first wanted number up to `covered`. The
-    /// rest stays wanted. Returns false if nothing was found.
-    pub(super) fn on_looked_up(&mut self, runs: Vec<OutcomeRun>, covered: u64, index: u64) -> bool {
+    /// Handles outcomes from a lookup, in order from the first requested number up to `covered`.
+    /// The rest is looked up again. Returns false if nothing was found.
+    pub(super) fn on_looked_up(
+        &mut self,
+        runs: Vec<OutcomeRun>,
+        covered: u64,
+        index: LogIndex,
+    ) -> bool {
         self.asked = false;
         let Some(&PendingAck::Lookup { from, to }) = self.answers.front() else { return true };
         self.index = self.index.max(index);
@@ -447,7 +454,7 @@ impl PendingSends {
         if outcomes.is_empty() && expected.is_none() {
             return None;
         }
-        Some(Ack { group, upto: self.upto, outcomes, expected, index: self.index })
+        Some(Ack { group, upto: self.upto, outcomes, expected, index: self.index.0 })
     }
 
     /// When [`PendingSends::submissions`] must be called next, if nothing happens before.

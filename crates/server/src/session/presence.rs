@@ -1,7 +1,8 @@
 //! A session's presence updates: sends its client which users are online or writing, at most once a
 //! second. Also handles what the client shares about its own user.
 
-use super::{Account, Output, Phase, Session};
+use super::phase::{Account, Phase};
+use super::{Output, Session};
 use crate::presence::readers;
 use rustchat_chat::ids::UserId;
 use rustchat_chat::limits;
@@ -9,52 +10,17 @@ use rustchat_wire::message::{ConversationInfo, PresenceNews, ServerMsg};
 use rustchat_wire::presence::Writer;
 use std::time::Instant;
 
-/// The client's presence settings, and the updates not yet sent to it.
-#[derive(Debug)]
-pub(super) struct PresenceFeed {
-    /// The client has subscribed to presence updates.
-    wanted: bool,
-    /// The user may be seen by others.
-    visible: bool,
-    /// Not sent yet; `None` if there is nothing to send.
-    news: Option<Box<PresenceNews>>,
-    /// No frame before this time.
-    ready: Instant,
-    /// The client's reports that its user is writing are ignored until then.
-    quiet_until: Instant,
-}
-
-impl PresenceFeed {
-    pub(super) fn new(now: Instant) -> Self {
-        Self { wanted: false, visible: false, news: None, ready: now, quiet_until: now }
-    }
-
-    pub(super) const fn watch(&mut self, wanted: bool) {
-        self.wanted = wanted;
-    }
-
-    pub(super) const fn is_watched(&self) -> bool {
-        self.wanted
-    }
-
-    fn add(&mut self, news: PresenceNews) {
-        if self.wanted && !news.is_empty() {
-            self.news.get_or_insert_default().merge(news);
-        }
-    }
-}
-
 impl Session {
     /// Sets whether the user is visible, and whether the client gets presence updates.
     pub(super) fn on_set_presence(&mut self, own: Account, visible: bool, others: bool) {
         if std::mem::replace(&mut self.presence.visible, visible) != visible {
             self.out.push(Output::Show(own.user, visible));
         }
-        if self.presence.wanted == others {
+        if self.presence.is_subscribed == others {
             return;
         }
         self.presence.watch(others);
-        self.presence.news = others.then(Box::default);
+        self.presence.updates = others.then(Box::default);
         self.out.push(Output::WatchPresence(others));
         if others && let Some(delivery) = self.phase.delivery() {
             // Lists the conversations again, and so their members.
@@ -69,26 +35,26 @@ impl Session {
             return;
         }
         self.presence.quiet_until = now + limits::PRESENCE_INTERVAL;
-        if self.setup.state.read(|r| !readers(&r.state, writer).is_empty()) {
+        if self.context.state.read(|r| !readers(&r.state, writer).is_empty()) {
             self.out.push(Output::Writing(writer));
         }
     }
 
     /// Handles presence updates about other users.
-    pub(crate) fn on_presence(&mut self, news: PresenceNews, now: Instant) {
-        self.presence.add(news);
+    pub(crate) fn on_presence(&mut self, updates: PresenceNews, now: Instant) {
+        self.presence.add(updates);
         self.send_presence(now);
     }
 
     /// Adds the presence of these conversations' members to the next update.
-    pub(super) fn note_members(&mut self, infos: &[ConversationInfo]) {
-        if !self.presence.wanted {
+    pub(super) fn add_presence_of_members(&mut self, infos: &[ConversationInfo]) {
+        if !self.presence.is_subscribed {
             return;
         }
         let is_member =
             |info: &&ConversationInfo| info.room.as_ref().is_none_or(|room| room.role.is_present());
         let members = infos.iter().filter(is_member).flat_map(|info| &info.members);
-        self.note_users(members.map(|member| member.user));
+        self.add_presence_of_users(members.map(|member| member.user));
         let is_large = |info: &&ConversationInfo| {
             info.room.as_ref().is_some_and(|room| {
                 let members = usize::try_from(room.members).unwrap_or(usize::MAX);
@@ -96,18 +62,19 @@ impl Session {
             })
         };
         let large = infos.iter().filter(is_large);
-        let counts = large.filter_map(|info| Some((info.id, self.setup.presence.count(info.id)?)));
+        let counts =
+            large.filter_map(|info| Some((info.id, self.context.presence.count(info.id)?)));
         let rooms = counts.collect();
         self.presence.add(PresenceNews { rooms, ..PresenceNews::default() });
     }
 
     /// Adds the presence of these users to the next update.
-    pub(super) fn note_users(&mut self, users: impl Iterator<Item = UserId>) {
-        if !self.presence.wanted {
+    pub(super) fn add_presence_of_users(&mut self, users: impl Iterator<Item = UserId>) {
+        if !self.presence.is_subscribed {
             return;
         }
         let own = self.phase.account().map(|account| account.user);
-        let mut users = self.setup.presence.look_up(users.filter(|user| Some(*user) != own));
+        let mut users = self.context.presence.look_up(users.filter(|user| Some(*user) != own));
         if !matches!(self.phase, Phase::Live(_)) {
             // A client initially assumes that all users are offline.
             users.retain(|_, online| *online);
@@ -117,8 +84,8 @@ impl Session {
 
     /// Sends the first update, even if nobody is online.
     pub(super) fn begin_presence(&mut self, now: Instant) {
-        if self.presence.wanted {
-            self.presence.news.get_or_insert_default();
+        if self.presence.is_subscribed {
+            self.presence.updates.get_or_insert_default();
             self.send_presence(now);
         }
     }
@@ -127,16 +94,16 @@ impl Session {
         if self.presence_tick().is_none_or(|at| now < at) {
             return;
         }
-        let Some(mut news) = self.presence.news.take() else { return };
-        let part = news.take(limits::PRESENCE_USERS);
-        self.presence.news = Some(news).filter(|news| !news.is_empty());
+        let Some(mut updates) = self.presence.updates.take() else { return };
+        let part = updates.take(limits::PRESENCE_USERS);
+        self.presence.updates = Some(updates).filter(|updates| !updates.is_empty());
         self.presence.ready = now + limits::PRESENCE_INTERVAL;
         self.send(ServerMsg::Presence(part));
     }
 
     /// When [`Session::send_presence`] has something to send.
     pub(super) fn presence_tick(&self) -> Option<Instant> {
-        let waits = self.presence.news.is_some() && matches!(self.phase, Phase::Live(_));
+        let waits = self.presence.updates.is_some() && matches!(self.phase, Phase::Live(_));
         waits.then_some(self.presence.ready)
     }
 }

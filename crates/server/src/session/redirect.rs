@@ -1,7 +1,7 @@
 //! Chooses where a connection continues: here, at another server, or as a link or relay.
 
-use super::login::Attempt;
-use super::{Output, PeerKind, Phase, Session};
+use super::phase::{Attempt, Phase};
+use super::{Output, PeerKind, Session};
 use crate::placement::Destination;
 use rustchat_wire::message::{ServerAddress, ServerMsg};
 
@@ -13,9 +13,13 @@ impl Session {
         self.out.push(Output::HandOff { to, challenge: self.challenge() });
     }
 
-    pub(super) fn on_destination(&mut self, place: Destination, address: Option<ServerAddress>) {
+    pub(super) fn on_destination(
+        &mut self,
+        destination: Destination,
+        address: Option<ServerAddress>,
+    ) {
         let Phase::Locating { device } = self.phase else { return };
-        match (place, device, address) {
+        match (destination, device, address) {
             // A guest needs only the relay to its home cluster, which works without a leader here.
             (Destination::Here | Destination::Nowhere, None, _) => {
                 self.hand_off(PeerKind::Guest, 0)

@@ -1,35 +1,39 @@
 //! A session's requests about rooms: lists, members and changes.
 
-use super::{Account, Session};
+use super::Session;
+use super::describe::{describe, member, with_start};
+use super::phase::Account;
 use rustchat_chat::command::{ChangeRoom, Command, Requester, RoomAction, RoomSetting, SessionRef};
 use rustchat_chat::ids::{ChangeId, ConversationId, UserId};
 use rustchat_chat::limits;
 use rustchat_chat::name::RoomName;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::rooms::RoomState;
-use rustchat_chat::state::{Listed, ROOMS_FORMAT, State};
+use rustchat_chat::state::{Listed, ROOMS_FORMAT};
 use rustchat_chat::write::{RoomMember, RoomRole};
-use rustchat_wire::message::{ConversationInfo, Member, RoomInfo, ServerMsg};
+use rustchat_wire::message::ServerMsg;
 use std::ops::Bound;
 use std::time::Instant;
 
 impl Session {
     /// Whether all servers are upgraded, so that there can be rooms.
     fn has_rooms(&self) -> bool {
-        self.setup.state.read(|r| r.state.meta().format) >= ROOMS_FORMAT
+        self.context.state.read(|r| r.state.meta().format) >= ROOMS_FORMAT
     }
 
     pub(super) fn on_change_room(
         &mut self,
         own: Account,
-        (request, room, action): (u32, ConversationId, RoomAction),
+        request: u32,
+        room: ConversationId,
+        action: RoomAction,
         now: Instant,
     ) {
         if !self.has_rooms() {
             return self.refuse(request, Refusal::NotUpgraded, "");
         }
         if action.needs_admin_format()
-            && self.setup.state.read(|r| r.state.check_admin_format()).is_err()
+            && self.context.state.read(|r| r.state.check_admin_format()).is_err()
         {
             return self.refuse(request, Refusal::OldServers, "");
         }
@@ -56,7 +60,7 @@ impl Session {
         }
         let after = RoomName::fold(after).ok();
         let search = search.trim().trim_start_matches('#').to_ascii_lowercase();
-        let mut rooms = self.setup.state.read(|r| {
+        let mut rooms = self.context.state.read(|r| {
             let from = after.as_ref().map_or(Bound::Unbounded, Bound::Excluded);
             let shown = |room: &&RoomState| {
                 let is_open = room.is_visible_to(user) && !room.row.archived;
@@ -81,7 +85,7 @@ impl Session {
         if request == 0 {
             return self.reject("request numbers start at 1");
         }
-        let members = self.setup.state.read(|r| {
+        let members = self.context.state.read(|r| {
             let room = r.state.room(id).filter(|room| room.is_visible_to(user))?;
             let sees_bans = room.role(user) >= RoomRole::Moderator;
             let shown = |m: &&RoomMember| {
@@ -100,7 +104,7 @@ impl Session {
         let more = members.len() > limits::ROOM_PAGE;
         members.truncate(limits::ROOM_PAGE);
         if is_member {
-            self.note_users(members.iter().map(|member| member.user));
+            self.add_presence_of_users(members.iter().map(|member| member.user));
         }
         self.send(ServerMsg::MemberList { request, room: id, members, more });
     }
@@ -110,14 +114,14 @@ impl Session {
     pub(super) fn on_room_changed(&mut self, id: ConversationId, of: Option<UserId>) {
         let Some(own) = self.phase.account() else { return };
         let Some(delivery) = self.phase.delivery() else { return };
-        let info = self.setup.state.read(|r| {
+        let info = self.context.state.read(|r| {
             let Some(Listed::Room(listed)) = r.state.listed(own.user, id) else { return None };
             delivery.on_room(listed, of == Some(own.user)).map(|pushed_from| {
                 with_start(describe(&r.state, listed.room, own.user, true), pushed_from)
             })
         });
         if let Some(info) = info {
-            self.note_members(std::slice::from_ref(&info));
+            self.add_presence_of_members(std::slice::from_ref(&info));
             self.send(ServerMsg::Conversations(vec![info]));
         }
     }
@@ -140,63 +144,4 @@ fn folded(action: RoomAction, own: UserId) -> Result<RoomAction, String> {
         }
         action => action,
     })
-}
-
-fn member(state: &State, m: &RoomMember) -> Member {
-    let name = state.name_of(m.user);
-    Member { user: m.user, name, delivered: m.delivered, read: m.read, role: m.role }
-}
-
-/// A room as a user sees it; `with_members` adds the members of small rooms.
-pub(super) fn describe(
-    state: &State,
-    room: &RoomState,
-    user: UserId,
-    with_members: bool,
-) -> ConversationInfo {
-    let row = &room.row;
-    let own = room.member(user);
-    let counts = own.filter(|own| own.role.is_present());
-    let members = room.members().iter().filter(|m| m.role.is_present());
-    // In a copy of another cluster's room, only local members are known. A user who was removed
-    // from a private room learns of the removal, but gets no member list.
-    let is_whole = room.shares_markers() && row.original.is_none();
-    let is_shown = with_members && is_whole && room.is_visible_to(user);
-    let members = members.filter(|_| is_shown);
-    ConversationInfo {
-        id: row.id,
-        kind: rustchat_chat::write::Kind::Room,
-        members: members.map(|m| member(state, m)).collect(),
-        last_seq: row.last_seq,
-        title: row.name.as_ref().map_or_else(String::new, |name| name.as_str().to_owned()),
-        last_at_ms: row.last_at_ms,
-        room: Some(RoomInfo {
-            topic: row.topic.clone(),
-            private: row.private,
-            moderated: row.moderated,
-            archived: row.archived,
-            default: row.default,
-            shared_history: row.shared_from.is_some(),
-            members: u32::try_from(room.size()).unwrap_or(u32::MAX),
-            version: row.version,
-            role: room.role(user),
-            notify: own.map_or_else(Default::default, |own| own.notify),
-            visible_from: own
-                .map_or(row.shared_from.unwrap_or(0), |own| own.visible_from)
-                .max(if row.space.removed_upto > 0 { row.space.removed_upto + 1 } else { 0 }),
-            pushed_from: row.last_seq + 1,
-            read: counts.map_or(0, |own| own.read),
-            unread: counts.map_or(0, |own| room.unread(own)),
-            mentions: counts.map_or(0, |own| u32::try_from(room.mentions(own)).unwrap_or(0)),
-            since: counts.map_or(0, |own| own.since),
-        }),
-    }
-}
-
-/// Sets the first seq that is pushed.
-pub(super) fn with_start(mut info: ConversationInfo, pushed_from: u64) -> ConversationInfo {
-    if let Some(room) = &mut info.room {
-        room.pushed_from = pushed_from;
-    }
-    info
 }

@@ -10,25 +10,29 @@ use rustchat_chat::search::Pattern;
 use rustchat_chat::state::State;
 use rustchat_wire::message::Search;
 
-/// Why a search is refused, with an explanation for people.
-type Refused = (Refusal, String);
+/// Why a search is refused.
+struct Refused {
+    refusal: Refusal,
+    /// An explanation for people.
+    text: String,
+}
 
 impl Session {
-    pub(super) fn on_search(&mut self, user: UserId, wanted: Search) {
-        let request = wanted.request;
+    pub(super) fn on_search(&mut self, user: UserId, search: Search) {
+        let request = search.request;
         if request == 0 {
             return self.reject("request numbers start at 1");
         }
-        let bytes: usize = wanted.words.iter().map(String::len).sum();
-        let fits = wanted.words.len() <= limits::SEARCH_WORDS && bytes <= limits::SEARCH_BYTES;
-        if !fits || Pattern::new(&wanted.words).is_none() {
+        let bytes: usize = search.words.iter().map(String::len).sum();
+        let fits = search.words.len() <= limits::SEARCH_WORDS && bytes <= limits::SEARCH_BYTES;
+        if !fits || Pattern::new(&search.words).is_none() {
             return self.refuse(request, Refusal::Protocol, "nothing can match these words");
         }
         let rooms = self.knows_rooms;
         let knows_accounts = self.knows_accounts;
-        match self.setup.state.read(|r| order(&r.state, user, (rooms, knows_accounts), wanted)) {
+        match self.context.state.read(|r| order(&r.state, user, rooms, knows_accounts, search)) {
             Ok(order) => self.out.push(Output::Search(order)),
-            Err((refusal, text)) => self.refuse(request, refusal, text),
+            Err(Refused { refusal, text }) => self.refuse(request, refusal, text),
         }
     }
 }
@@ -36,38 +40,49 @@ impl Session {
 fn order(
     state: &State,
     user: UserId,
-    (rooms, knows_accounts): (bool, bool),
-    wanted: Search,
+    rooms: bool,
+    knows_accounts: bool,
+    search: Search,
 ) -> Result<SearchOrder, Refused> {
-    let author = Some(&wanted.author).filter(|name| !name.is_empty());
-    let place = Some(&wanted.place).filter(|name| !name.is_empty());
+    let author = Some(&search.author).filter(|name| !name.is_empty());
+    let only = Some(&search.place).filter(|name| !name.is_empty());
     let or = |number: u64, none: u64| if number == 0 { none } else { number };
     Ok(SearchOrder {
-        request: wanted.request,
+        request: search.request,
         user,
         rooms,
         knows_accounts,
         author: author.map(|name| user_named(state, name)).transpose()?,
-        place: place.map(|name| conversation(state, user, name)).transpose()?,
-        after_ms: wanted.after_ms,
-        before_ms: or(wanted.before_ms, u64::MAX),
-        limit: usize::try_from(or(wanted.limit.into(), u64::MAX)).unwrap_or(usize::MAX),
-        words: wanted.words,
+        conversation: only.map(|name| conversation(state, user, name)).transpose()?,
+        after_ms: search.after_ms,
+        before_ms: or(search.before_ms, u64::MAX),
+        limit: usize::try_from(or(search.limit.into(), u64::MAX)).unwrap_or(usize::MAX),
+        words: search.words,
     })
 }
 
 fn user_named(state: &State, name: &str) -> Result<UserId, Refused> {
-    let full = FullName::fold(name).map_err(|error| (Refusal::NameInvalid, error.to_string()))?;
+    let full = FullName::fold(name)
+        .map_err(|error| Refused { refusal: Refusal::NameInvalid, text: error.to_string() })?;
     let user = state.user_by_name(&full.name, full.cluster.as_ref().map(UserName::as_str));
-    user.ok_or_else(|| (Refusal::NoSuchUser, format!("there is no user {full}")))
+    user.ok_or_else(|| Refused {
+        refusal: Refusal::NoSuchUser,
+        text: format!("there is no user {full}"),
+    })
 }
 
 /// A room, or the direct conversation with a user.
 fn conversation(state: &State, user: UserId, name: &str) -> Result<ConversationId, Refused> {
-    let unknown = || (Refusal::NoSuchConversation, format!("you have no conversation {name}"));
+    let unknown = || Refused {
+        refusal: Refusal::NoSuchConversation,
+        text: format!("you have no conversation {name}"),
+    };
     let id = if name.starts_with('#') {
         let room = RoomName::fold(name);
-        let room = room.map_err(|error| (Refusal::RoomNameInvalid, error.to_string()))?;
+        let room = room.map_err(|error| Refused {
+            refusal: Refusal::RoomNameInvalid,
+            text: error.to_string(),
+        })?;
         state.room_named(&room).map(|room| room.row.id)
     } else {
         state.direct(user, user_named(state, name)?)
@@ -76,6 +91,6 @@ fn conversation(state: &State, user: UserId, name: &str) -> Result<ConversationI
     match state.visibility(user, id) {
         Ok(_) => Ok(id),
         Err(Refusal::NoSuchConversation) => Err(unknown()),
-        Err(refusal) => Err((refusal, String::new())),
+        Err(refusal) => Err(Refused { refusal, text: String::new() }),
     }
 }

@@ -5,14 +5,15 @@ mod driver;
 
 pub(crate) use driver::Driver;
 
+use super::services::SessionServices;
 use super::{Output, PeerKind, Session};
-use crate::context::{ServerContext, cluster_state};
-use crate::federation::links::{self, RelayedDevice};
-use crate::federation::relay::{self, RelayedClient};
+use crate::disk_full::DiskFullNotices;
+use crate::history::History;
 use crate::hub::SessionEvents;
+use crate::listener::{Connection, Permits};
 use crate::login_limits::{Eviction, LoginPermit};
 use crate::presence::Receiver;
-use crate::search::SearchOrder;
+use crate::search::{SearchOrder, Searches};
 use crate::shares::Share;
 use bytes::Bytes;
 use futures::FutureExt;
@@ -20,18 +21,17 @@ use futures::stream::StreamExt;
 use rustchat_chat::ids::UserId;
 use rustchat_chat::limits;
 use rustchat_chat::refusal::Refusal;
-use rustchat_federation::guest_access::distrusted;
 use rustchat_net::connection::{ConnError, Reader, Writer, frames};
 use rustchat_net::tls::Stream;
-use rustchat_store::disk::DiskRoom;
+use rustchat_store::disk::DiskSpace;
 use rustchat_wire::client;
 use rustchat_wire::message::{Challenge, ClientMsg, ServerMsg};
 use std::io;
 use std::net::SocketAddr;
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
-use tokio::sync::{OwnedSemaphorePermit, mpsc};
+use tokio::sync::mpsc;
 use tokio::time::{sleep_until, timeout};
 
 /// Frames or deliveries that are handled in a row before the socket is written again.
@@ -41,16 +41,19 @@ pub(crate) const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
 /// Retry delay for a client that sends while the server holds too many messages, in milliseconds.
 const BUSY_RETRY_AFTER_MS: u32 = 500;
 
-/// Permits that a session holds.
-pub(crate) struct Permits {
-    /// For a session; held until the end.
-    pub _session: OwnedSemaphorePermit,
-    /// For a connection that has not logged in; released at the login.
-    pub before_login: Option<LoginPermit>,
+/// What the sessions of rustchat's own clients share.
+pub(crate) struct ChatSessions {
+    pub sessions: Arc<SessionServices>,
+    pub history: History,
+    pub searches: Arc<Searches>,
+    /// Devices that were told that the disks are full.
+    pub disk_full: DiskFullNotices,
+    /// Bytes of all sessions' messages that wait to be committed.
+    pub pending_bytes: AtomicUsize,
 }
 
-struct SessionTask {
-    ctx: Arc<ServerContext>,
+pub(crate) struct SessionTask {
+    chat: Arc<ChatSessions>,
     driver: Driver,
     session: Session,
     reader: Reader,
@@ -58,87 +61,27 @@ struct SessionTask {
     /// The search that runs: its request number and the encoded messages that it returns.
     search: Option<(u32, mpsc::Receiver<Bytes>)>,
     closing: bool,
-    held: usize,
+    pending_bytes: usize,
     /// Set if the connection is not for chat: its purpose, and the challenge it must sign.
     handed_off: Option<(PeerKind, Challenge)>,
     heard: Instant,
-    taken: Instant,
+    written_at: Instant,
     /// Since when the output buffer has been full. Nothing is read from the client then.
     unread: Option<Instant>,
 }
 
-/// Serves a client until it disconnects or the server stops.
-pub(crate) async fn serve(
-    ctx: Arc<ServerContext>,
-    stream: Stream,
-    peer: SocketAddr,
-    permits: Permits,
-) {
-    if let Err(error) = serve_any(ctx, stream, peer, permits).await {
-        tracing::debug!(%peer, %error, "a client's connection ended");
-    }
-}
-
-async fn serve_any(
-    ctx: Arc<ServerContext>,
-    stream: Stream,
-    peer: SocketAddr,
-    permits: Permits,
-) -> Result<(), ConnError> {
-    let task = SessionTask::new(Arc::clone(&ctx), stream, peer, permits, None)?;
-    let Some(HandedOff { to, challenge, connection, mut permits }) = task.run().await? else {
-        return Ok(());
-    };
-    let Some(permit) = permits.before_login.take() else { return Ok(()) };
-    match to {
-        // Boxed: few clients need it, and it would enlarge the task of every other one.
-        PeerKind::Guest => Box::pin(relay::relay(&ctx, connection, challenge, permit)).await,
-        PeerKind::Operator => {
-            Box::pin(crate::admin::serve_remote(ctx, connection, challenge, peer, permit)).await
-        }
-        PeerKind::Cluster => {
-            let served = links::serve(&ctx, connection, challenge, || drop(permit));
-            match Box::pin(served).await? {
-                Some(relayed) => Box::pin(serve_relayed(ctx, relayed, peer, permits)).await,
-                None => Ok(()),
-            }
-        }
-    }
-}
-
-/// Serves a device of a local user that another cluster relays.
-async fn serve_relayed(
-    ctx: Arc<ServerContext>,
-    relayed: RelayedDevice,
-    peer: SocketAddr,
-    permits: Permits,
-) -> Result<(), ConnError> {
-    let user = relayed.user;
-    let by = relayed.by.cluster;
-    let Some(arrived) = relay::accept_relayed(&ctx, relayed, peer).await? else { return Ok(()) };
-    let RelayedClient { stream, permit, slot } = arrived;
-    let permits = Permits { before_login: Some(permit), ..permits };
-    let task = SessionTask::new(Arc::clone(&ctx), stream, peer, permits, Some(user))?;
-    let served = tokio::select! {
-        served = task.run() => served.map(drop),
-        () = distrusted(&*ctx, by) => Ok(()),
-    };
-    drop(slot);
-    served
-}
-
 /// A connection that is not for chat.
-struct HandedOff {
-    to: PeerKind,
-    challenge: Challenge,
-    connection: (Reader, Writer),
-    permits: Permits,
+pub(crate) struct HandedOff {
+    pub to: PeerKind,
+    pub challenge: Challenge,
+    pub connection: Connection,
+    pub permits: Permits,
 }
 
-/// Boxed, because an async fn that takes `self` by value stores it twice.
 impl SessionTask {
-    fn new(
-        ctx: Arc<ServerContext>,
+    /// Boxed, because an async fn that takes `self` by value stores it twice.
+    pub(crate) fn new(
+        chat: Arc<ChatSessions>,
         stream: Stream,
         peer: SocketAddr,
         permits: Permits,
@@ -147,32 +90,38 @@ impl SessionTask {
         let (mut reader, writer) = frames(stream, limits::FRAME_BEFORE_LOGIN)?;
         reader.require_minimum_rate();
         let now = Instant::now();
-        let cluster = cluster_state(&ctx.status());
-        let session = Session::new(ctx.current_setup(), cluster, rand::random(), now);
+        let session = chat.sessions.new_session(now);
         Ok(Box::new(Self {
             session: session.relayed_for(relayed_for),
             search: None,
             closing: false,
-            held: 0,
+            pending_bytes: 0,
             handed_off: None,
             heard: now,
-            taken: now,
+            written_at: now,
             unread: None,
-            driver: Driver::new(Arc::clone(&ctx), peer, "chat", permits),
-            ctx,
+            driver: Driver::new(Arc::clone(&chat.sessions), peer, "chat", permits),
+            chat,
             reader,
             writer,
         }))
     }
 
     /// Runs the session. Returns the connection if it is not for chat.
-    async fn run(mut self: Box<Self>) -> Result<Option<HandedOff>, ConnError> {
+    pub(crate) async fn run(mut self: Box<Self>) -> Result<Option<HandedOff>, ConnError> {
         let ended = self.run_until_closed().await;
-        self.ctx.held.fetch_sub(self.held, Ordering::Relaxed);
-        if let Some((to, challenge)) = self.handed_off.filter(|_| ended.is_ok()) {
+        self.chat.pending_bytes.fetch_sub(self.pending_bytes, Ordering::Relaxed);
+        if ended.is_ok()
+            && let Some((to, challenge)) = self.handed_off
+        {
             self.writer.flush_all().await?;
             let Self { reader, writer, driver: Driver { permits, .. }, .. } = *self;
-            return Ok(Some(HandedOff { to, challenge, connection: (reader, writer), permits }));
+            return Ok(Some(HandedOff {
+                to,
+                challenge,
+                connection: Connection { reader, writer },
+                permits,
+            }));
         }
         drop(self.driver.permits.before_login.take());
         if ended.is_ok() && self.closing {
@@ -182,47 +131,47 @@ impl SessionTask {
     }
 
     async fn run_until_closed(&mut self) -> Result<(), ConnError> {
-        let mut cluster = self.ctx.cluster.clone();
-        let mut draining = self.ctx.draining.clone();
-        let stop = self.ctx.stop.clone();
+        let mut cluster = self.chat.sessions.cluster_state.clone();
+        let mut draining = self.chat.sessions.draining.clone();
+        let stop = self.chat.sessions.server.stop.clone();
         draining.mark_unchanged();
         // A drain sends away all clients that are logged in or about to be. Clients that connect to
         // a server after it was drained found no other one, and stay until the next drain.
         let mut leaves = false;
         while !self.closing {
-            let room = self.writer.pending() < limits::SESSION_OUT_BYTES;
-            let tick = self.next_tick(room);
-            self.note_reading(room);
+            let has_capacity = self.writer.pending() < limits::SESSION_OUT_BYTES;
+            let tick = self.next_tick(has_capacity);
+            self.track_reading(has_capacity);
             tokio::select! {
                 () = stop.cancelled() => self.session.on_shutdown(),
                 out = evicted(self.driver.permits.before_login.as_ref()) => return self.evict(out),
-                frame = self.reader.next(), if room => match frame? {
+                frame = self.reader.next(), if has_capacity => match frame? {
                     Some(frame) => {
                         self.handle_batch(frame, |task| task.reader.buffered(), Self::on_frame)?;
                     }
                     None => return Ok(()),
                 },
-                Some(answer) = self.driver.queries.next(), if room && !self.driver.queries.is_empty() => {
+                Some(answer) = self.driver.queries.next(), if has_capacity && !self.driver.queries.is_empty() => {
                     self.session.on_answer(answer, Instant::now());
                 }
-                found = next_found(&mut self.search), if room => match found {
+                found = next_found(&mut self.search), if has_capacity => match found {
                     Some(frame) => self.push_encoded(frame),
                     None => self.search = None,
                 },
-                delivery = self.driver.mailbox.next(room) => if let Some(delivery) = delivery {
+                delivery = self.driver.mailbox.next(has_capacity) => if let Some(delivery) = delivery {
                     let next = |task: &mut Self| Ok(task.driver.mailbox.try_next());
                     self.handle_batch(delivery, next, |task, it| Ok(task.on_delivery(it)))?;
                 },
                 written = self.writer.flush_some(), if self.writer.pending() > 0 => {
                     written?;
-                    self.taken = Instant::now();
+                    self.written_at = Instant::now();
                 }
                 Ok(()) = cluster.changed() => {
                     let state = *cluster.borrow_and_update();
                     self.session.on_cluster(state, Instant::now());
                 }
                 Ok(()) = draining.changed() => leaves = *draining.borrow_and_update(),
-                () = sleep_until(tick.into()) => self.on_tick(room)?,
+                () = sleep_until(tick.into()) => self.on_tick(has_capacity)?,
             }
             self.check_flags();
             self.act();
@@ -231,7 +180,7 @@ impl SessionTask {
                 self.session.on_drain();
             }
             self.advance();
-            self.account_for_held();
+            self.count_pending_bytes();
         }
         Ok(())
     }
@@ -250,8 +199,8 @@ impl SessionTask {
 
     /// Tracks pauses in reading. A partial frame cannot be completed during one, so its deadline is
     /// extended.
-    fn note_reading(&mut self, room: bool) {
-        if !room {
+    fn track_reading(&mut self, has_capacity: bool) {
+        if !has_capacity {
             self.unread.get_or_insert_with(Instant::now);
         } else if let Some(since) = self.unread.take() {
             self.reader.extend_deadline(since.elapsed());
@@ -260,19 +209,20 @@ impl SessionTask {
 
     /// When to disconnect a client that has stopped reading, or reads too slowly.
     fn stuck_at(&self) -> Instant {
-        let nothing = self.taken + limits::CLIENT_WRITE_TIMEOUT;
+        let nothing = self.written_at + limits::CLIENT_WRITE_TIMEOUT;
         self.unread.map_or(nothing, |since| nothing.min(since + limits::CLIENT_SLOW))
     }
 
-    fn next_tick(&self, room: bool) -> Instant {
-        let time_limit = if room { self.heard + limits::CLIENT_SILENCE } else { self.stuck_at() };
+    fn next_tick(&self, has_capacity: bool) -> Instant {
+        let time_limit =
+            if has_capacity { self.heard + limits::CLIENT_SILENCE } else { self.stuck_at() };
         self.session.next_tick().map_or(time_limit, |tick| tick.min(time_limit))
     }
 
-    fn on_tick(&mut self, room: bool) -> Result<(), ConnError> {
+    fn on_tick(&mut self, has_capacity: bool) -> Result<(), ConnError> {
         let now = Instant::now();
-        let silent = room && now >= self.heard + limits::CLIENT_SILENCE;
-        let stuck = !room && now >= self.stuck_at();
+        let silent = has_capacity && now >= self.heard + limits::CLIENT_SILENCE;
+        let stuck = !has_capacity && now >= self.stuck_at();
         if silent || stuck {
             return Err(io::Error::from(io::ErrorKind::TimedOut).into());
         }
@@ -287,12 +237,12 @@ impl SessionTask {
         if self.driver.mailbox.replaced() {
             self.session.on_replaced();
         }
-        let room = self.writer.pending() < limits::SESSION_OUT_BYTES;
-        if room && self.driver.mailbox.take_behind() {
+        let has_capacity = self.writer.pending() < limits::SESSION_OUT_BYTES;
+        if has_capacity && self.driver.mailbox.take_behind() {
             self.session.on_behind(Instant::now());
         }
-        if room && let Some(news) = self.driver.mailbox.take_presence() {
-            self.session.on_presence(news, Instant::now());
+        if has_capacity && let Some(updates) = self.driver.mailbox.take_presence() {
+            self.session.on_presence(updates, Instant::now());
         }
     }
 
@@ -343,40 +293,48 @@ impl SessionTask {
         self.driver.with_changes = with_changes;
         self.act();
         self.driver.with_changes = false;
-        self.account_for_held();
+        self.count_pending_bytes();
         Ok(!self.closing)
     }
 
-    /// The answer to messages for which there is no room, on disk or in memory.
+    /// The answer to messages that do not fit, on disk or in memory.
     fn capacity_refusal(&self, message: &ClientMsg) -> Option<ServerMsg> {
         let ClientMsg::Send { runs, .. } = message else { return None };
-        if let Some(device) = self.driver.device.filter(|_| !runs.is_empty())
-            && self.ctx.node.room() != DiskRoom::Enough
+        if !runs.is_empty()
+            && let Some(device) = self.driver.device
+            && self.chat.sessions.server.node.disk_space() != DiskSpace::Enough
         {
-            return Some(self.ctx.disk_full.answer(device, Instant::now()));
+            return Some(self.chat.disk_full.answer(device, Instant::now()));
         }
         // A user can have more than their share only if all users together have.
-        let all = self.ctx.held.load(Ordering::Relaxed);
-        let is_over = |own: &Share| own.of_user() > limits::USER_HELD_BYTES;
-        let full = all > limits::HELD_BYTES
-            || (all > limits::USER_HELD_BYTES && self.driver.held.as_ref().is_some_and(is_over));
+        let all = self.chat.pending_bytes.load(Ordering::Relaxed);
+        let is_over = |own: &Share| own.of_user() > limits::USER_PENDING_BYTES;
+        let full = all > limits::PENDING_BYTES
+            || (all > limits::USER_PENDING_BYTES
+                && self.driver.pending_bytes.as_ref().is_some_and(is_over));
         full.then_some(ServerMsg::Busy { retry_after_ms: BUSY_RETRY_AFTER_MS })
     }
 
-    fn account_for_held(&mut self) {
-        let held = self.session.held_bytes();
-        if let Some(own) = self.driver.held.as_mut().filter(|_| held != self.held) {
-            own.set(held);
+    fn count_pending_bytes(&mut self) {
+        let pending_bytes = self.session.pending_bytes();
+        if pending_bytes != self.pending_bytes
+            && let Some(own) = &mut self.driver.pending_bytes
+        {
+            own.set(pending_bytes);
         }
-        if held > self.held {
-            self.ctx.held.fetch_add(held - self.held, Ordering::Relaxed);
+        if pending_bytes > self.pending_bytes {
+            self.chat
+                .pending_bytes
+                .fetch_add(pending_bytes - self.pending_bytes, Ordering::Relaxed);
         } else {
-            self.ctx.held.fetch_sub(self.held - held, Ordering::Relaxed);
+            self.chat
+                .pending_bytes
+                .fetch_sub(self.pending_bytes - pending_bytes, Ordering::Relaxed);
         }
-        self.held = held;
+        self.pending_bytes = pending_bytes;
     }
 
-    /// Lets the session continue while the output buffer has room.
+    /// Lets the session continue while the output buffer is not full.
     fn advance(&mut self) {
         while !self.closing
             && self.writer.pending() < limits::SESSION_OUT_BYTES
@@ -390,7 +348,7 @@ impl SessionTask {
     fn push(&mut self, message: &ServerMsg) {
         let payload = client::encode_server(message);
         if let ServerMsg::Presence(_) = message {
-            self.ctx.setup.presence.add_sent(Receiver::Clients, payload.len());
+            self.chat.sessions.presence.add_sent(Receiver::Clients, payload.len());
         }
         self.push_encoded(payload);
     }
@@ -398,7 +356,7 @@ impl SessionTask {
     fn push_encoded(&mut self, payload: Bytes) {
         if self.writer.pending() == 0 {
             // The buffer was empty: the time without progress starts now.
-            self.taken = Instant::now();
+            self.written_at = Instant::now();
         }
         self.writer.push_shared(payload);
     }
@@ -429,9 +387,9 @@ impl SessionTask {
         // End the previous search first.
         self.search = None;
         let request = order.request;
-        let history = self.ctx.history.clone();
-        let state = self.ctx.setup.state.clone();
-        match self.ctx.searches.start(history, state, order) {
+        let history = self.chat.history.clone();
+        let state = self.chat.sessions.server.state.clone();
+        match self.chat.searches.start(history, state, order) {
             Some(found) => self.search = Some((request, found)),
             None => {
                 let refusal = Refusal::SearchBusy;

@@ -17,7 +17,7 @@ impl Session {
             Outcome::Committed { conversation, .. } => Some(conversation),
             _ => None,
         });
-        let disabled: BTreeSet<String> = self.setup.state.read(|r| {
+        let disabled: BTreeSet<String> = self.context.state.read(|r| {
             let direct = committed.filter_map(|id| r.state.conversation(id));
             let members = direct.flat_map(|direct| &direct.row.members);
             let users = members.filter_map(|id| r.state.user(*id));

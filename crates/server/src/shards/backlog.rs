@@ -5,19 +5,20 @@
 //! holder. The log of a learner is none, because only a leader can send its log.
 
 use super::survey::{Member, Survey};
+use rustchat_chat::ids::{LogIndex, NodeId};
 use rustchat_chat::shards::{Holder, ShardMap, Slots};
 use rustchat_raft::node_id_of;
 
 /// The copies that go when a server is stopped or removed, or a snapshot replaces its log.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Departure {
-    pub node_id: u32,
+    pub node_id: NodeId,
     /// The slots whose history goes.
     pub held: Slots,
     /// Its log has the entries after this index.
-    pub purged: u64,
+    pub purged: LogIndex,
     /// The end of its log; `None` if it does not answer.
-    pub applied: Option<u64>,
+    pub applied: Option<LogIndex>,
 }
 
 /// A backlog that would be left with too few copies.
@@ -27,12 +28,12 @@ pub(crate) struct Shortfall {
     pub copies: usize,
     pub needed: usize,
     /// Node ID of the holder that is down or behind.
-    pub holder: u32,
+    pub holder: NodeId,
 }
 
 impl Departure {
     /// The departure of a whole server. `None` if it is not a member.
-    pub(super) fn of(survey: &Survey, map: &ShardMap, node_id: u32) -> Option<Self> {
+    pub(super) fn of(survey: &Survey, map: &ShardMap, node_id: NodeId) -> Option<Self> {
         let (raft_id, member) =
             survey.members.iter().rfind(|(id, _)| node_id_of(**id) == node_id)?;
         let applied = member.answer.map(|answer| answer.applied);
@@ -48,7 +49,7 @@ impl Departure {
         survey: &Survey,
         map: &ShardMap,
         slots: Slots,
-        stopped: &[u32],
+        stopped: &[NodeId],
     ) -> Option<Shortfall> {
         let others =
             || survey.holders(map).filter(|(one, _)| node_id_of(one.raft_id) != self.node_id);
@@ -86,9 +87,9 @@ impl Departure {
 }
 
 /// Where the longest log begins. A holder that no running server has heard from may need all of it.
-fn longest_log(survey: &Survey, holder: u64) -> u64 {
+fn longest_log(survey: &Survey, holder: u64) -> LogIndex {
     let others = survey.members.iter().filter(|(raft_id, _)| **raft_id != holder);
-    others.map(|(_, member)| member.last.purged).min().unwrap_or(0)
+    others.map(|(_, member)| member.last.purged).min().unwrap_or_default()
 }
 
 /// The slots whose holders are all down or behind, and out of reach of every running server's log.
@@ -102,7 +103,7 @@ pub(super) fn stranded(survey: &Survey, map: &ShardMap) -> Slots {
     let mut safe = Slots::NONE;
     for (server, member) in survey.holders(map) {
         // Without its position, the servers that stand in for it continue to.
-        let is_replaced = server.is_away && server.wanted.is_empty();
+        let is_replaced = server.is_away && server.planned.is_empty();
         let is_out_of_reach = member.applied.map_or(is_replaced, |applied| applied < log_start);
         if is_out_of_reach && !member.serves() {
             stranded |= server.held;

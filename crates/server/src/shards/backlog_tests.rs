@@ -7,6 +7,7 @@ use super::survey::Survey;
 use rand::Rng as _;
 use rand::seq::IteratorRandom as _;
 use rustchat_chat::command::Command;
+use rustchat_chat::ids::{LogIndex, NodeId};
 use rustchat_chat::scripts::seeds;
 use rustchat_chat::shards::{Holder, ShardCommand, ShardMap, Slots};
 use rustchat_chat::state::{SAFEGUARDS_FORMAT, State};
@@ -51,10 +52,17 @@ impl Cluster {
             raft_id,
             capacity,
             held,
-            wanted: held,
+            planned: held,
             ..Holder::default()
         });
-        let progress = Progress { raft_id, applied: at, synced: at, purged: at, capacity, copies };
+        let progress = Progress {
+            raft_id,
+            applied: LogIndex(at),
+            synced: LogIndex(at),
+            purged: LogIndex(at),
+            capacity,
+            copies,
+        };
         self.servers.insert(raft_id, progress);
         self.ask();
     }
@@ -70,7 +78,10 @@ impl Cluster {
     }
 
     fn current(&self) -> Vec<u64> {
-        self.running().filter(|one| one.applied == self.committed).map(|one| one.raft_id).collect()
+        self.running()
+            .filter(|one| one.applied == LogIndex(self.committed))
+            .map(|one| one.raft_id)
+            .collect()
     }
 
     fn can_commit(&self) -> bool {
@@ -84,7 +95,7 @@ impl Cluster {
         for _ in 0..2 {
             self.now += Duration::from_secs(4);
             let members = self.servers.keys().map(|raft_id| (*raft_id, true));
-            self.survey.on_round(members, &reports, self.committed, self.now);
+            self.survey.on_round(members, &reports, LogIndex(self.committed), self.now);
         }
     }
 
@@ -104,22 +115,25 @@ impl Cluster {
         self.committed += 100;
         current.iter().for_each(|raft_id| self.advance(*raft_id));
         for raft_id in current {
-            let kept = self.survey.slowest_keeper(&self.map, raft_id);
+            let slowest = self.survey.slowest_keeper(&self.map, raft_id);
             let server = self.servers.get_mut(&raft_id).unwrap();
-            server.purged = server.purged.max(kept.map_or(self.committed, |(index, _)| index));
+            server.purged =
+                server.purged.max(slowest.map_or(LogIndex(self.committed), |(index, _)| index));
         }
         self.ask();
     }
 
     fn advance(&mut self, raft_id: u64) {
         let server = self.servers.get_mut(&raft_id).unwrap();
-        (server.applied, server.synced) = (self.committed, self.committed);
+        server.applied = LogIndex(self.committed);
+        server.synced = LogIndex(self.committed);
         self.ask();
     }
 
     fn decide(&self, raft_id: u64, emptied: &[u32]) -> CatchUp {
+        let emptied: Vec<_> = emptied.iter().copied().map(NodeId).collect();
         let receiver = Receiver { raft_id, applied: self.servers[&raft_id].applied };
-        catch_up::decide(&self.survey, &self.map, self.leader, receiver, emptied)
+        catch_up::decide(&self.survey, &self.map, self.leader, receiver, &emptied)
     }
 
     /// Lets the leader try to bring a running server up to date.
@@ -130,10 +144,10 @@ impl Cluster {
         match self.decide(raft_id, &[]) {
             CatchUp::Snapshot(gaps) => {
                 assert_eq!(gaps, Gaps::default(), "{raft_id} loses messages: {:?}", self.servers);
-                self.servers.get_mut(&raft_id).unwrap().purged = self.committed;
+                self.servers.get_mut(&raft_id).unwrap().purged = LogIndex(self.committed);
                 self.advance(raft_id);
             }
-            CatchUp::FromLog(node_ids) => self.leader = node_ids[0].into(),
+            CatchUp::FromLog(node_ids) => self.leader = node_ids[0].0.into(),
             CatchUp::WaitFor(_) => {}
         }
     }
@@ -200,7 +214,7 @@ fn no_log_is_kept_if_every_server_holds_everything() {
     cluster.write();
     assert_eq!(cluster.survey.slowest_keeper(&cluster.map, 1), None);
     cluster.add(4);
-    assert_eq!(cluster.survey.slowest_keeper(&cluster.map, 1), Some((100, 3)));
+    assert_eq!(cluster.survey.slowest_keeper(&cluster.map, 1), Some((LogIndex(100), 3)));
 }
 
 /// The only holder, 1, is down. Servers 2 and 3 have the log for it, 4 and 5 do not.
@@ -220,7 +234,7 @@ fn the_last_log_for_a_holder_stays() {
     let mut cluster = with_new_servers();
     assert_eq!([2, 3, 4].map(|raft_id| cluster.shortfall(raft_id)), [None; 3]);
     cluster.remove(2);
-    let last = Some(Shortfall { copies: 0, needed: 1, holder: 1 });
+    let last = Some(Shortfall { copies: 0, needed: 1, holder: NodeId(1) });
     assert_eq!((cluster.shortfall(3), cluster.shortfall(4)), (last, None));
     cluster.survey = Survey::default();
     cluster.ask();
@@ -233,10 +247,10 @@ fn the_last_log_for_a_holder_stays() {
 fn messages_are_given_up_only_when_no_server_can_have_them() {
     let mut cluster = with_new_servers();
     cluster.start(1);
-    assert_eq!(cluster.decide(1, &[]), CatchUp::FromLog(vec![2, 3]));
+    assert_eq!(cluster.decide(1, &[]), CatchUp::FromLog(vec![NodeId(2), NodeId(3)]));
     cluster.remove(2);
     cluster.stop(3);
-    assert_eq!(cluster.decide(1, &[]), CatchUp::WaitFor(3));
+    assert_eq!(cluster.decide(1, &[]), CatchUp::WaitFor(NodeId(3)));
     let lost = CatchUp::Snapshot(Gaps { lost: Slots::ALL, partial: Slots::NONE });
     assert_eq!(cluster.decide(1, &[3]), lost);
     cluster.remove(3);
@@ -257,7 +271,7 @@ fn of_two_holders_without_a_log_the_one_with_more_goes_first() {
     cluster.leader = 6;
     cluster.start(1);
     cluster.start(2);
-    assert_eq!(cluster.decide(1, &[]), CatchUp::WaitFor(2));
+    assert_eq!(cluster.decide(1, &[]), CatchUp::WaitFor(NodeId(2)));
     assert!(matches!(cluster.decide(2, &[]), CatchUp::Snapshot(gaps) if gaps.lost == Slots::ALL));
 }
 
@@ -265,33 +279,40 @@ fn of_two_holders_without_a_log_the_one_with_more_goes_first() {
 fn servers_without_capacity_stand_in_for_a_holder_that_no_log_reaches() {
     let mut cluster = with_new_servers();
     let plan = |cluster: &Cluster| planner::next(&cluster.map, &cluster.survey, Duration::MAX, 0);
-    let wanted = |cluster: &mut Cluster| {
+    let planned = |cluster: &mut Cluster| {
         plan(cluster).iter().for_each(|command| cluster.map.apply(command));
-        cluster.map.kept_by(4) | cluster.map.kept_by(5)
+        cluster.map.stored_by(4) | cluster.map.stored_by(5)
     };
-    assert_eq!(wanted(&mut cluster), Slots::NONE);
+    assert_eq!(planned(&mut cluster), Slots::NONE);
     cluster.remove(2);
     cluster.remove(3);
-    assert_eq!(wanted(&mut cluster), Slots::ALL);
+    assert_eq!(planned(&mut cluster), Slots::ALL);
     cluster.survey = Survey::default();
     cluster.ask();
-    assert_eq!(wanted(&mut cluster), Slots::ALL, "also after a restart");
+    assert_eq!(planned(&mut cluster), Slots::ALL, "also after a restart");
     cluster.start(1);
     let gaps = Gaps { lost: Slots::ALL, partial: Slots::ALL };
     assert_eq!(cluster.decide(1, &[]), CatchUp::Snapshot(gaps));
     cluster.advance(1);
-    assert_eq!(wanted(&mut cluster), Slots::NONE);
+    assert_eq!(planned(&mut cluster), Slots::NONE);
 }
 
 #[test]
 fn a_server_learns_from_the_others_about_a_member_that_it_cannot_reach() {
-    let own = Progress { raft_id: 1, applied: 9, ..Progress::default() };
-    let others = vec![Sighting { raft_id: 2, applied: 7, answers: true }];
+    let own = Progress { raft_id: 1, applied: LogIndex(9), ..Progress::default() };
+    let others = vec![Sighting { raft_id: 2, applied: LogIndex(7), answers: true }];
     let report = ProgressReport::decode(ProgressReport { own, others }.encode()).unwrap();
     let mut survey = Survey::default();
-    survey.on_round([(1, true), (2, true)], &[report], 9, Instant::now());
-    assert_eq!((survey.members[&2].applied, survey.members[&2].reached_by), (Some(7), Some(1)));
-    assert!(survey.sightings().contains(&Sighting { raft_id: 2, applied: 7, answers: false }));
+    survey.on_round([(1, true), (2, true)], &[report], LogIndex(9), Instant::now());
+    assert_eq!(
+        (survey.members[&2].applied, survey.members[&2].reached_by),
+        (Some(LogIndex(7)), Some(1))
+    );
+    assert!(survey.sightings().contains(&Sighting {
+        raft_id: 2,
+        applied: LogIndex(7),
+        answers: false
+    }));
 }
 
 #[test]

@@ -5,6 +5,7 @@
 
 use super::backlog::Departure;
 use super::survey::{Member, Survey};
+use rustchat_chat::ids::{LogIndex, NodeId};
 use rustchat_chat::shards::{ShardMap, Slots};
 use rustchat_raft::node_id_of;
 
@@ -12,16 +13,16 @@ use rustchat_raft::node_id_of;
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Receiver {
     pub raft_id: u64,
-    pub applied: u64,
+    pub applied: LogIndex,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum CatchUp {
     Snapshot(Gaps),
     /// These voters have the log that it needs: one of them should lead.
-    FromLog(Vec<u32>),
+    FromLog(Vec<NodeId>),
     /// This server may have what it needs, but is down, behind or a learner.
-    WaitFor(u32),
+    WaitFor(NodeId),
 }
 
 /// The messages that a snapshot lacks.
@@ -39,7 +40,7 @@ pub(super) fn decide(
     map: &ShardMap,
     leader: u64,
     receiver: Receiver,
-    emptied: &[u32],
+    emptied: &[NodeId],
 ) -> CatchUp {
     let node_id = node_id_of(receiver.raft_id);
     let applied = receiver.applied;
@@ -52,11 +53,11 @@ pub(super) fn decide(
     let mut others: Vec<_> = survey.holders(map).collect();
     others.retain(|(server, _)| server.raft_id != receiver.raft_id && exists(server.raft_id));
 
-    let mut lost = map.kept_by(receiver.raft_id);
+    let mut lost = map.stored_by(receiver.raft_id);
     let mut copying = Slots::NONE;
     for (server, _) in others.iter().filter(|(_, member)| member.serves()) {
         lost = lost - server.held;
-        copying |= server.wanted;
+        copying |= server.planned;
     }
     let snapshot = CatchUp::Snapshot(Gaps { lost, partial: lost & copying });
     let log =
@@ -72,7 +73,7 @@ pub(super) fn decide(
     };
     let can_lead = |member: &Member| member.is_voter && member.is_current && has_log(member);
     let leaders = others.iter().filter(|(_, member)| can_lead(member));
-    let leaders: Vec<u32> = leaders.map(|(server, _)| node_id_of(server.raft_id)).collect();
+    let leaders: Vec<NodeId> = leaders.map(|(server, _)| node_id_of(server.raft_id)).collect();
     if !leaders.is_empty() {
         return CatchUp::FromLog(leaders);
     }
@@ -85,7 +86,7 @@ pub(super) fn decide(
             return has_log(member) && !is_absent && can_wait;
         }
         let is_ahead = member.answer.is_none() || member.applied > Some(applied);
-        let keeps_lost = !((server.held | server.wanted) & lost).is_empty();
+        let keeps_lost = !((server.held | server.planned) & lost).is_empty();
         has_log(member) || keeps_lost && is_ahead && !member.serves()
     });
     awaited.map_or(snapshot, |(server, _)| CatchUp::WaitFor(node_id_of(server.raft_id)))

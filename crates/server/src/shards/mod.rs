@@ -3,7 +3,7 @@
 //! ```text
 //! rounds: asks the members → survey → how much of the log is kept
 //!                                   → on the leader: planner, rendezvous → Plan, Release
-//! mover:  copies wanted slots → Hold; drops released ones
+//! mover:  copies planned slots → Hold; drops released ones
 //! survey → backlog:  whether a server may stop, leave, or lose its log
 //!        → catch_up: whether a member gets a snapshot, and what is lost then
 //! ```
@@ -17,24 +17,27 @@ mod planner;
 mod rendezvous;
 mod rounds;
 mod survey;
+mod task;
 #[cfg(test)]
 mod tests;
 
 pub(super) use backlog::Shortfall;
 pub(super) use catch_up::CatchUp;
+pub(super) use rounds::is_first_plan_due;
+pub(super) use task::run;
 
 use super::ShardSettings;
-use super::context::{ServerContext, lock};
-use super::replica::StateReader;
+use super::handle::ServerHandle;
 use backlog::Departure;
 use catch_up::Receiver;
+use parking_lot::Mutex;
 use rustchat_chat::command::Command;
+use rustchat_chat::ids::{LogIndex, NodeId, SeqRange};
 use rustchat_chat::shards::{SLOTS, ShardCommand, ShardMap, Slots, ranges, slot_of};
-use rustchat_chat::state::{SHARDS_FORMAT, State};
+use rustchat_chat::state::State;
 use rustchat_raft::node_id_of;
 use rustchat_wire::log;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 use survey::Survey;
 use tokio::sync::watch;
@@ -46,10 +49,10 @@ const SIZES_MAX_AGE: Duration = Duration::from_secs(1);
 /// How long a snapshot waits until the map has recorded what it lacks.
 const RECORD_TIME: Duration = Duration::from_secs(2);
 
-/// This server's part in sharding, for status and metrics.
-pub struct Shards {
+/// This server's part in sharding.
+pub(crate) struct Shards {
+    pub server: ServerHandle,
     settings: watch::Receiver<ShardSettings>,
-    state: StateReader,
     survey: Mutex<Survey>,
     log_held_for: Mutex<Option<u64>>,
     /// Slots that a snapshot from this server lacks, and that the map does not call incomplete yet.
@@ -61,10 +64,10 @@ pub struct Shards {
 }
 
 impl Shards {
-    pub(super) fn new(settings: watch::Receiver<ShardSettings>, state: StateReader) -> Self {
+    pub(super) fn new(server: ServerHandle, settings: watch::Receiver<ShardSettings>) -> Self {
         Self {
+            server,
             settings,
-            state,
             survey: Mutex::default(),
             log_held_for: Mutex::default(),
             unrecorded_losses: Mutex::default(),
@@ -74,16 +77,16 @@ impl Shards {
         }
     }
 
-    pub fn settings(&self) -> ShardSettings {
+    pub(crate) fn settings(&self) -> ShardSettings {
         *self.settings.borrow()
     }
 
     /// Bytes of messages in each slot, assuming that all messages of a conversation have the same
     /// size.
     pub(crate) fn sizes(&self) -> [u64; SLOTS] {
-        let mut known = lock(&self.sizes);
+        let mut known = self.sizes.lock();
         known.take_if(|(at, _)| at.elapsed() > SIZES_MAX_AGE);
-        let count = || (Instant::now(), Box::new(self.state.read(|r| sizes(&r.state))));
+        let count = || (Instant::now(), Box::new(self.server.state.read(|r| sizes(&r.state))));
         *known.get_or_insert_with(count).1
     }
 
@@ -94,97 +97,70 @@ impl Shards {
 
     /// Raft ID of a server that is down or stuck, for which this one does not purge its log.
     pub(crate) fn log_held_for(&self) -> Option<u64> {
-        *lock(&self.log_held_for)
+        *self.log_held_for.lock()
     }
 
     /// Whether a member answers, and has applied what this server had a moment ago.
     pub(crate) fn is_current(&self, raft_id: u64) -> bool {
-        lock(&self.survey).is_current(raft_id)
+        self.survey.lock().is_current(raft_id)
     }
 
     /// Whether a member lacks so much of the log that its history cannot be read.
     pub(crate) fn is_behind(&self, raft_id: u64) -> bool {
-        lock(&self.survey).members.get(&raft_id).is_some_and(|member| member.is_behind)
+        self.survey.lock().members.get(&raft_id).is_some_and(|member| member.is_behind)
     }
 
     /// Node ID of another server that this member answers.
-    pub(crate) fn reached_by(&self, raft_id: u64) -> Option<u32> {
-        lock(&self.survey).members.get(&raft_id)?.reached_by.map(node_id_of)
+    pub(crate) fn reached_by(&self, raft_id: u64) -> Option<NodeId> {
+        self.survey.lock().members.get(&raft_id)?.reached_by.map(node_id_of)
     }
 
     /// What the loss of a server would mean for the messages in these slots that a holder still
     /// lacks. Copies on the `stopped` servers do not count.
     pub(crate) fn shortfall(
         &self,
-        node_id: u32,
+        node_id: NodeId,
         slots: Slots,
-        stopped: &[u32],
+        stopped: &[NodeId],
     ) -> Option<Shortfall> {
         let map = self.map();
-        let survey = lock(&self.survey);
+        let survey = self.survey.lock();
         Departure::of(&survey, &map, node_id)?.shortfall(&survey, &map, slots, stopped)
     }
 
     fn map(&self) -> ShardMap {
-        self.state.read(|r| r.state.shards().clone())
+        self.server.state.read(|r| r.state.shards().clone())
     }
 }
 
 fn sizes(state: &State) -> [u64; SLOTS] {
     let mut sizes = [0; SLOTS];
     for (id, last, space) in state.histories() {
-        for (from, to) in ranges((space.removed_upto + 1, last)) {
-            let part = (to - from + 1) as f64 / (last - space.removed_upto) as f64;
-            sizes[usize::from(slot_of(id, from))] += (space.bytes as f64 * part) as u64;
+        for seqs in ranges(SeqRange::new(space.removed_upto + 1, last)) {
+            let part = seqs.count() as f64 / last.since(space.removed_upto) as f64;
+            sizes[usize::from(slot_of(id, seqs.from))] += (space.bytes as f64 * part) as u64;
         }
     }
     sizes
 }
 
-/// Runs until the server stops.
-pub(super) async fn run(ctx: Arc<ServerContext>) {
-    tokio::select! {
-        biased;
-        () = ctx.stop.cancelled() => {}
-        () = rounds::answer(&ctx) => {}
-        () = rounds::run(&ctx) => {}
-        error = rounds::sync(&ctx) => ctx.node.stop_for_store(error),
-        error = mover::run(&ctx) => ctx.node.stop_for_store(error),
-    }
-}
-
-/// Whether the leader is about to shard the history. Asks the members, because followers keep no
-/// survey before the first plan.
-pub(super) async fn is_first_plan_due(ctx: &ServerContext) -> bool {
-    let format = ctx.setup.state.read(|r| r.state.meta().format);
-    if format < SHARDS_FORMAT || ctx.shards.map().is_sharded() {
-        return false;
-    }
-    let mut survey = Survey::default();
-    rounds::ask(ctx, &mut survey).await;
-    let status = ctx.status();
-    let is_member = |node_id| status.members.iter().any(|member| member.server.seat == node_id);
-    let others = status.peers.iter().filter(|peer| peer.live && is_member(peer.seat)).count();
-    survey.calls_for_shards(others + 1)
-}
-
 /// How the member with this Raft ID catches up, which has applied the log up to `applied`.
-pub(super) fn catch_up(ctx: &ServerContext, raft_id: u64, applied: u64) -> CatchUp {
-    let map = ctx.shards.map();
-    let emptied = ctx.node.awaiting_admission();
+pub(super) fn catch_up(shards: &Shards, raft_id: u64, applied: LogIndex) -> CatchUp {
+    let map = shards.map();
+    let emptied = shards.server.node.awaiting_admission();
     let receiver = Receiver { raft_id, applied };
-    catch_up::decide(&lock(&ctx.shards.survey), &map, ctx.node.raft_id(), receiver, &emptied)
+    catch_up::decide(&shards.survey.lock(), &map, shards.server.node.raft_id(), receiver, &emptied)
 }
 
 /// Has the map record that these slots lack messages. Returns whether `receiver` may get a snapshot
 /// without them: once that is recorded, or if nothing can be committed until it has caught up.
-pub(super) async fn record_loss(ctx: &ServerContext, slots: Slots, receiver: u64) -> bool {
-    let slots = slots & ctx.setup.state.read(|r| slots_with_messages(&r.state));
-    *lock(&ctx.shards.unrecorded_losses) |= slots;
+pub(super) async fn record_loss(shards: &Shards, slots: Slots, receiver: u64) -> bool {
+    let slots = slots & shards.server.state.read(|r| slots_with_messages(&r.state));
+    *shards.unrecorded_losses.lock() |= slots;
     let end = Instant::now() + RECORD_TIME;
-    while !(slots - ctx.shards.map().incomplete).is_empty() {
+    while !(slots - shards.map().incomplete).is_empty() {
         if Instant::now() >= end {
-            return !lock(&ctx.shards.survey).has_majority_without(receiver);
+            return !shards.survey.lock().has_majority_without(receiver);
         }
         tokio::time::sleep(POLL_INTERVAL).await;
     }
@@ -193,14 +169,14 @@ pub(super) async fn record_loss(ctx: &ServerContext, slots: Slots, receiver: u64
 
 fn slots_with_messages(state: &State) -> Slots {
     let slots = state.histories().flat_map(|(id, last, space)| {
-        ranges((space.removed_upto + 1, last)).map(move |(seq, _)| slot_of(id, seq))
+        ranges(SeqRange::new(space.removed_upto + 1, last)).map(move |seqs| slot_of(id, seqs.from))
     });
     slots.collect()
 }
 
 /// The command may be lost: callers watch the map, and submit it again.
-fn submit(ctx: &ServerContext, command: ShardCommand) {
-    if let Err(error) = ctx.node.submit(log::encode_command(&Command::Shards(command)), 1) {
+fn submit(server: &ServerHandle, command: ShardCommand) {
+    if let Err(error) = server.node.submit(log::encode_command(&Command::Shards(command)), 1) {
         tracing::debug!(%error, "a change of the shards was not submitted");
     }
 }

@@ -1,15 +1,14 @@
 //! Copies the slots that this server shall hold, and drops those that were released. One task does
-//! both in turn, so a slot that is wanted again while it is dropped is copied afterwards. Only the
+//! both in turn, so a slot that is planned again while it is dropped is copied afterwards. Only the
 //! map records progress: both steps can be repeated.
 
-use super::{POLL_INTERVAL, submit};
-use crate::context::ServerContext;
-use crate::history;
+use super::{POLL_INTERVAL, Shards, submit};
+use crate::history::{self, History};
 use bytes::Bytes;
-use rustchat_chat::ids::ConversationId;
+use rustchat_chat::ids::{ConversationId, Seq, SeqRange};
 use rustchat_chat::message::Run;
 use rustchat_chat::shards::{ShardCommand, ShardMap, Slot, Slots, ranges, slot_of};
-use rustchat_store::disk::DiskRoom;
+use rustchat_store::disk::DiskSpace;
 use rustchat_store::shards::{Adoption, Shed, shed};
 use rustchat_store::{Recheck, StoreError};
 use rustchat_wire::stored;
@@ -31,13 +30,17 @@ const RECLAIM_RETRY: Duration = Duration::from_secs(60);
 /// When to try again after a temporary failure of the store.
 const FAILURE_PAUSE: Duration = Duration::from_secs(5);
 
-/// Messages of a conversation in one slot: the first and the last seq.
-type Range = (ConversationId, (u64, u64));
+/// Messages of a conversation in one slot.
+struct Range {
+    id: ConversationId,
+    seqs: SeqRange,
+}
 
 /// Runs until the store fails.
-pub(super) async fn run(ctx: &ServerContext) -> StoreError {
+pub(super) async fn run(shards: &Shards, history: &History) -> StoreError {
     let mut mover = Mover {
-        ctx,
+        shards,
+        history,
         map: ShardMap::default(),
         dropped: Slots::NONE,
         recheck: Recheck::default(),
@@ -45,7 +48,7 @@ pub(super) async fn run(ctx: &ServerContext) -> StoreError {
         due_at: Instant::now(),
     };
     // The last process may have dropped messages without freeing their space.
-    mover.reclaim_at = (!mover.has_room()).then(Instant::now);
+    mover.reclaim_at = (!mover.has_disk_space()).then(Instant::now);
     loop {
         sleep(POLL_INTERVAL).await;
         match mover.round().await {
@@ -60,7 +63,8 @@ pub(super) async fn run(ctx: &ServerContext) -> StoreError {
 }
 
 struct Mover<'a> {
-    ctx: &'a ServerContext,
+    shards: &'a Shards,
+    history: &'a History,
     /// The map at the start of the round.
     map: ShardMap,
     /// Slots of which the store has nothing to drop under the current plan.
@@ -73,27 +77,29 @@ struct Mover<'a> {
 
 impl Mover<'_> {
     async fn round(&mut self) -> Result<(), StoreError> {
-        let ctx = self.ctx;
-        let map = self.ctx.shards.map();
+        let map = self.shards.map();
         if map.version != self.map.version {
             self.dropped = Slots::NONE;
         }
         self.map = map;
-        let Some(&own) = self.map.server(ctx.store.identity().raft_id) else { return Ok(()) };
-        self.copy(own.raft_id, own.wanted - own.held).await?;
-        let kept = own.wanted | own.held;
+        let Some(&own) = self.map.server(self.shards.server.store.identity().raft_id) else {
+            return Ok(());
+        };
+        self.copy(own.raft_id, own.planned - own.held).await?;
+        let stored = own.planned | own.held;
         let began = std::time::Instant::now();
-        if (kept | self.dropped) == Slots::ALL && self.recheck.is_due(&*ctx.store) {
+        if (stored | self.dropped) == Slots::ALL && self.recheck.is_due(&*self.shards.server.store)
+        {
             self.dropped = Slots::NONE;
-            self.drop_others(kept).await?;
+            self.drop_others(stored).await?;
             self.recheck.done(began);
         } else {
-            self.drop_others(kept).await?;
+            self.drop_others(stored).await?;
         }
         // Freeing space rewrites the whole history, so it waits for the last surplus copy.
-        let is_last = (own.held - own.wanted).is_empty() || !self.has_room();
+        let is_last = (own.held - own.planned).is_empty() || !self.has_disk_space();
         if is_last && self.reclaim_at.is_some_and(|at| at <= Instant::now()) {
-            let is_done = ctx.store.reclaim().await?;
+            let is_done = self.shards.server.store.reclaim().await?;
             self.reclaim_at = (!is_done).then(|| Instant::now() + RECLAIM_RETRY);
         }
         Ok(())
@@ -105,15 +111,16 @@ impl Mover<'_> {
         if slots.is_empty() {
             return None;
         }
-        let (histories, applied): (Vec<_>, u64) =
-            self.ctx.setup.state.read(|r| (r.state.histories().collect(), r.applied));
+        let (histories, applied): (Vec<_>, _) =
+            self.shards.server.state.read(|r| (r.state.histories().collect(), r.applied));
         let mut all: BTreeMap<Slot, Vec<Range>> = slots.iter().map(|s| (s, Vec::new())).collect();
         for (id, last, space) in histories {
-            for seqs in ranges((space.removed_upto + 1, last)) {
-                all.entry(slot_of(id, seqs.0)).and_modify(|ranges| ranges.push((id, seqs)));
+            for seqs in ranges(SeqRange::new(space.removed_upto + 1, last)) {
+                all.entry(slot_of(id, seqs.from))
+                    .and_modify(|ranges| ranges.push(Range { id, seqs }));
             }
         }
-        self.ctx.node.wait_applied(applied, REPORT_INTERVAL).await.then_some(all)
+        self.shards.server.node.wait_applied(applied, REPORT_INTERVAL).await.then_some(all)
     }
 
     /// Copies the messages so far; apply stores the later ones. Slots with few copies come first.
@@ -135,22 +142,22 @@ impl Mover<'_> {
 
     /// Returns whether all was copied. If not, the next round tries again.
     async fn copy_slot(&mut self, ranges: Vec<Range>) -> Result<bool, StoreError> {
-        let ctx = self.ctx;
-        for (id, (mut from, to)) in ranges {
+        for Range { id, seqs: SeqRange { mut from, to } } in ranges {
             while from <= to {
-                if self.is_outdated() || !self.has_room() {
+                if self.is_outdated() || !self.has_disk_space() {
                     return Ok(false);
                 }
-                let adoption = Adoption::begin(&*ctx.store).await;
-                let end_of = |page: &[(u64, Bytes)]| self.end_of(page, (id, (from, to)));
-                let is_whole = |page: &[(u64, Bytes)]| end_of(page).is_some();
-                let page = history::copy_page(ctx, id, (from, to), PAGE_BYTES, &is_whole).await;
+                let adoption = Adoption::begin(&*self.shards.server.store).await;
+                let seqs = SeqRange::new(from, to);
+                let end_of = |page: &[(Seq, Bytes)]| self.end_of(page, id, seqs);
+                let is_whole = |page: &[(Seq, Bytes)]| end_of(page).is_some();
+                let page = history::copy_page(self.history, id, seqs, PAGE_BYTES, &is_whole).await;
                 let Ok(page) = page else { return Ok(false) };
                 let Some(last) = end_of(&page) else { return Ok(false) };
                 let bytes = page.iter().map(|(_, value)| value.len() as u64).sum();
-                let removed_upto = ctx.setup.state.read(|r| r.state.removed_upto(id));
+                let removed_upto = self.shards.server.state.read(|r| r.state.removed_upto(id));
                 if adoption.write(id, page, removed_upto).await? {
-                    ctx.shards.copied_bytes.fetch_add(bytes, Ordering::Relaxed);
+                    self.shards.copied_bytes.fetch_add(bytes, Ordering::Relaxed);
                     from = last + 1;
                 }
                 self.pace(bytes + STEP_COST).await;
@@ -161,16 +168,21 @@ impl Mover<'_> {
 
     /// The last seq that a page covers. `None` if it lacks messages that exist: a damaged copy must
     /// not replace a good one.
-    fn end_of(&self, page: &[(u64, Bytes)], (id, (from, to)): Range) -> Option<u64> {
-        let removed = self.ctx.setup.state.read(|r| r.state.removed_upto(id));
+    fn end_of(
+        &self,
+        page: &[(Seq, Bytes)],
+        id: ConversationId,
+        SeqRange { from, to }: SeqRange,
+    ) -> Option<Seq> {
+        let removed = self.shards.server.state.read(|r| r.state.removed_upto(id));
         let is_incomplete = self.map.incomplete.contains(slot_of(id, from));
-        let may_lack = |seq: u64| seq <= removed || is_incomplete;
+        let may_lack = |seq: Seq| seq <= removed || is_incomplete;
         let mut last = from - 1;
         for (first, value) in page {
-            if *first > last + 1 && !may_lack(first - 1) {
+            if *first > last + 1 && !may_lack(*first - 1) {
                 return None;
             }
-            last = stored::decode_runs(value.clone()).ok()?.0.last().map(Run::last_seq)?;
+            last = stored::decode_runs(value.clone()).ok()?.0.last().map(Run::last)?;
         }
         if last >= from { Some(last) } else { may_lack(to).then_some(to) }
     }
@@ -180,27 +192,30 @@ impl Mover<'_> {
         if slots.is_empty() {
             return Ok(());
         }
-        self.ctx.store.persist().await?;
-        while !self.is_outdated() && !(slots - self.ctx.shards.map().held_by(raft_id)).is_empty() {
-            submit(self.ctx, ShardCommand::Hold { version: self.map.version, raft_id, slots });
+        self.shards.server.store.persist().await?;
+        while !self.is_outdated() && !(slots - self.shards.map().held_by(raft_id)).is_empty() {
+            submit(
+                &self.shards.server,
+                ShardCommand::Hold { version: self.map.version, raft_id, slots },
+            );
             sleep(POLL_INTERVAL).await;
         }
         Ok(())
     }
 
     /// Drops the messages that lie in none of these slots.
-    async fn drop_others(&mut self, kept: Slots) -> Result<(), StoreError> {
-        let Some(all) = self.ranges_in(!kept - self.dropped).await else { return Ok(()) };
-        let store = &*self.ctx.store;
+    async fn drop_others(&mut self, stored: Slots) -> Result<(), StoreError> {
+        let Some(all) = self.ranges_in(!stored - self.dropped).await else { return Ok(()) };
+        let store = &*self.shards.server.store;
         // Sync first, or after a crash the state could still list the dropped slots as held.
         store.persist().await?;
         for (slot, ranges) in all {
-            for (id, (mut from, to)) in ranges {
+            for Range { id, seqs: SeqRange { mut from, to } } in ranges {
                 while from <= to {
                     if self.is_outdated() {
                         return Ok(());
                     }
-                    let step = shed(store, id, (from, to), kept).await?;
+                    let step = shed(store, id, SeqRange::new(from, to), stored).await?;
                     let Shed::Step { next, bytes } = step else { return Ok(()) };
                     if bytes > 0 {
                         self.reclaim_at.get_or_insert_with(Instant::now);
@@ -212,28 +227,33 @@ impl Mover<'_> {
             self.dropped.set(slot, true);
         }
         let plan = self.map.version;
-        let kept = kept.len();
-        tracing::debug!(event = "shards.dropped", plan, kept, "no other slots are stored");
+
+        tracing::debug!(
+            event = "shards.dropped",
+            plan,
+            kept = stored.len(),
+            "no other slots are stored"
+        );
         Ok(())
     }
 
     fn is_outdated(&self) -> bool {
-        self.ctx.setup.state.read(|r| r.state.shards().version) != self.map.version
+        self.shards.server.state.read(|r| r.state.shards().version) != self.map.version
     }
 
     /// Copies must not take the space that new messages need.
-    fn has_room(&self) -> bool {
-        self.ctx.store.disk().is_none_or(|(_, room)| room == DiskRoom::Enough)
+    fn has_disk_space(&self) -> bool {
+        self.shards.server.store.disk().is_none_or(|(_, space)| space == DiskSpace::Enough)
     }
 
     /// Waits for as long as these bytes take at the rate, or until the rate is changed.
     async fn pace(&mut self, bytes: u64) {
-        let rate = self.ctx.shards.settings().move_rate;
+        let rate = self.shards.settings().move_rate;
         let time = Duration::from_secs_f64(bytes as f64 / rate.max(1) as f64);
         self.due_at = (self.due_at + time).max(Instant::now());
         while Instant::now() < self.due_at {
             sleep_until(self.due_at.min(Instant::now() + POLL_INTERVAL)).await;
-            if self.ctx.shards.settings().move_rate != rate {
+            if self.shards.settings().move_rate != rate {
                 self.due_at = Instant::now();
             }
         }

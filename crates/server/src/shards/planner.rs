@@ -32,7 +32,7 @@ pub(super) fn next(
     let chosen = chosen(&servers, stranded);
     let version = map.version;
     let is_same = servers == map.servers && copies == map.copies;
-    let are_others_idle = servers.iter().all(|one| one.wanted.is_empty() || chosen.contains(one));
+    let are_others_idle = servers.iter().all(|one| one.planned.is_empty() || chosen.contains(one));
     if is_same && are_others_idle && rendezvous::fits(&chosen, copies as usize) {
         let slots = map.releasable(|raft_id| survey.is_current(raft_id));
         return (!slots.is_empty()).then_some(ShardCommand::Release { version, slots });
@@ -40,7 +40,7 @@ pub(super) fn next(
     let assigned = rendezvous::assign(&chosen, copies as usize);
     for server in &mut servers {
         let own = chosen.iter().zip(&assigned).find(|(one, _)| one.raft_id == server.raft_id);
-        server.wanted = own.map_or(Slots::NONE, |(_, slots)| *slots);
+        server.planned = own.map_or(Slots::NONE, |(_, slots)| *slots);
     }
     (!chosen.is_empty()).then_some(ShardCommand::Plan { version, copies, servers })
 }
@@ -53,12 +53,12 @@ fn servers(
     stranded: Slots,
 ) -> Vec<Holder> {
     let up = map.servers.iter().filter(|server| survey.has_answered(server.raft_id));
-    let orphaned = up.fold(Slots::ALL, |rest, server| rest - server.held - server.wanted);
+    let orphaned = up.fold(Slots::ALL, |rest, server| rest - server.held - server.planned);
     let server = |(&raft_id, member): (&u64, &Member)| {
         let new = || Holder { raft_id, held: map.held_by(raft_id), ..Holder::default() };
         let known = map.server(raft_id).copied();
         let before = known.or_else(|| may_join(survey, raft_id, member).then(new))?;
-        let is_needed = !(before.wanted & orphaned).is_empty();
+        let is_needed = !(before.planned & orphaned).is_empty();
         let limit = if is_needed { repair_after.min(STAND_IN_AFTER) } else { repair_after };
         let is_late = member.stalled_for > limit || !(before.held & stranded).is_empty();
         let is_away = if before.is_away { !member.is_current } else { is_late };

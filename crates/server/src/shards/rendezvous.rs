@@ -12,7 +12,7 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 /// Costs of assigning a slot to a server that does not hold it, and to one that the current plan
 /// does not assign it to. Each exceeds the sum of all smaller ones.
 const NOT_HELD: i64 = 1 << 50;
-const NOT_WANTED: i64 = 1 << 38;
+const NOT_PLANNED: i64 = 1 << 38;
 /// Scores are multiplied by this, so that sums of them are exact.
 const SCORE_UNIT: f64 = 1e6;
 
@@ -35,7 +35,7 @@ pub(super) fn assign(servers: &[Holder], copies: usize) -> Vec<Slots> {
 /// Whether the current plan already gives each server exactly its share.
 pub(super) fn fits(servers: &[Holder], copies: usize) -> bool {
     let shares = shares(servers, copies.min(servers.len()));
-    servers.iter().map(|server| server.wanted.len()).eq(shares)
+    servers.iter().map(|server| server.planned.len()).eq(shares)
 }
 
 struct Candidate {
@@ -56,12 +56,12 @@ fn weight(server: &Holder) -> f64 {
 }
 
 fn cost(server: &Holder, slot: Slot) -> i64 {
-    let hash = xxh3_64_with_seed(&[slot], node_id_of(server.raft_id).into());
+    let hash = xxh3_64_with_seed(&[slot], node_id_of(server.raft_id).0.into());
     let uniform = ((hash >> 32) + 1) as f64 / (1_u64 << 32) as f64;
     let score = (-uniform.ln() / weight(server) * SCORE_UNIT) as i64;
     score
         + i64::from(!server.held.contains(slot)) * NOT_HELD
-        + i64::from(!server.wanted.contains(slot)) * NOT_WANTED
+        + i64::from(!server.planned.contains(slot)) * NOT_PLANNED
 }
 
 /// How many slots each server gets: by capacity, and at most all. This is Webster's method, so no

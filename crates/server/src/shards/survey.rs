@@ -1,6 +1,7 @@
 //! Tracks the members: which ones answer, how far they have applied, and how long they have been
 //! stalled. Sans-IO.
 
+use rustchat_chat::ids::LogIndex;
 use rustchat_chat::shards::{Holder, ShardMap};
 use rustchat_raft::node_id_of;
 use rustchat_wire::peer::progress::{Progress, ProgressReport, Sighting};
@@ -21,7 +22,7 @@ pub(super) struct Member {
     /// See [`BEHIND_AFTER`].
     pub is_behind: bool,
     /// The highest applied index that this server or another one has heard from it.
-    pub applied: Option<u64>,
+    pub applied: Option<LogIndex>,
     /// Raft ID of another server that it has answered in that one's last round.
     pub reached_by: Option<u64>,
     /// For how long it was neither current nor catching up.
@@ -43,7 +44,7 @@ pub(super) struct Survey {
     /// By Raft ID, including this server.
     pub members: BTreeMap<u64, Member>,
     /// This server's applied index in each round since [`BEHIND_AFTER`] ago, oldest first.
-    rounds: VecDeque<(Instant, u64)>,
+    rounds: VecDeque<(Instant, LogIndex)>,
 }
 
 impl Survey {
@@ -52,7 +53,7 @@ impl Survey {
         &mut self,
         members: impl IntoIterator<Item = (u64, bool)>,
         reports: &[ProgressReport],
-        applied: u64,
+        applied: LogIndex,
         now: Instant,
     ) {
         let earlier = self.rounds.back().map_or(applied, |(_, applied)| *applied);
@@ -83,7 +84,7 @@ impl Survey {
                 is_voter,
                 answer,
                 is_current,
-                is_behind: applied.unwrap_or(0) < overdue,
+                is_behind: applied.unwrap_or_default() < overdue,
                 applied,
                 reached_by,
                 stalled_for: now - active_at,
@@ -153,13 +154,15 @@ impl Survey {
     /// The log is a server's only copy of the messages in slots that it does not hold. A server that
     /// holds them keeps its log, too: as the leader it would otherwise send snapshots, which end the
     /// logs of the others.
-    pub(super) fn slowest_keeper(&self, map: &ShardMap, own: u64) -> Option<(u64, u64)> {
+    pub(super) fn slowest_keeper(&self, map: &ShardMap, own: u64) -> Option<(LogIndex, u64)> {
         let servers = || map.servers.iter().map(|server| server.raft_id);
         let needs_log = |keeper: &u64| {
             let mut others = servers().chain([own]).filter(|id| id != keeper);
-            *keeper != own && others.any(|id| !(map.kept_by(*keeper) - map.held_by(id)).is_empty())
+            *keeper != own
+                && others.any(|id| !(map.stored_by(*keeper) - map.held_by(id)).is_empty())
         };
-        let synced = |id: u64| self.members.get(&id).map_or(0, |member| member.last.synced);
+        let synced =
+            |id: u64| self.members.get(&id).map_or(LogIndex::ZERO, |member| member.last.synced);
         servers().filter(needs_log).map(|id| (synced(id), id)).min()
     }
 }

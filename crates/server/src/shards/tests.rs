@@ -3,7 +3,7 @@
 use super::planner;
 use super::survey::Survey;
 use rand::Rng as _;
-use rustchat_chat::ids::ConversationId;
+use rustchat_chat::ids::{ConversationId, LogIndex, Seq, SeqRange};
 use rustchat_chat::scripts::seeds;
 use rustchat_chat::shards::{RANGE_MESSAGES, ShardCommand, ShardMap, Slots, ranges, slot_of};
 use rustchat_wire::peer::progress::{Progress, ProgressReport};
@@ -40,16 +40,16 @@ impl World {
         let answers: Vec<ProgressReport> = up
             .map(|(&raft_id, &capacity)| Progress {
                 raft_id,
-                applied,
-                synced: applied,
-                purged: 0,
+                applied: LogIndex(applied),
+                synced: LogIndex(applied),
+                purged: LogIndex::ZERO,
                 capacity,
                 copies,
             })
             .map(|own| ProgressReport { own, others: Vec::new() })
             .collect();
         let members = self.capacities.keys().map(|id| (*id, true));
-        self.survey.on_round(members, &answers, applied, self.now);
+        self.survey.on_round(members, &answers, LogIndex(applied), self.now);
         planner::next(&self.map, &self.survey, REPAIR_AFTER, 1000)
     }
 
@@ -59,7 +59,7 @@ impl World {
 
     /// Lets a server copy what it can of these slots. Returns how many it did.
     fn copy(&mut self, raft_id: u64, part: Slots) -> u32 {
-        let missing = (self.map.kept_by(raft_id) - self.map.held_by(raft_id)) & part;
+        let missing = (self.map.stored_by(raft_id) - self.map.held_by(raft_id)) & part;
         let is_up = !self.down.contains(&raft_id);
         let slots = missing.iter().filter(|slot| is_up && self.live_copies(*slot) > 0).collect();
         self.map.apply(&ShardCommand::Hold { version: self.map.version, raft_id, slots });
@@ -98,11 +98,18 @@ fn servers_hold_their_shares() {
 
 #[test]
 fn a_long_conversation_and_many_short_ones_fill_all_slots() {
-    let long = ranges((1, 256 * RANGE_MESSAGES)).map(|(seq, _)| slot_of(ConversationId(7), seq));
+    let long = ranges(SeqRange::new(Seq::FIRST, Seq(256 * RANGE_MESSAGES)))
+        .map(|seqs| slot_of(ConversationId(7), seqs.from));
     assert_eq!(long.collect::<Slots>(), Slots::ALL);
-    assert_eq!((9..265).map(|id| slot_of(ConversationId(id), 1)).collect::<Slots>(), Slots::ALL);
+    assert_eq!(
+        (9..265).map(|id| slot_of(ConversationId(id), Seq(1))).collect::<Slots>(),
+        Slots::ALL
+    );
     // Stored data depends on these.
-    assert_eq!([1, 16_384, 16_385].map(|seq| slot_of(ConversationId(3), seq)), [215, 215, 216]);
+    assert_eq!(
+        [1, 16_384, 16_385].map(|seq| slot_of(ConversationId(3), Seq(seq))),
+        [215, 215, 216]
+    );
 }
 
 #[test]
@@ -133,14 +140,14 @@ fn the_log_is_kept_for_a_holder_until_others_have_taken_over() {
     world.down.insert(5);
     world.now += REPAIR_AFTER;
     assert_eq!(world.settle(), 0, "it may come back");
-    assert_eq!(world.survey.slowest_keeper(&world.map, 1), Some((applied, 5)));
+    assert_eq!(world.survey.slowest_keeper(&world.map, 1), Some((LogIndex(applied), 5)));
     world.now += Duration::from_secs(1);
     let plan = world.next().unwrap();
     world.map.apply(&plan);
-    assert_eq!(world.survey.slowest_keeper(&world.map, 1), Some((applied, 5)));
+    assert_eq!(world.survey.slowest_keeper(&world.map, 1), Some((LogIndex(applied), 5)));
     world.settle();
     assert_eq!(world.held(), [192, 192, 192, 192, 0]);
-    assert_eq!(world.survey.slowest_keeper(&world.map, 1), Some((world.applied, 2)));
+    assert_eq!(world.survey.slowest_keeper(&world.map, 1), Some((LogIndex(world.applied), 2)));
 }
 
 #[test]

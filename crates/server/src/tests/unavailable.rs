@@ -1,6 +1,7 @@
 //! Servers whose database becomes unavailable and returns while people chat.
 
 use super::*;
+use rustchat_chat::ids::NodeId;
 use rustchat_chat::message::Run;
 use rustchat_client::{Account, Client, ClientConfig, ClientEvent, Connection, Finding};
 use rustchat_net::security::Security;
@@ -9,14 +10,14 @@ use rustchat_wire::code::Role;
 use rustchat_wire::message::Status;
 use tokio::sync::mpsc::Receiver;
 
-/// Polls the server's status until `wanted` accepts it.
-async fn until(server: &Running, what: &str, wanted: impl Fn(&Status) -> bool) -> Status {
+/// Polls the server's status until `is_reached` accepts it.
+async fn until(server: &Running, what: &str, is_reached: impl Fn(&Status) -> bool) -> Status {
     let deadline = Instant::now() + DEADLINE;
     loop {
-        let said = status(&server.address.to_string(), DEADLINE, Security::PLAIN).await;
-        match said {
-            Ok(said) if wanted(&said) => return said,
-            said => assert!(Instant::now() < deadline, "{what}: {said:?}"),
+        let reported = status(&server.address.to_string(), DEADLINE, Security::PLAIN).await;
+        match reported {
+            Ok(reported) if is_reached(&reported) => return reported,
+            reported => assert!(Instant::now() < deadline, "{what}: {reported:?}"),
         }
         tokio::task::yield_now().await;
     }
@@ -43,31 +44,31 @@ async fn greeted(server: &Running, purpose: Purpose) -> ServerMsg {
         cluster: None,
         events_after: None,
     };
-    wire.say(&ClientMsg::Hello(hello)).await;
-    wire.hear().await.expect("an answer")
+    wire.send(&ClientMsg::Hello(hello)).await;
+    wire.receive().await.expect("an answer")
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_server_whose_database_is_away_says_so_and_serves_again_in_the_same_process() {
-    let store = Arc::new(Memory::new(1));
+    let store = Arc::new(Memory::new(NodeId(1)));
     let server = launch(config(10, 1, 1, Arc::clone(&store) as Arc<dyn Store>)).await;
     let (mut alice, ..) = registered(&server, "alice", 1).await;
     let (_, bob_id, _) = registered(&server, "bob", 2).await;
-    alice.say(&messages(1, bob_id, vec![Body::text("before")])).await;
+    alice.send(&messages(1, bob_id, vec![Body::text("before")])).await;
     acked(&mut alice, 1).await;
-    let well = until(&server, "it is not ready", |s| s.ready == Some(true)).await;
-    assert_eq!((well.reasons, well.why), (Vec::new(), String::new()));
+    let healthy = until(&server, "it is not ready", |s| s.ready == Some(true)).await;
+    assert_eq!((healthy.reasons, healthy.why), (Vec::new(), String::new()));
     let gone = |m| matches!(m, ServerMsg::GoAway { .. }).then_some(());
     // Twice: the first outage must not affect the second.
     for number in 2..4 {
         store.set_unavailable(true);
         alice.find(gone).await;
-        assert_eq!(alice.hear().await, None);
-        let said = until_waiting(&server).await;
-        assert_eq!((said.ready, said.sessions), (Some(false), 0));
-        assert_eq!(said.reasons, ["storage_unavailable"]);
-        assert!(said.why.contains("a fault was injected"), "{}", said.why);
-        assert_eq!((&said.cluster_name[..], &said.store[..]), ("west", "memory"));
+        assert_eq!(alice.receive().await, None);
+        let reported = until_waiting(&server).await;
+        assert_eq!((reported.ready, reported.sessions), (Some(false), 0));
+        assert_eq!(reported.reasons, ["storage_unavailable"]);
+        assert!(reported.why.contains("a fault was injected"), "{}", reported.why);
+        assert_eq!((&reported.cluster_name[..], &reported.store[..]), ("west", "memory"));
         for purpose in [Purpose::Chat, Purpose::Where] {
             let answer = greeted(&server, purpose).await;
             assert!(matches!(answer, ServerMsg::GoAway { .. }), "{answer:?}");
@@ -75,14 +76,14 @@ async fn a_server_whose_database_is_away_says_so_and_serves_again_in_the_same_pr
         store.set_unavailable(false);
         until(&server, "it is not ready again", |s| s.ready == Some(true)).await;
         alice = welcomed(&server, 1).await;
-        alice.say(&ClientMsg::Login(credentials("alice", "secret"))).await;
+        alice.send(&ClientMsg::Login(credentials("alice", "secret"))).await;
         authenticated(&mut alice).await;
         assert_eq!(resumed(&mut alice).await.sends, [(0, number - 1)], "nothing is forgotten");
-        alice.say(&messages(number, bob_id, vec![Body::text("again")])).await;
+        alice.send(&messages(number, bob_id, vec![Body::text("again")])).await;
         acked(&mut alice, number).await;
     }
     let mut bob = welcomed(&server, 2).await;
-    bob.say(&ClientMsg::Login(credentials("bob", "secret"))).await;
+    bob.send(&ClientMsg::Login(credentials("bob", "secret"))).await;
     authenticated(&mut bob).await;
     resumed(&mut bob).await;
     pushed(&mut bob, 0, 3).await;
@@ -91,7 +92,7 @@ async fn a_server_whose_database_is_away_says_so_and_serves_again_in_the_same_pr
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_server_that_waits_ends_when_it_is_told_to() {
-    let store = Arc::new(Memory::new(1));
+    let store = Arc::new(Memory::new(NodeId(1)));
     let mut server = launch(config(11, 1, 1, Arc::clone(&store) as Arc<dyn Store>)).await;
     timeout(DEADLINE, server.pulse.wait_for(|p| p.node.is_some())).await.unwrap().unwrap();
     store.set_unavailable(true);
@@ -106,7 +107,7 @@ async fn a_server_that_waits_ends_when_it_is_told_to() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_server_whose_database_is_away_at_its_first_start_does_not_start() {
-    let store = Arc::new(Memory::new(1));
+    let store = Arc::new(Memory::new(NodeId(1)));
     store.set_unavailable(true);
     let (ready, is_ready) = oneshot::channel();
     let config = config(12, 1, 1, store);
@@ -122,7 +123,7 @@ struct Person {
     client: Client,
     events: Receiver<ClientEvent>,
     /// The node ID of the server that accepted the client last.
-    seat: u32,
+    node_id: u32,
 }
 
 impl Person {
@@ -136,19 +137,19 @@ impl Person {
             device: None,
         })
         .unwrap();
-        let mut person = Self { client, events, seat: 0 };
+        let mut person = Self { client, events, node_id: 0 };
         person.let_in(|_| true).await;
         person
     }
 
-    async fn find<T>(&mut self, what: &str, wanted: impl Fn(ClientEvent) -> Option<T>) -> T {
+    async fn find<T>(&mut self, what: &str, is_reached: impl Fn(ClientEvent) -> Option<T>) -> T {
         let find = async {
             loop {
                 let event = self.events.recv().await.expect("a client");
                 if let ClientEvent::Connection(Connection::Ready { seat: node_id, .. }) = &event {
-                    self.seat = *node_id;
+                    self.node_id = *node_id;
                 }
-                if let Some(found) = wanted(event) {
+                if let Some(found) = is_reached(event) {
                     return found;
                 }
             }
@@ -156,11 +157,11 @@ impl Person {
         timeout(DEADLINE, find).await.unwrap_or_else(|_| panic!("{what} did not come"))
     }
 
-    /// Waits until a `wanted` server accepts the client.
-    async fn let_in(&mut self, wanted: impl Fn(u32) -> bool) {
+    /// Waits until a `is_reached` server accepts the client.
+    async fn let_in(&mut self, is_reached: impl Fn(u32) -> bool) {
         self.find("a server", |event| match event {
             ClientEvent::Connection(Connection::Ready { seat: node_id, .. }) => {
-                wanted(node_id).then_some(())
+                is_reached(node_id).then_some(())
             }
             _ => None,
         })
@@ -180,7 +181,7 @@ impl Person {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn people_go_on_elsewhere_and_the_server_is_one_of_the_others_again() {
-    let stores: Vec<_> = (1..=3).map(|node_id| Arc::new(Memory::new(node_id))).collect();
+    let stores: Vec<_> = (1..=3).map(|node_id| Arc::new(Memory::new(NodeId(node_id)))).collect();
     let mut servers = Vec::new();
     for (node_id, store) in (1..).zip(&stores) {
         let store = Arc::clone(store) as Arc<dyn Store>;
@@ -197,12 +198,12 @@ async fn people_go_on_elsewhere_and_the_server_is_one_of_the_others_again() {
         }
         let led = |s: &Status| s.leader.is_some() && s.ready == Some(true);
         let leader = until(&servers[0], "nobody leads", led).await.leader.unwrap();
-        let node_id = if lead { leader } else { alice.seat };
-        let place = node_id as usize - 1;
-        let hers = node_id == alice.seat;
-        stores[place].set_unavailable(true);
-        let said = until_waiting(&servers[place]).await;
-        assert_eq!(said.reasons, ["storage_unavailable"]);
+        let node_id = if lead { leader } else { alice.node_id };
+        let position = node_id as usize - 1;
+        let hers = node_id == alice.node_id;
+        stores[position].set_unavailable(true);
+        let reported = until_waiting(&servers[position]).await;
+        assert_eq!(reported.reasons, ["storage_unavailable"]);
         if hers {
             alice.let_in(|other| other != node_id).await;
         }
@@ -213,11 +214,11 @@ async fn people_go_on_elsewhere_and_the_server_is_one_of_the_others_again() {
         // The server knows the leader: the one it followed, or the one it transferred leadership
         // to.
         let knows = |s: &Status| s.leader.is_some_and(|leader| leader != node_id);
-        until(&servers[place], "it does not know who leads", knows).await;
-        let answer = greeted(&servers[place], Purpose::Where).await;
+        until(&servers[position], "it does not know who leads", knows).await;
+        let answer = greeted(&servers[position], Purpose::Where).await;
         assert!(matches!(answer, ServerMsg::Where(_)), "{answer:?}");
-        stores[place].set_unavailable(false);
-        until(&servers[place], "it is not back", |s| s.ready == Some(true)).await;
+        stores[position].set_unavailable(false);
+        until(&servers[position], "it is not back", |s| s.ready == Some(true)).await;
         alice.client.send(to_bob, Body::text(format!("after {n}"))).await.unwrap();
         bob.hears(&format!("after {n}")).await;
     }
@@ -233,7 +234,7 @@ async fn people_go_on_elsewhere_and_the_server_is_one_of_the_others_again() {
 async fn a_scrub_ends_the_server_only_if_the_disk_has_failed() {
     use std::io::ErrorKind;
     use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
-    let store = Arc::new(Memory::new(1));
+    let store = Arc::new(Memory::new(NodeId(1)));
     let admin = SocketAddr::from(([127, 94, 19, 1], 24_301));
     let config = config(19, 1, 1, Arc::clone(&store) as Arc<dyn Store>);
     let server = launch(ServerConfig { admin_listen: Some(admin), ..config }).await;
@@ -252,7 +253,7 @@ async fn a_scrub_ends_the_server_only_if_the_disk_has_failed() {
     for (kind, number) in [ErrorKind::TimedOut, ErrorKind::StorageFull].into_iter().zip(1..) {
         let answer = scrub(kind).await;
         assert!(answer.starts_with("HTTP/1.1 503"), "{answer}");
-        alice.say(&messages(number, alice_id, vec![Body::text("still here")])).await;
+        alice.send(&messages(number, alice_id, vec![Body::text("still here")])).await;
         acked(&mut alice, number).await;
     }
     scrub(ErrorKind::Other).await;

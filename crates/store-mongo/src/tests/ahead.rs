@@ -1,7 +1,8 @@
 //! Entries that other nodes commit before they are in this node's log.
 
 use crate::testing::Database;
-use rustchat_store::Store;
+use rustchat_chat::ids::NodeId;
+use rustchat_store::prelude::*;
 use rustchat_store::samples::{Sample, append, take};
 use std::time::Duration;
 
@@ -12,7 +13,7 @@ const BEATS: Duration = Duration::from_millis(1500);
 #[ignore = "needs a MongoDB server: tests/all"]
 async fn the_flushed_state_and_the_committed_index_wait_for_the_log() {
     let database = Database::fresh();
-    let store = database.open(1).await.unwrap();
+    let store = database.open(NodeId(1)).await.unwrap();
     let mut sample = Sample::new();
     take(&store, sample.found()).await.unwrap();
     store.persist().await.unwrap();
@@ -28,7 +29,7 @@ async fn the_flushed_state_and_the_committed_index_wait_for_the_log() {
     // The process ends here and is started again.
     drop(store);
     database.declare_free().await;
-    let store = database.open(1).await.unwrap();
+    let store = database.open(NodeId(1)).await.unwrap();
     assert_eq!(store.checkpoint(), before);
     let last = store.bounds().last;
     assert!(store.committed() <= last, "{:?} is not in a log up to {last:?}", store.committed());
@@ -41,5 +42,5 @@ async fn the_flushed_state_and_the_committed_index_wait_for_the_log() {
     store.commit(step.checkpoint.clone(), step.writes, step.rows).await.unwrap();
     store.persist().await.unwrap();
     store.close().await.unwrap();
-    assert_eq!(database.open(1).await.unwrap().checkpoint(), step.checkpoint);
+    assert_eq!(database.open(NodeId(1)).await.unwrap().checkpoint(), step.checkpoint);
 }

@@ -8,10 +8,12 @@ use crate::testing::Database;
 use mongodb::bson::{Document, doc};
 use mongodb::event::EventHandler;
 use mongodb::event::command::CommandEvent;
-use rustchat_store::Store;
+use parking_lot::Mutex;
+use rustchat_chat::ids::LogIndex;
+use rustchat_store::prelude::*;
 use rustchat_store::samples::{Sample, append, entry, take};
 use rustchat_testing::mongod::mongo_uri;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 const WRITES: [&str; 6] = ["insert", "update", "delete", "findAndModify", "createIndexes", "drop"];
 
@@ -23,7 +25,7 @@ pub(super) async fn watched(database: &Database) -> (Mongo, Commands) {
     let seen = Arc::clone(&commands);
     let handler = EventHandler::callback(move |event| {
         if let CommandEvent::Started(event) = event {
-            seen.lock().unwrap().push(event.command);
+            seen.lock().push(event.command);
         }
     });
     let store = database.open_with(|options| options.command_event_handler = Some(handler)).await;
@@ -41,13 +43,13 @@ async fn every_write_waits_for_a_majoritys_journal() {
     take(&store, sample.send(&["one"])).await.unwrap();
     store.save_vote(Default::default()).await.unwrap();
     append(&store, vec![entry(1, 2)]).await.unwrap();
-    store.truncate(2).await.unwrap();
+    store.truncate(LogIndex(2)).await.unwrap();
     store.begin_import(true).await.unwrap();
     store.import(vec![]).await.unwrap();
     store.install(sample.checkpoint.clone(), sample.rows()).await.unwrap();
     store.purge(sample.checkpoint.applied.unwrap()).await.unwrap();
     store.close().await.unwrap();
-    let commands = commands.lock().unwrap();
+    let commands = commands.lock();
     let mut kinds = std::collections::BTreeSet::new();
     for command in commands.iter() {
         let name = command.keys().next().unwrap().as_str();
@@ -87,9 +89,9 @@ async fn two_round_trips_make_an_entry_durable() {
     append(&store, vec![sample.found().entry]).await.unwrap();
     for _ in 0..5 {
         let step = sample.send(&["one", "two", "three"]);
-        commands.lock().unwrap().clear();
+        commands.lock().clear();
         append(&store, vec![step.entry]).await.unwrap();
-        let sent = commands.lock().unwrap();
+        let sent = commands.lock();
         let sent: Vec<String> =
             sent.iter().filter(|c| !is_beat(c)).map(|c| c.keys().next().unwrap().clone()).collect();
         assert_eq!(sent, ["insert", "update"]);
@@ -104,7 +106,7 @@ async fn writes_are_batched() {
     let mut sample = Sample::new();
     take(&store, sample.found()).await.unwrap();
     store.persist().await.unwrap();
-    commands.lock().unwrap().clear();
+    commands.lock().clear();
     let count = 100;
     let each = ["a", "b", "c"];
     for _ in 0..count {
@@ -115,7 +117,7 @@ async fn writes_are_batched() {
     // The vote is queued after all appends.
     store.save_vote(Default::default()).await.unwrap();
     store.persist().await.unwrap();
-    let commands = commands.lock().unwrap();
+    let commands = commands.lock();
     let of = |name: &str, collection: &str| {
         let all = commands.iter().filter(|c| c.get_str(name).is_ok_and(|of| of == collection));
         all.cloned().collect::<Vec<_>>()

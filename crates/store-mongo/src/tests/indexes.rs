@@ -5,10 +5,10 @@ use super::commands::watched;
 use crate::testing::Database;
 use futures::TryStreamExt as _;
 use mongodb::bson::{Bson, Document, doc};
-use rustchat_chat::ids::Group;
+use rustchat_chat::ids::{Group, LogIndex, Seq};
 use rustchat_chat::shards::Slots;
-use rustchat_store::Store;
-use rustchat_store::samples::{EAST, Sample, append, device, shed_all, take, take_all};
+use rustchat_store::prelude::*;
+use rustchat_store::samples::{EAST, Sample, append, device, seqs, shed_all, take, take_all};
 use rustchat_store::shards::Adoption;
 use std::collections::BTreeMap;
 
@@ -89,16 +89,16 @@ async fn live(database: &Database) -> BTreeMap<String, Query> {
         }
         store.persist().await.unwrap();
         assert!(!store.exports(EAST, 2, 1000).await.unwrap().is_empty());
-        let room = sample.conversation();
-        assert!(!store.history(room, 2, 3, 1000).await.unwrap().is_empty());
+        let conversation = sample.conversation();
+        assert!(!store.history(conversation, seqs(2, 3), 1000).await.unwrap().is_empty());
         assert!(store.sent_index(device(1), Group::default(), 2).await.unwrap().is_some());
         let last = sample.checkpoint.applied.unwrap();
         assert!(store.hash_at(last.index - 1).await.unwrap().is_some());
-        let exported = store.export(None, u64::MAX, 1 << 20).await.unwrap().unwrap().0;
+        let exported = store.export(None, LogIndex::MAX, 1 << 20).await.unwrap().unwrap().rows;
         store.load().await.unwrap();
-        let copy = store.history(room, 1, 99, 1 << 20).await.unwrap();
+        let copy = store.history(conversation, seqs(1, 99), 1 << 20).await.unwrap();
         shed_all(&store, &sample, Slots::NONE).await;
-        assert!(Adoption::begin(&store).await.write(room, copy, 0).await.unwrap());
+        assert!(Adoption::begin(&store).await.write(conversation, copy, Seq::ZERO).await.unwrap());
 
         // An entry at the index of one left by an earlier process, a truncation, a purge and a
         // snapshot.
@@ -115,7 +115,7 @@ async fn live(database: &Database) -> BTreeMap<String, Query> {
         store.save_vote(Default::default()).await.unwrap();
         store.begin_import(false).await.unwrap();
         store.close().await.unwrap();
-        let commands = commands.lock().unwrap();
+        let commands = commands.lock();
         let found = commands.iter().flat_map(queries);
         all.extend(found.map(|query| (query.shape(), query)));
     }
@@ -123,10 +123,10 @@ async fn live(database: &Database) -> BTreeMap<String, Query> {
 }
 
 /// Leaves an entry above the log's end, as a process does that ends while writing.
-async fn leave_entry(database: &Database, index: u64) {
+async fn leave_entry(database: &Database, index: LogIndex) {
     let client = mongodb::Client::with_uri_str(&database.url).await.unwrap();
     let log = client.default_database().unwrap().collection::<Document>("log");
-    let entry = doc! { "_id": index.cast_signed(), "epoch": 1_i64, "term": 1_i64 };
+    let entry = doc! { "_id": index.0.cast_signed(), "epoch": 1_i64, "term": 1_i64 };
     log.insert_one(entry).await.unwrap();
 }
 
@@ -192,6 +192,6 @@ async fn every_query_is_backed_by_an_index() {
     // A query without an index, for comparison.
     let other = Query::new("messages", &doc! { "text": "one" }, None);
     assert!(!messages.iter().any(|index| other.backed_by(index)), "{messages:?}");
-    let told = plan(&database, &other).await;
-    assert!(told.is_none_or(|plan| scans(&plan)), "a plan without an index is a scan");
+    let plan = plan(&database, &other).await;
+    assert!(plan.is_none_or(|plan| scans(&plan)), "a plan without an index is a scan");
 }

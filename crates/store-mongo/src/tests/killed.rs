@@ -3,12 +3,15 @@
 
 use crate::Mongo;
 use crate::testing::Database;
-use rustchat_chat::ids::ConversationId;
+use parking_lot::Mutex;
+use rustchat_chat::ids::{LogIndex, NodeId};
 use rustchat_store::memory::Memory;
+use rustchat_store::prelude::*;
 use rustchat_store::record::{LogId, Row, Vote};
-use rustchat_store::samples::{EAST, Sample, SampleEntry, append, entry, take_all, texts};
-use rustchat_store::{Store, StoreError};
-use std::sync::Mutex;
+use rustchat_store::samples::{
+    ALL_SEQS, EAST, Sample, SampleEntry, append, end_of_entry, entry, take_all, texts,
+};
+use rustchat_store::{SnapshotPage, Store, StoreError};
 
 const VOTE: Vote = Vote { term: 2, node: 1, committed: true };
 /// Number of entries before the snapshot, and in total.
@@ -35,7 +38,7 @@ pub(super) struct Promised {
 impl Scenario {
     pub(super) async fn new(replaced: bool) -> Self {
         let mut sample = Sample::new();
-        let peer = Memory::new(2);
+        let peer = Memory::new(NodeId(2));
         sample.term = 2;
         let mut samples: Vec<Sample> = Vec::new();
         let mut steps: Vec<Box<dyn Fn() -> _ + Send + Sync>> = Vec::new();
@@ -51,7 +54,7 @@ impl Scenario {
                 n => sample.send(&vec![format!("message {n}").as_str(); 1 + (n % 3) as usize]),
             };
             rustchat_store::samples::take(&peer, make(&mut sample)).await.unwrap();
-            steps.push(Box::new(move || make(&mut before.lock().unwrap().clone())));
+            steps.push(Box::new(move || make(&mut before.lock().clone())));
             samples.push(sample.clone());
         }
         Self { samples, steps, peer, replaced }
@@ -66,9 +69,9 @@ impl Scenario {
         if store.vote() != Some(VOTE) {
             store.save_vote(VOTE).await?;
         }
-        promised.lock().unwrap().vote = Some(VOTE);
+        promised.lock().vote = Some(VOTE);
         self.write_log(store, promised).await?;
-        let next = |store: &dyn Store| store.checkpoint().applied.map_or(0, |id| id.index + 1);
+        let next = |store: &dyn Store| store.checkpoint().applied.map_or(0, |id| id.index.0 + 1);
         while next(store) < OWN {
             let step = self.steps[next(store) as usize]();
             store.commit(step.checkpoint, step.writes, step.rows).await?;
@@ -80,11 +83,13 @@ impl Scenario {
         let end = self.samples[ALL as usize - 1].clone();
         if store.checkpoint() != end.checkpoint {
             store.begin_import(self.replaced).await?;
-            let after = (OWN - 1, ConversationId(u64::MAX));
-            let mut place = (!self.replaced).then_some(after);
-            while let Some((rows, last)) = self.peer.export(place, u64::MAX, 200).await? {
+            let own = end_of_entry(LogIndex(OWN - 1));
+            let mut after = (!self.replaced).then_some(own);
+            while let Some(SnapshotPage { rows, last }) =
+                self.peer.export(after, LogIndex::MAX, 200).await?
+            {
                 store.import(rows).await?;
-                place = Some(last);
+                after = Some(last);
             }
             store.install(end.checkpoint.clone(), end.rows()).await?;
         }
@@ -102,12 +107,12 @@ impl Scenario {
         }
         let stale = store.bounds().last.is_some_and(|last| last.term == 1);
         if stale {
-            store.truncate(0).await?;
+            store.truncate(LogIndex(0)).await?;
         }
-        while store.bounds().last.map_or(0, |last| last.index + 1) < OWN {
-            let index = store.bounds().last.map_or(0, |last| last.index + 1);
+        while store.bounds().last.map_or(0, |last| last.index.0 + 1) < OWN {
+            let index = store.bounds().last.map_or(0, |last| last.index.0 + 1);
             append(store, vec![self.steps[index as usize]().entry]).await?;
-            promised.lock().unwrap().last = store.bounds().last;
+            promised.lock().last = store.bounds().last;
         }
         Ok(())
     }
@@ -120,7 +125,7 @@ impl Scenario {
         assert!(store.bounds().last >= promised.last, "killed after {at} writes: the log");
         let rows = match store.checkpoint().applied {
             Some(id) => {
-                let sample = &self.samples[id.index as usize];
+                let sample = &self.samples[id.index.0 as usize];
                 assert_eq!(store.checkpoint(), sample.checkpoint, "killed after {at} writes");
                 sample.state.rows().collect()
             }
@@ -131,16 +136,16 @@ impl Scenario {
             Some(id) => exported(&self.peer, id.index).await,
             None => Vec::new(),
         };
-        let found = exported(store, u64::MAX).await;
+        let found = exported(store, LogIndex::MAX).await;
         assert_eq!(found, expected, "killed after {at} writes: the history");
-        let told = async |store: &dyn Store| store.exports(EAST, 1, 1 << 20).await.unwrap();
-        let mut expected = told(&self.peer).await;
+        let exports = async |store: &dyn Store| store.exports(EAST, 1, 1 << 20).await.unwrap();
+        let mut expected = exports(&self.peer).await;
         let upto = match store.checkpoint().applied {
-            Some(id) => self.samples[id.index as usize].exported(),
+            Some(id) => self.samples[id.index.0 as usize].exported(),
             None => 0,
         };
         expected.retain(|(first, _)| *first <= upto);
-        assert_eq!(told(store).await, expected, "killed after {at} writes: the exports");
+        assert_eq!(exports(store).await, expected, "killed after {at} writes: the exports");
     }
 }
 
@@ -151,18 +156,19 @@ impl Scenario {
         self.check(store, &Promised { vote: Some(VOTE), last }, at).await;
         let conversation = self.samples[0].conversation();
         let page = async |store: &dyn Store| {
-            texts(store.history(conversation, 1, u64::MAX, 1 << 20).await.unwrap())
+            texts(store.history(conversation, ALL_SEQS, 1 << 20).await.unwrap())
         };
         assert_eq!(page(store).await, page(&self.peer).await, "killed after {at} writes");
     }
 }
 
-async fn exported(store: &dyn Store, upto: u64) -> Vec<Row> {
+async fn exported(store: &dyn Store, upto: LogIndex) -> Vec<Row> {
     let mut all = Vec::new();
-    let mut place = None;
-    while let Some((rows, last)) = store.export(place, upto, 1 << 20).await.unwrap() {
+    let mut after = None;
+    while let Some(SnapshotPage { rows, last }) = store.export(after, upto, 1 << 20).await.unwrap()
+    {
         all.extend(rows);
-        place = Some(last);
+        after = Some(last);
     }
     all
 }
@@ -171,15 +177,15 @@ async fn exported(store: &dyn Store, upto: u64) -> Vec<Row> {
 /// false if the scenario has fewer writes.
 async fn killed_after(database: &Database, scenario: &Scenario, at: u64) -> bool {
     let promised = Mutex::new(Promised::default());
-    let store: Mongo = database.open(1).await.unwrap();
+    let store: Mongo = database.open(NodeId(1)).await.unwrap();
     store.tap().kill_after(at);
     let was_killed = scenario.run_to_end(&store, &promised).await.is_err();
     store.tap().kill_after(0);
     drop(store);
 
     database.declare_free().await;
-    let store = database.open(1).await.unwrap();
-    let promised = promised.into_inner().unwrap();
+    let store = database.open(NodeId(1)).await.unwrap();
+    let promised = promised.into_inner();
     scenario.check(&store, &promised, at).await;
     scenario.run_to_end(&store, &Mutex::default()).await.unwrap();
     scenario.check_end(&store, at).await;
@@ -235,11 +241,11 @@ async fn catch_up(store: &dyn Store, steps: Vec<SampleEntry>) -> Result<(), Stor
 /// Deletes messages until the store is killed after `at` writes, then restarts it and finishes.
 /// Returns false if there are fewer writes.
 async fn killed_while_deleting(database: &Database, at: u64) -> bool {
-    let peer = Memory::new(2);
+    let peer = Memory::new(NodeId(2));
     let mut sample = Sample::new();
     take_all(&peer, sample.secrets()).await;
     take_all(&peer, sample.clone().deletions()).await;
-    let store = database.open(1).await.unwrap();
+    let store = database.open(NodeId(1)).await.unwrap();
     catch_up(&store, Sample::new().secrets()).await.unwrap();
     store.tap().kill_after(at);
     let was_killed = catch_up(&store, sample.clone().deletions()).await.is_err();
@@ -247,10 +253,10 @@ async fn killed_while_deleting(database: &Database, at: u64) -> bool {
     drop(store);
 
     database.declare_free().await;
-    let store = database.open(1).await.unwrap();
+    let store = database.open(NodeId(1)).await.unwrap();
     catch_up(&store, sample.deletions()).await.unwrap();
-    let found = exported(&store, u64::MAX).await;
-    let expected = exported(&peer, u64::MAX).await;
+    let found = exported(&store, LogIndex::MAX).await;
+    let expected = exported(&peer, LogIndex::MAX).await;
     assert_eq!(found, expected, "killed after {at} writes");
     store.close().await.unwrap();
     was_killed

@@ -6,11 +6,14 @@ use crate as mongo;
 use crate::testing::{Database, doc};
 use bytes::Bytes;
 use mongodb::bson::Document;
+use parking_lot::Mutex;
+use rustchat_chat::ids::{LogIndex, NodeId};
 use rustchat_chat::message::Body;
+use rustchat_store::prelude::*;
 use rustchat_store::record::{LogEntry, LogId, Vote};
-use rustchat_store::samples::{Sample, append, entry, take, take_all, texts};
+use rustchat_store::samples::{Sample, append, entry, seqs, take, take_all, texts};
 use rustchat_store::{Store, StoreError};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 const SEEDS: u64 = 8;
 
@@ -28,7 +31,7 @@ async fn a_repeated_write_does_not_undo_a_newer_one() {
         take(&store, sample.send(&["one", "two"])).await.unwrap();
         store.save_vote(Vote { term: 3, node: 1, committed: false }).await.unwrap();
         append(&store, (2..6).map(|index| entry(1, index)).collect()).await.unwrap();
-        store.truncate(2).await.unwrap();
+        store.truncate(LogIndex(2)).await.unwrap();
         sample.term = 4;
         take(&store, sample.read_by_bob(1)).await.unwrap();
         store.persist().await.unwrap();
@@ -37,13 +40,13 @@ async fn a_repeated_write_does_not_undo_a_newer_one() {
         take(&store, sample.send(&["three"])).await.unwrap();
         take(&store, sample.read_by_bob(2)).await.unwrap();
         store.persist().await.unwrap();
-        let log = store.read(0, 99).await.unwrap();
+        let log = store.read(LogIndex(0), LogIndex(99)).await.unwrap();
 
         assert!(line.again(seed) > 10);
         store.close().await.unwrap();
         let store = database.open_patiently().await;
         assert_eq!(store.vote(), Some(vote), "order {seed}");
-        assert_eq!(store.read(0, 99).await.unwrap(), log, "order {seed}");
+        assert_eq!(store.read(LogIndex(0), LogIndex(99)).await.unwrap(), log, "order {seed}");
         assert_eq!(store.checkpoint(), sample.checkpoint, "order {seed}");
         assert_eq!(store.load().await.unwrap(), sample.state.rows().collect::<Vec<_>>());
         assert_eq!(unread(&database).await, ["three"], "order {seed}");
@@ -111,20 +114,22 @@ async fn a_replaced_history_does_not_come_back() {
     take(&store, other.read_by_bob(4)).await.unwrap();
     store.persist().await.unwrap();
 
-    let source = rustchat_store::memory::Memory::new(2);
+    let source = rustchat_store::memory::Memory::new(NodeId(2));
     let mut sample = Sample::new();
     sample.term = 2;
     take(&source, sample.found()).await.unwrap();
     take(&source, sample.send(&["one", "two"])).await.unwrap();
-    let rows = source.export(None, u64::MAX, 1 << 20).await.unwrap().unwrap().0;
+    let rows = source.export(None, LogIndex::MAX, 1 << 20).await.unwrap().unwrap().rows;
     store.begin_import(true).await.unwrap();
     store.import(rows).await.unwrap();
     store.install(sample.checkpoint.clone(), sample.rows()).await.unwrap();
     store.purge(sample.checkpoint.applied.unwrap()).await.unwrap();
     line.again(0);
 
-    let room = sample.conversation();
-    let page = async |store: &dyn Store| texts(store.history(room, 1, 99, 1 << 20).await.unwrap());
+    let conversation = sample.conversation();
+    let page = async |store: &dyn Store| {
+        texts(store.history(conversation, seqs(1, 99), 1 << 20).await.unwrap())
+    };
     let own =
         |all: &[&str]| (1..).zip(all.iter().map(|text| (*text).to_owned())).collect::<Vec<_>>();
     assert_eq!(page(&store).await, own(&["one", "two"]));
@@ -165,7 +170,7 @@ async fn documents_without_write_numbers_are_valid() {
         all.collection::<Document>(name).update_many(doc! {}, next).await.unwrap();
     }
     let store = database.open_patiently().await;
-    let page = store.history(sample.conversation(), 1, 99, 1 << 20).await.unwrap();
+    let page = store.history(sample.conversation(), seqs(1, 99), 1 << 20).await.unwrap();
     assert_eq!(texts(page).len(), 2);
     assert_eq!(store.load().await.unwrap(), sample.state.rows().collect::<Vec<_>>());
     take(&store, sample.send(&["three"])).await.unwrap();
@@ -206,7 +211,7 @@ async fn late_writes_do_not_touch_a_node_that_rejoins() {
         );
         assert_eq!(store.load().await.unwrap(), sample.state.rows().collect::<Vec<_>>());
         store.close().await.unwrap();
-        assert!(mongo::move_aside(&database.place(1)).await.unwrap().is_some());
+        assert!(mongo::move_aside(&database.location(NodeId(1))).await.unwrap().is_some());
     }
 }
 
@@ -218,7 +223,7 @@ async fn a_slow_connection_delays_a_start_and_does_not_prevent_it() {
     let (database, line) = Database::behind_proxy();
     let store = database.open_patiently().await;
     let large = |index: u64| LogEntry {
-        id: LogId { term: 1, index },
+        id: LogId { term: 1, index: LogIndex(index) },
         payload: Bytes::from(vec![index as u8; LARGE]),
     };
     let entries: Vec<LogEntry> = (0..50).map(large).collect();
@@ -228,7 +233,7 @@ async fn a_slow_connection_delays_a_start_and_does_not_prevent_it() {
     // 3 MB at 1 MB a second.
     line.slow(Some(1_000_000));
     let store = database.open_patiently().await;
-    assert_eq!(store.read(0, 99).await.unwrap(), entries);
+    assert_eq!(store.read(LogIndex(0), LogIndex(99)).await.unwrap(), entries);
     line.slow(None);
     store.close().await.unwrap();
 }
@@ -247,7 +252,7 @@ async fn a_message_with_many_long_edits_is_deleted_over_a_slow_connection() {
     line.slow(Some(500_000));
     take(&store, sample.send_bodies(vec![Body::deletion(sample.message(2))])).await.unwrap();
     line.slow(None);
-    let all = texts(store.history(sample.conversation(), 4, 999, 1 << 20).await.unwrap());
+    let all = texts(store.history(sample.conversation(), seqs(4, 999), 1 << 20).await.unwrap());
     assert_eq!(all.iter().filter(|(_, text)| text == "deleted").count(), 401);
     store.close().await.unwrap();
 }
@@ -264,7 +269,7 @@ async fn a_snapshot_does_not_validate_the_documents_of_an_interrupted_flush() {
     store.flush.put_messages(unfinished.unwrap()).await.unwrap();
     store.begin_import(false).await.unwrap();
     store.install(sample.checkpoint.clone(), sample.rows()).await.unwrap();
-    let all = texts(store.history(sample.conversation(), 1, 9, 1 << 20).await.unwrap());
+    let all = texts(store.history(sample.conversation(), seqs(1, 9), 1 << 20).await.unwrap());
     assert_eq!(all, [(1, "valid".into())]);
     store.close().await.unwrap();
 }

@@ -2,7 +2,9 @@
 //! over by another process, read by people, and checked for the commands and queries that it sends.
 
 mod ahead;
+mod check;
 mod commands;
+mod conformance;
 mod indexes;
 mod killed;
 mod late;

@@ -2,7 +2,8 @@
 
 use crate::testing::Database;
 use mongodb::bson::{Bson, Document, doc};
-use rustchat_store::Store;
+use rustchat_chat::ids::{LogIndex, NodeId};
+use rustchat_store::prelude::*;
 use rustchat_store::samples::{SECRET, Sample, take, take_all};
 
 const PLAIN: [&str; 10] = [
@@ -29,7 +30,7 @@ async fn found(database: &Database, collection: &str, filter: Document) -> Vec<D
 #[ignore = "needs a MongoDB server: tests/all"]
 async fn the_documents_say_what_was_sent() {
     let database = Database::fresh();
-    let store = database.open(1).await.unwrap();
+    let store = database.open(NodeId(1)).await.unwrap();
     let mut sample = Sample::new();
     take(&store, sample.found()).await.unwrap();
     take(&store, sample.send(&["one", "two"])).await.unwrap();
@@ -51,9 +52,9 @@ async fn the_documents_say_what_was_sent() {
     assert_eq!(away[0].get_str("text").unwrap(), "over there");
     let read = found(&database, "messages", doc! { "from": "carol@east", "read": true }).await;
     assert_eq!(read[0].get_str("text").unwrap(), "over here");
-    let told = found(&database, "exports", doc! { "link": 1_i64, "what": "messages" }).await;
-    assert_eq!((told.len(), told[0].get_i64("position").unwrap()), (1, 1));
-    let body = told[0].get_array("bodies").unwrap()[0].as_document().unwrap();
+    let exports = found(&database, "exports", doc! { "link": 1_i64, "what": "messages" }).await;
+    assert_eq!((exports.len(), exports[0].get_i64("position").unwrap()), (1, 1));
+    let body = exports[0].get_array("bodies").unwrap()[0].as_document().unwrap();
     assert_eq!(body.get_str("text").unwrap(), "over there");
     let unread = found(&database, "messages", doc! { "to": "bob", "read": false }).await;
     let [third] = &unread[..] else { panic!("{unread:?}") };
@@ -86,7 +87,7 @@ async fn the_documents_say_what_was_sent() {
 #[ignore = "needs a MongoDB server: tests/all"]
 async fn the_documents_of_a_room_name_it_and_its_members() {
     let database = Database::fresh();
-    let store = database.open(1).await.unwrap();
+    let store = database.open(NodeId(1)).await.unwrap();
     let mut sample = Sample::new();
     for step in [sample.found(), sample.room(), sample.post(&["@bob look", "@all look"])] {
         take(&store, step).await.unwrap();
@@ -99,13 +100,13 @@ async fn the_documents_of_a_room_name_it_and_its_members() {
     let [room] = &found(&database, "rooms", doc! { "name": "#ops" }).await[..] else { panic!() };
     assert_eq!(text(room, "topic"), "the database is down");
     assert!(!room.get_bool("private").unwrap());
-    let said = found(&database, "messages", doc! { "room": "#ops" }).await;
-    let notes = said.iter().filter(|said| said.contains_key("note"));
+    let messages = found(&database, "messages", doc! { "room": "#ops" }).await;
+    let notes = messages.iter().filter(|messages| messages.contains_key("note"));
     let notes: Vec<_> = notes.map(|note| (text(note, "from"), text(note, "note"))).collect();
     let pair = |one: &str, two: &str| (one.to_owned(), two.to_owned());
     let topic = pair("alice", "topic the database is down");
     assert_eq!(notes, [pair("alice", "created"), pair("bob", "joined"), topic]);
-    let [.., last] = &said[..] else { panic!("{said:?}") };
+    let [.., last] = &messages[..] else { panic!("{messages:?}") };
     assert_eq!((text(last, "from"), text(last, "text")), pair("alice", "@all look"));
     assert!(!last.contains_key("to") && !last.contains_key("read"), "{last}");
 
@@ -126,18 +127,18 @@ async fn the_documents_of_a_room_name_it_and_its_members() {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs a MongoDB server: tests/all"]
 async fn a_snapshot_writes_readable_documents_too() {
-    let source = rustchat_store::memory::Memory::new(2);
+    let source = rustchat_store::memory::Memory::new(NodeId(2));
     let mut sample = Sample::new();
     take(&source, sample.found()).await.unwrap();
     take(&source, sample.send(&["one", "two"])).await.unwrap();
     take(&source, sample.read_by_bob(1)).await.unwrap();
     take(&source, sample.room()).await.unwrap();
     take(&source, sample.post(&["three"])).await.unwrap();
-    let rows = source.export(None, u64::MAX, 1 << 20).await.unwrap().unwrap().0;
+    let rows = source.export(None, LogIndex::MAX, 1 << 20).await.unwrap().unwrap().rows;
 
     for other_before in [false, true] {
         let database = Database::fresh();
-        let store = database.open(1).await.unwrap();
+        let store = database.open(NodeId(1)).await.unwrap();
         if other_before {
             let mut other = Sample::new();
             take(&store, other.found()).await.unwrap();
@@ -163,7 +164,7 @@ async fn a_snapshot_writes_readable_documents_too() {
 #[ignore = "needs a MongoDB server: tests/all"]
 async fn no_document_has_the_text_of_a_deleted_message() {
     let database = Database::fresh();
-    let store = database.open(1).await.unwrap();
+    let store = database.open(NodeId(1)).await.unwrap();
     let mut sample = Sample::new();
     take_all(&store, sample.secrets()).await;
     // Waits for the documents.

@@ -1,9 +1,9 @@
 //! Finds out from the log which messages are deleted. The history must not have their content.
 
-use crate::StoreError;
-use crate::deletions::{self, Change, ChangeKind, of_kind};
+use crate::changes::{self, Change, ChangeKind, of_kind};
 use crate::record::{Row, Table};
 use crate::tables::unreadable;
+use crate::{StoreError, deletions};
 use rustchat_chat::ids::{ConversationId, DeviceId, Group, MessageId, UserId};
 use rustchat_chat::message::Run;
 use rustchat_chat::write::Write;
@@ -42,7 +42,7 @@ impl Deletions {
                 runs.iter().for_each(|run| self.add(run));
             }
         }
-        let changes = deletions::changes_in(writes);
+        let changes = changes::changes_in(writes);
         of_kind(&changes, ChangeKind::Deletion).for_each(|one| self.delete(one));
         self.deleted.extend(of_kind(&changes, ChangeKind::Deleted).map(|one| key(one.id)));
         for edit in of_kind(&changes, ChangeKind::Edit) {
@@ -87,7 +87,7 @@ impl Deletions {
             let (before, mut items) = stored::decode_exports(row.value).map_err(unreadable)?;
             let is_deleted =
                 |device, group, number| self.deleted.contains(&(device, group, number));
-            deletions::clear_exported(before, &mut items, is_deleted);
+            deletions::exports::clear_exported(before, &mut items, is_deleted);
             stored::encode_exports(&before, &items)
         } else {
             let (mut runs, index) = stored::decode_runs(row.value).map_err(unreadable)?;
@@ -101,9 +101,10 @@ impl Deletions {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::Store;
     use crate::memory::Memory;
+    use crate::prelude::*;
     use crate::record::{Checkpoint, LogId};
+    use rustchat_chat::ids::{LogIndex, NodeId};
     use rustchat_chat::scripts::{log, seeds};
     use rustchat_chat::state::State;
 
@@ -111,30 +112,31 @@ mod tests {
     #[test]
     fn a_store_has_the_history_that_a_replay_of_the_log_gives() {
         let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
-        let is_told = |row: &Row| matches!(row.table, Table::History | Table::Exports);
+        let is_history = |row: &Row| matches!(row.table, Table::History | Table::Exports);
         let sorted = |mut rows: Vec<Row>| {
             rows.sort_by_key(|row| (row.table, row.key.clone()));
             rows
         };
         seeds(200, |rng| {
-            let store = Memory::new(1);
+            let store = Memory::new(NodeId(1));
             let mut state = State::default();
             let mut deletions = Deletions::default();
-            let mut told = Vec::new();
-            for (index, (at_ms, commands)) in (1..).zip(log(rng, 60)) {
+            let mut written = Vec::new();
+            for (index, (at_ms, commands)) in (1..).map(LogIndex).zip(log(rng, 60)) {
                 let writes = state.apply(at_ms, &commands).writes;
                 deletions.take(&writes);
                 let rows = writes.iter().flat_map(|write| stored::rows(index, write));
                 let rows: Vec<Row> = rows.collect();
-                told.extend(rows.iter().filter(|row| is_told(row)).cloned());
+                written.extend(rows.iter().filter(|row| is_history(row)).cloned());
                 let applied = Some(LogId { term: 1, index });
                 let checkpoint = Checkpoint { applied, ..Checkpoint::default() };
                 runtime.block_on(store.commit(checkpoint, writes, rows)).unwrap();
             }
-            let told = told.into_iter().map(|row| deletions.carried_out(row).unwrap()).collect();
-            let found = runtime.block_on(store.export(None, u64::MAX, usize::MAX)).unwrap();
-            let found = found.into_iter().flat_map(|(rows, _)| rows).filter(is_told).collect();
-            assert_eq!(sorted(found), sorted(told));
+            let written =
+                written.into_iter().map(|row| deletions.carried_out(row).unwrap()).collect();
+            let found = runtime.block_on(store.export(None, LogIndex::MAX, usize::MAX)).unwrap();
+            let found = found.into_iter().flat_map(|page| page.rows).filter(is_history).collect();
+            assert_eq!(sorted(found), sorted(written));
         });
     }
 }

@@ -4,114 +4,29 @@
 mod deletions;
 mod exports;
 mod print;
+mod report;
 mod rows;
 mod seqs;
+mod stopped;
 mod survey;
 #[cfg(test)]
 mod tests;
 mod verify;
 
+pub use crate::location::DataLocation;
 pub use exports::Exports;
+pub use report::{Replay, Report};
 pub use rows::contradiction;
 pub use seqs::Seqs;
+pub use stopped::{Decode, StoppedStore, StoreSummary};
 pub use survey::{Survey, survey};
-pub use verify::Replay;
 
-use super::record::{Checkpoint, LogBounds, LogEntry, LogId, Table, Vote};
-use super::tables::{self, Page};
-use super::{Identity, StoreError, embedded};
-use rustchat_chat::command::Command;
-use rustchat_chat::ids::ConversationId;
-use rustchat_chat::shards::{SLOTS, ShardMap, Slots};
+use super::record::Table;
+use super::{SnapshotPage, StoreError, tables};
+use rustchat_chat::ids::LogIndex;
 use rustchat_chat::state::State;
-use rustchat_chat::write::Write;
 use rustchat_wire::stored;
-use std::collections::BTreeMap;
 use std::io::Write as Out;
-use std::path::PathBuf;
-
-/// Decodes the time and the commands of a log entry; Raft's own entries have no commands.
-pub(crate) type Decode<'a> = &'a dyn Fn(&LogEntry) -> Result<(u64, Vec<Command>), StoreError>;
-
-#[derive(Clone, Debug)]
-pub enum DataLocation {
-    Directory(PathBuf),
-    Database(crate::location::DatabaseLocation),
-}
-
-/// What the data says about the server.
-#[derive(Clone, Debug)]
-pub struct StoreSummary {
-    pub identity: Identity,
-    pub bounds: LogBounds,
-    pub vote: Option<Vote>,
-    pub committed: Option<LogId>,
-    pub checkpoint: Checkpoint,
-    /// Why a server would refuse to start with this data.
-    pub broken: Option<String>,
-}
-
-/// Read access to a stopped server's data.
-pub trait StoppedStore {
-    fn head(&self) -> StoreSummary;
-
-    /// The entries of the log, by index.
-    fn entries(&self) -> &BTreeMap<u64, LogEntry>;
-
-    /// See [`super::Store::load`].
-    fn load(&self) -> Result<Vec<Write>, StoreError>;
-
-    /// See [`super::Store::export`].
-    fn export(
-        &self,
-        after: Option<(u64, ConversationId)>,
-        upto: u64,
-    ) -> Result<Option<Page>, StoreError>;
-
-    /// See [`super::Store::hash_at`].
-    fn hash_at(&self, index: u64) -> Result<Option<[u8; 32]>, StoreError>;
-}
-
-/// The result of a check.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Report {
-    pub identity: Identity,
-    pub bounds: LogBounds,
-    /// The last saved vote.
-    pub vote: Option<Vote>,
-    /// How far the log is known to be committed.
-    pub committed: Option<LogId>,
-    /// The checkpoint: how far the state has applied the log.
-    pub checkpoint: Checkpoint,
-    pub users: u64,
-    /// Direct conversations.
-    pub conversations: u64,
-    pub rooms: u64,
-    /// The number of messages, including the notes in rooms.
-    pub messages: u64,
-    pub shards: ShardMap,
-    /// Log entries that the state has not applied yet.
-    pub pending: u64,
-    /// How the rolling hash was verified; `None` if no replay was requested.
-    pub replay: Option<Replay>,
-    /// The first inconsistency found; `None` if the data is consistent.
-    pub broken: Option<String>,
-}
-
-impl Report {
-    fn held(&self) -> Slots {
-        self.shards.held_by(self.identity.raft_id)
-    }
-
-    /// The server's part of the history, in words; `None` if it is neither sharded nor incomplete.
-    pub fn part(&self) -> Option<String> {
-        let part = format!("{} of {SLOTS} slots", self.held().len());
-        match (self.held() & self.shards.incomplete).len() {
-            0 => self.shards.is_sharded().then_some(part),
-            count => Some(format!("{part}, {count} of them incomplete")),
-        }
-    }
-}
 
 /// Checks a stopped server's data and prints what it holds, one line for each user, conversation,
 /// room and message:
@@ -134,7 +49,7 @@ pub fn check(
     let head = stopped.head();
     let entries = stopped.entries();
     let (mut state, contradiction) = rows::load(stopped.load()?);
-    let from = head.checkpoint.applied.map_or(0, |applied| applied.index + 1);
+    let from = head.checkpoint.applied.map_or(LogIndex::ZERO, |applied| applied.index + 1);
     let mut report = Report {
         identity: head.identity,
         bounds: head.bounds,
@@ -171,11 +86,11 @@ fn scan_history(
     report: &mut Report,
     state: &State,
 ) -> Result<verify::History, StoreError> {
-    let mut history = verify::History::new(state, report.held());
+    let mut history = verify::History::new(state, report.held_slots());
     let mut after = None;
     let Some(applied) = report.checkpoint.applied else { return Ok(history) };
-    while let Some((rows, place)) = stopped.export(after, applied.index)? {
-        after = Some(place);
+    while let Some(SnapshotPage { rows, last }) = stopped.export(after, applied.index)? {
+        after = Some(last);
         for row in rows {
             match row.table {
                 Table::Exports => {
@@ -189,8 +104,8 @@ fn scan_history(
                 history.take(&run);
                 // A row that also has later messages keeps placeholders for the removed ones.
                 let first = state.removed_upto(run.conversation) + 1;
-                let places = run.bodies.iter().zip(run.first_seq..first);
-                let gone = places.take_while(|(body, _)| body.is_deleted()).count();
+                let removed = run.messages().take_while(|(seq, _)| *seq < first);
+                let gone = removed.take_while(|(_, body)| body.is_deleted()).count();
                 let run = run.part(gone, usize::MAX);
                 report.messages += run.count();
                 print::run(out, state, &run, true)?;

@@ -3,6 +3,7 @@
 use super::{Decode, Report};
 use crate::record::{LogBounds, LogEntry, LogId};
 use crate::{Identity, StoreError};
+use rustchat_chat::ids::LogIndex;
 use rustchat_chat::link::{Imported, Link, Stop, Trust};
 use rustchat_chat::message::{Body, KIND_DELETION, KIND_EDIT, KIND_REACTION, KIND_TEXT, Run};
 use rustchat_chat::note::{Note, role_word};
@@ -43,7 +44,7 @@ pub(super) fn head(out: &mut dyn Out, report: &Report) -> io::Result<()> {
         )?,
         None => writeln!(out, "vote -")?,
     }
-    let hash: String = report.checkpoint.hash.iter().map(|byte| format!("{byte:02x}")).collect();
+    let hash = hex::encode(report.checkpoint.hash);
     writeln!(out, "state applied {} hash {hash}", id(report.checkpoint.applied))
 }
 
@@ -79,7 +80,7 @@ pub(super) fn state(out: &mut dyn Out, report: &mut Report, state: &State) -> io
             Write::Shards(map) => {
                 let slots =
                     |slots: Slots| list(slots.iter().map(|slot| slot.to_string()).collect());
-                let held = slots(report.held());
+                let held = slots(report.held_slots());
                 let incomplete = slots(map.incomplete);
                 writeln!(
                     out,
@@ -186,8 +187,8 @@ fn content(body: &Body) -> String {
 pub(super) fn pending(
     out: &mut dyn Out,
     state: &mut State,
-    entries: &BTreeMap<u64, LogEntry>,
-    from: u64,
+    entries: &BTreeMap<LogIndex, LogEntry>,
+    from: LogIndex,
     decode: Decode<'_>,
 ) -> Result<(), StoreError> {
     for (_, entry) in entries.range(from..) {

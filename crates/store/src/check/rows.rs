@@ -80,12 +80,7 @@ mod tests {
         sample.send(&["one"]);
         sample.room();
         sample.post(&["two"]);
-        let ends: Vec<_> = sample
-            .state
-            .histories()
-            .map(|(id, last, _)| (id, last))
-            .map(|(id, last)| (id.0, last))
-            .collect();
+        let ends: Vec<_> = sample.state.histories().map(|(id, last, _)| (id.0, last.0)).collect();
         assert_eq!(ends, [(1, 1), (2, 4)]);
     }
 }

@@ -1,6 +1,6 @@
 //! Checks that a history has every message of its slots that retention has not removed.
 
-use rustchat_chat::ids::ConversationId;
+use rustchat_chat::ids::{ConversationId, Seq, SeqRange};
 use rustchat_chat::message::Run;
 use rustchat_chat::shards::{SLOTS, Slot, Slots, ranges, slot_of};
 use rustchat_chat::state::State;
@@ -8,10 +8,10 @@ use std::collections::BTreeMap;
 
 #[derive(Debug, Default)]
 struct SeenSeqs {
-    last: u64,
-    /// The first and last seq of the last gap that touches each slot.
-    gaps: BTreeMap<Slot, (u64, u64)>,
-    repeated: Option<u64>,
+    last: Seq,
+    /// The last gap that touches each slot.
+    gaps: BTreeMap<Slot, SeqRange>,
+    repeated: Option<Seq>,
 }
 
 /// The seqs found in each conversation.
@@ -22,14 +22,14 @@ impl Seqs {
     /// Adds the next messages of a conversation.
     pub fn take(&mut self, run: &Run) {
         let seen = self.0.entry(run.conversation).or_default();
-        if run.first_seq <= seen.last {
-            seen.repeated.get_or_insert(run.first_seq);
-        } else if run.first_seq - 1 > seen.last {
-            let gap = (seen.last + 1, run.first_seq - 1);
-            let slots = ranges(gap).take(SLOTS).map(|(seq, _)| slot_of(run.conversation, seq));
+        if run.first() <= seen.last {
+            seen.repeated.get_or_insert(run.first());
+        } else if run.first() - 1 > seen.last {
+            let gap = SeqRange::new(seen.last + 1, run.first() - 1);
+            let slots = ranges(gap).take(SLOTS).map(|range| slot_of(run.conversation, range.from));
             seen.gaps.extend(slots.map(|slot| (slot, gap)));
         }
-        seen.last = run.last_seq();
+        seen.last = run.last();
     }
 
     /// The first inconsistency within the history, or between it and the state. Messages may be
@@ -40,9 +40,9 @@ impl Seqs {
         let wrong = state.histories().find_map(|(id, last, space)| {
             let seen = self.0.get(&id).unwrap_or(&none);
             let cut = space.removed_upto;
-            let first_missing = |(from, to): (u64, u64)| {
-                let parts = ranges((from.max(cut.saturating_add(1)), to)).take(SLOTS);
-                parts.map(|(seq, _)| seq).find(|seq| slots.contains(slot_of(id, *seq)))
+            let first_missing = |seqs: SeqRange| {
+                let parts = ranges(SeqRange::new(seqs.from.max(cut.next()), seqs.to)).take(SLOTS);
+                parts.map(|part| part.from).find(|seq| slots.contains(slot_of(id, *seq)))
             };
             if let Some(seq) = seen.gaps.values().copied().filter_map(first_missing).min() {
                 return Some(format!("conversation {id} has no seq {seq}"));
@@ -51,7 +51,7 @@ impl Seqs {
                 return Some(format!("conversation {id} has seq {seq} twice"));
             }
             let has = seen.last.max(cut);
-            let is_wrong = has > last || first_missing((has.saturating_add(1), last)).is_some();
+            let is_wrong = has > last || first_missing(SeqRange::new(has.next(), last)).is_some();
             is_wrong.then(|| format!("conversation {id} ends at seq {has}, not {last}"))
         });
         wrong.or_else(|| {

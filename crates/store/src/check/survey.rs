@@ -1,9 +1,9 @@
 //! Reads the facts about a stopped server's data that are needed to choose, after a loss of several
 //! servers, the one to recover from.
 
-use super::{DataLocation, StoppedStore, StoreSummary, rows, verify};
+use super::{StoppedStore, StoreSummary, rows, verify};
 use crate::record::{Checkpoint, LogBounds, LogEntry, LogId, Vote};
-use crate::{Identity, StoreError, embedded};
+use crate::{Identity, StoreError};
 use rustchat_chat::state::State;
 use rustchat_chat::write::Meta;
 

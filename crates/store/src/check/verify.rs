@@ -3,12 +3,13 @@
 
 use super::deletions::Deletions;
 use super::exports::Exports;
-use super::{Decode, Seqs, StoreSummary};
+use super::{Decode, Replay, Seqs, StoreSummary};
 use crate::history_row::HistoryRow;
 use crate::record::{LogBounds, LogEntry, Row, Table};
 use crate::shards::has_changes;
 use crate::tables::unreadable;
 use crate::{Removals, StoreError};
+use rustchat_chat::ids::LogIndex;
 use rustchat_chat::message::Run;
 use rustchat_chat::shards::Slots;
 use rustchat_chat::state::State;
@@ -16,9 +17,9 @@ use rustchat_wire::stored;
 use std::collections::BTreeMap;
 
 /// The first inconsistency between the log, its bounds and the checkpoint.
-pub(super) fn log(head: &StoreSummary, entries: &BTreeMap<u64, LogEntry>) -> Option<String> {
+pub(super) fn log(head: &StoreSummary, entries: &BTreeMap<LogIndex, LogEntry>) -> Option<String> {
     let LogBounds { purged, last } = head.bounds;
-    let mut next = purged.map_or(0, |id| id.index + 1);
+    let mut next = purged.map_or(LogIndex::ZERO, |id| id.index + 1);
     let mut term = purged.map_or(0, |id| id.term);
     for (index, entry) in entries {
         if *index != next || entry.id.index != *index {
@@ -27,9 +28,10 @@ pub(super) fn log(head: &StoreSummary, entries: &BTreeMap<u64, LogEntry>) -> Opt
         if entry.id.term < term {
             return Some(format!("entry {index} of the log has an older term than the one before"));
         }
-        (next, term) = (index + 1, entry.id.term);
+        next = *index + 1;
+        term = entry.id.term;
     }
-    let end = last.map_or(0, |id| id.index + 1);
+    let end = last.map_or(LogIndex::ZERO, |id| id.index + 1);
     if next != end {
         return Some(format!("the log ends before entry {next}, but was written up to {end}"));
     }
@@ -84,8 +86,8 @@ impl Digest {
 }
 
 impl History {
-    pub(super) fn new(state: &State, held: Slots) -> Self {
-        let complete = held - state.shards().incomplete;
+    pub(super) fn new(state: &State, held_slots: Slots) -> Self {
+        let complete = held_slots - state.shards().incomplete;
         Self { removals: Removals::of(state), complete, ..Self::default() }
     }
 
@@ -114,23 +116,13 @@ impl History {
     }
 }
 
-/// How the rolling hash was verified.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Replay {
-    /// The log was applied from its first entry on, and produced the same state and hash.
-    Whole,
-    /// The log's first entries are purged, so the hash was only compared with the one stored for
-    /// its entry.
-    Recorded,
-}
-
 /// Applies the log from its first entry on, if it was never purged, and compares the results.
 ///
 /// # Errors
 /// If an entry cannot be decoded.
 pub(super) fn replay(
     head: &StoreSummary,
-    entries: &BTreeMap<u64, LogEntry>,
+    entries: &BTreeMap<LogIndex, LogEntry>,
     small: &State,
     history: &History,
     decode: Decode<'_>,

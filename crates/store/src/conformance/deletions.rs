@@ -1,11 +1,11 @@
 //! No store returns the text of a deleted message.
 
-use super::{StoreKind, catch_up, exported, same};
+use super::Backend;
+use super::compare::{catch_up, exported, same};
 use crate::memory::Memory;
-use crate::record::Table;
-use crate::samples::{EAST, SECRET, Sample, take, take_all, texts};
+use crate::samples::{ALL_SEQS, EAST, SECRET, Sample, seqs, take, take_all, texts};
 use crate::{Store, keeps_deleted_text, reactions};
-use rustchat_chat::ids::{ClusterId, MessageId};
+use rustchat_chat::ids::NodeId;
 use rustchat_chat::link::chain_hash;
 use rustchat_chat::message::Body;
 use rustchat_chat::shards::Slots;
@@ -18,7 +18,7 @@ pub(super) async fn check(store: &dyn Store, sample: &Sample) {
         assert!(!has_secret(&row.value), "in {:?}", row.table);
     }
     assert!(!keeps_deleted_text(store, &exported(store, None).await).await.unwrap());
-    let page = store.history(sample.conversation(), 1, u64::MAX, 1 << 20).await.unwrap();
+    let page = store.history(sample.conversation(), ALL_SEQS, 1 << 20).await.unwrap();
     assert!(!page.is_empty() && !page.iter().any(|(_, value)| has_secret(value)));
     let mut hash = [0; 32];
     for (_, value) in store.exports(EAST, 1, 1 << 20).await.unwrap() {
@@ -30,16 +30,16 @@ pub(super) async fn check(store: &dyn Store, sample: &Sample) {
     assert_eq!(Some(hash), sample.state.links().next().map(|link| link.exported.hash));
 }
 
-pub(super) async fn deleted_texts_are_gone(place: &StoreKind) {
-    let store = place.open().await;
+pub async fn deleted_texts_are_gone(backend: &dyn Backend) {
+    let store = backend.open().await;
     let mut sample = Sample::new();
     take_all(&*store, sample.secrets()).await;
     store.persist().await.unwrap();
     take_all(&*store, sample.deletions()).await;
     check(&*store, &sample).await;
-    let store = place.reopen(store).await;
+    let store = backend.reopen(store).await;
     check(&*store, &sample).await;
-    let other = Memory::new(2);
+    let other = Memory::new(NodeId(2));
     let mut again = Sample::new();
     take_all(&other, again.secrets()).await;
     take_all(&other, again.deletions()).await;
@@ -47,9 +47,9 @@ pub(super) async fn deleted_texts_are_gone(place: &StoreKind) {
 }
 
 /// The snapshot has only the deletions; the deleted messages are in the receiver's own history.
-pub(super) async fn a_snapshot_deletes_earlier_texts(place: &StoreKind) {
-    let source = Memory::new(2);
-    let target = place.open().await;
+pub async fn a_snapshot_deletes_earlier_texts(backend: &dyn Backend) {
+    let source = Memory::new(NodeId(2));
+    let target = backend.open().await;
     let mut sample = Sample::new();
     take_all(&source, sample.secrets()).await;
     take_all(&*target, Sample::new().secrets()).await;
@@ -57,13 +57,13 @@ pub(super) async fn a_snapshot_deletes_earlier_texts(place: &StoreKind) {
     catch_up(&source, &*target, &sample, Slots::ALL).await;
     check(&*target, &sample).await;
     same(&source, &*target, &sample).await;
-    let target = place.reopen(target).await;
+    let target = backend.reopen(target).await;
     same(&source, &*target, &sample).await;
 }
 
 /// Two stores with [`Sample::secrets`]. In the second one, the last secret has no seq yet in its
 /// room of the other cluster.
-pub(super) async fn with_an_unplaced_secret(source: &dyn Store, target: &dyn Store) -> Sample {
+pub(super) async fn with_an_unsequenced_secret(source: &dyn Store, target: &dyn Store) -> Sample {
     let mut sample = Sample::new();
     let mut steps = sample.secrets();
     take_all(source, steps.clone()).await;
@@ -72,10 +72,10 @@ pub(super) async fn with_an_unplaced_secret(source: &dyn Store, target: &dyn Sto
     sample
 }
 
-pub(super) async fn a_snapshot_clears_the_export_of_a_deleted_message(place: &StoreKind) {
-    let source = Memory::new(2);
-    let target = place.open().await;
-    let mut sample = with_an_unplaced_secret(&source, &*target).await;
+pub async fn a_snapshot_clears_the_export_of_a_deleted_message(backend: &dyn Backend) {
+    let source = Memory::new(NodeId(2));
+    let target = backend.open().await;
+    let mut sample = with_an_unsequenced_secret(&source, &*target).await;
     take_all(&source, sample.deletions()).await;
     catch_up(&source, &*target, &sample, Slots::ALL).await;
     check(&*target, &sample).await;
@@ -83,9 +83,9 @@ pub(super) async fn a_snapshot_clears_the_export_of_a_deleted_message(place: &St
 }
 
 /// Also after a snapshot, which brings no index rows.
-pub(super) async fn reactions_are_found_until_they_are_deleted(place: &StoreKind) {
-    let source = Memory::new(2);
-    let store = place.open().await;
+pub async fn reactions_are_found_until_they_are_deleted(backend: &dyn Backend) {
+    let source = Memory::new(NodeId(2));
+    let store = backend.open().await;
     let mut sample = Sample::new();
     let mut steps = sample.secrets();
     let id = sample.message(1);
@@ -98,7 +98,7 @@ pub(super) async fn reactions_are_found_until_they_are_deleted(place: &StoreKind
     take(&*store, sample.send_bodies(bodies)).await.unwrap();
     let conversation = sample.conversation();
     let found =
-        async |from| reactions(&*store, conversation, (from, u64::MAX), &[id]).await.unwrap();
+        async |from| reactions(&*store, conversation, seqs(from, u64::MAX), &[id]).await.unwrap();
     let before = found(1).await;
     let bodies: Vec<_> = before.iter().flat_map(|run| run.bodies.clone()).collect();
     assert_eq!(bodies, ["first", "undone", "last"].map(|text| Body::reaction(text, id)));
@@ -107,9 +107,9 @@ pub(super) async fn reactions_are_found_until_they_are_deleted(place: &StoreKind
 }
 
 /// There are more edits than one answer of a database holds, and more deletions than messages.
-pub(super) async fn a_deletion_finds_every_edit(place: &StoreKind) {
-    place.calm();
-    let store = place.open().await;
+pub async fn a_deletion_finds_every_edit(backend: &dyn Backend) {
+    backend.calm();
+    let store = backend.open().await;
     let mut sample = Sample::new();
     take_all(&*store, sample.secrets()).await;
     let ids = [1, 2].map(|number| sample.message(number));
@@ -120,49 +120,7 @@ pub(super) async fn a_deletion_finds_every_edit(place: &StoreKind) {
         take(&*store, sample.send_bodies(ids.map(Body::deletion).into())).await.unwrap();
         take(&*store, sample.send_bodies(vec![Body::edit(SECRET, ids[1])])).await.unwrap();
     }
-    let all = texts(store.history(sample.conversation(), 1, u64::MAX, usize::MAX).await.unwrap());
+    let all = texts(store.history(sample.conversation(), ALL_SEQS, usize::MAX).await.unwrap());
     assert_eq!(all.len(), 2412);
     assert_eq!(all.iter().find(|(_, text)| text != "deleted"), None);
-}
-
-#[tokio::test]
-async fn a_change_reads_no_more_rows_after_many_earlier_ones() {
-    type Make = fn(MessageId, u8) -> Body;
-    let edit: Make = |id, _| Body::edit("edit", id);
-    let deletion: Make = |id, _| Body::deletion(id);
-    let of_another_origin: Make =
-        |id, round| Body::deletion(MessageId { origin: ClusterId([round + 2; 16]), ..id });
-    for kinds in [
-        &[edit][..],
-        &[deletion],
-        &[edit, deletion],
-        &[edit, of_another_origin],
-        &[deletion, edit, edit],
-    ] {
-        let store = Memory::new(1);
-        let mut sample = Sample::new();
-        take_all(&store, sample.secrets()).await;
-        let mut costs = Vec::new();
-        for round in 0..40 {
-            let before = store.rows_read();
-            for make in kinds {
-                let bodies = vec![make(sample.message(1), round); 5];
-                take(&store, sample.send_bodies(bodies)).await.unwrap();
-            }
-            costs.push(store.rows_read() - before);
-        }
-        assert!(costs[1] > 0 && costs[39] <= costs[1], "{costs:?}");
-    }
-}
-
-#[tokio::test]
-async fn deleted_text_in_an_export_is_noticed() {
-    let store = Memory::new(1);
-    let mut sample = Sample::new();
-    take_all(&store, sample.secrets()).await;
-    let mut exports = exported(&store, None).await;
-    exports.retain(|row| row.table == Table::Exports);
-    take_all(&store, sample.deletions()).await;
-    store.adopt(exports).await.unwrap();
-    assert!(keeps_deleted_text(&store, &exported(&store, None).await).await.unwrap());
 }

@@ -1,6 +1,6 @@
 //! Exports to other clusters, as every store must keep them.
 
-use super::StoreKind;
+use super::Backend;
 use crate::record::Row;
 use crate::samples::{EAST, Sample, SampleEntry, append, take};
 use crate::tables::is_small;
@@ -54,8 +54,8 @@ fn exporting_entries(sample: &mut Sample) -> Vec<SampleEntry> {
     steps
 }
 
-pub(super) async fn exports_are_paged(place: &StoreKind) {
-    let store = place.open().await;
+pub async fn exports_are_paged(backend: &dyn Backend) {
+    let store = backend.open().await;
     let mut sample = Sample::new();
     let steps = exporting_entries(&mut sample);
     let all = all_exports(&steps);
@@ -98,8 +98,8 @@ pub(super) async fn exports_are_paged(place: &StoreKind) {
 
 /// Exports above the checkpoint are invisible wherever they are stored, and return with their
 /// entry.
-pub(super) async fn exports_round_trip(place: &StoreKind) {
-    let store = place.open().await;
+pub async fn exports_round_trip(backend: &dyn Backend) {
+    let store = backend.open().await;
     let mut sample = Sample::new();
     let steps = exporting_entries(&mut sample);
     let all = all_exports(&steps);
@@ -124,14 +124,14 @@ pub(super) async fn exports_round_trip(place: &StoreKind) {
         [(1, 3), (4, 1), (5, 1)],
         "invisible until it is installed"
     );
-    let store = place.reopen(store).await;
+    let store = backend.reopen(store).await;
     store.begin_import(false).await.unwrap();
     let page = store.exports(EAST, 1, 1 << 20).await.unwrap();
     assert_eq!(checked_page(&page, &all), [(1, 3), (4, 1), (5, 1)]);
     assert_eq!(store.load().await.unwrap(), sample.state.rows().collect::<Vec<Write>>());
     take(&*store, brought).await.unwrap();
     store.persist().await.unwrap();
-    let store = place.reopen(store).await;
+    let store = backend.reopen(store).await;
     let page = store.exports(EAST, 6, 1 << 20).await.unwrap();
     let (before, items) = stored::decode_exports(page[0].1.clone()).unwrap();
     assert_eq!((page.len(), page[0].0, items.len()), (1, 6, 2));

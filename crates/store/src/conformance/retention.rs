@@ -1,23 +1,22 @@
 //! No store keeps a row or a text of a message that retention has removed.
 
-use super::deletions::{check, with_an_unplaced_secret};
-use super::{StoreKind, catch_up, exported, filled};
+use super::Backend;
+use super::compare::{catch_up, exported, filled};
+use super::deletions::{check, with_an_unsequenced_secret};
 use crate::memory::Memory;
 use crate::record::Table;
-use crate::samples::{Sample, device, take, take_all, texts};
+use crate::samples::{ALL_SEQS, Sample, device, end_of_entry, seqs, take, take_all, texts};
 use crate::{Removals, Store, Sweeper};
-use rustchat_chat::command::Command;
-use rustchat_chat::ids::ConversationId;
+use rustchat_chat::ids::NodeId;
 use rustchat_chat::message::Body;
 use rustchat_chat::shards::Slots;
-use rustchat_chat::state::SAFEGUARDS_FORMAT;
 
-async fn sweep(store: &dyn Store, sample: &Sample) {
+pub(super) async fn sweep(store: &dyn Store, sample: &Sample) {
     assert!(Sweeper::default().sweep(store, &Removals::of(&sample.state)).await.unwrap());
 }
 
-async fn history(store: &dyn Store, sample: &Sample) -> Vec<(u64, String)> {
-    texts(store.history(sample.conversation(), 1, u64::MAX, 1 << 20).await.unwrap())
+pub(super) async fn history(store: &dyn Store, sample: &Sample) -> Vec<(u64, String)> {
+    texts(store.history(sample.conversation(), ALL_SEQS, 1 << 20).await.unwrap())
 }
 
 /// Removes all messages but the last one, which shares its row with a removed one.
@@ -27,8 +26,8 @@ async fn cut_secrets(store: &dyn Store, sample: &mut Sample) {
     take(store, sample.cut(|id, last| last - u64::from(id == first))).await.unwrap();
 }
 
-pub(super) async fn removed_messages_are_gone(place: &StoreKind) {
-    let store = place.open().await;
+pub async fn removed_messages_are_gone(backend: &dyn Backend) {
+    let store = backend.open().await;
     let mut sample = Sample::new();
     take_all(&*store, sample.secrets()).await;
     cut_secrets(&*store, &mut sample).await;
@@ -39,8 +38,8 @@ pub(super) async fn removed_messages_are_gone(place: &StoreKind) {
     drop(pin);
     sweep(&*store, &sample).await;
     assert!(store.reclaim().await.unwrap());
-    let store = place.reopen(store).await;
-    if place.calm() {
+    let store = backend.reopen(store).await;
+    if backend.calm() {
         // A late insert restores documents, until the next sweep.
         sweep(&*store, &sample).await;
     }
@@ -53,13 +52,13 @@ pub(super) async fn removed_messages_are_gone(place: &StoreKind) {
     assert_eq!(store.load().await.unwrap(), sample.state.rows().collect::<Vec<_>>());
 }
 
-pub(super) async fn a_cut_arrives_with_a_snapshot(place: &StoreKind) {
-    let source = Memory::new(2);
-    let target = place.open().await;
+pub async fn a_cut_arrives_with_a_snapshot(backend: &dyn Backend) {
+    let source = Memory::new(NodeId(2));
+    let target = backend.open().await;
     let mut sample = Sample::new();
     take_all(&source, sample.secrets()).await;
     take_all(&*target, Sample::new().secrets()).await;
-    let after = (target.checkpoint().applied.unwrap().index, ConversationId(u64::MAX));
+    let after = end_of_entry(target.checkpoint().applied.unwrap().index);
     filled(&source, &mut sample, 6, 9).await;
     cut_secrets(&source, &mut sample).await;
     sweep(&source, &sample).await;
@@ -67,14 +66,14 @@ pub(super) async fn a_cut_arrives_with_a_snapshot(place: &StoreKind) {
     target.import(exported(&source, Some(after)).await).await.unwrap();
     target.install(sample.checkpoint.clone(), sample.rows()).await.unwrap();
     assert!(Sweeper::default().is_outdated(&*target));
-    place.calm();
+    backend.calm();
     sweep(&*target, &sample).await;
     check(&*target, &sample).await;
     assert_eq!(exported(&*target, None).await, exported(&source, None).await);
 }
 
-pub(super) async fn edits_of_a_removed_message_can_be_deleted(place: &StoreKind) {
-    let store = place.open().await;
+pub async fn edits_of_a_removed_message_can_be_deleted(backend: &dyn Backend) {
+    let store = backend.open().await;
     let mut sample = Sample::new();
     take_all(&*store, sample.secrets()).await;
     let first = sample.conversation();
@@ -85,11 +84,11 @@ pub(super) async fn edits_of_a_removed_message_can_be_deleted(place: &StoreKind)
     assert!(history(&*store, &sample).await.contains(&(3, "deleted".into())));
 }
 
-pub(super) async fn a_snapshot_clears_the_export_of_a_removed_message(place: &StoreKind) {
-    let source = Memory::new(2);
-    let target = place.open().await;
-    place.calm();
-    let mut sample = with_an_unplaced_secret(&source, &*target).await;
+pub async fn a_snapshot_clears_the_export_of_a_removed_message(backend: &dyn Backend) {
+    let source = Memory::new(NodeId(2));
+    let target = backend.open().await;
+    backend.calm();
+    let mut sample = with_an_unsequenced_secret(&source, &*target).await;
     cut_secrets(&source, &mut sample).await;
     sweep(&source, &sample).await;
     catch_up(&source, &*target, &sample, Slots::ALL).await;
@@ -98,9 +97,9 @@ pub(super) async fn a_snapshot_clears_the_export_of_a_removed_message(place: &St
 }
 
 /// One message was deleted before the cut; the other one shares its row with a kept message.
-pub(super) async fn a_late_edit_does_not_depend_on_the_sweep(place: &StoreKind) {
-    let swept = place.open().await;
-    let unswept = Memory::new(2);
+pub async fn a_late_edit_does_not_depend_on_the_sweep(backend: &dyn Backend) {
+    let swept = backend.open().await;
+    let unswept = Memory::new(NodeId(2));
     let mut sample = Sample::new();
     let mut steps = vec![sample.found(), sample.shard(Slots::ALL), sample.send(&["a"])];
     let deletion = Body::deletion(sample.message(1));
@@ -116,52 +115,7 @@ pub(super) async fn a_late_edit_does_not_depend_on_the_sweep(place: &StoreKind) 
     let edits = sample.send_bodies(edits.into());
     for store in [&*swept, &unswept] {
         take(store, edits.clone()).await.unwrap();
-        let page = store.history(sample.conversation(), 5, 6, 1).await.unwrap();
+        let page = store.history(sample.conversation(), seqs(5, 6), 1).await.unwrap();
         assert_eq!(texts(page), [(5, "late".into()), (6, "late".into())]);
     }
-}
-
-#[test]
-fn the_text_of_an_edit_is_compared_after_a_cut() {
-    let mut sample = Sample::new();
-    sample.secrets();
-    let rows = ["one", "other"].map(|text| {
-        let edit = sample.clone().send_bodies(vec![Body::edit(text, sample.message(2))]);
-        edit.rows.into_iter().find(|row| row.table == Table::History).unwrap()
-    });
-    sample.cut(|_, _| 1);
-    for (format, differs) in [(SAFEGUARDS_FORMAT - 1, false), (SAFEGUARDS_FORMAT, true)] {
-        sample.state.apply(1, &[Command::SetFormat(format)]);
-        let removals = Removals::of(&sample.state);
-        let [one, other] = rows.clone().map(|row| removals.comparable(row).unwrap());
-        assert_eq!(one != other, differs, "format {format}");
-    }
-}
-
-#[tokio::test]
-async fn the_files_of_the_embedded_store_shrink() {
-    fn bytes(path: &std::path::Path) -> u64 {
-        match std::fs::read_dir(path) {
-            Ok(files) => files.flatten().map(|file| bytes(&file.path())).sum(),
-            Err(_) => path.metadata().map_or(0, |file| file.len()),
-        }
-    }
-    let temp = tempfile::tempdir().unwrap();
-    let mut sample = Sample::new();
-    let store = crate::embedded::open(&temp.path().join("data"), 1, None).unwrap();
-    take(&store, sample.found()).await.unwrap();
-    // Short and long values are in different files.
-    for length in [600, 8000].repeat(50) {
-        let text: String = (0..length).map(|_| rand::random_range('a'..='z')).collect();
-        take(&store, sample.send(&[&text])).await.unwrap();
-    }
-    store.persist().await.unwrap();
-    assert!(store.reclaim().await.unwrap());
-    let tables = temp.path().join("data/state/keyspaces");
-    let before = bytes(&tables);
-    take(&store, sample.cut(|_, last| last - 4)).await.unwrap();
-    sweep(&store, &sample).await;
-    assert!(store.reclaim().await.unwrap());
-    assert!(bytes(&tables) < before / 4, "{} of {before} bytes", bytes(&tables));
-    assert_eq!(history(&store, &sample).await.len(), 4);
 }

@@ -1,14 +1,14 @@
 //! Rooms, as every store must keep them.
 
-use super::StoreKind;
+use super::Backend;
 use crate::Store;
-use crate::samples::{Sample, take};
+use crate::samples::{ALL_SEQS, Sample, take};
 use rustchat_chat::message::Run;
 use rustchat_chat::write::Write;
 use rustchat_wire::stored;
 
-pub(super) async fn rooms_survive_a_restart(place: &StoreKind) {
-    let store = place.open().await;
+pub async fn rooms_survive_a_restart(backend: &dyn Backend) {
+    let store = backend.open().await;
     let mut sample = Sample::new();
     let steps = [
         sample.found(),
@@ -31,14 +31,14 @@ pub(super) async fn rooms_survive_a_restart(place: &StoreKind) {
         take(&*store, step).await.unwrap();
     }
     let check = async |store: &dyn Store, when: &str| {
-        let page = store.history(room, 1, u64::MAX, 1 << 20).await.unwrap();
+        let page = store.history(room, ALL_SEQS, 1 << 20).await.unwrap();
         let runs = page.into_iter().flat_map(|(_, value)| stored::decode_runs(value).unwrap().0);
         assert_eq!(runs.collect::<Vec<_>>(), posted, "{when}");
     };
     check(&*store, "from memory").await;
     store.persist().await.unwrap();
     check(&*store, "written").await;
-    let store = place.reopen(store).await;
+    let store = backend.reopen(store).await;
     check(&*store, "after a restart").await;
     assert_eq!(store.load().await.unwrap(), sample.state.rows().collect::<Vec<Write>>());
 }

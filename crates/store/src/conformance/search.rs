@@ -1,29 +1,30 @@
 //! Searches, which every store must answer alike.
 
-use super::StoreKind;
-use crate::samples::{Sample, take, take_all};
+use super::Backend;
+use crate::samples::{Sample, seqs, take, take_all};
 use crate::{Store, with_last_texts};
-use rustchat_chat::ids::{ClusterId, ConversationId, UserId};
+use rustchat_chat::ids::{ClusterId, ConversationId, SeqRange, UserId};
 use rustchat_chat::message::Run;
 use rustchat_chat::search::Pattern;
-use rustchat_wire::history_filter::Probe;
+use rustchat_wire::history_filter::HistoryFilter;
 use rustchat_wire::stored;
 
 /// Looks for the messages with these words, of alice (1), bob (2) or everybody.
-pub(super) fn probe(words: &str, sender: Option<u64>) -> Probe {
+pub(super) fn word_filter(words: &str, sender: Option<u64>) -> HistoryFilter {
     let words: Vec<String> = words.split_whitespace().map(str::to_owned).collect();
     let user = |number| UserId { cluster: ClusterId([1; 16]), number };
-    Probe::new(Pattern::new(&words).unwrap(), sender.map(user))
+    HistoryFilter::new(Pattern::new(&words).unwrap(), sender.map(user))
 }
 
 /// All runs with these seqs. A page may end early.
-async fn history(store: &dyn Store, id: ConversationId, (from, to): (u64, u64)) -> Vec<Run> {
+async fn history(store: &dyn Store, id: ConversationId, range: SeqRange) -> Vec<Run> {
+    let SeqRange { from, to } = range;
     let mut runs = Vec::new();
     let mut next = from;
     while next <= to {
-        let page = store.history(id, next, to, 1 << 20).await.unwrap();
+        let page = store.history(id, SeqRange::new(next, to), 1 << 20).await.unwrap();
         runs.extend(page.into_iter().flat_map(|(_, value)| stored::decode_runs(value).unwrap().0));
-        match runs.last().map(Run::last_seq) {
+        match runs.last().map(Run::last) {
             Some(last) if last >= next => next = last + 1,
             _ => break,
         }
@@ -31,8 +32,8 @@ async fn history(store: &dyn Store, id: ConversationId, (from, to): (u64, u64)) 
     runs
 }
 
-pub(super) async fn messages_are_found_by_their_words(place: &StoreKind) {
-    let store = place.open().await;
+pub async fn messages_are_found_by_their_words(backend: &dyn Backend) {
+    let store = backend.open().await;
     let mut sample = Sample::new();
     take(&*store, sample.found()).await.unwrap();
     let conversation = sample.conversation();
@@ -54,29 +55,33 @@ pub(super) async fn messages_are_found_by_their_words(place: &StoreKind) {
             ("databases", (1, 7), &[]),
             ("disk", (8, 9), &[]),
         ] {
-            let all = probe(words, Some(1));
-            let none = probe(words, Some(2));
-            let found = store.find(conversation, (from, to), &all, 1 << 20).await.unwrap();
-            let seqs: Vec<_> = found.runs.iter().map(|run| run.first_seq).collect();
-            assert_eq!((&seqs[..], found.from), (expected, from), "{words} {when}");
-            let runs = history(store, conversation, (from, to)).await;
+            let all = word_filter(words, Some(1));
+            let none = word_filter(words, Some(2));
+            let found = store.find(conversation, seqs(from, to), &all, 1 << 20).await.unwrap();
+            let matched: Vec<_> = found.runs.iter().map(|run| run.first_seq).collect();
+            assert_eq!((&matched[..], found.from.0), (expected, from), "{words} {when}");
+            let runs = history(store, conversation, seqs(from, to)).await;
             let same = runs.into_iter().flat_map(|run| all.matches(run, &mut String::new()));
             let same = same.filter(|run| (from..=to).contains(&run.first_seq));
             assert_eq!(found.runs, same.collect::<Vec<Run>>(), "{words} {when}");
-            let found = store.find(conversation, (from, to), &none, 1 << 20).await.unwrap();
+            let found = store.find(conversation, seqs(from, to), &none, 1 << 20).await.unwrap();
             assert_eq!(found.runs, [], "{words} {when}");
         }
-        let some = store.find(conversation, (3, 6), &probe("disk", None), 1 << 20).await.unwrap();
+        let some = store
+            .find(conversation, seqs(3, 6), &word_filter("disk", None), 1 << 20)
+            .await
+            .unwrap();
         assert_eq!(some.at_ms, 1002, "{when}");
         // If `max_bytes` is too small for two matches, newer messages are searched first.
         let mut to = 7;
         let mut found = Vec::new();
         while to > 0 {
-            let page = store.find(conversation, (1, to), &probe("disk", None), 1).await.unwrap();
-            assert!((1..=to).contains(&page.from), "{when}");
+            let page =
+                store.find(conversation, seqs(1, to), &word_filter("disk", None), 1).await.unwrap();
+            assert!((1..=to).contains(&page.from.0), "{when}");
             assert!(page.runs.len() <= 1, "{when}");
             found.extend(page.runs.iter().map(|run| run.first_seq));
-            to = page.from - 1;
+            to = page.from.0 - 1;
         }
         assert_eq!(found, [5, 2, 1], "{when}");
     };
@@ -89,18 +94,18 @@ pub(super) async fn messages_are_found_by_their_words(place: &StoreKind) {
     check(&*store, "partly in memory").await;
     store.persist().await.unwrap();
     check(&*store, "written").await;
-    let store = place.reopen(store).await;
+    let store = backend.reopen(store).await;
     check(&*store, "after a restart").await;
 }
 
-pub(super) async fn edited_messages_are_found_by_their_last_texts(place: &StoreKind) {
-    let store = place.open().await;
+pub async fn edited_messages_are_found_by_their_last_texts(backend: &dyn Backend) {
+    let store = backend.open().await;
     let mut sample = Sample::new();
     let conversation = sample.conversation();
     let found = async |store: &dyn Store, words: &str| {
-        let probe = probe(words, None);
-        let found = store.find(conversation, (1, 9), &probe, 1 << 20).await.unwrap();
-        let found = with_last_texts(store, found.runs, &probe).await.unwrap();
+        let word_filter = word_filter(words, None);
+        let found = store.find(conversation, seqs(1, 9), &word_filter, 1 << 20).await.unwrap();
+        let found = with_last_texts(store, found.runs, &word_filter).await.unwrap();
         let text = |run: &Run| String::from_utf8(run.bodies[0].data.to_vec()).unwrap();
         found.iter().map(|run| (run.first_seq, text(run))).collect::<Vec<_>>()
     };
@@ -110,6 +115,6 @@ pub(super) async fn edited_messages_are_found_by_their_last_texts(place: &StoreK
     }
     take_all(&*store, sample.deletions()).await;
     assert_eq!(found(&*store, "secret").await, []);
-    let store = place.reopen(store).await;
+    let store = backend.reopen(store).await;
     assert_eq!(found(&*store, "").await, [(2, "hello".to_owned())]);
 }

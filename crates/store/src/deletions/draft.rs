@@ -1,29 +1,30 @@
 //! Carries out deletions on copies of rows. Each row is read, decoded and encoded once, however
 //! many of its messages are deleted.
 
-use super::known::{KnownDeletions, PORTION, places, positions};
-use super::{Change, ChangeKind, Cleared, Lookup, clear_exported, of_kind};
+use super::exports::clear_exported;
+use super::known::{KnownDeletions, PORTION, change_positions, positions};
+use crate::changes::{Change, ChangeKind, of_kind};
 use crate::history_row::HistoryRow;
 use crate::record::{Row, Table};
 use crate::tables::unreadable;
-use crate::{Position, Store, StoreError};
+use crate::{Cleared, HistoryPosition, HistoryStore, Lookup, StoreError};
 use bytes::Bytes;
-use rustchat_chat::ids::{DeviceId, Group, MessageId};
+use rustchat_chat::ids::{DeviceId, Group, LogIndex, MessageId, Seq};
 use rustchat_wire::stored;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Copies of new and stored rows, on which deletions are carried out.
 pub(super) struct Draft<'a> {
-    store: &'a dyn Store,
+    store: &'a dyn HistoryStore,
     deletions: KnownDeletions,
     /// The first messages of the rows of history that are done, and the rows that have changed.
-    done: BTreeSet<Position>,
+    done: BTreeSet<HistoryPosition>,
     cleared: Vec<Cleared>,
     /// Values of exports by key.
     exports: BTreeMap<Bytes, Bytes>,
     /// Deleted messages, and the log entries whose exports may have them.
     deleted: BTreeSet<(DeviceId, Group, u64)>,
-    entries: BTreeSet<u64>,
+    entries: BTreeSet<LogIndex>,
     /// Deleted messages that may have been written for rooms of other clusters. They were exported
     /// by an earlier entry than the one that added them to the room.
     written: BTreeSet<MessageId>,
@@ -31,7 +32,7 @@ pub(super) struct Draft<'a> {
 
 impl<'a> Draft<'a> {
     /// `earlier` are deletions that the store has carried out.
-    pub(super) fn new(store: &'a dyn Store, earlier: KnownDeletions) -> Self {
+    pub(super) fn new(store: &'a dyn HistoryStore, earlier: KnownDeletions) -> Self {
         Self {
             store,
             deletions: earlier,
@@ -77,18 +78,19 @@ impl<'a> Draft<'a> {
         }
         let messages = cleared_upto.keys().map(|(message, _)| *message).collect();
         let mut found = self.store.look_up(Lookup::Messages(messages)).await?;
-        found.extend(self.store.look_up(Lookup::EditsAfter(places(&cleared_upto))).await?);
+        found
+            .extend(self.store.look_up(Lookup::EditsAfter(change_positions(&cleared_upto))).await?);
         for portion in positions(found).chunks(PORTION) {
             for value in self.store.outlines(portion).await? {
-                self.clear(value, u64::MAX)?;
+                self.clear(value, Seq::MAX)?;
             }
         }
         Ok(())
     }
 
-    fn clear(&mut self, value: Bytes, removed_upto: u64) -> Result<(), StoreError> {
+    fn clear(&mut self, value: Bytes, removed_upto: Seq) -> Result<(), StoreError> {
         let mut row = HistoryRow::decode(value)?;
-        if !self.done.insert((row.conversation, row.first)) {
+        if !self.done.insert(row.position()) {
             return Ok(());
         }
         let index = row.index;
@@ -104,7 +106,7 @@ impl<'a> Draft<'a> {
     }
 
     /// Removes the content of messages from the exports of their log entry.
-    pub(super) fn clear_exports(&mut self, index: u64, ids: &[MessageId]) {
+    pub(super) fn clear_exports(&mut self, index: LogIndex, ids: &[MessageId]) {
         self.entries.insert(index);
         // Notes stay: the other cluster may still need the room's topic.
         let sent = ids.iter().filter(|id| id.group == 0);
@@ -119,8 +121,8 @@ impl<'a> Draft<'a> {
 
     /// Loads the stored exports that may have deleted messages.
     async fn load_exports(&mut self) -> Result<(), StoreError> {
-        let applied = self.store.checkpoint().applied.map_or(0, |id| id.index);
-        let entries: Vec<u64> = self.entries.range(..=applied).copied().collect();
+        let applied = self.store.checkpoint().applied.map_or(LogIndex::ZERO, |id| id.index);
+        let entries: Vec<LogIndex> = self.entries.range(..=applied).copied().collect();
         if !entries.is_empty() {
             for row in self.store.exports_of(&entries).await? {
                 self.exports.entry(row.key).or_insert(row.value);
@@ -132,10 +134,10 @@ impl<'a> Draft<'a> {
         let ids: Vec<MessageId> = self.written.iter().copied().collect();
         let sent = ids.iter().filter(|id| id.group == 0);
         self.deleted.extend(sent.map(|id| (id.device, id.group, id.number)));
-        let places = self.store.look_up(Lookup::Written(ids)).await?.into_iter();
-        let places: BTreeSet<_> =
-            places.filter_map(|place| Some((place.conversation.link()?, place.seq))).collect();
-        for (link, position) in places {
+        let found = self.store.look_up(Lookup::Written(ids)).await?.into_iter();
+        let exports: BTreeSet<_> =
+            found.filter_map(|export| Some((export.conversation.link()?, export.seq.0))).collect();
+        for (link, position) in exports {
             for (first, value) in self.store.exports(link, position, 1).await? {
                 self.exports.entry(stored::exports_key(link, first)).or_insert(value);
             }
@@ -155,8 +157,8 @@ impl<'a> Draft<'a> {
             let changed = clear_exported(before, &mut items, is_deleted);
             if !changed.is_empty() {
                 let value = stored::encode_exports(&before, &items);
-                let places = changed.into_iter().map(|offset| first + offset).collect();
-                all.push(Cleared { row: Row { table: Table::Exports, key, value }, places });
+                let positions = changed.into_iter().map(|offset| first + offset).collect();
+                all.push(Cleared { row: Row { table: Table::Exports, key, value }, positions });
             }
         }
         Ok(all)

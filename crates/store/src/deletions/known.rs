@@ -1,10 +1,10 @@
 //! A set of deletions, and the rule by which they remove content from a row.
 
-use super::{Change, ChangeKind, Cleared, Lookup, changes, of_kind};
+use crate::changes::{Change, ChangeKind, changes, of_kind};
 use crate::history_row::HistoryRow;
 use crate::record::{Row, Table};
-use crate::{EditPlace, Position, Store, StoreError};
-use rustchat_chat::ids::{ConversationId, MessageId, UserId};
+use crate::{ChangePosition, Cleared, HistoryPosition, HistoryStore, Lookup, StoreError};
+use rustchat_chat::ids::{ConversationId, LogIndex, MessageId, Seq, UserId};
 use rustchat_chat::message::{Body, KIND_EDIT};
 use rustchat_wire::stored;
 use std::collections::{BTreeMap, BTreeSet};
@@ -14,12 +14,12 @@ pub(super) const PORTION: usize = 256;
 
 /// The message that a body is an edit of.
 pub(super) fn edited(body: &Body) -> Option<MessageId> {
-    body.refers_to.filter(|_| body.kind == KIND_EDIT)
+    if body.kind == KIND_EDIT { body.refers_to } else { None }
 }
 
-/// The positions of these places, ascending.
-pub(super) fn positions(places: Vec<EditPlace>) -> Vec<Position> {
-    let all = places.into_iter().map(|place| (place.conversation, place.seq));
+/// The positions of these changes, ascending.
+pub(super) fn positions(found: Vec<ChangePosition>) -> Vec<HistoryPosition> {
+    let all = found.iter().map(ChangePosition::position);
     all.collect::<BTreeSet<_>>().into_iter().collect()
 }
 
@@ -29,47 +29,54 @@ pub(super) struct KnownDeletions(BTreeMap<MessageId, Vec<Change>>);
 
 impl KnownDeletions {
     /// For each change of a new entry, the last stored deletion that applies to it.
-    pub(super) async fn before(store: &dyn Store, new: &[Change]) -> Result<Self, StoreError> {
+    pub(super) async fn before(
+        store: &dyn HistoryStore,
+        new: &[Change],
+    ) -> Result<Self, StoreError> {
         let mut first_seqs = BTreeMap::new();
-        let mut wanted = BTreeMap::new();
+        let mut search_below = BTreeMap::new();
         for change in new.iter().filter(|change| change.kind != ChangeKind::Deleted) {
             let first_seq = *first_seqs.entry(change.conversation).or_insert(change.seq);
-            wanted.insert((change.message, change.conversation), first_seq);
+            search_below.insert((change.message, change.conversation), first_seq);
         }
         let mut known = Self::default();
-        while !wanted.is_empty() {
-            let mut found = store.look_up(Lookup::DeletionBefore(places(&wanted))).await?;
-            found.retain(|one| Some(&one.seq) < wanted.get(&(one.message, one.conversation)));
+        while !search_below.is_empty() {
+            let mut found =
+                store.look_up(Lookup::DeletionBefore(change_positions(&search_below))).await?;
+            found.retain(|one| Some(&one.seq) < search_below.get(&(one.message, one.conversation)));
             found.sort_unstable_by_key(|one| one.seq);
             let last = found.iter().map(|one| ((one.message, one.conversation), one.seq));
             let last: BTreeMap<_, _> = last.collect();
-            known.read(store, places(&last)).await?;
+            known.read(store, change_positions(&last)).await?;
             // Version 0.1.0 accepted deletions from anybody, so one may hide an earlier valid one.
-            wanted.clear();
+            search_below.clear();
             for change in new {
                 let key = (change.message, change.conversation);
-                if known.last(change.message, change.conversation, change.sender) == 0 {
-                    wanted.extend(last.get(&key).map(|seq| (key, *seq)));
+                if known.last(change.message, change.conversation, change.sender) == Seq::ZERO {
+                    search_below.extend(last.get(&key).map(|seq| (key, *seq)));
                 }
             }
         }
         Ok(known)
     }
 
-    /// Adds the stored deletions at these places. Those of a snapshot count once it is installed.
+    /// Adds the stored deletions at these positions. Those of a snapshot count once it is
+    /// installed.
     pub(super) async fn read(
         &mut self,
-        store: &dyn Store,
-        places: Vec<EditPlace>,
+        store: &dyn HistoryStore,
+        deletions: Vec<ChangePosition>,
     ) -> Result<(), StoreError> {
-        for portion in positions(places).chunks(PORTION) {
+        for portion in positions(deletions).chunks(PORTION) {
             let values = store.outlines(portion).await?;
-            let applied = store.checkpoint().applied.map_or(0, |id| id.index);
+            let applied = store.checkpoint().applied.map_or(LogIndex::ZERO, |id| id.index);
             for value in values {
                 let row = HistoryRow::decode(value)?;
                 if row.index <= applied {
                     let mut found = changes(&row.runs);
-                    found.retain(|one| portion.binary_search(&(one.conversation, one.seq)).is_ok());
+                    found.retain(|&Change { conversation, seq, .. }| {
+                        portion.binary_search(&HistoryPosition { conversation, seq }).is_ok()
+                    });
                     self.add(&found);
                 }
             }
@@ -96,24 +103,28 @@ impl KnownDeletions {
         message: MessageId,
         conversation: ConversationId,
         author: UserId,
-    ) -> u64 {
+    ) -> Seq {
         let all = self.0.get(&message).into_iter().flatten();
-        all.filter(|one| one.may_delete(conversation, author)).map(|one| one.seq).max().unwrap_or(0)
+        all.filter(|one| one.may_delete(conversation, author))
+            .map(|one| one.seq)
+            .max()
+            .unwrap_or_default()
     }
 
     /// Removes the content of a row's deleted messages, and returns the row if it changes. `note`
     /// gets each of them, with content or not, and whether it is in a room.
     ///
     /// A deletion applies to its own entry and to earlier ones. It also applies to later edits,
-    /// unless retention has cut it off, at `removed_upto`: only some servers still have it then. The
-    /// commit of an edit decides that once, so `u64::MAX` is right for rows that a store has written.
+    /// unless retention has cut it off, at `removed_upto`: only some servers still have it then.
+    /// The commit of an edit decides that once, so `Seq::MAX` is right for rows that a store has
+    /// written.
     pub(super) fn clear(
         &self,
         row: &mut HistoryRow,
-        removed_upto: u64,
+        removed_upto: Seq,
         mut note: impl FnMut(MessageId, bool),
     ) -> Option<Cleared> {
-        let mut places = BTreeSet::new();
+        let mut positions = BTreeSet::new();
         for run in &mut row.runs {
             let first = run.id(0);
             let author = run.sender;
@@ -121,27 +132,30 @@ impl KnownDeletions {
             let last = |message| self.last(message, row.conversation, author);
             for (body, offset) in run.bodies.iter_mut().zip(0..) {
                 let id = MessageId { number: first.number + offset, ..first };
-                let of_edited = edited(body).map_or(0, last);
+                let of_edited = edited(body).map_or(Seq::ZERO, last);
                 if last(id).max(of_edited) < row.first && of_edited <= removed_upto {
                     continue;
                 }
                 note(id, in_room);
                 if body.has_content() {
                     *body = body.deleted();
-                    places.insert(run.first_seq + offset);
+                    positions.insert(run.first_seq + offset);
                 }
             }
         }
-        if places.is_empty() {
+        if positions.is_empty() {
             return None;
         }
         let key = stored::history_key(row.conversation, row.first);
         let value = stored::encode_runs(&row.runs, row.index);
-        Some(Cleared { row: Row { table: Table::History, key, value }, places })
+        Some(Cleared { row: Row { table: Table::History, key, value }, positions })
     }
 }
 
-pub(super) fn places(seqs: &BTreeMap<(MessageId, ConversationId), u64>) -> Vec<EditPlace> {
+pub(super) fn change_positions(
+    seqs: &BTreeMap<(MessageId, ConversationId), Seq>,
+) -> Vec<ChangePosition> {
     let all = seqs.iter();
-    all.map(|(&(message, conversation), &seq)| EditPlace { message, conversation, seq }).collect()
+    all.map(|(&(message, conversation), &seq)| ChangePosition { message, conversation, seq })
+        .collect()
 }

@@ -3,11 +3,13 @@
 
 use super::dir::{GUARD, LOG, STATE};
 use super::{Embedded, recover};
+use crate::StoreError;
+use crate::prelude::*;
 use crate::record::{LogEntry, LogId, Vote};
 use crate::samples::{Sample, append, entry, take};
-use crate::{Store, StoreError};
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
+use rustchat_chat::ids::{LogIndex, NodeId};
 use std::fs::{self, File, OpenOptions};
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
@@ -16,7 +18,7 @@ use std::path::{Path, PathBuf};
 const CHUNK: usize = 6000;
 
 pub(super) fn open(dir: &Path) -> Result<Embedded, StoreError> {
-    recover::open(dir, 1, None, CHUNK)
+    recover::open(dir, NodeId(1), None, CHUNK)
 }
 
 /// What a store held when it was closed.
@@ -27,7 +29,7 @@ struct Promise {
 }
 
 async fn promise(store: &Embedded) -> Promise {
-    Promise { vote: store.vote(), entries: store.read(0, u64::MAX).await.unwrap() }
+    Promise { vote: store.vote(), entries: store.read(LogIndex(0), LogIndex::MAX).await.unwrap() }
 }
 
 /// A closed store whose log has several files, with votes in each of them.
@@ -44,7 +46,7 @@ async fn filled(dir: &Path) -> Promise {
         }
         if term % 3 == 0 {
             index -= 3;
-            store.truncate(index).await.unwrap();
+            store.truncate(LogIndex(index)).await.unwrap();
         }
     }
     let promise = promise(&store).await;
@@ -330,10 +332,13 @@ async fn a_torn_tail_behind_the_guard_is_cut() {
         let what = damage_at_random(&dir, &mut StdRng::seed_from_u64(seed));
         match open(&dir) {
             Ok(store) => {
-                let kept = promise(&store).await.entries;
-                assert!(kept.len() >= 30 && all.starts_with(&kept), "{what}, SEED={seed}");
-                append(&store, vec![entry(1, kept.len() as u64)]).await.unwrap();
-                cut += u32::from(kept.len() < all.len());
+                let survivors = promise(&store).await.entries;
+                assert!(
+                    survivors.len() >= 30 && all.starts_with(&survivors),
+                    "{what}, SEED={seed}"
+                );
+                append(&store, vec![entry(1, survivors.len() as u64)]).await.unwrap();
+                cut += u32::from(survivors.len() < all.len());
             }
             Err(StoreError::Corrupt(_)) => (),
             Err(other) => panic!("{what}, SEED={seed}: {other} ({})", path.display()),
@@ -370,11 +375,11 @@ async fn log_and_state_must_fit_together() {
     let behind = mix("behind", &whole, &early).unwrap();
     assert_eq!(
         behind.checkpoint().applied,
-        Some(LogId { term: 1, index: 0 }),
+        Some(LogId { term: 1, index: LogIndex(0) }),
         "the log brings the rest"
     );
     let store = open(&whole).unwrap();
-    store.purge(LogId { term: 1, index: 10 }).await.unwrap();
+    store.purge(LogId { term: 1, index: LogIndex(10) }).await.unwrap();
     store.close().await.unwrap();
     let purged = mix("purged", &whole, &early);
     assert!(matches!(purged, Err(StoreError::Corrupt(m)) if m.contains("was purged to")));
@@ -409,7 +414,7 @@ async fn a_failed_write_is_the_last_one() {
     let vote = Vote { term: 2, node: 1, committed: false };
     assert!(matches!(store.save_vote(vote).await, Err(StoreError::Io(_))));
     assert!(matches!(append(&store, vec![entry(1, index + 1)]).await, Err(StoreError::Io(_))));
-    assert!(matches!(store.truncate(0).await, Err(StoreError::Io(_))));
+    assert!(matches!(store.truncate(LogIndex(0)).await, Err(StoreError::Io(_))));
     let mut sample = Sample::new();
     let step = sample.found();
     assert!(matches!(
@@ -428,7 +433,7 @@ async fn a_directory_is_refused_to_other_processes_and_servers() {
         matches!(second, Err(StoreError::NotOurs(m)) if m.contains("another rustchat process"))
     );
     store.close().await.unwrap();
-    let node_id = recover::open(temp.path(), 2, None, CHUNK);
+    let node_id = recover::open(temp.path(), NodeId(2), None, CHUNK);
     assert!(matches!(node_id, Err(StoreError::NotOurs(m)) if m.contains("server 1")));
     let two = temp.path().join("two");
     drop(open(&two).unwrap());

@@ -4,16 +4,17 @@
 //! identity   the cluster and node that the data belongs to; written last at creation
 //! lock       held by the process that uses the directory
 //! guard      what this node must not forget (guard.rs)
-//! log/       the Raft log (log.rs)
-//! state/     the applied state (state.rs)
+//! log/       the Raft log (log_files.rs)
+//! state/     the applied state (state_tables.rs)
 //! ```
 
 use super::aside;
 use crate::files::{self, with_path};
 use crate::{Identity, StoreError};
-use rustchat_chat::ids::{ClusterId, DeviceId};
+use rustchat_chat::ids::{ClusterId, DeviceId, NodeId};
+use rustchat_os::files::{SHARED, replace};
 use std::fs::{self, File, OpenOptions, TryLockError};
-use std::io::{self, Write};
+use std::io;
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 
@@ -149,16 +150,9 @@ pub(super) fn make(dir: &Path) -> io::Result<()> {
 
 /// Writes the identity file durably and atomically.
 pub(super) fn save(dir: &Path, identity: &Identity) -> io::Result<()> {
-    let new = dir.join("identity.new");
     let path = dir.join(IDENTITY);
-    let written = File::create(&new).and_then(|mut file| {
-        file.write_all(print(identity).as_bytes())?;
-        file.sync_all()
-    });
-    written
-        .and_then(|()| fs::rename(&new, &path))
-        .map_err(|error| with_path("write", &path, error))?;
-    files::sync(dir)
+    replace(&path, print(identity).as_bytes(), SHARED)
+        .map_err(|error| with_path("write", &path, error))
 }
 
 fn print(identity: &Identity) -> String {
@@ -206,7 +200,7 @@ fn parse(text: &str) -> Option<Identity> {
 pub(super) fn check_owner(
     dir: &Path,
     identity: &Identity,
-    node_id: u32,
+    node_id: NodeId,
     cluster: Option<ClusterId>,
 ) -> Result<(), StoreError> {
     let dir = dir.display();
@@ -269,7 +263,7 @@ mod tests {
         Identity {
             cluster: Some(ClusterId([7; 16])),
             generation: 3,
-            node_id: 2,
+            node_id: NodeId(2),
             raft_id: 1002,
             incarnation: [9; 16],
         }
@@ -277,7 +271,7 @@ mod tests {
 
     #[test]
     fn an_identity_round_trips_and_rejects_changed_bytes() {
-        for identity in [identity(), Identity::fresh(5)] {
+        for identity in [identity(), Identity::fresh(NodeId(5))] {
             let text = print(&identity);
             assert_eq!(parse(&text), Some(identity));
             for at in 0..text.len() - 1 {
@@ -294,16 +288,22 @@ mod tests {
     fn a_directory_belongs_to_one_process_server_and_cluster() {
         let temp = tempfile::tempdir().unwrap();
         let dir = temp.path().join("data");
-        let held = lock(&dir).unwrap();
+        let first = lock(&dir).unwrap();
         assert!(matches!(lock(&dir), Err(StoreError::NotOurs(_))));
-        drop(held);
+        drop(first);
         drop(lock(&dir).unwrap());
         let mine = Some(ClusterId([7; 16]));
         let other = Some(ClusterId([8; 16]));
-        assert!(check_owner(&dir, &identity(), 2, mine).is_ok());
-        assert!(check_owner(&dir, &identity(), 2, None).is_ok());
-        assert!(matches!(check_owner(&dir, &identity(), 2, other), Err(StoreError::NotOurs(_))));
-        assert!(matches!(check_owner(&dir, &identity(), 1, mine), Err(StoreError::NotOurs(_))));
+        assert!(check_owner(&dir, &identity(), NodeId(2), mine).is_ok());
+        assert!(check_owner(&dir, &identity(), NodeId(2), None).is_ok());
+        assert!(matches!(
+            check_owner(&dir, &identity(), NodeId(2), other),
+            Err(StoreError::NotOurs(_))
+        ));
+        assert!(matches!(
+            check_owner(&dir, &identity(), NodeId(1), mine),
+            Err(StoreError::NotOurs(_))
+        ));
     }
 
     #[test]

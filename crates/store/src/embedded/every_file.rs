@@ -3,11 +3,13 @@
 
 use super::damage::copy;
 use super::{Embedded, recover};
+use crate::StoreError;
+use crate::prelude::*;
 use crate::record::{Checkpoint, LogId};
-use crate::samples::{Sample, take, texts};
-use crate::{Store, StoreError};
+use crate::samples::{Sample, seqs, take, texts};
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
+use rustchat_chat::ids::{LogIndex, NodeId};
 use rustchat_chat::write::Write;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -29,7 +31,7 @@ static TEXTS: LazyLock<Vec<String>> = LazyLock::new(|| {
 });
 
 fn open(dir: &Path) -> Result<Embedded, StoreError> {
-    recover::open(dir, 1, None, 1 << 20)
+    recover::open(dir, NodeId(1), None, 1 << 20)
 }
 
 /// Passes each step of the sample to `act`, in order.
@@ -43,23 +45,23 @@ async fn each(mut act: impl AsyncFnMut(crate::samples::SampleEntry)) -> Sample {
 }
 
 #[derive(Debug, PartialEq)]
-struct Held {
+struct Contents {
     checkpoint: Checkpoint,
     state: Vec<Write>,
     messages: usize,
 }
 
-async fn held(store: &Embedded, sample: &Sample) -> Result<Held, StoreError> {
+async fn contents(store: &Embedded, sample: &Sample) -> Result<Contents, StoreError> {
     let mut next = 1;
     let mut messages = 0;
     loop {
-        let page = store.history(sample.conversation(), next, u64::MAX, 1 << 20).await?;
+        let page = store.history(sample.conversation(), seqs(next, u64::MAX), 1 << 20).await?;
         let page = texts(page);
         let Some((last, _)) = page.last() else { break };
         next = last + 1;
         messages += page.len();
     }
-    Ok(Held { checkpoint: store.checkpoint(), state: store.load().await?, messages })
+    Ok(Contents { checkpoint: store.checkpoint(), state: store.load().await?, messages })
 }
 
 /// Lists every file and directory below `dir`.
@@ -139,7 +141,7 @@ fn damage(path: &Path, rng: &mut StdRng) -> &'static str {
 }
 
 /// Whether the store has all data; false if it reported damage, at opening or when read.
-async fn has_all(dir: &Path, sample: &Sample, whole: &Held, what: &str) -> bool {
+async fn has_all(dir: &Path, sample: &Sample, whole: &Contents, what: &str) -> bool {
     let refused = |error: StoreError| {
         let right = matches!(&error, StoreError::Corrupt(text) if text.contains("serve --rejoin"));
         assert!(right, "{what}: {error}");
@@ -150,9 +152,9 @@ async fn has_all(dir: &Path, sample: &Sample, whole: &Held, what: &str) -> bool 
         Err(error) => return refused(error),
     };
     // Entries that the state lacks must be in the log, from which they are applied again.
-    let mark = store.checkpoint().applied.map_or(0, |applied| applied.index + 1);
-    let log = store.read(mark, u64::MAX).await.unwrap();
-    assert_eq!(log.len() as u64, ENTRIES as u64 + 1 - mark, "{what}: entries are missing");
+    let mark = store.checkpoint().applied.map_or(LogIndex::ZERO, |applied| applied.index + 1);
+    let log = store.read(mark, LogIndex::MAX).await.unwrap();
+    assert_eq!(log.len() as u64, ENTRIES as u64 + 1 - mark.0, "{what}: entries are missing");
     let mut failed = None;
     each(async |step| {
         if failed.is_none() {
@@ -160,16 +162,20 @@ async fn has_all(dir: &Path, sample: &Sample, whole: &Held, what: &str) -> bool 
         }
     })
     .await;
-    let held = match failed {
+    let contents = match failed {
         Some(error) => Err(error),
-        None => held(&store, sample).await,
+        None => contents(&store, sample).await,
     };
-    match held {
-        Ok(held) => assert_eq!(&held, whole, "{what}"),
+    match contents {
+        Ok(contents) => assert_eq!(&contents, whole, "{what}"),
         Err(error) => {
-            // [`Store::failed`] must report the damage too, not only the read that found it.
-            let told = tokio::time::timeout(Duration::from_secs(10), store.failed()).await;
-            assert!(matches!(told, Ok(StoreError::Corrupt(_))), "{what}: {error}, {told:?}");
+            // [`crate::Lifecycle::failed`] must report the damage too, not only the read that found
+            // it.
+            let reported = tokio::time::timeout(Duration::from_secs(10), store.failed()).await;
+            assert!(
+                matches!(reported, Ok(StoreError::Corrupt(_))),
+                "{what}: {error}, {reported:?}"
+            );
             return refused(error);
         }
     }
@@ -179,19 +185,19 @@ async fn has_all(dir: &Path, sample: &Sample, whole: &Held, what: &str) -> bool 
 #[tokio::test]
 async fn any_damage_is_harmless_or_reported_with_a_remedy() {
     let temp = tempfile::tempdir().unwrap();
-    let kept = temp.path().join("kept");
-    let store = open(&kept).unwrap();
+    let original = temp.path().join("kept");
+    let store = open(&original).unwrap();
     let sample = each(async |step| take(&store, step).await.unwrap()).await;
-    store.purge(LogId { term: 1, index: PURGED }).await.unwrap();
-    let whole = held(&store, &sample).await.unwrap();
+    store.purge(LogId { term: 1, index: LogIndex(PURGED) }).await.unwrap();
+    let whole = contents(&store, &sample).await.unwrap();
     assert_eq!(whole.messages, ENTRIES * 16);
     store.close().await.unwrap();
-    shorten(&kept);
+    shorten(&original);
     let first = std::env::var("SEED").ok().and_then(|seed| seed.parse().ok()).unwrap_or(1_u64);
     let mut refused = 0;
     for seed in first..first + CASES {
         let dir = temp.path().join("damaged");
-        copy(&kept, &dir);
+        copy(&original, &dir);
         let mut paths = Vec::new();
         let mut rng = StdRng::seed_from_u64(seed);
         all(&dir, &mut paths);

@@ -1,7 +1,9 @@
-//! Remembers the first failed write. Nothing is written after it, and every caller gets that error.
+//! The errors of the embedded store. Nothing is written after the first failed write, and every
+//! caller gets that error.
 
 use crate::StoreError;
-use crate::files::with_path;
+use crate::files::{self, with_path};
+use fjall::LsmError;
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
@@ -30,6 +32,35 @@ impl WriteFailure {
         self.first.get_or_init(|| (error.kind(), error.to_string()));
         self.check().err().unwrap_or(StoreError::Io(error))
     }
+}
+
+/// Classifies an error of `fjall`.
+pub(super) fn failed(error: fjall::Error) -> StoreError {
+    match error {
+        fjall::Error::Io(error) | fjall::Error::Storage(LsmError::Io(error))
+            if !files::is_damage(&error) =>
+        {
+            StoreError::Io(error)
+        }
+        fjall::Error::Locked => StoreError::NotOurs(
+            "the state is used by another rustchat process: stop that one".to_owned(),
+        ),
+        fjall::Error::Poisoned => StoreError::Io(io::Error::other("an earlier write failed")),
+        other => StoreError::Corrupt(format!(
+            "the state cannot be read ({other}); bring this server back with \
+             `rustchat serve --rejoin`"
+        )),
+    }
+}
+
+pub(super) fn corrupt_state(what: &str) -> StoreError {
+    StoreError::Corrupt(format!(
+        "the state on disk {what}; bring this server back with `rustchat serve --rejoin`"
+    ))
+}
+
+pub(super) fn closed() -> StoreError {
+    StoreError::Io(io::Error::other("the store is closed"))
 }
 
 #[cfg(test)]

@@ -8,11 +8,13 @@
 
 use super::failure::WriteFailure;
 use super::guard_file::{LogPromises, SlotFile};
-use crate::StoreError;
 use crate::record::{LogId, Vote};
+use crate::{Identity, StoreError};
+use parking_lot::{Condvar, Mutex, MutexGuard};
+use rustchat_chat::ids::LogIndex;
 use std::io;
 use std::path::Path;
-use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
@@ -67,7 +69,7 @@ impl Guard {
     }
 
     /// Records that the log begins at index `start` and is on disk up to `last`.
-    pub(super) fn note_durable(&self, epoch: u64, start: u64, last: LogId) {
+    pub(super) fn note_durable(&self, epoch: u64, start: LogIndex, last: LogId) {
         self.shared.change(|now| {
             if now.epoch == epoch && now.promises.last < Some(last) {
                 now.promises.start = Some(start);
@@ -103,7 +105,7 @@ impl Guard {
     }
 
     /// Durably records the cluster that the directory now belongs to. Blocks for a sync.
-    pub(super) fn save_identity(&self, identity: &super::Identity) -> Result<(), StoreError> {
+    pub(super) fn save_identity(&self, identity: &Identity) -> Result<(), StoreError> {
         self.shared.lock().promises.set_identity(identity);
         self.shared.write()
     }
@@ -111,7 +113,7 @@ impl Guard {
     /// Writes pending changes and stops the thread.
     pub(super) fn close(&self) -> Result<(), StoreError> {
         self.shared.change(|now| now.stop = true);
-        let thread = self.thread.lock().unwrap_or_else(PoisonError::into_inner).take();
+        let thread = self.thread.lock().take();
         if thread.is_some_and(|thread| thread.join().is_err()) {
             return Err(StoreError::Io(io::Error::other("the guard's thread panicked")));
         }
@@ -127,7 +129,7 @@ impl Drop for Guard {
 
 impl GuardShared {
     fn lock(&self) -> MutexGuard<'_, GuardState> {
-        self.now.lock().unwrap_or_else(PoisonError::into_inner)
+        self.now.lock()
     }
 
     fn change(&self, change: impl FnOnce(&mut GuardState)) {
@@ -143,7 +145,7 @@ impl GuardShared {
     /// Writes the current promises. Locks the file first, so that newer ones are never overwritten
     /// by older ones.
     fn write(&self) -> Result<(), StoreError> {
-        let mut file = self.file.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut file = self.file.lock();
         let promises = {
             let mut now = self.lock();
             now.dirty = false;
@@ -158,11 +160,11 @@ impl GuardShared {
         loop {
             let mut now = self.lock();
             while !now.dirty && !now.stop {
-                now = self.wake.wait(now).unwrap_or_else(PoisonError::into_inner);
+                self.wake.wait(&mut now);
             }
             let wait = written.and_then(|at| PERIOD.checked_sub(at.elapsed()));
             if let Some(wait) = wait.filter(|wait| !now.stop && !wait.is_zero()) {
-                drop(self.wake.wait_timeout(now, wait));
+                self.wake.wait_for(&mut now, wait);
                 continue;
             }
             let dirty = now.dirty;

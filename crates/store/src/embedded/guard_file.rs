@@ -3,7 +3,7 @@
 
 use crate::Identity;
 use crate::record::{LogId, Vote};
-use rustchat_chat::ids::ClusterId;
+use rustchat_chat::ids::{ClusterId, LogIndex};
 use std::fs::{File, OpenOptions};
 use std::io;
 use std::os::unix::fs::FileExt;
@@ -25,7 +25,7 @@ pub(super) struct LogPromises {
     /// The last saved vote.
     pub(super) vote: Option<Vote>,
     /// Index of the first entry, if the log ever had one.
-    pub(super) start: Option<u64>,
+    pub(super) start: Option<LogIndex>,
     pub(super) purged: Option<LogId>,
     /// The last entry known to be on disk.
     pub(super) last: Option<LogId>,
@@ -55,11 +55,11 @@ impl LogPromises {
             out.extend(vote.node.to_be_bytes());
             out.push(u8::from(vote.committed));
         });
-        option(out, self.start.as_ref(), |out, index| out.extend(index.to_be_bytes()));
+        option(out, self.start.as_ref(), |out, index| out.extend(index.0.to_be_bytes()));
         for id in [&self.purged, &self.last] {
             option(out, id.as_ref(), |out, id| {
                 out.extend(id.term.to_be_bytes());
-                out.extend(id.index.to_be_bytes());
+                out.extend(id.index.0.to_be_bytes());
             });
         }
     }
@@ -74,7 +74,7 @@ impl LogPromises {
                 let node = number(input)?;
                 Some(Vote { term, node, committed: take::<1>(input)? == [1] })
             })?,
-            start: read_option(input, number)?,
+            start: read_option(input, number)?.map(LogIndex),
             purged: read_option(input, log_id)?,
             last: read_option(input, log_id)?,
         })
@@ -99,7 +99,7 @@ fn number(input: &mut &[u8]) -> Option<u64> {
 }
 
 fn log_id(input: &mut &[u8]) -> Option<LogId> {
-    Some(LogId { term: number(input)?, index: number(input)? })
+    Some(LogId { term: number(input)?, index: LogIndex(number(input)?) })
 }
 
 fn read_option<T>(
@@ -182,9 +182,9 @@ mod tests {
             generation: 2,
             incarnation: [3; 16],
             vote: Some(Vote { term: n, node: 1001, committed: n.is_multiple_of(2) }),
-            start: Some(5),
-            purged: (n > 3).then_some(LogId { term: 1, index: 4 }),
-            last: Some(LogId { term: n, index: 10 + n }),
+            start: Some(LogIndex(5)),
+            purged: (n > 3).then_some(LogId { term: 1, index: LogIndex(4) }),
+            last: Some(LogId { term: n, index: LogIndex(10 + n) }),
         }
     }
 
@@ -224,11 +224,12 @@ mod tests {
         fuzz("arbitrary_bytes_cause_no_panic_or_large_allocation", |rng| {
             let bytes = fuzz::bytes(rng, whole);
             let mut read = None;
-            let held = fuzz::most_held(|| {
+            let allocated = allocation_counter::measure(|| {
                 read = number(&mut &bytes[..]).and_then(|_| LogPromises::decode(&mut &bytes[8..]));
                 std::hint::black_box(read_slot(&bytes));
             });
-            assert!(held <= 8 * (bytes.len() as u64 + 512), "{held} bytes for {}", bytes.len());
+            let peak = allocated.bytes_max;
+            assert!(peak <= 8 * (bytes.len() as u64 + 512), "{peak} bytes for {}", bytes.len());
             if let Some(promises) = read {
                 let mut again = Vec::new();
                 promises.encode(&mut again);

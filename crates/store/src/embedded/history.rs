@@ -1,338 +1,90 @@
-//! The history on disk, in two keyspaces: `history-N` (the rows of messages) and `index-N` (history
-//! index, send index, hashes, exports), where N rises when a snapshot replaces them.
-//!
-//! `index` stores the last log index that it covers. `history` does not, because a row with a
-//! constant key in each of its tables would make every table overlap all others, and each
-//! compaction would rewrite everything. Its rows are written in log order instead, so it is
-//! complete up to a log index if it contains the last row that `index` refers to up to there.
-//! Rows that are copied or dropped out of that order are synced at once.
+//! The history of the embedded store.
 
-use super::layered::copied;
-use super::state::{MEMTABLE, failed};
-use super::write_buffer::number;
-use crate::history_row::HistoryRow;
-use crate::record::{Checkpoint, Row, Table};
-use crate::{StoreError, change_index, deletions, tables};
+use super::store::Embedded;
+use crate::record::Row;
+use crate::{
+    ChangePosition, HistoryPosition, HistoryStore, Lookup, Matches, StoreError, change_index,
+    tables,
+};
+use async_trait::async_trait;
 use bytes::Bytes;
-use fjall::config::PartitioningPolicy;
-use fjall::{Database, Keyspace, KeyspaceCreateOptions, KvSeparationOptions, OwnedWriteBatch};
-use rustchat_chat::ids::ConversationId;
-use rustchat_wire::stored;
-use std::collections::BTreeSet;
+use rustchat_chat::ids::{ConversationId, DeviceId, Group, LogIndex, MessageId, Seq, SeqRange};
+use rustchat_chat::link::LinkNumber;
+use rustchat_chat::write::SentIndex;
+use rustchat_wire::history_filter::HistoryFilter;
 
-/// Maximum bytes of message rows in memory before they are written out. Larger than for other rows,
-/// because messages are most of the data.
-const HISTORY_MEMTABLE: u64 = 8 << 20;
-
-const UPTO: [u8; 1] = [0];
-/// Present once `index` has all deletions.
-const DELETIONS_INDEXED: [u8; 2] = [0, 4];
-/// Present once [`Table::Changes`] is complete, and no version without it can use the data any more.
-const CHANGES_INDEXED: [u8; 2] = [0, 5];
-/// Present once `index` has all reactions.
-const REACTIONS_INDEXED: [u8; 2] = [0, 6];
-
-#[derive(Clone)]
-pub(super) struct History {
-    pub(super) generation: u64,
-    runs: Keyspace,
-    pub(super) index: Keyspace,
-}
-
-/// The key of a row in its keyspace: the table's number, then the row's key.
-pub(super) fn key_of(table: u8, key: &[u8]) -> Vec<u8> {
-    let mut full = Vec::with_capacity(1 + key.len());
-    full.push(table);
-    full.extend_from_slice(key);
-    full
-}
-
-/// Splits the filter and the index of each table into small blocks. A whole filter can be too large
-/// for the cache, and is then read again for every row.
-fn partitioned() -> KeyspaceCreateOptions {
-    KeyspaceCreateOptions::default()
-        .filter_block_partitioning_policy(PartitioningPolicy::all(true))
-        .index_block_partitioning_policy(PartitioningPolicy::all(true))
-}
-
-impl History {
-    /// Opens both keyspaces, or creates them.
-    pub(super) fn open(db: &Database, generation: u64) -> Result<Self, StoreError> {
-        let runs = db.keyspace(&format!("history-{generation}"), || {
-            partitioned()
-                .max_memtable_size(HISTORY_MEMTABLE)
-                // Any file of long values is rewritten once one of them is removed.
-                .with_kv_separation(Some(
-                    KvSeparationOptions::default()
-                        .age_cutoff(1.0)
-                        .staleness_threshold(f32::MIN_POSITIVE),
-                ))
-        });
-        let index = db
-            .keyspace(&format!("index-{generation}"), || partitioned().max_memtable_size(MEMTABLE));
-        Ok(Self { generation, runs: runs.map_err(failed)?, index: index.map_err(failed)? })
-    }
-
-    pub(super) fn keyspace(&self, table: Table) -> &Keyspace {
-        if table == Table::History { &self.runs } else { &self.index }
-    }
-
-    /// The keyspace that holds the rows of messages.
-    pub(super) const fn runs(&self) -> &Keyspace {
-        &self.runs
-    }
-
-    pub(super) fn put(&self, batch: &mut OwnedWriteBatch, row: &Row) {
-        let key = key_of(number(row.table), &row.key);
-        batch.insert(self.keyspace(row.table), key, row.value.as_ref());
-    }
-
-    /// Indexes the deletions that were stored by a version without this index. Runs only once, and
-    /// reads the whole history if `may_have_any` is true.
-    pub(super) fn index_deletions(
+#[async_trait]
+impl HistoryStore for Embedded {
+    async fn history(
         &self,
-        db: &Database,
-        may_have_any: bool,
-    ) -> Result<(), StoreError> {
-        if self.index.contains_key(DELETIONS_INDEXED).map_err(failed)? {
-            return Ok(());
-        }
-        for row in self.runs.iter().take_while(|_| may_have_any) {
-            self.index_row(db, copied(row.into_inner().map_err(failed)?).1)?;
-        }
-        self.index.insert(DELETIONS_INDEXED, [1]).map_err(failed)
+        conversation: ConversationId,
+        seqs: SeqRange,
+        max_bytes: usize,
+    ) -> Result<Vec<(Seq, Bytes)>, StoreError> {
+        self.blocking(move |inner| {
+            let page = |t: &dyn tables::Tables| tables::history(t, conversation, seqs, max_bytes);
+            inner.state.query(page)
+        })
+        .await
     }
 
-    /// Adds to [`Table::Changes`] what version 0.2.0 has stored, and reads only the rows with
-    /// changes. `is_final` says that the state's format keeps that version out.
-    pub(super) fn index_changes(&self, db: &Database, is_final: bool) -> Result<(), StoreError> {
-        if self.index.contains_key(CHANGES_INDEXED).map_err(failed)? {
-            return Ok(());
-        }
-        let mut positions = BTreeSet::new();
-        for row in self.index.prefix([number(Table::Edits)]) {
-            positions.insert(change_index::position_in(&row.key().map_err(failed)?)?);
-        }
-        let mut indexed_upto = None;
-        for (conversation, seq) in positions {
-            if Some((conversation, seq)) <= indexed_upto {
-                continue;
-            }
-            let key = |seq| key_of(number(Table::History), &stored::history_key(conversation, seq));
-            if let Some(row) = self.runs.range(key(0)..=key(seq)).next_back() {
-                let last = self.index_row(db, copied(row.into_inner().map_err(failed)?).1)?;
-                indexed_upto = Some((conversation, last));
-            }
-        }
-        if is_final { self.index.insert(CHANGES_INDEXED, [1]).map_err(failed) } else { Ok(()) }
-    }
-
-    /// Indexes the reactions that were stored by a version without this index. Runs only once, and
-    /// reads the whole history if `may_have_any` is true.
-    pub(super) fn index_reactions(
+    async fn find(
         &self,
-        db: &Database,
-        may_have_any: bool,
-    ) -> Result<(), StoreError> {
-        if self.index.contains_key(REACTIONS_INDEXED).map_err(failed)? {
-            return Ok(());
-        }
-        for row in self.runs.iter().take_while(|_| may_have_any) {
-            let (key, value) = copied(row.into_inner().map_err(failed)?);
-            let rows =
-                change_index::reactions_in_rows(&[Row { table: Table::History, key, value }])?;
-            if !rows.is_empty() {
-                let mut batch = db.batch();
-                rows.iter().for_each(|row| self.put(&mut batch, row));
-                batch.commit().map_err(failed)?;
-            }
-        }
-        self.index.insert(REACTIONS_INDEXED, [1]).map_err(failed)
+        conversation: ConversationId,
+        seqs: SeqRange,
+        filter: &HistoryFilter,
+        max_bytes: usize,
+    ) -> Result<Matches, StoreError> {
+        self.on_this_thread(|inner| {
+            inner.state.query(|tables| tables::find(tables, conversation, seqs, filter, max_bytes))
+        })
     }
 
-    /// Indexes the changes in a value of the history. Returns its last seq.
-    fn index_row(&self, db: &Database, value: Bytes) -> Result<u64, StoreError> {
-        let row = HistoryRow::decode(value)?;
-        let mut batch = db.batch();
-        deletions::index_rows(&deletions::changes(&row.runs))
-            .for_each(|row| self.put(&mut batch, &row));
-        batch.commit().map_err(failed)?;
-        Ok(row.last)
+    async fn exports(
+        &self,
+        link: LinkNumber,
+        from: u64,
+        max_bytes: usize,
+    ) -> Result<Vec<(u64, Bytes)>, StoreError> {
+        self.blocking(move |inner| {
+            inner.state.query(|t: &dyn tables::Tables| tables::exports(t, link, from, max_bytes))
+        })
+        .await
     }
 
-    /// Records that `index` is complete up to `checkpoint`.
-    pub(super) fn put_upto(&self, batch: &mut OwnedWriteBatch, checkpoint: &Checkpoint) {
-        if let Some(applied) = checkpoint.applied {
-            batch.insert(&self.index, UPTO, applied.index.to_be_bytes());
-        }
+    async fn sent_index(
+        &self,
+        device: DeviceId,
+        group: Group,
+        number: u64,
+    ) -> Result<Option<SentIndex>, StoreError> {
+        self.blocking(move |inner| {
+            inner.state.query(|tables| tables::sent_index(tables, device, group, number))
+        })
+        .await
     }
 
-    /// Whether both keyspaces are complete up to `checkpoint`.
-    pub(super) fn reaches(&self, checkpoint: &Checkpoint) -> Result<bool, StoreError> {
-        let Some(applied) = checkpoint.applied else { return Ok(true) };
-        let upto = self.index.get(UPTO).map_err(failed)?;
-        let upto = upto.as_deref().and_then(|bytes| bytes.try_into().ok());
-        if upto.map(u64::from_be_bytes) < Some(applied.index) {
-            return Ok(false);
-        }
-        match self.last_run(applied.index)? {
-            Some(key) => self.runs.contains_key(key).map_err(failed),
-            None => Ok(true),
-        }
+    async fn edits(&self, messages: &[MessageId]) -> Result<Vec<ChangePosition>, StoreError> {
+        let ids = messages.to_vec();
+        self.blocking(move |inner| inner.state.query(|t| change_index::edits(t, &ids))).await
     }
 
-    /// The key of the last row of `history` up to the entry at `index`, according to the history
-    /// index. Applying an entry again writes the same row, so if this row exists, all earlier ones
-    /// do.
-    fn last_run(&self, index: u64) -> Result<Option<Vec<u8>>, StoreError> {
-        let table = number(Table::HistoryIndex);
-        let key = |index, conversation| {
-            key_of(table, &stored::history_index_key(index, ConversationId(conversation)))
-        };
-        for row in self.index.range(key(0, 0)..=key(index, u64::MAX)).rev() {
-            let (key, value) = row.into_inner().map_err(failed)?;
-            let (table, target_key) =
-                tables::indexed_row_key(key.get(1..).unwrap_or_default(), &value)?;
-            // Exports are stored in `index` as well.
-            if table == Table::History {
-                return Ok(Some(key_of(number(table), &target_key)));
-            }
-        }
-        Ok(None)
+    async fn deletions(&self, messages: &[MessageId]) -> Result<Vec<ChangePosition>, StoreError> {
+        let ids = messages.to_vec();
+        self.blocking(move |inner| inner.state.query(|t| change_index::deletions(t, &ids))).await
     }
 
-    pub(super) fn delete(self, db: &Database) -> Result<(), StoreError> {
-        db.delete_keyspace(self.runs).map_err(failed)?;
-        db.delete_keyspace(self.index).map_err(failed)
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::samples::{Sample, SampleEntry};
-    use rustchat_chat::message::Body;
-
-    /// Writes the rows of a step that belong to one of the two keyspaces.
-    fn write(history: &History, db: &Database, step: &SampleEntry, messages: bool) {
-        let mut batch = db.batch();
-        let ours = |row: &&Row| !tables::is_small(row.table);
-        let ours = step.rows.iter().filter(ours);
-        ours.filter(|row| (row.table == Table::History) == messages)
-            .for_each(|row| history.put(&mut batch, row));
-        if !messages {
-            history.put_upto(&mut batch, &step.checkpoint);
-        }
-        batch.commit().unwrap();
+    async fn look_up(&self, lookup: Lookup) -> Result<Vec<ChangePosition>, StoreError> {
+        self.blocking(move |inner| inner.state.query(|t| change_index::look_up(t, &lookup))).await
     }
 
-    #[cfg(target_os = "linux")]
-    #[test]
-    fn a_row_is_found_without_reading_a_whole_filter() {
-        let bytes_read = || -> u64 {
-            let io = std::fs::read_to_string("/proc/thread-self/io").unwrap();
-            io.lines().find_map(|line| line.strip_prefix("rchar: ")).unwrap().parse().unwrap()
-        };
-        let dir = tempfile::tempdir().unwrap();
-        let db = Database::builder(dir.path()).cache_size(0).open().unwrap();
-        let history = History::open(&db, 0).unwrap();
-        for keyspace in [&history.runs, &history.index] {
-            let mut batch = db.batch();
-            // The filter of these rows is larger than 64 KiB.
-            (0..60_000_u32).for_each(|key| batch.insert(keyspace, key.to_be_bytes(), [1]));
-            batch.commit().unwrap();
-            super::super::reclaim::flush(keyspace).unwrap();
-            keyspace.major_compact().unwrap();
-            let before = bytes_read();
-            assert!(keyspace.contains_key(30_000_u32.to_be_bytes()).unwrap());
-            let read = bytes_read() - before;
-            assert!((1..32 << 10).contains(&read), "{read} bytes for one row");
-        }
+    async fn outlines(&self, positions: &[HistoryPosition]) -> Result<Vec<Bytes>, StoreError> {
+        let all = positions.to_vec();
+        self.blocking(move |inner| inner.state.query(|t| change_index::outlines(t, &all))).await
     }
 
-    #[test]
-    fn deletions_that_an_older_program_has_stored_are_indexed() {
-        let dir = tempfile::tempdir().unwrap();
-        let mut sample = Sample::new();
-        let state = super::super::state::StateStore::open(dir.path()).unwrap();
-        for step in sample.secrets().into_iter().chain(sample.deletions()) {
-            state.commit(step.checkpoint, step.rows).unwrap();
-        }
-        state.persist().unwrap();
-        let ids = [sample.message(1), sample.message(2), sample.message(3)];
-        let found = || state.query(|t| change_index::deletions(t, &ids)).unwrap();
-        assert_eq!(found(), []);
-        state.index_deletions().unwrap();
-        assert_eq!(found().iter().map(|place| place.message.number).collect::<Vec<_>>(), [1, 3]);
-    }
-
-    #[test]
-    fn reactions_that_an_older_program_has_stored_are_indexed() {
-        let dir = tempfile::tempdir().unwrap();
-        let mut sample = Sample::new();
-        let state = super::super::state::StateStore::open(dir.path()).unwrap();
-        let mut steps = sample.secrets();
-        let id = sample.message(1);
-        steps.push(sample.send_bodies(vec![Body::reaction("ok", id)]));
-        steps.into_iter().for_each(|step| state.commit(step.checkpoint, step.rows).unwrap());
-        state.persist().unwrap();
-        let lookup = crate::Lookup::Reactions(vec![id]);
-        let found = || state.query(|t| change_index::look_up(t, &lookup)).unwrap().len();
-        assert_eq!(found(), 0);
-        state.index_deletions().unwrap();
-        assert_eq!(found(), 1);
-    }
-
-    #[test]
-    fn changes_are_indexed_again_after_each_downgrade() {
-        let dir = tempfile::tempdir().unwrap();
-        let mut sample = Sample::new();
-        let state = super::super::state::StateStore::open(dir.path()).unwrap();
-        let mut steps = sample.secrets();
-        for deleted in [1, 2] {
-            let ids = [sample.message(deleted)];
-            steps.push(sample.send_bodies(vec![Body::deletion(ids[0])]));
-            for mut step in steps.drain(..) {
-                let changes = deletions::changes_in(&step.writes);
-                let old = deletions::index_rows(&changes).filter(|row| row.table == Table::Edits);
-                step.rows.extend(old);
-                state.commit(step.checkpoint, step.rows).unwrap();
-            }
-            state.persist().unwrap();
-            let found = || state.query(|t| change_index::deletions(t, &ids)).unwrap().len();
-            assert_eq!(found(), 0);
-            state.index_deletions().unwrap();
-            assert_eq!(found(), 1);
-        }
-    }
-
-    #[test]
-    fn rows_lost_from_either_keyspace_are_detected() {
-        let mut sample = Sample::new();
-        let mut steps = vec![sample.found(), sample.send(&["a", "b"]), sample.read_by_bob(1)];
-        steps.extend([sample.send(&["c"]), sample.link(), sample.send(&["d"])]);
-        steps.extend([sample.tell(&["e", "f"]), sample.read_by_bob(2), sample.answered("g")]);
-        let holds = |step: &SampleEntry| step.rows.iter().any(|row| row.table == Table::History);
-        let dir = tempfile::tempdir().unwrap();
-        let mut missed = 0;
-        let db = Database::builder(dir.path()).open().unwrap();
-        for (generation, messages) in (0..).zip(0..=steps.len()) {
-            let history = History::open(&db, generation).unwrap();
-            steps.iter().take(messages).for_each(|step| write(&history, &db, step, true));
-            for index in 0..steps.len() {
-                write(&history, &db, &steps[index], false);
-                for (mark, step) in steps.iter().enumerate() {
-                    let lost = steps.iter().take(mark + 1).skip(messages).any(holds);
-                    let there = mark <= index && !lost;
-                    assert_eq!(
-                        history.reaches(&step.checkpoint).unwrap(),
-                        there,
-                        "index {index}, messages {messages}, mark {mark}"
-                    );
-                    missed += u32::from(lost && mark <= index);
-                }
-            }
-        }
-        assert!(missed > 50, "{missed}");
+    async fn exports_of(&self, entries: &[LogIndex]) -> Result<Vec<Row>, StoreError> {
+        let entries = entries.to_vec();
+        self.blocking(move |inner| inner.state.query(|t| tables::exports_of(t, &entries))).await
     }
 }

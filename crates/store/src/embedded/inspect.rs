@@ -4,13 +4,13 @@ use super::dir::{self, DirectoryContents, GUARD, LOG, STATE, corrupt};
 use super::guard_file::SlotFile;
 use super::records::Scan;
 use super::recover::{LogAndState, LogExtent, classify_errors};
-use super::state::StateStore;
+use super::state_tables::StateTables;
 use crate::check::{StoppedStore, StoreSummary};
 use crate::record::{LogBounds, LogEntry};
-use crate::tables::{self, Page};
-use crate::{Identity, StoreError, files};
-use rustchat_chat::ids::ConversationId;
+use crate::{Identity, SnapshotPage, StoreError, files, tables};
+use rustchat_chat::ids::LogIndex;
 use rustchat_chat::write::Write;
+use rustchat_wire::peer::export::ExportKey;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -25,7 +25,7 @@ pub struct StoppedDirectory {
     identity: Identity,
     log: Scan,
     /// Opened from a copy of its files.
-    state: StateStore,
+    state: StateTables,
     broken: Option<String>,
     _scratch: Scratch,
 }
@@ -54,10 +54,10 @@ fn inspect_locked(dir: &Path, lock: dir::Lock) -> Result<StoppedDirectory, Store
     let log = Scan::read(&dir.join(LOG), true)?;
     let damage = log.damage.as_ref().filter(|damage| !damage.newest);
     let damage = damage.map(|damage| format!("{}: {}", damage.path.display(), damage.what));
-    let kept = LogExtent::of_scan(&log, &promises).check_promises(&promises).err();
+    let broken_promise = LogExtent::of_scan(&log, &promises).check_promises(&promises).err();
     let scratch = Scratch::new();
     dir::copy(&dir.join(STATE), &scratch.0)?;
-    let state = StateStore::open(&scratch.0)?;
+    let state = StateTables::open(&scratch.0)?;
     let applied = state.checkpoint().applied;
     let there = applied.and_then(|applied| log.entries.get(&applied.index));
     let both = LogAndState {
@@ -67,7 +67,7 @@ fn inspect_locked(dir: &Path, lock: dir::Lock) -> Result<StoppedDirectory, Store
         there: there.map(|entry| entry.id),
         installed: state.installed(),
     };
-    let broken = damage.or(kept).or(both.check().err());
+    let broken = damage.or(broken_promise).or(both.check().err());
     Ok(StoppedDirectory { _lock: lock, identity, log, state, broken, _scratch: scratch })
 }
 
@@ -83,7 +83,7 @@ impl StoppedStore for StoppedDirectory {
         }
     }
 
-    fn entries(&self) -> &BTreeMap<u64, LogEntry> {
+    fn entries(&self) -> &BTreeMap<LogIndex, LogEntry> {
         &self.log.entries
     }
 
@@ -93,13 +93,13 @@ impl StoppedStore for StoppedDirectory {
 
     fn export(
         &self,
-        after: Option<(u64, ConversationId)>,
-        upto: u64,
-    ) -> Result<Option<Page>, StoreError> {
+        after: Option<ExportKey>,
+        upto: LogIndex,
+    ) -> Result<Option<SnapshotPage>, StoreError> {
         self.state.query(|tables| tables::export(tables, after, upto, PAGE))
     }
 
-    fn hash_at(&self, index: u64) -> Result<Option<[u8; 32]>, StoreError> {
+    fn hash_at(&self, index: LogIndex) -> Result<Option<[u8; 32]>, StoreError> {
         self.state.hash_at(index)
     }
 }

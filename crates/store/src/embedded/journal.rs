@@ -5,7 +5,7 @@
 
 use crate::StoreError;
 use std::fs::{self, File, OpenOptions};
-use std::io::{self, BufReader, Read, Seek, SeekFrom};
+use std::io::{self, BufReader, Read, Seek as _, SeekFrom};
 use std::path::{Path, PathBuf};
 use xxhash_rust::xxh3::Xxh3;
 
@@ -147,11 +147,12 @@ mod tests {
     use super::super::damage::{copy, open};
     use super::super::dir::STATE;
     use super::*;
-    use crate::Store;
+    use crate::prelude::*;
     use crate::record::Checkpoint;
     use crate::samples::{Sample, take, texts};
     use rand::rngs::StdRng;
     use rand::{Rng, SeedableRng};
+    use rustchat_chat::ids::LogIndex;
     use rustchat_chat::write::Write;
 
     const ENTRIES: usize = 40;
@@ -230,7 +231,10 @@ mod tests {
             let at = at.unwrap_or_else(|| panic!("{what} (SEED={seed}): {checkpoint:?}"));
             assert_eq!(store.load().await.unwrap(), states[at].1, "{what} (SEED={seed})");
             // The log still has every entry from there on: applying them again restores the state.
-            assert_eq!(store.read(at as u64, u64::MAX).await.unwrap().len(), ENTRIES - at);
+            assert_eq!(
+                store.read(LogIndex(at as u64), LogIndex::MAX).await.unwrap().len(),
+                ENTRIES - at
+            );
             let mut again = Sample::new();
             for n in 0..ENTRIES {
                 let text = "long ".repeat(n * 40);
@@ -238,7 +242,10 @@ mod tests {
                 store.commit(step.checkpoint, step.writes, step.rows).await.unwrap();
             }
             assert_eq!(store.checkpoint(), sample.checkpoint);
-            let page = store.history(sample.conversation(), 1, u64::MAX, 1 << 24).await.unwrap();
+            let page = store
+                .history(sample.conversation(), crate::samples::ALL_SEQS, 1 << 24)
+                .await
+                .unwrap();
             assert_eq!(texts(page).len(), ENTRIES - 1, "{what} (SEED={seed})");
             store.close().await.unwrap();
             fs::remove_dir_all(&dir).unwrap();

@@ -3,11 +3,12 @@
 //! open.
 
 use super::damage::open;
-use crate::Store;
+use crate::prelude::*;
 use crate::record::{LogId, Vote};
 use crate::samples::{append, entry};
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
+use rustchat_chat::ids::LogIndex;
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
@@ -18,7 +19,7 @@ use std::time::Duration;
 const DIR: &str = "RUSTCHAT_TEST_KILLED_STORE";
 const SEEDS: u64 = 200;
 
-fn say(text: &str) {
+fn print_line(text: &str) {
     let mut out = std::io::stdout().lock();
     writeln!(out, "\n@ {text}").unwrap();
     out.flush().unwrap();
@@ -29,18 +30,18 @@ fn say(text: &str) {
 async fn follower_that_is_killed() {
     let Ok(dir) = std::env::var(DIR) else { return };
     let store = open(Path::new(&dir)).unwrap();
-    let mut end = store.bounds().last.map_or(0, |last| last.index + 1);
+    let mut end = store.bounds().last.map_or(0, |last| last.index.0 + 1);
     let first = store.vote().map_or(1, |vote| vote.term + 1);
     for term in first..first + 100_000 {
         let vote = Vote { term, node: 2, committed: false };
         store.save_vote(vote).await.unwrap();
-        say(&format!("vote {term}"));
+        print_line(&format!("vote {term}"));
         let from = end.saturating_sub(term % 7);
-        say(&format!("cut {from}"));
-        store.truncate(from).await.unwrap();
+        print_line(&format!("cut {from}"));
+        store.truncate(LogIndex(from)).await.unwrap();
         end = from + 3 + term % 5;
         append(&store, (from..end).map(|index| entry(term, index)).collect()).await.unwrap();
-        say(&format!("acknowledged {term} {from} {end}"));
+        print_line(&format!("acknowledged {term} {from} {end}"));
     }
 }
 
@@ -52,15 +53,17 @@ struct Printed {
 }
 
 impl Printed {
-    fn hear(&mut self, line: &str) {
+    fn record(&mut self, line: &str) {
         let mut words = line.split_whitespace();
         let word = words.next();
         let numbers: Vec<u64> = words.filter_map(|word| word.parse().ok()).collect();
         match (word, numbers.as_slice()) {
             (Some("vote"), [term]) => self.vote = *term,
-            (Some("cut"), [from]) => self.entries.retain(|id| id.index < *from),
+            (Some("cut"), [from]) => self.entries.retain(|id| id.index < LogIndex(*from)),
             (Some("acknowledged"), [term, from, end]) => {
-                self.entries.extend((*from..*end).map(|index| LogId { term: *term, index }));
+                self.entries.extend(
+                    (*from..*end).map(|index| LogId { term: *term, index: LogIndex(index) }),
+                );
             }
             _ => panic!("heard {line:?}"),
         }
@@ -69,7 +72,7 @@ impl Printed {
 
 fn start(dir: &Path) -> Child {
     Command::new(std::env::current_exe().unwrap())
-        .args(["--exact", "store::embedded::kill::follower_that_is_killed", "--nocapture"])
+        .args(["--exact", "embedded::kill::follower_that_is_killed", "--nocapture"])
         .env(DIR, dir)
         .stdout(Stdio::piped())
         .stderr(Stdio::null())
@@ -78,9 +81,9 @@ fn start(dir: &Path) -> Child {
 }
 
 /// Runs the process until its first output plus a random time, then kills it.
-fn kill_soon(dir: &Path, rng: &mut StdRng, said: &mut Printed) {
+fn kill_soon(dir: &Path, rng: &mut StdRng, printed: &mut Printed) {
     let mut child = start(dir);
-    let (lines, heard) = mpsc::sync_channel(100_000);
+    let (lines, received) = mpsc::sync_channel(100_000);
     let output = BufReader::new(child.stdout.take().unwrap());
     let reader = std::thread::spawn(move || {
         for line in output.lines().map_while(Result::ok) {
@@ -89,28 +92,28 @@ fn kill_soon(dir: &Path, rng: &mut StdRng, said: &mut Printed) {
             }
         }
     });
-    let cut = heard.recv_timeout(Duration::from_secs(30)).expect("the process works");
+    let cut = received.recv_timeout(Duration::from_secs(30)).expect("the process works");
     let (_never, wait) = mpsc::sync_channel::<()>(1);
     let longer = Duration::from_micros(rng.random_range(0..50_000));
     assert!(wait.recv_timeout(longer).is_err(), "nothing is sent there");
     child.kill().unwrap();
     child.wait().unwrap();
     reader.join().unwrap();
-    said.hear(&cut);
-    heard.try_iter().for_each(|line| said.hear(&line));
+    printed.record(&cut);
+    received.try_iter().for_each(|line| printed.record(&line));
 }
 
 async fn one_run(dir: &Path, seed: u64) {
-    let mut said = Printed::default();
+    let mut printed = Printed::default();
     let mut rng = StdRng::seed_from_u64(seed);
     for _ in 0..2 {
-        kill_soon(dir, &mut rng, &mut said);
+        kill_soon(dir, &mut rng, &mut printed);
         let store = open(dir).unwrap_or_else(|error| panic!("refused (SEED={seed}): {error}"));
         let vote = store.vote().map_or(0, |vote| vote.term);
-        assert!(vote >= said.vote, "vote {vote} of {} (SEED={seed})", said.vote);
-        let entries = store.read(0, u64::MAX).await.unwrap();
-        for id in &said.entries {
-            let found = entries.get(id.index as usize).map(|entry| entry.id);
+        assert!(vote >= printed.vote, "vote {vote} of {} (SEED={seed})", printed.vote);
+        let entries = store.read(LogIndex(0), LogIndex::MAX).await.unwrap();
+        for id in &printed.entries {
+            let found = entries.get(id.index.0 as usize).map(|entry| entry.id);
             // A truncation that was announced may or may not have happened.
             assert_eq!(found, Some(*id), "(SEED={seed})");
         }

@@ -1,24 +1,45 @@
 //! [`Tables`] over the tables on disk and the write buffer together. The buffer is read first,
 //! because a row leaves it only once it is on disk.
 
-use super::history::key_of;
-use super::state::{OpenTables, failed};
+use super::failure::failed;
+use super::history_tables::{History, copied, key_of};
 use super::write_buffer::{WriteBuffer, number};
 use crate::StoreError;
-use crate::record::Table;
-use crate::tables::{Peek, Tables, Visit, visit_all};
+use crate::record::{LogId, Table};
+use crate::tables::{Peek, Tables, Visit, is_small, visit_all};
 use bytes::Bytes;
+use fjall::{Database, Keyspace};
 use std::cmp::Ordering;
 use std::ops::Bound;
+
+pub(super) struct OpenTables {
+    pub(super) db: Database,
+    pub(super) state: Keyspace,
+    pub(super) history: History,
+    /// History of a snapshot that will replace the current one.
+    pub(super) import: Option<History>,
+    /// The last entry of the most recently installed snapshot.
+    pub(super) installed: Option<LogId>,
+    /// An unused generation. None is reused, because `fjall` keeps the name of a deleted keyspace
+    /// until the database is closed.
+    pub(super) next_generation: u64,
+}
+
+impl OpenTables {
+    /// The keyspace that holds a table, by the table's number.
+    pub(super) fn keyspace(&self, table: u8) -> &Keyspace {
+        match Table::from_number(u32::from(table)) {
+            Some(table) if is_small(table) => &self.state,
+            Some(table) => self.history.keyspace(table),
+            None => &self.history.index,
+        }
+    }
+}
 
 /// The tables on disk and the write buffer.
 pub(super) struct BufferedTables<'a> {
     pub(super) open: &'a OpenTables,
     pub(super) buffer: &'a WriteBuffer,
-}
-
-pub(super) fn copied((key, value): (fjall::UserKey, fjall::UserValue)) -> (Bytes, Bytes) {
-    (Bytes::copy_from_slice(&key).slice(1..), Bytes::copy_from_slice(&value))
 }
 
 /// Merges both in key order; for equal keys the buffered row wins.
@@ -115,10 +136,11 @@ impl Tables for BufferedTables<'_> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::embedded::state::StateStore;
+    use crate::embedded::state_tables::StateTables;
     use crate::record::{Checkpoint, LogId, Row};
     use rand::Rng;
     use rand::rngs::StdRng;
+    use rustchat_chat::ids::LogIndex;
     use rustchat_chat::scripts::seeds;
     use std::collections::{BTreeMap, BTreeSet};
     use std::ops::ControlFlow;
@@ -138,20 +160,20 @@ mod tests {
             value: Bytes::copy_from_slice(&rng.random::<[u8; 4]>()),
         };
         let rows: Vec<Row> = (0..rng.random_range(0..6)).map(|_| row(rng)).collect();
-        let placed = rows.iter().map(|r| ((r.table as u32, r.key.clone()), r.value.clone()));
-        model.extend(placed);
+        let keyed = rows.iter().map(|r| ((r.table as u32, r.key.clone()), r.value.clone()));
+        model.extend(keyed);
         rows
     }
 
     fn mark(index: u64) -> Checkpoint {
         Checkpoint {
-            applied: Some(LogId { term: 1, index }),
+            applied: Some(LogId { term: 1, index: LogIndex(index) }),
             hash: [index as u8; 32],
             ..Checkpoint::default()
         }
     }
 
-    fn compare(rng: &mut StdRng, state: &StateStore, model: &Model) {
+    fn compare(rng: &mut StdRng, state: &StateTables, model: &Model) {
         let table = TABLES[rng.random_range(0..TABLES.len())];
         let a = key(rng);
         let b = key(rng);
@@ -190,7 +212,7 @@ mod tests {
     fn memory_and_disk_together_hold_every_row_once_and_a_crash_loses_a_tail_at_most() {
         seeds(20, |rng| {
             let dir = tempfile::tempdir().unwrap();
-            let mut state = StateStore::open(dir.path()).unwrap();
+            let mut state = StateTables::open(dir.path()).unwrap();
             // The state after each entry.
             let mut models = vec![Model::new()];
             for _ in 0..300 {
@@ -200,7 +222,7 @@ mod tests {
                 let index = models.len() as u64 - 1;
                 state.commit(mark(index), rows).unwrap();
                 compare(rng, &state, models.last().unwrap());
-                let hash = state.hash_at(index.saturating_sub(rng.random_range(0..5)));
+                let hash = state.hash_at(LogIndex(index).saturating_sub(rng.random_range(0..5)));
                 assert!(index < 5 || hash.unwrap().is_some());
                 let sure = match rng.random_range(0..60) {
                     0 => state.persist().map(|()| index).unwrap(),
@@ -209,16 +231,16 @@ mod tests {
                 };
                 // Simulates a crash, which loses what is in memory.
                 drop(state);
-                state = StateStore::open(dir.path()).unwrap();
-                let at = state.checkpoint().applied.map_or(0, |id| id.index);
+                state = StateTables::open(dir.path()).unwrap();
+                let at = state.checkpoint().applied.map_or(0, |id| id.index.0);
                 assert!(at >= sure, "{at}: it was durable up to {sure}");
                 models.truncate(usize::try_from(at).unwrap() + 1);
                 compare(rng, &state, models.last().unwrap());
             }
             state.close().unwrap();
-            let state = StateStore::open(dir.path()).unwrap();
+            let state = StateTables::open(dir.path()).unwrap();
             assert_eq!(
-                state.checkpoint().applied.map_or(0, |id| id.index),
+                state.checkpoint().applied.map_or(0, |id| id.index.0),
                 models.len() as u64 - 1
             );
             compare(rng, &state, models.last().unwrap());

@@ -1,9 +1,10 @@
 //! Memory use must not grow with the number of messages. Measured in a separate process, so that
 //! other tests do not count.
 
-use crate::Store;
+use crate::prelude::*;
 use crate::record::LogId;
 use crate::samples::{Sample, take};
+use rustchat_chat::ids::{LogIndex, NodeId};
 use rustchat_chat::limits::{APPLY_ENTRIES, SNAPSHOT_LOG_BYTES};
 use std::io::Write as _;
 use std::path::Path;
@@ -27,7 +28,7 @@ fn resident() -> u64 {
 async fn process_that_is_measured() {
     let Ok(dir) = std::env::var(DIR) else { return };
     let batch: usize = std::env::var(BATCH).unwrap().parse().unwrap();
-    let store = super::open(Path::new(&dir), 1, None).unwrap();
+    let store = super::open(Path::new(&dir), NodeId(1), None).unwrap();
     let text = "x".repeat(100);
     let texts = vec![text.as_str(); batch];
     let mut sample = Sample::new();
@@ -36,7 +37,7 @@ async fn process_that_is_measured() {
     let mut at_first = 0;
     let mut highest = 0;
     let mut purges = 0;
-    let mut purged_at = 0;
+    let mut purged_at = LogIndex::ZERO;
     while sent < MESSAGES {
         // Small entries are applied together, as many as a node applies at once under load.
         let mut writes = Vec::new();
@@ -56,10 +57,11 @@ async fn process_that_is_measured() {
         if store.log_bytes() >= SNAPSHOT_LOG_BYTES {
             // Half of the log stays, as on a real node, for followers that were away for a short
             // time.
-            let half = (id.index - purged_at) / 2;
+            let half = id.index.since(purged_at) / 2;
             store.persist().await.unwrap();
             store.purge(LogId { index: id.index - half, ..id }).await.unwrap();
-            (purged_at, purges) = (id.index, purges + 1);
+            purged_at = id.index;
+            purges += 1;
         }
         if sent < FIRST {
             at_first = resident();
@@ -75,7 +77,7 @@ async fn process_that_is_measured() {
 fn measure(batch: usize) -> (u64, u64) {
     let temp = tempfile::tempdir().unwrap();
     let output = Command::new(std::env::current_exe().unwrap())
-        .args(["--exact", "store::embedded::memory_use::process_that_is_measured", "--nocapture"])
+        .args(["--exact", "embedded::memory_use::process_that_is_measured", "--nocapture"])
         .env(DIR, temp.path())
         .env(BATCH, batch.to_string())
         // Makes the C library return freed memory: how much it keeps varies between runs by as much

@@ -1,7 +1,8 @@
 //! Rewrites the files of the history without the removed rows. `fjall` does that by itself only as
 //! new rows arrive, which takes months on a quiet server.
 
-use super::state::failed;
+use super::failure::failed;
+use super::history_tables::History;
 use crate::StoreError;
 use fjall::Keyspace;
 use std::io;
@@ -14,11 +15,10 @@ const FLUSH_TIME: Duration = Duration::from_secs(30);
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// Compacts the keyspaces of a history. Returns false if `free` bytes do not suffice. Blocks.
-pub(super) fn compact(
-    state: &Keyspace,
-    (runs, index): (&Keyspace, &Keyspace),
-    free: u64,
-) -> Result<bool, StoreError> {
+pub(super) fn compact(state: &Keyspace, history: &History, free: u64) -> Result<bool, StoreError> {
+    let runs = history.runs();
+    let index = &history.index;
+
     // The new files are written before the old ones are deleted, and must not fill the disk.
     if free / 2 < runs.disk_space().max(index.disk_space()) {
         return Ok(false);

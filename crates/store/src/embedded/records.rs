@@ -6,6 +6,7 @@ use bytes::Bytes;
 use raft_log::chunked_wal::WALRecord;
 use raft_log::codeq::{Decode, Encode, OffsetSize as _};
 use raft_log::{Callback, Config, Dump, DumpApi as _, RaftLogAction, RaftLogRecord};
+use rustchat_chat::ids::LogIndex;
 use rustchat_chat::limits;
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
@@ -44,11 +45,11 @@ impl raft_log::Types for Records {
 }
 
 pub(super) const fn pair(id: LogId) -> (u64, u64) {
-    (id.term, id.index)
+    (id.term, id.index.0)
 }
 
 pub(super) const fn id((term, index): (u64, u64)) -> LogId {
-    LogId { term, index }
+    LogId { term, index: LogIndex(index) }
 }
 
 #[derive(Clone, Debug)]
@@ -141,35 +142,35 @@ pub(super) fn config(dir: &Path, chunk_bytes: usize) -> io::Result<Arc<Config>> 
 #[derive(Debug, Default)]
 pub(crate) struct Scan {
     /// The last saved vote.
-    pub vote: Option<Vote>,
+    pub(super) vote: Option<Vote>,
     /// How far the log is known to be committed.
-    pub committed: Option<LogId>,
-    pub purged: Option<LogId>,
+    pub(super) committed: Option<LogId>,
+    pub(super) purged: Option<LogId>,
     /// The entries, with payloads if requested.
-    pub entries: BTreeMap<u64, LogEntry>,
+    pub(super) entries: BTreeMap<LogIndex, LogEntry>,
     /// The first unreadable position.
-    pub damage: Option<Damage>,
+    pub(super) damage: Option<Damage>,
 }
 
 /// A position in the log's files that cannot be read.
 #[derive(Debug)]
 pub(crate) struct Damage {
-    pub path: PathBuf,
+    pub(super) path: PathBuf,
     /// Number of readable bytes before it.
-    pub good: u64,
-    pub what: String,
+    pub(super) good: u64,
+    pub(super) what: String,
     /// Whether it is in the newest file, where a crash can leave such damage.
-    pub newest: bool,
+    pub(super) newest: bool,
 }
 
 impl Scan {
     /// The last entry; the last purged one if there is none after it.
-    pub fn last(&self) -> Option<LogId> {
+    pub(super) fn last(&self) -> Option<LogId> {
         self.entries.last_key_value().map(|(_, entry)| entry.id).max(self.purged)
     }
 
     /// Reads all records of the log in `dir`, which must not be open.
-    pub fn read(dir: &Path, payloads: bool) -> io::Result<Self> {
+    pub(super) fn read(dir: &Path, payloads: bool) -> io::Result<Self> {
         let config = config(dir, limits::LOG_FILE_BYTES)?;
         let mut scan = Self::default();
         let mut chunk_end = None;
@@ -193,7 +194,10 @@ impl Scan {
                     scan.apply(record, payloads);
                 }
                 Err(error) => {
-                    let good = chunk_end.filter(|_| number > 0).map_or(0, |end| end - start);
+                    let good = match chunk_end {
+                        Some(end) if number > 0 => end - start,
+                        _ => 0,
+                    };
                     let what = error.to_string();
                     scan.damage = Some(Damage { path: path(), good, what, newest: true });
                 }
@@ -208,14 +212,14 @@ impl Scan {
             WALRecord::Action(RaftLogAction::SaveVote(vote)) => self.vote = Some(vote.0),
             WALRecord::Action(RaftLogAction::Append(entry, payload)) => {
                 let payload = if payloads { payload.0 } else { Bytes::new() };
-                self.entries.insert(entry.1, LogEntry { id: id(entry), payload });
+                self.entries.insert(LogIndex(entry.1), LogEntry { id: id(entry), payload });
             }
             WALRecord::Action(RaftLogAction::Commit(entry)) => self.committed = Some(id(entry)),
             WALRecord::Action(RaftLogAction::TruncateAfter(keep)) => {
-                self.entries.split_off(&keep.map_or(0, |keep| keep.1 + 1));
+                self.entries.split_off(&LogIndex(keep.map_or(0, |keep| keep.1 + 1)));
             }
             WALRecord::Action(RaftLogAction::PurgeUpto(upto)) => {
-                self.entries = self.entries.split_off(&(upto.1 + 1));
+                self.entries = self.entries.split_off(&LogIndex(upto.1 + 1));
                 self.purged = self.purged.max(Some(id(upto)));
             }
             WALRecord::Checkpoint(state) => {

@@ -6,32 +6,33 @@ use super::dir::{self, DirectoryContents, GUARD, LOG, STATE, corrupt};
 use super::failure::WriteFailure;
 use super::guard::{self, Guard};
 use super::guard_file::{LogPromises, SlotFile};
-use super::log::{Log, open_files};
+use super::log_files::{Log, open_files};
 use super::records::{Records, Scan, id, pair};
-use super::state::StateStore;
-use super::{Embedded, Inner};
+use super::state_tables::StateTables;
+use super::store::{Embedded, Inner};
 use crate::disk::Gauge;
 use crate::record::{LogId, Vote};
 use crate::{Identity, StoreError, files};
+use parking_lot::Mutex;
 use raft_log::RaftLog;
 use raft_log::api::raft_log_writer::RaftLogWriter as _;
-use rustchat_chat::ids::ClusterId;
+use rustchat_chat::ids::{ClusterId, LogIndex, NodeId};
 use std::fs::OpenOptions;
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, mpsc};
+use std::sync::{Arc, mpsc};
 
 /// See [`super::open`].
 pub(super) fn open(
     dir: &Path,
-    node_id: u32,
+    node_id: NodeId,
     cluster: Option<ClusterId>,
     chunk_bytes: usize,
 ) -> Result<Embedded, StoreError> {
     files::make_private();
     let lock = dir::lock(dir)?;
     files::tighten(dir)?;
-    classify_errors(dir, || open_locked(dir, lock, (node_id, cluster), chunk_bytes))
+    classify_errors(dir, || open_locked(dir, lock, node_id, cluster, chunk_bytes))
 }
 
 /// Runs a read and separates damaged data from a failing disk, however the storage crates report
@@ -56,7 +57,8 @@ pub(super) fn classify_errors<T>(
 fn open_locked(
     dir: &Path,
     lock: dir::Lock,
-    (node_id, cluster): (u32, Option<ClusterId>),
+    node_id: NodeId,
+    cluster: Option<ClusterId>,
     chunk_bytes: usize,
 ) -> Result<Embedded, StoreError> {
     let identity = match dir::inspect(dir)? {
@@ -68,7 +70,7 @@ fn open_locked(
         guard::open(&dir.join(GUARD))?.ok_or_else(|| corrupt(dir, "the guard file is damaged"))?;
     same_directory(dir, &identity, &promises)?;
     let log = open_log(dir, &promises, chunk_bytes)?;
-    let state = StateStore::open(&dir.join(STATE))?;
+    let state = StateTables::open(&dir.join(STATE))?;
     let log = check_state(dir, log, &state)?;
     state.index_deletions()?;
     let failure = Arc::new(WriteFailure::none(dir));
@@ -93,7 +95,7 @@ fn open_locked(
 
 /// Creates a new data directory. The identity file is written last: without it, the creation counts
 /// as interrupted.
-fn create(dir: &Path, node_id: u32) -> Result<Identity, StoreError> {
+fn create(dir: &Path, node_id: NodeId) -> Result<Identity, StoreError> {
     let identity = Identity::fresh(node_id);
     dir::make(dir)?;
     SlotFile::create(&dir.join(GUARD), &LogPromises::fresh(&identity))?;
@@ -201,14 +203,14 @@ pub(super) struct LogExtent {
 
 fn log_extent(log: &RaftLog<Records>, promises: &LogPromises) -> io::Result<LogExtent> {
     let state = log.log_state();
-    let from = |index: u64| -> io::Result<Option<LogId>> {
-        let entry = log.read(index, u64::MAX).next().transpose()?;
+    let from = |index: LogIndex| -> io::Result<Option<LogId>> {
+        let entry = log.read(index.0, u64::MAX).next().transpose()?;
         Ok(entry.map(|(entry, _)| id(entry)))
     };
     Ok(LogExtent {
         vote: state.vote().map(|vote| vote.0),
         purged: state.purged().copied().map(id),
-        first: from(0)?,
+        first: from(LogIndex::ZERO)?,
         last: state.last().copied().map(id),
         promised: promises.last.map_or(Ok(None), |last| from(last.index))?,
     })
@@ -248,7 +250,7 @@ impl LogExtent {
         if purged || self.promised == Some(last) {
             return Ok(());
         }
-        let ends = self.last.map_or(0, |last| last.index);
+        let ends = self.last.map_or(LogIndex::ZERO, |last| last.index);
         Err(format!("entry {} was on disk, but the log ends at {ends}", last.index))
     }
 }
@@ -295,11 +297,11 @@ impl LogAndState {
 fn check_state(
     dir: &Path,
     mut log: RaftLog<Records>,
-    state: &StateStore,
+    state: &StateTables,
 ) -> Result<RaftLog<Records>, StoreError> {
     let applied = state.checkpoint().applied;
     let there = match applied {
-        Some(applied) => log.read(applied.index, applied.index + 1).next().transpose()?,
+        Some(applied) => log.read(applied.index.0, applied.index.0 + 1).next().transpose()?,
         None => None,
     };
     let both = LogAndState {
@@ -310,7 +312,9 @@ fn check_state(
         installed: state.installed(),
     };
     let purge_now = both.check().map_err(|what| corrupt(dir, what))?;
-    if let Some(applied) = applied.filter(|_| purge_now) {
+    if let Some(applied) = applied
+        && purge_now
+    {
         purge(&mut log, applied)?;
     }
     Ok(log)

@@ -1,10 +1,11 @@
 //! Deletes the files that may still contain removed text. Neither `fjall` nor `raft-log` closes a
 //! file before it is full, which takes months on a quiet server. So this module fills them.
 
+use super::failure::failed;
+use super::history_tables::History;
 use super::journal::journals;
 use super::reclaim::{self, SCRATCH, flush, release};
 use super::records::Records;
-use super::state::failed;
 use crate::StoreError;
 use fjall::Keyspace;
 use raft_log::RaftLog;
@@ -23,12 +24,12 @@ const STEP: usize = 1000;
 pub(super) fn state(
     dir: &Path,
     state: &Keyspace,
-    (runs, index): (&Keyspace, &Keyspace),
+    history: &History,
     free: u64,
 ) -> Result<bool, StoreError> {
     let Some(free) = free.checked_sub(2 * JOURNAL_BYTES as u64) else { return Ok(false) };
     let old = journals(dir)?.pop();
-    if !reclaim::compact(state, (runs, index), free)? {
+    if !reclaim::compact(state, history, free)? {
         return Ok(false);
     }
     for _ in 0..=JOURNAL_BYTES / FILLER.len() / STEP {
@@ -39,8 +40,8 @@ pub(super) fn state(
         release(state)?;
     }
     // A journal is deleted once all its rows are in tables.
-    flush(runs)?;
-    flush(index)?;
+    flush(history.runs())?;
+    flush(&history.index)?;
     release(state)?;
     state.major_compact().map_err(failed)?;
     release(state).map(|()| true)

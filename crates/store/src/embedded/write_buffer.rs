@@ -5,11 +5,12 @@
 use crate::StoreError;
 use crate::record::{Checkpoint, LogId, Row, Table};
 use bytes::Bytes;
+use parking_lot::{Condvar, Mutex, MutexGuard};
 use rustchat_chat::limits::{WRITE_BUFFER_BYTES, WRITE_BUFFER_INTERVAL, WRITE_BUFFER_STEP};
 use std::collections::BTreeMap;
 use std::io;
 use std::ops::Bound;
-use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Instant;
 
 /// Approximate memory overhead of a row in bytes.
@@ -92,7 +93,7 @@ impl WriteBuffer {
     }
 
     fn lock(&self) -> MutexGuard<'_, BufferInner> {
-        self.inner.lock().unwrap_or_else(PoisonError::into_inner)
+        self.inner.lock()
     }
 
     /// The checkpoint including buffered rows.
@@ -101,15 +102,15 @@ impl WriteBuffer {
     }
 
     /// False if the buffer is full, in which case a commit should wait.
-    pub(super) fn has_room(&self) -> bool {
+    pub(super) fn has_capacity(&self) -> bool {
         self.lock().fresh.bytes < WRITE_BUFFER_BYTES
     }
 
-    /// Blocks until the buffer has room, or the writer has stopped.
-    pub(super) fn wait_for_room(&self) {
+    /// Blocks until the buffer has capacity, or the writer has stopped.
+    pub(super) fn wait_for_capacity(&self) {
         let mut inner = self.lock();
         while inner.fresh.bytes >= WRITE_BUFFER_BYTES && !inner.ended {
-            inner = wait(&self.done, inner);
+            self.done.wait(&mut inner);
         }
     }
 
@@ -145,7 +146,8 @@ impl WriteBuffer {
     /// Sets the checkpoint after the state was replaced on disk. The buffer must be empty.
     pub(super) fn replaced(&self, checkpoint: Checkpoint) {
         let mut inner = self.lock();
-        (inner.written, inner.checkpoint) = (checkpoint.applied, checkpoint);
+        inner.written = checkpoint.applied;
+        inner.checkpoint = checkpoint;
     }
 
     /// Blocks until everything buffered now is written.
@@ -158,7 +160,7 @@ impl WriteBuffer {
         self.more.notify_one();
         let upto = inner.checkpoint.applied;
         while inner.written < upto && !inner.ended {
-            inner = wait(&self.done, inner);
+            self.done.wait(&mut inner);
         }
         inner.flush_waiters -= 1;
         if inner.written < upto { inner.check() } else { Ok(()) }
@@ -181,16 +183,14 @@ impl WriteBuffer {
             let since = inner.began.map_or(WRITE_BUFFER_INTERVAL, |began| began.elapsed());
             let due = inner.flush_waiters > 0 || inner.fresh.bytes >= WRITE_BUFFER_STEP;
             if inner.fresh.rows.is_empty() {
-                inner = wait(&self.more, inner);
+                self.more.wait(&mut inner);
             } else if due || since >= WRITE_BUFFER_INTERVAL {
                 let layer = Arc::new(std::mem::take(&mut inner.fresh));
                 inner.began = Some(Instant::now());
                 inner.writing = Some(Arc::clone(&layer));
                 return Some(layer);
             } else {
-                let waited =
-                    self.more.wait_timeout(inner, WRITE_BUFFER_INTERVAL.saturating_sub(since));
-                inner = waited.unwrap_or_else(PoisonError::into_inner).0;
+                self.more.wait_for(&mut inner, WRITE_BUFFER_INTERVAL.saturating_sub(since));
             }
         }
     }
@@ -204,7 +204,10 @@ impl WriteBuffer {
                 let layer = inner.writing.take();
                 inner.written = layer.map_or(inner.written, |layer| layer.checkpoint.applied);
             }
-            Err(error) => (inner.error, inner.ended) = (Some(error), true),
+            Err(error) => {
+                inner.error = Some(error);
+                inner.ended = true;
+            }
         }
         drop(inner);
         self.done.notify_all();
@@ -270,10 +273,6 @@ fn is_empty(from: &Bound<Key>, to: &Bound<Key>) -> bool {
     }
 }
 
-fn wait<'a>(on: &Condvar, inner: MutexGuard<'a, BufferInner>) -> MutexGuard<'a, BufferInner> {
-    on.wait(inner).unwrap_or_else(PoisonError::into_inner)
-}
-
 /// The table's number, the first byte of its rows' keys.
 pub(super) const fn number(table: Table) -> u8 {
     table as u32 as u8
@@ -287,9 +286,13 @@ pub(super) fn buffer_key(row: Row) -> (Key, Bytes) {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use rustchat_chat::ids::LogIndex;
 
     fn mark(index: u64) -> Checkpoint {
-        Checkpoint { applied: Some(LogId { term: 1, index }), ..Checkpoint::default() }
+        Checkpoint {
+            applied: Some(LogId { term: 1, index: LogIndex(index) }),
+            ..Checkpoint::default()
+        }
     }
 
     fn row(table: u8, key: &'static str, value: &'static str) -> (Key, Bytes) {
@@ -327,7 +330,8 @@ mod tests {
         buffer.push(mark(5), [row(1, "a", "late")]).unwrap();
         assert_eq!((value(&buffer, "a"), buffer.checkpoint()), (None, mark(5)));
         buffer.push(mark(6), [row(1, "b", "x")]).unwrap();
-        let (b, c) = (Bytes::from_static(b"b"), Bytes::from_static(b"c"));
+        let b = Bytes::from_static(b"b");
+        let c = Bytes::from_static(b"c");
         let wrong = (Bound::Included(c.clone()), Bound::Included(b.clone()));
         assert!(buffer.range(1, wrong).is_empty());
         let none = (Bound::Excluded(b.clone()), Bound::Excluded(b.clone()));
@@ -358,20 +362,20 @@ mod tests {
             assert!(error.to_string().ends_with("full"), "{error}");
             let error = buffer.push(mark(1001), []).unwrap_err();
             assert!(error.to_string().ends_with("full"), "{error}");
-            buffer.wait_for_room();
+            buffer.wait_for_capacity();
         });
     }
 
     #[test]
-    fn there_is_no_room_while_too_much_waits() {
+    fn there_is_no_capacity_while_too_much_waits() {
         let buffer = WriteBuffer::new(mark(0));
         let large = Bytes::from(vec![0; WRITE_BUFFER_BYTES]);
         buffer.push(mark(1), [((1, Bytes::from_static(b"k")), large)]).unwrap();
-        assert!(!buffer.has_room());
+        assert!(!buffer.has_capacity());
         std::thread::scope(|scope| {
-            let waits = scope.spawn(|| buffer.wait_for_room());
+            let waits = scope.spawn(|| buffer.wait_for_capacity());
             let layer = buffer.next().unwrap();
-            assert!(buffer.has_room(), "what is being written does not count");
+            assert!(buffer.has_capacity(), "what is being written does not count");
             drop(layer);
             buffer.written(Ok(()));
             waits.join().unwrap();

@@ -1,12 +1,16 @@
 //! Tests of fault injection.
 
 use super::*;
+use crate::StoreError;
+use crate::prelude::*;
+use crate::record::{LogId, Vote};
 use crate::samples::{Sample, append, entry, take};
+use rustchat_chat::ids::{LogIndex, NodeId};
 use std::sync::Arc;
 
 #[tokio::test]
 async fn held_syncs_come_in_order_when_released() {
-    let store = Arc::new(Memory::new(1));
+    let store = Arc::new(Memory::new(NodeId(1)));
     store.hold_syncs();
     let (done, mut wait) = tokio::sync::mpsc::channel(10);
     for index in 0..3 {
@@ -22,7 +26,7 @@ async fn held_syncs_come_in_order_when_released() {
     let voted = tokio::spawn(async move { voter.save_vote(vote).await });
     tokio::task::yield_now().await;
     assert!(wait.try_recv().is_err() && !voted.is_finished(), "nothing is durable yet");
-    assert_eq!(store.bounds().last, Some(LogId { term: 1, index: 2 }), "but readable");
+    assert_eq!(store.bounds().last, Some(LogId { term: 1, index: LogIndex(2) }), "but readable");
     store.release_syncs();
     voted.await.unwrap().unwrap();
     for index in 0..3 {
@@ -32,14 +36,14 @@ async fn held_syncs_come_in_order_when_released() {
 
 #[tokio::test]
 async fn an_injected_fault_fails_all_later_writes() {
-    let store = Memory::new(1);
+    let store = Memory::new(NodeId(1));
     append(&store, vec![entry(1, 0)]).await.unwrap();
     store.fail_next_append();
     assert!(append(&store, vec![entry(1, 1)]).await.is_err());
     assert!(append(&store, vec![entry(1, 2)]).await.is_err());
     assert!(store.persist().await.is_err());
 
-    let store = Memory::new(1);
+    let store = Memory::new(NodeId(1));
     let mut sample = Sample::new();
     take(&store, sample.found()).await.unwrap();
     let before = store.checkpoint();
@@ -51,24 +55,24 @@ async fn an_injected_fault_fails_all_later_writes() {
 
 #[tokio::test]
 async fn while_it_is_unavailable_nothing_becomes_durable_and_nothing_is_kept() {
-    let store = Memory::new(1);
+    let store = Memory::new(NodeId(1));
     append(&store, vec![entry(1, 0)]).await.unwrap();
     store.hold_syncs();
-    let (tell, told) = oneshot::channel();
-    let call = Box::new(move |result| drop(tell.send(result)));
+    let (done, result_of_sync) = oneshot::channel();
+    let call = Box::new(move |result| drop(done.send(result)));
     store.append(vec![entry(1, 1)], call).await.unwrap();
     store.set_unavailable(true);
     let gone = |result| matches!(result, Err(StoreError::Unavailable(_)));
-    assert!(gone(told.await.unwrap()), "the held one fails");
+    assert!(gone(result_of_sync.await.unwrap()), "the held one fails");
     assert!(gone(append(&store, vec![entry(1, 2)]).await));
-    assert_eq!(store.read(2, 3).await.unwrap().len(), 1, "but it can be read");
+    assert_eq!(store.read(LogIndex(2), LogIndex(3)).await.unwrap().len(), 1, "but it can be read");
     assert!(gone(store.save_vote(Vote::default()).await) && gone(store.persist().await));
     assert!(matches!(store.failed().await, StoreError::Unavailable(_)));
     store.set_unavailable(false);
     store.release_syncs();
-    assert_eq!(store.bounds().last, Some(LogId { term: 1, index: 1 }));
+    assert_eq!(store.bounds().last, Some(LogId { term: 1, index: LogIndex(1) }));
     append(&store, vec![entry(1, 2)]).await.unwrap();
-    assert!(store.vote().is_none() && store.holds());
-    store.set_taken(true);
-    assert!(!store.holds());
+    assert!(store.vote().is_none() && store.owns_data());
+    store.set_taken_over(true);
+    assert!(!store.owns_data());
 }

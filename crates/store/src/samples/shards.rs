@@ -1,11 +1,12 @@
 //! Entries for stores that hold a part of the history.
 
 use super::{CAROL, Sample, SampleEntry, user};
-use crate::Store;
-use crate::shards::{Shed, keep, shed};
+use crate::UpkeepStore;
+use crate::shards::{Shed, retain_slots, shed};
 use rand::Rng;
 use rand::rngs::StdRng;
 use rustchat_chat::command::{Command, Target};
+use rustchat_chat::ids::{Seq, SeqRange};
 use rustchat_chat::message::Body;
 use rustchat_chat::shards::{Holder, ShardCommand, Slots};
 use rustchat_chat::state::{SHARDS_FORMAT, State};
@@ -17,7 +18,7 @@ impl Sample {
         let holder = |raft_id, held| Holder {
             raft_id,
             capacity: 1,
-            wanted: held,
+            planned: held,
             held,
             ..Holder::default()
         };
@@ -27,13 +28,13 @@ impl Sample {
     }
 
     /// Continues alice's conversation with bob after this seq.
-    pub(crate) fn skip_to(&mut self, last_seq: u64) {
+    pub fn skip_to(&mut self, last_seq: u64) {
         let mut state = State::default();
         for mut row in self.state.rows() {
             if let Write::Conversation(direct) = &mut row
                 && direct.id == self.conversation()
             {
-                direct.last_seq = last_seq;
+                direct.last_seq = Seq(last_seq);
             }
             state.load(row);
         }
@@ -66,22 +67,25 @@ impl Sample {
 
 impl SampleEntry {
     /// The entry as a server with these slots commits it.
-    pub fn kept(mut self, kept: Slots) -> Self {
-        keep(kept, &mut self.writes, &mut self.rows);
+    pub fn retaining(mut self, slots: Slots) -> Self {
+        retain_slots(slots, &mut self.writes, &mut self.rows);
         self
     }
 }
 
 /// Drops all other slots. Returns the bytes of history that they had.
-pub async fn shed_all(store: &dyn Store, sample: &Sample, kept: Slots) -> u64 {
+pub async fn shed_all(store: &dyn UpkeepStore, sample: &Sample, slots: Slots) -> u64 {
     let mut all = 0;
     for (id, last, _) in sample.state.histories() {
-        let mut from = 1;
+        let mut from = Seq::FIRST;
         while from <= last {
-            let step = shed(store, id, (from, last), kept).await.expect("a store that works");
+            let step = shed(store, id, SeqRange::new(from, last), slots)
+                .await
+                .expect("a store that works");
             let Shed::Step { next, bytes } = step else { panic!("the history is pinned") };
             assert!(next > from);
-            (from, all) = (next, all + bytes);
+            from = next;
+            all += bytes;
         }
     }
     all

@@ -1,43 +1,44 @@
 //! Stores history that was copied from another server or from a backup.
 
 use crate::history_row::HistoryRow;
-use crate::{Store, StoreError, deletions};
+use crate::{StoreError, UpkeepStore, deletions};
 use bytes::Bytes;
-use rustchat_chat::ids::ConversationId;
+use rustchat_chat::ids::{ConversationId, Seq, SeqRange};
 use std::collections::BTreeMap;
 
 /// Bytes of the store's own rows that are read at a time.
 const PAGE_BYTES: usize = 1 << 20;
 
 pub struct Adoption<'a> {
-    store: &'a dyn Store,
+    store: &'a dyn UpkeepStore,
     installs: u64,
 }
 
 impl<'a> Adoption<'a> {
     /// Must be called before the rows are requested.
-    pub async fn begin(store: &'a dyn Store) -> Self {
+    pub async fn begin(store: &'a dyn UpkeepStore) -> Self {
         let _rewriting = store.upkeep().rewrite().await;
         Self { store, installs: store.upkeep().installs() }
     }
 
-    /// Stores values of [`Store::history`], without content that the store knows to be deleted.
-    /// Rows that it already has keep their content. Returns false and stores nothing if a snapshot
-    /// was installed since [`Adoption::begin`], or if a row's entry is not committed yet.
-    /// Retention has cut the conversation off at `removed_upto`, in a state that has these rows.
+    /// Stores values of [`crate::HistoryStore::history`], without content that the store knows to
+    /// be deleted. Rows that it already has keep their content. Returns false and stores nothing if
+    /// a snapshot was installed since [`Adoption::begin`], or if a row's entry is not committed
+    /// yet. Retention has cut the conversation off at `removed_upto`, in a state that has these
+    /// rows.
     ///
     /// # Errors
     /// The store failed, or a value cannot be read.
     pub async fn write(
         &self,
         conversation: ConversationId,
-        values: Vec<(u64, Bytes)>,
-        removed_upto: u64,
+        values: Vec<(Seq, Bytes)>,
+        removed_upto: Seq,
     ) -> Result<bool, StoreError> {
         let store = self.store;
         let upkeep = self.store.upkeep();
         let rows = HistoryRow::decode_all(values)?.into_iter();
-        let mut rows: BTreeMap<u64, HistoryRow> = rows.map(|row| (row.first, row)).collect();
+        let mut rows: BTreeMap<Seq, HistoryRow> = rows.map(|row| (row.first, row)).collect();
         let _rewriting = upkeep.rewrite().await;
         let applied = store.checkpoint().applied.map(|id| id.index);
         if upkeep.installs() != self.installs || rows.values().any(|row| Some(row.index) > applied)
@@ -60,12 +61,13 @@ impl<'a> Adoption<'a> {
     async fn prefer_own(
         &self,
         conversation: ConversationId,
-        rows: &mut BTreeMap<u64, HistoryRow>,
+        rows: &mut BTreeMap<Seq, HistoryRow>,
     ) -> Result<(), StoreError> {
-        let mut next = 0;
-        let to = rows.last_key_value().map_or(0, |(first, _)| *first);
+        let mut next = Seq::ZERO;
+        let to = rows.last_key_value().map_or(Seq::ZERO, |(first, _)| *first);
         while let Some((&from, _)) = rows.range(next..).next() {
-            let page = self.store.history(conversation, from, to, PAGE_BYTES).await?;
+            let page =
+                self.store.history(conversation, SeqRange::new(from, to), PAGE_BYTES).await?;
             let page = HistoryRow::decode_all(page)?;
             let Some(last) = page.last() else { break };
             next = last.last + 1;

@@ -4,8 +4,8 @@
 
 use crate::history_row::HistoryRow;
 use crate::tables::unreadable;
-use crate::{Lookup, Store, StoreError};
-use rustchat_chat::ids::{DeviceId, Group, MessageId};
+use crate::{HistoryStore, Lookup, StoreError};
+use rustchat_chat::ids::{DeviceId, Group, LogIndex, MessageId};
 use rustchat_chat::link::{Export, Link};
 use rustchat_chat::message::{KIND_DELETION, KIND_EDIT, Run};
 use rustchat_chat::write::Write;
@@ -32,7 +32,7 @@ impl Exported {
         for write in writes {
             match write {
                 Write::Exports { items, .. } => exported.add(items),
-                Write::Link(link) => exported.add_placed(link, writes),
+                Write::Link(link) => exported.add_copied(link, writes),
                 _ => {}
             }
         }
@@ -41,14 +41,14 @@ impl Exported {
 
     /// Looks up which runs of these stored rows are exported.
     pub(super) async fn of_stored(
-        store: &dyn Store,
+        store: &dyn HistoryStore,
         rows: &[HistoryRow],
     ) -> Result<Self, StoreError> {
         let mut exported = Self::default();
         if rows.is_empty() {
             return Ok(exported);
         }
-        let mut entries: Vec<u64> = rows.iter().map(|row| row.index).collect();
+        let mut entries: Vec<LogIndex> = rows.iter().map(|row| row.index).collect();
         entries.dedup();
         for row in store.exports_of(&entries).await? {
             exported.add(&stored::decode_exports(row.value).map_err(unreadable)?.1);
@@ -56,8 +56,8 @@ impl Exported {
         let runs = rows.iter().flat_map(|row| &row.runs);
         let in_rooms = runs.filter(|run| run.group == 0 && !run.sender_name.is_empty());
         let ids: Vec<MessageId> = in_rooms.map(|run| run.id(0)).collect();
-        for place in store.look_up(Lookup::Written(ids)).await? {
-            let MessageId { device, group, number, .. } = place.message;
+        for export in store.look_up(Lookup::Written(ids)).await? {
+            let MessageId { device, group, number, .. } = export.message;
             exported.0.insert((device, group, number));
         }
         Ok(exported)
@@ -75,7 +75,7 @@ impl Exported {
 
     /// Adds the messages of local users that this entry appends to copies of another cluster's
     /// rooms. Earlier entries have exported them.
-    fn add_placed(&mut self, owner: &Link, writes: &[Write]) {
+    fn add_copied(&mut self, owner: &Link, writes: &[Write]) {
         let copies = writes.iter().filter_map(|write| match write {
             Write::Room(room) if room.original?.link == owner.number => Some(room.id),
             _ => None,

@@ -12,7 +12,7 @@ pub use shedding::{Shed, shed};
 
 use super::history_row::{HistoryRow, seqs_of};
 use super::record::{Row, Table};
-use super::{Store, StoreError};
+use super::{HistoryStore, StoreError};
 use bytes::Bytes;
 use common::Exported;
 use rustchat_chat::ids::ConversationId;
@@ -22,14 +22,14 @@ use rustchat_wire::stored;
 use std::collections::BTreeSet;
 
 /// Leaves out the history of one log entry that is neither in these slots nor common.
-pub fn keep(kept: Slots, writes: &mut Vec<Write>, rows: &mut Vec<Row>) {
-    if kept == Slots::ALL {
+pub fn retain_slots(slots: Slots, writes: &mut Vec<Write>, rows: &mut Vec<Row>) {
+    if slots == Slots::ALL {
         return;
     }
     let exported = Exported::of_entry(writes);
     let dropped = writes.iter().filter_map(|write| {
         let Write::History { conversation, runs } = write else { return None };
-        let stays = kept.touches(*conversation, seqs_of(runs)) || exported.is_common(runs);
+        let stays = slots.overlaps(*conversation, seqs_of(runs)) || exported.is_common(runs);
         (!stays).then_some(*conversation)
     });
     let dropped: BTreeSet<ConversationId> = dropped.collect();
@@ -44,13 +44,13 @@ pub fn keep(kept: Slots, writes: &mut Vec<Write>, rows: &mut Vec<Row>) {
     rows.retain(|row| conversation_of(row).is_none_or(|id| !dropped.contains(&id)));
 }
 
-/// The rows in a page of [`Store::export`] that touch these slots, in their order. `with_common`
-/// adds the common rows and the exports.
+/// The rows in a page of [`crate::SnapshotStore::export`] that touch these slots, in their order.
+/// `with_common` adds the common rows and the exports.
 ///
 /// # Errors
 /// The store or a row cannot be read.
 pub async fn filter_page(
-    store: &dyn Store,
+    store: &dyn HistoryStore,
     slots: Slots,
     with_common: bool,
     mut rows: Vec<Row>,

@@ -2,9 +2,8 @@
 
 use super::common::Exported;
 use crate::history_row::HistoryRow;
-use crate::retention::Extent;
-use crate::{Removal, Store, StoreError, deletions};
-use rustchat_chat::ids::ConversationId;
+use crate::{Extent, Removal, StoreError, UpkeepStore, deletions};
+use rustchat_chat::ids::{ConversationId, LogIndex, Seq, SeqRange};
 use rustchat_chat::shards::{Slots, range_of, slot_of};
 use rustchat_wire::stored;
 
@@ -17,36 +16,37 @@ pub enum Shed {
     /// A snapshot, a backup or retention uses the history: try again later.
     Pinned,
     /// `bytes` of history were dropped. The next step begins at the seq `next`.
-    Step { next: u64, bytes: u64 },
+    Step { next: Seq, bytes: u64 },
 }
 
-/// Drops the first rows with seqs of `from..=to` that neither touch a kept slot nor are common. The
+/// Drops the first rows with these seqs that neither touch one of `slots` nor are common. The
 /// state that has released their slots must be durable. A row that a late write has restored loses
 /// its deleted content first, since that may be all that makes it common.
 ///
 /// # Errors
 /// The store failed.
 pub async fn shed(
-    store: &dyn Store,
+    store: &dyn UpkeepStore,
     conversation: ConversationId,
-    (from, to): (u64, u64),
-    kept: Slots,
+    seqs: SeqRange,
+    slots: Slots,
 ) -> Result<Shed, StoreError> {
-    let to = to.min(range_of(from).1);
-    if from > to || kept.contains(slot_of(conversation, from)) {
-        return Ok(Shed::Step { next: from.max(to.saturating_add(1)), bytes: 0 });
+    let from = seqs.from;
+    let to = seqs.to.min(range_of(from).to);
+    if from > to || slots.contains(slot_of(conversation, from)) {
+        return Ok(Shed::Step { next: from.max(to.next()), bytes: 0 });
     }
     let Some(_removing) = store.upkeep().remove().await else { return Ok(Shed::Pinned) };
     // Rows of later entries are kept: they belong to a snapshot, or are being committed.
-    let applied = store.checkpoint().applied.map_or(0, |id| id.index);
-    let mut page = store.history(conversation, from, to, 1).await?;
+    let applied = store.checkpoint().applied.map_or(LogIndex::ZERO, |id| id.index);
+    let mut page = store.history(conversation, SeqRange::new(from, to), 1).await?;
     if let Some(&(first, _)) = page.first() {
         let end = to.min(first.max(from).saturating_add(STEP_MESSAGES - 1));
-        page = store.history(conversation, from, end, STEP_BYTES).await?;
+        page = store.history(conversation, SeqRange::new(from, end), STEP_BYTES).await?;
     }
     let sizes: Vec<u64> = page.iter().map(|(_, value)| value.len() as u64).collect();
     let mut rows = HistoryRow::decode_all(page)?;
-    let mut cleared = deletions::clear_copies(store, &mut rows, u64::MAX).await?;
+    let mut cleared = deletions::clear_copies(store, &mut rows, Seq::MAX).await?;
     let exported = Exported::of_stored(store, &rows).await?;
     let mut begin = rows.first().map_or(from, |row| row.first.min(from));
     let end = rows.last().map_or(to, |row| row.last);
@@ -54,8 +54,8 @@ pub async fn shed(
     let mut keys = Vec::new();
     let mut bytes = 0;
     for (row, size) in rows.iter().zip(sizes) {
-        if row.index > applied || row.touches(kept) || exported.is_common(&row.runs) {
-            spans.push((begin, row.first.saturating_sub(1)));
+        if row.index > applied || row.touches(slots) || exported.is_common(&row.runs) {
+            spans.push(SeqRange::new(begin, row.first.previous()));
             begin = row.last + 1;
         } else {
             let key = stored::history_key(conversation, row.first);
@@ -64,9 +64,9 @@ pub async fn shed(
             bytes += size;
         }
     }
-    spans.push((begin, end));
-    spans.retain(|(first, last)| first <= last);
+    spans.push(SeqRange::new(begin, end));
+    spans.retain(|span| !span.is_empty());
     let extent = Extent::Spans { conversation, spans, applied };
     store.remove(Removal { extent, keys, cleared }).await?;
-    Ok(Shed::Step { next: end.saturating_add(1), bytes })
+    Ok(Shed::Step { next: end.next(), bytes })
 }

@@ -1,17 +1,112 @@
 //! The settings of the chat screen. The command line reads them from files, variables and flags.
 
-use super::layout::Panes;
-use super::lines::Reading;
-use super::model::Model;
-use super::notify::Notifications;
 use crate::cells;
 use crate::keymap::Keymap;
 use jiff::fmt::strtime;
-use jiff::{Timestamp, Zoned, tz::TimeZone};
+use jiff::tz::TimeZone;
+use jiff::{Timestamp, Zoned};
 use std::sync::Arc;
 
 /// Times of the day have at most this width, in cells.
 const WIDEST: usize = 12;
+
+/// Parts of the screen that the user has hidden.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Panes {
+    /// Hides both side columns and everything to the left of the messages, so that the mouse
+    /// selects only their text.
+    pub bare: bool,
+    /// Hides the list of conversations.
+    pub no_list: bool,
+}
+
+/// Display options for messages.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Reading {
+    /// Styles the text between marks such as `**`.
+    pub markdown: bool,
+    /// Shows only the first lines of long messages.
+    pub folds: bool,
+    /// Shows emoji as `:names:`, for terminals that cannot draw them.
+    pub emoji_names: bool,
+}
+
+impl Default for Reading {
+    fn default() -> Self {
+        Self { markdown: true, folds: true, emoji_names: false }
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum NotifyMethod {
+    Bell,
+    /// Counts in the terminal's title.
+    Title,
+    /// A notification through the terminal, which also works over SSH.
+    Osc,
+    /// A notification by `notify-send`, where the terminal is not known to show any.
+    Desktop,
+}
+
+impl NotifyMethod {
+    /// Reads a list such as `bell,osc`.
+    ///
+    /// # Errors
+    /// A method is unknown.
+    pub fn list(text: &str) -> Result<Vec<Self>, String> {
+        let words = text.split(',').map(str::trim).filter(|word| !word.is_empty());
+        let way = |word: &str| match word {
+            "bell" => Ok(Self::Bell),
+            "title" => Ok(Self::Title),
+            "osc" => Ok(Self::Osc),
+            "desktop" => Ok(Self::Desktop),
+            _ => Err(format!("unknown method {word:?}; choose from bell, title, osc and desktop")),
+        };
+        words.map(way).collect()
+    }
+}
+
+/// When to notify the user.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum When {
+    /// While the terminal is not focused, or another conversation is open.
+    #[default]
+    Elsewhere,
+    /// While the terminal is not focused.
+    Unfocused,
+    Never,
+}
+
+impl When {
+    /// Parses the value of `notify.when`.
+    ///
+    /// # Errors
+    /// The value is unknown.
+    pub fn parse(text: &str) -> Result<Self, String> {
+        match text {
+            "elsewhere" => Ok(Self::Elsewhere),
+            "unfocused" => Ok(Self::Unfocused),
+            "never" => Ok(Self::Never),
+            _ => Err(format!("{text:?} is unknown; choose elsewhere, unfocused or never")),
+        }
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Notifications {
+    pub via: Vec<NotifyMethod>,
+    pub when: When,
+    /// Notifications contain the text of a message.
+    pub preview: bool,
+}
+
+impl Default for Notifications {
+    fn default() -> Self {
+        let via =
+            vec![NotifyMethod::Bell, NotifyMethod::Title, NotifyMethod::Osc, NotifyMethod::Desktop];
+        Self { via, when: When::default(), preview: true }
+    }
+}
 
 /// Everything that can be changed while the chat runs.
 #[derive(Clone, Debug, Default)]
@@ -42,7 +137,7 @@ pub struct PresenceChoice {
 }
 
 /// Reads the settings again. An error says what is wrong, and where.
-pub(crate) type Reload = Arc<dyn Fn() -> Result<Settings, String> + Send + Sync>;
+pub type Reload = Arc<dyn Fn() -> Result<Settings, String> + Send + Sync>;
 
 /// How times of the day are written.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -97,23 +192,26 @@ impl Clock {
 
     /// The time of the day, as wide as all others.
     #[must_use]
-    pub fn text(&self, at: &Zoned) -> String {
+    pub(crate) fn text(&self, at: &Zoned) -> String {
         cells::right(&strtime::format(&self.format, at).unwrap_or_default(), self.width)
-    }
-}
-
-impl Model {
-    /// Converts milliseconds of Unix time to the user's time zone.
-    #[must_use]
-    pub(crate) fn local(&self, ms: u64) -> Zoned {
-        let at = i64::try_from(ms).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok());
-        at.unwrap_or(Timestamp::UNIX_EPOCH).to_zoned(self.zone.clone())
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn words_of_the_settings_are_read() {
+        assert_eq!(
+            NotifyMethod::list("bell, osc").unwrap(),
+            [NotifyMethod::Bell, NotifyMethod::Osc]
+        );
+        assert!(NotifyMethod::list("").unwrap().is_empty());
+        assert!(NotifyMethod::list("bel").unwrap_err().contains("choose from bell, title"));
+        assert_eq!(When::parse("unfocused").unwrap(), When::Unfocused);
+        assert!(When::parse("always").is_err());
+    }
 
     #[test]
     fn a_time_has_the_format_that_the_user_wants() {
@@ -135,8 +233,8 @@ mod tests {
             ("%", "not a time format"),
             ("%!", "not a time format"),
         ] {
-            let told = Clock::new(format).unwrap_err();
-            assert!(told.contains(why) && told.contains("\"24h\""), "{format}: {told}");
+            let error = Clock::new(format).unwrap_err();
+            assert!(error.contains(why) && error.contains("\"24h\""), "{format}: {error}");
         }
     }
 }

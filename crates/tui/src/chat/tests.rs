@@ -4,6 +4,7 @@ mod attention;
 mod hostile;
 mod intents;
 mod names;
+mod overlays;
 mod pages;
 mod plain;
 mod presence;
@@ -16,8 +17,10 @@ mod seeds;
 mod settings;
 mod timelines;
 
-use super::model::Model;
-use super::update::{Effect, Msg, settle, update};
+use super::effect::Effect;
+use super::input::update::{settle, update};
+use super::model::{Model, UnsentCounts};
+use super::msg::Msg;
 use super::view;
 use crate::keymap;
 use crate::theme::Theme;
@@ -27,7 +30,7 @@ use ratatui::Terminal;
 use ratatui::backend::TestBackend;
 use ratatui::buffer::Buffer;
 use rustchat_chat::command::Target;
-use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, UserId};
+use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, LogIndex, NodeId, Seq, UserId};
 use rustchat_chat::message::{Body, Run};
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::write::{Kind, RoomRole};
@@ -134,7 +137,7 @@ impl Bench {
         let body = Body::text(text);
         let written_ms = self.model.now_ms;
         self.waiting.retain(|message| message.id != id);
-        self.waiting.push(WaitingMessage { id, to, body, written_ms, state: WaitingState::Held });
+        self.waiting.push(WaitingMessage::new(id, to, body, written_ms, WaitingState::Held));
         self.msg(Msg::Waiting(self.waiting.clone()));
     }
 
@@ -152,7 +155,7 @@ impl Bench {
         let ids = vec![LocalId(number)];
         let conversation = conversation(n);
         let first = run(n, ALICE, seq, &[]).id(0);
-        self.msg(Msg::Committed { ids, first, conversation, first_seq: seq, at_ms: START_MS });
+        self.msg(Msg::Committed { ids, first, conversation, first_seq: Seq(seq), at_ms: START_MS });
     }
 
     fn mark(&mut self, n: u64, who: u64, delivered: u64, read: u64) {
@@ -174,7 +177,8 @@ impl Bench {
     fn keys(&mut self, script: &str) {
         for word in script.split(' ').filter(|word| !word.is_empty()) {
             let named = word.len() > 1 && !word.starts_with('\'');
-            match keymap::chord(word).filter(|_| named) {
+            let chord = if named { keymap::chord(word) } else { None };
+            match chord {
                 Some((code, modifiers)) => self.msg(Msg::Key(KeyEvent::new(code, modifiers))),
                 None => word.trim_start_matches('\'').replace('_', " ").chars().for_each(|c| {
                     self.msg(Msg::Key(KeyEvent::new(KeyCode::Char(c), KeyModifiers::NONE)));
@@ -221,7 +225,7 @@ fn body_text(body: &Body) -> String {
 
 /// The words that the user may choose from.
 fn words(b: &Bench) -> Vec<&str> {
-    let words = b.model.choice.iter().flat_map(|choice| &choice.words);
+    let words = b.model.overlays.choice().into_iter().flat_map(|choice| &choice.words);
     words.map(|word| word.text.as_str()).collect()
 }
 

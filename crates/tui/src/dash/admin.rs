@@ -1,8 +1,9 @@
 //! The changes to the cluster that the dashboard offers, and the confirmation before each: it shows
 //! the resulting quorum and asks for the node's name.
 
-use super::model::ClusterView;
+use super::cluster::ClusterView;
 use futures::future::BoxFuture;
+use rustchat_chat::ids::NodeId;
 use rustchat_report::NodeReport;
 use std::sync::Arc;
 
@@ -10,15 +11,15 @@ use std::sync::Arc;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Action {
     /// Make this node the leader.
-    Transfer(u32),
+    Transfer(NodeId),
     /// Give this node no new clients and no leadership.
-    Drain(u32),
+    Drain(NodeId),
     /// Undo [`Action::Drain`].
-    Undrain(u32),
+    Undrain(NodeId),
     /// Make this learner a voter.
-    Promote(u32),
+    Promote(NodeId),
     /// Remove this node from the cluster.
-    Remove(u32),
+    Remove(NodeId),
 }
 
 /// Carries out a change. Returns what was done, or why it failed, as text for the user.
@@ -27,7 +28,7 @@ pub type ActionRunner =
 
 impl Action {
     #[must_use]
-    pub const fn node_id(self) -> u32 {
+    pub const fn node_id(self) -> NodeId {
         match self {
             Self::Transfer(node_id)
             | Self::Drain(node_id)
@@ -38,7 +39,7 @@ impl Action {
     }
 
     #[must_use]
-    pub fn title(self) -> String {
+    pub(crate) fn title(self) -> String {
         let node_id = self.node_id();
         match self {
             Self::Transfer(_) => format!("Hand leadership over to n{node_id}"),
@@ -54,14 +55,14 @@ impl Action {
 
 /// The confirmation before a change.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Dialog {
+pub(crate) struct Dialog {
     pub action: Action,
     pub typed: String,
 }
 
 impl Dialog {
     #[must_use]
-    pub const fn new(action: Action) -> Self {
+    pub(crate) const fn new(action: Action) -> Self {
         Self { action, typed: String::new() }
     }
 
@@ -79,7 +80,7 @@ pub(crate) fn consequence(state: &ClusterView, action: Action) -> Vec<(String, b
     let Some(voters) = judgement.voters else {
         return vec![("No server answers: the quorum is unknown.".into(), false)];
     };
-    let row = state.rows.iter().find(|row| row.seat == Some(action.node_id()));
+    let row = state.rows.iter().find(|row| row.node_id == Some(action.node_id()));
     let lives = row.and_then(NodeReport::fresh).is_some();
     let live = judgement.live;
     let (then_voters, then_live) = match action {
@@ -107,11 +108,13 @@ pub(crate) fn consequence(state: &ClusterView, action: Action) -> Vec<(String, b
 /// What the change means for a sharded history.
 fn history(state: &ClusterView, action: Action) -> Option<(String, bool)> {
     let shards = rustchat_report::shards::sharded(&state.rows)?;
-    let own = shards.server(action.node_id())?;
+    let own = shards.server(action.node_id().0)?;
     let (slots, text, warns) = match action {
         Action::Remove(_) if own.is_up => (own.held, "to hand over first; keep dash open", false),
         Action::Remove(_) => (own.held & shards.unreachable(), "without a live copy", true),
-        Action::Drain(node_id) => (shards.last_copies(node_id), "without another live copy", true),
+        Action::Drain(node_id) => {
+            (shards.last_copies(node_id.0), "without another live copy", true)
+        }
         _ => return None,
     };
     (!slots.is_empty())
@@ -119,9 +122,9 @@ fn history(state: &ClusterView, action: Action) -> Option<(String, bool)> {
 }
 
 /// Whether the node votes, according to the most up-to-date member list.
-fn votes(state: &ClusterView, node_id: u32) -> bool {
-    let members = state.rows.iter().filter_map(NodeReport::fresh).max_by_key(|s| s.applied);
+fn votes(state: &ClusterView, node_id: NodeId) -> bool {
+    let members = state.rows.iter().filter_map(NodeReport::fresh).max_by_key(|s| s.applied_index());
     let members = members.map(|s| s.members.as_slice()).unwrap_or_default();
-    let with_node_id = members.iter().filter(|m| m.server.seat == node_id);
+    let with_node_id = members.iter().filter(|m| m.server.node_id() == node_id);
     members.is_empty() || with_node_id.clone().any(|m| m.voter)
 }

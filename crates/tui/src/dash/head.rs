@@ -1,16 +1,16 @@
 //! The top of the dashboard: the cluster, its health, the current or last leader, and what is
 //! wrong.
 
+use super::cluster::ClusterView;
 use super::figures::{StyledLine, age, one};
-use super::model::ClusterView;
-use super::update::Model;
+use super::model::Model;
 use crate::cells;
 use crate::theme::Role;
-use rustchat_report::NodeReport;
-use rustchat_report::event_text;
+use rustchat_chat::ids::NodeId;
 use rustchat_report::judge::Verdict;
 use rustchat_report::links::{LinkCondition, links};
 use rustchat_report::reason::Reason;
+use rustchat_report::{NodeReport, event_text};
 use rustchat_wire::code::{self, EventKind};
 
 /// Maximum lines for what is wrong.
@@ -54,8 +54,8 @@ fn title(model: &Model, width: usize) -> StyledLine {
         format!("  {copy}{}  id {id}  gen {}  {}", s.cluster_name, s.generation, s.store)
     });
     let flags = flags(model);
-    let room = width.saturating_sub(cells::width(&flags) + 15);
-    let cluster = super::figures::pad(&cluster, room);
+    let available = width.saturating_sub(cells::width(&flags) + 15);
+    let cluster = super::figures::pad(&cluster, available);
     vec![(" rustchat dash".into(), Role::Title), (cluster, Role::Dim), (flags, Role::Warning)]
 }
 
@@ -103,11 +103,11 @@ fn verdict(state: &ClusterView) -> StyledLine {
 fn leader(state: &ClusterView) -> StyledLine {
     let mut line = StyledLine::new();
     if let Some(leader) = state.leader() {
-        let since = since(state, leader.seat, leader.term);
+        let since = since(state, leader.node_id(), leader.term);
         let led = since.map_or_else(String::new, |at| {
             format!(" for {}", age(state.now_ms.saturating_sub(at)))
         });
-        line.push((format!(" leader n{} t{}{led}", leader.seat, leader.term), Role::Text));
+        line.push((format!(" leader n{} t{}{led}", leader.node_id(), leader.term), Role::Text));
     } else if let Some((node_id, term, cause)) = last(state) {
         line.push((format!(" last leader n{node_id} t{term}{cause}"), Role::Text));
     }
@@ -121,12 +121,12 @@ fn leader(state: &ClusterView) -> StyledLine {
 }
 
 /// When this node began to lead.
-fn since(state: &ClusterView, node_id: u32, term: u64) -> Option<u64> {
+fn since(state: &ClusterView, node_id: NodeId, term: u64) -> Option<u64> {
     let entries = state.timeline.entries();
     let found = entries.iter().find(|e| {
         let who = match e.event.kind.known() {
-            Some(EventKind::Elected) => Some(e.event.seat),
-            Some(EventKind::NewLeader) => e.event.peer,
+            Some(EventKind::Elected) => Some(e.event.node_id()),
+            Some(EventKind::NewLeader) => e.event.peer_id(),
             _ => None,
         };
         who == Some(node_id) && e.event.term == term
@@ -135,15 +135,15 @@ fn since(state: &ClusterView, node_id: u32, term: u64) -> Option<u64> {
 }
 
 /// The last leader, its term, and why it stopped leading, if known.
-fn last(state: &ClusterView) -> Option<(u32, u64, String)> {
+fn last(state: &ClusterView) -> Option<(NodeId, u64, String)> {
     let reported = state.rows.iter().filter_map(|r| r.fresh()?.elections.last_leader.as_ref());
     let newest = reported.max_by_key(|last| (last.term, last.lost_at_ms));
-    let reported = newest.map(|last| (last.seat, last.term));
+    let reported = newest.map(|last| (last.node_id(), last.term));
     let (node_id, term) = state.led.max_by_term(reported)?;
-    let cause = newest.filter(|last| (last.seat, last.term) == (node_id, term));
+    let cause = newest.filter(|last| (last.node_id(), last.term) == (node_id, term));
     let cause = cause.map(|last| last.cause.to_string()).filter(|cause| !cause.is_empty());
     let error = || {
-        let row = state.rows.iter().find(|row| row.seat == Some(node_id))?;
+        let row = state.rows.iter().find(|row| row.node_id == Some(node_id))?;
         row.error.as_ref().map(|(cause, _)| cause.code().to_owned())
     };
     let cause = cause.or_else(error).map_or_else(String::new, |cause| format!(" ({cause})"));
@@ -154,7 +154,7 @@ trait Newer {
     fn max_by_term(self, other: Self) -> Self;
 }
 
-impl Newer for Option<(u32, u64)> {
+impl Newer for Option<(NodeId, u64)> {
     fn max_by_term(self, other: Self) -> Self {
         self.into_iter().chain(other).max_by_key(|(_, term)| *term)
     }
@@ -189,7 +189,7 @@ fn problem(state: &ClusterView) -> String {
                 .iter()
                 .filter_map(NodeReport::fresh)
                 .filter(|s| s.role == code::Role::Leader);
-            let all: Vec<_> = leads.map(|s| format!("n{} (t{})", s.seat, s.term)).collect();
+            let all: Vec<_> = leads.map(|s| format!("n{} (t{})", s.node_id(), s.term)).collect();
             let all = all.join(" and ");
             format!("{all} both lead. That must not happen: stop one, report it.")
         }

@@ -1,6 +1,7 @@
 //! What this dashboard has observed, by the second: the leader, and the values that are drawn as
 //! curves.
 
+use rustchat_chat::ids::{LogIndex, NodeId};
 use rustchat_report::NodeReport;
 use rustchat_report::judge::Judgement;
 use rustchat_report::timeline::Timeline;
@@ -12,9 +13,9 @@ const SECONDS: usize = 7200;
 
 /// The leader during a period.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum LeaderSpan {
+pub(crate) enum LeaderSpan {
     /// This node ID, in this term.
-    By(u32, u64),
+    By(NodeId, u64),
     /// There was no leader for at least a part of the period.
     Nobody,
 }
@@ -23,7 +24,7 @@ pub enum LeaderSpan {
 const FINE: u64 = 10;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct HistorySecond {
+pub(crate) struct HistorySecond {
     /// Unix time in seconds.
     pub at: u64,
     /// `None` if no node answered.
@@ -33,7 +34,7 @@ pub struct HistorySecond {
     /// 99th percentile of the commit time, in microseconds.
     pub commit_us: Option<u64>,
     /// 99th percentile of the sync time, in microseconds, by node ID.
-    pub fsync_us: BTreeMap<u32, u64>,
+    pub fsync_us: BTreeMap<NodeId, u64>,
     /// Messages accepted per second.
     pub messages: Option<u64>,
     /// Clients that are logged in.
@@ -41,12 +42,13 @@ pub struct HistorySecond {
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct History {
+pub(crate) struct History {
     /// Newest last.
     pub seconds: VecDeque<HistorySecond>,
-    /// The last count and its time: commit index, and accepted messages by node ID.
-    commit: Option<(u64, u64)>,
-    accepted: BTreeMap<u32, (u64, u64)>,
+    /// The last second with a commit index, and that index.
+    commit: Option<(u64, LogIndex)>,
+    /// The last second with a count of accepted messages, and that count.
+    accepted: BTreeMap<NodeId, (u64, u64)>,
 }
 
 impl History {
@@ -60,7 +62,7 @@ impl History {
         let at = now_ms / 1000;
         let fresh = || rows.iter().filter_map(NodeReport::fresh);
         let leader = judgement.leader.and_then(|index| rows.get(index)?.fresh());
-        let led = leader.map(|s| LeaderSpan::By(s.seat, s.term));
+        let led = leader.map(|s| LeaderSpan::By(s.node_id(), s.term));
         let led = led.or_else(|| fresh().next().map(|_| LeaderSpan::Nobody));
         if let Some(last) = self.seconds.back_mut().filter(|last| last.at >= at) {
             // A moment without a leader must stay visible.
@@ -73,10 +75,10 @@ impl History {
         let second = HistorySecond {
             at,
             led,
-            commits: self.commits(at, fresh().map(|s| s.commit).max()),
+            commits: self.commits(at, fresh().map(|s| s.commit_index()).max()),
             commit_us: leader.and_then(|s| s.load.commit_p99_us),
-            fsync_us: fresh().filter_map(|s| Some((s.seat, s.load.fsync_p99_us?))).collect(),
-            messages: self.messages(at, fresh().map(|s| (s.seat, s.load.accepted)).collect()),
+            fsync_us: fresh().filter_map(|s| Some((s.node_id(), s.load.fsync_p99_us?))).collect(),
+            messages: self.messages(at, fresh().map(|s| (s.node_id(), s.load.accepted)).collect()),
             sessions: sum(fresh().map(|s| u64::from(s.sessions)).collect()),
         };
         self.seconds.push_back(second);
@@ -86,14 +88,14 @@ impl History {
         true
     }
 
-    fn commits(&mut self, at: u64, commit: Option<u64>) -> Option<u64> {
-        let new = (at, commit?);
-        let (then, old) = self.commit.replace(new)?;
-        Some(new.1.checked_sub(old)? / at.checked_sub(then).filter(|s| *s > 0)?)
+    fn commits(&mut self, at: u64, commit: Option<LogIndex>) -> Option<u64> {
+        let new = commit?;
+        let (then, old) = self.commit.replace((at, new))?;
+        Some(new.0.checked_sub(old.0)? / at.checked_sub(then).filter(|s| *s > 0)?)
     }
 
     /// Sums the nodes that have an earlier count and have not restarted since.
-    fn messages(&mut self, at: u64, now: Vec<(u32, u64)>) -> Option<u64> {
+    fn messages(&mut self, at: u64, now: Vec<(NodeId, u64)>) -> Option<u64> {
         let mut sum = None;
         for (node_id, count) in now {
             if let Some((then, old)) = self.accepted.insert(node_id, (at, count))
@@ -153,8 +155,8 @@ fn leader_changes(timeline: &Timeline) -> Vec<(u64, LeaderSpan)> {
     let mut changes: Vec<(u64, LeaderSpan)> = Vec::new();
     for entry in timeline.entries() {
         let event = entry.event;
-        let new = match (event.kind.known(), event.peer) {
-            (Some(EventKind::Elected), _) => LeaderSpan::By(event.seat, event.term),
+        let new = match (event.kind.known(), event.peer_id()) {
+            (Some(EventKind::Elected), _) => LeaderSpan::By(event.node_id(), event.term),
             (Some(EventKind::NewLeader), Some(peer)) => LeaderSpan::By(peer, event.term),
             (Some(EventKind::LostLeader), Some(peer)) => {
                 let leads = |led: &LeaderSpan| matches!(led, LeaderSpan::By(node_id, _) if *node_id == peer);
@@ -182,9 +184,10 @@ fn leader_between(
     let end = changes.partition_point(|(at, _)| *at < to_ms);
     let begin = changes.partition_point(|(at, _)| *at <= from_ms).saturating_sub(1);
     let within = changes.get(begin..end).unwrap_or_default();
-    let nobody = || within.iter().find(|(_, led)| *led == LeaderSpan::Nobody);
-    let shown = nobody().filter(|_| fine).or_else(|| within.last());
-    shown.map(|(_, led)| *led)
+    if fine && within.iter().any(|(_, led)| *led == LeaderSpan::Nobody) {
+        return Some(LeaderSpan::Nobody);
+    }
+    within.last().map(|(_, led)| *led)
 }
 
 #[cfg(test)]
@@ -194,9 +197,9 @@ mod tests {
     /// n1 leads for 40 s, nobody for 3 s, n2 for 40 s.
     fn seen() -> History {
         let led = |at: u64| match at {
-            0..40 => LeaderSpan::By(1, 5),
+            0..40 => LeaderSpan::By(NodeId(1), 5),
             40..43 => LeaderSpan::Nobody,
-            _ => LeaderSpan::By(2, 6),
+            _ => LeaderSpan::By(NodeId(2), 6),
         };
         let second = |at| HistorySecond { at, led: Some(led(at)), ..HistorySecond::default() };
         History { seconds: (0..83).map(second).collect(), ..History::default() }
@@ -205,8 +208,8 @@ mod tests {
     #[test]
     fn a_moment_without_a_leader_is_seen_where_a_column_is_short() {
         let strip = |step, columns| seen().strip(&Timeline::default(), 82_999, step, columns);
-        let one = Some(LeaderSpan::By(1, 5));
-        let two = Some(LeaderSpan::By(2, 6));
+        let one = Some(LeaderSpan::By(NodeId(1), 5));
+        let two = Some(LeaderSpan::By(NodeId(2), 6));
         assert_eq!(strip(2, 4), [two; 4]);
         assert_eq!(
             strip(2, 42)[19..23],

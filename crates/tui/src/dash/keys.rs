@@ -2,8 +2,9 @@
 //! an effect.
 
 use super::admin::{Action, Dialog};
-use super::choice::{View, ZOOM};
-use super::update::{Effect, Model, Play};
+use super::effect::{Effect, Play};
+use super::model::Model;
+use super::settings::{View, ZOOM};
 use crossterm::event::{KeyCode, KeyEvent, KeyEventKind, KeyModifiers};
 use rustchat_report::NodeReport;
 use rustchat_wire::code::{Code, Role};
@@ -74,11 +75,11 @@ pub(super) fn press(model: &mut Model, key: KeyEvent) -> Vec<Effect> {
             _ => Vec::new(),
         };
     }
-    model.choice.notice = None;
-    if model.choice.dialog.is_some() {
+    model.settings.notice = None;
+    if model.settings.dialog.is_some() {
         return answer(model, key.code);
     }
-    if model.choice.typing {
+    if model.settings.typing {
         filter(model, key.code);
         return Vec::new();
     }
@@ -110,93 +111,100 @@ fn go(model: &mut Model, code: KeyCode) -> bool {
         KeyCode::End | KeyCode::Char('G') => isize::MAX,
         _ => return false,
     };
-    let choice = &mut model.choice;
-    if choice.in_timeline || choice.view == View::Timeline {
+    let settings = &mut model.settings;
+    if settings.in_timeline || settings.view == View::Timeline {
         let lines = super::panes::count(model);
-        let scrolled = model.choice.scrolled.saturating_add_signed(by);
-        model.choice.scrolled = scrolled.min(lines.saturating_sub(1));
+        let scrolled = model.settings.scrolled.saturating_add_signed(by);
+        model.settings.scrolled = scrolled.min(lines.saturating_sub(1));
     } else {
         let state = model.frozen.as_deref().unwrap_or(&model.state);
-        choice.mark(state, by);
+        settings.mark(state, by);
     }
     true
 }
 
 /// Handles the keys that change what is shown.
 fn choose(model: &mut Model, code: KeyCode) {
-    let choice = &mut model.choice;
+    let settings = &mut model.settings;
     match code {
-        KeyCode::Char('?') => choice.help = !choice.help,
-        KeyCode::Enter if choice.in_timeline || choice.view == View::Timeline => {
-            choice.expanded = !choice.expanded;
-            choice.scrolled = 0;
+        KeyCode::Char('?') => settings.help = !settings.help,
+        KeyCode::Enter if settings.in_timeline || settings.view == View::Timeline => {
+            settings.expanded = !settings.expanded;
+            settings.scrolled = 0;
         }
-        KeyCode::Enter => choice.detail = !choice.detail,
-        KeyCode::Tab | KeyCode::BackTab => choice.in_timeline = !choice.in_timeline,
+        KeyCode::Enter => settings.detail = !settings.detail,
+        KeyCode::Tab | KeyCode::BackTab => settings.in_timeline = !settings.in_timeline,
         KeyCode::Char(digit @ '1'..='6') => {
             let index = digit as usize - '1' as usize;
             if let Some((view, _)) = View::ALL.get(index) {
-                (choice.view, choice.detail, choice.help) = (*view, false, false);
+                settings.view = *view;
+                settings.detail = false;
+                settings.help = false;
             }
         }
-        KeyCode::Char('/') => choice.typing = true,
-        KeyCode::Char('s') => choice.sort = choice.sort.next(),
+        KeyCode::Char('/') => settings.typing = true,
+        KeyCode::Char('s') => settings.sort = settings.sort.next(),
         KeyCode::Char('f') => {
             model.frozen = match model.frozen.take() {
                 None => Some(Box::new(model.state.clone())),
                 Some(_) => None,
             };
         }
-        KeyCode::Char('!') => choice.faults = !choice.faults,
-        KeyCode::Char('w') => (choice.wide, choice.shift) = (!choice.wide, 0),
-        KeyCode::Char('l') | KeyCode::Right => choice.shift = (choice.shift + 8).min(160),
-        KeyCode::Char('h') | KeyCode::Left => choice.shift = choice.shift.saturating_sub(8),
-        KeyCode::Char('+' | '=') => choice.zoom = choice.zoom.saturating_sub(1),
-        KeyCode::Char('-') => choice.zoom = (choice.zoom + 1).min(ZOOM.len() - 1),
+        KeyCode::Char('!') => settings.faults = !settings.faults,
+        KeyCode::Char('w') => {
+            settings.wide = !settings.wide;
+            settings.shift = 0;
+        }
+        KeyCode::Char('l') | KeyCode::Right => settings.shift = (settings.shift + 8).min(160),
+        KeyCode::Char('h') | KeyCode::Left => settings.shift = settings.shift.saturating_sub(8),
+        KeyCode::Char('+' | '=') => settings.zoom = settings.zoom.saturating_sub(1),
+        KeyCode::Char('-') => settings.zoom = (settings.zoom + 1).min(ZOOM.len() - 1),
         _ => {}
     }
 }
 
 /// Closes what was opened last.
 fn close(model: &mut Model) {
-    let choice = &mut model.choice;
-    if choice.help {
-        choice.help = false;
-    } else if choice.detail {
-        choice.detail = false;
-    } else if !choice.filter.is_empty() {
-        choice.filter.clear();
+    let settings = &mut model.settings;
+    if settings.help {
+        settings.help = false;
+    } else if settings.detail {
+        settings.detail = false;
+    } else if !settings.filter.is_empty() {
+        settings.filter.clear();
     } else {
-        (choice.view, choice.in_timeline, choice.scrolled) = (View::Nodes, false, 0);
+        settings.view = View::Nodes;
+        settings.in_timeline = false;
+        settings.scrolled = 0;
     }
 }
 
 fn filter(model: &mut Model, code: KeyCode) {
-    let choice = &mut model.choice;
+    let settings = &mut model.settings;
     match code {
-        KeyCode::Enter => choice.typing = false,
+        KeyCode::Enter => settings.typing = false,
         KeyCode::Esc => {
-            choice.typing = false;
-            choice.filter.clear();
+            settings.typing = false;
+            settings.filter.clear();
         }
-        KeyCode::Backspace => drop(choice.filter.pop()),
-        KeyCode::Char(c) if choice.filter.chars().count() < TYPED => choice.filter.push(c),
+        KeyCode::Backspace => drop(settings.filter.pop()),
+        KeyCode::Char(c) if settings.filter.chars().count() < TYPED => settings.filter.push(c),
         _ => {}
     }
-    choice.scrolled = 0;
+    settings.scrolled = 0;
 }
 
 /// Opens the confirmation of a change to the marked node.
 fn ask(model: &mut Model, key: char) {
     if !model.admin {
         let why = "to change the cluster, start dash with --admin";
-        model.choice.notice = Some((why.into(), false));
+        model.settings.notice = Some((why.into(), false));
         return;
     }
     let state = model.shown();
-    let row = model.choice.marked(state).and_then(|index| state.rows.get(index));
-    let Some((row, node_id)) = row.and_then(|row| Some((row, row.seat?))) else {
-        model.choice.notice = Some(("the ID of this server is unknown".into(), false));
+    let row = model.settings.marked(state).and_then(|index| state.rows.get(index));
+    let Some((row, node_id)) = row.and_then(|row| Some((row, row.node_id?))) else {
+        model.settings.notice = Some(("the ID of this server is unknown".into(), false));
         return;
     };
     let action = match key {
@@ -208,8 +216,8 @@ fn ask(model: &mut Model, key: char) {
     };
     let refusal = refusal(row, action);
     match refusal {
-        Some(why) => model.choice.notice = Some((why.into(), false)),
-        None => model.choice.dialog = Some(Dialog::new(action)),
+        Some(why) => model.settings.notice = Some((why.into(), false)),
+        None => model.settings.dialog = Some(Dialog::new(action)),
     }
 }
 
@@ -227,13 +235,13 @@ fn refusal(row: &NodeReport, action: Action) -> Option<&'static str> {
 
 /// Handles a key while a confirmation is open.
 fn answer(model: &mut Model, code: KeyCode) -> Vec<Effect> {
-    let Some(dialog) = &mut model.choice.dialog else { return Vec::new() };
+    let Some(dialog) = &mut model.settings.dialog else { return Vec::new() };
     match code {
-        KeyCode::Esc => model.choice.dialog = None,
+        KeyCode::Esc => model.settings.dialog = None,
         KeyCode::Enter if dialog.is_confirmed() => {
             let action = dialog.action;
-            model.choice.dialog = None;
-            model.choice.notice = Some((format!("{} …", action.title()), true));
+            model.settings.dialog = None;
+            model.settings.notice = Some((format!("{} …", action.title()), true));
             return vec![Effect::Act(action)];
         }
         KeyCode::Backspace => drop(dialog.typed.pop()),

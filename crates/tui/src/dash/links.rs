@@ -1,7 +1,7 @@
 //! Links to other clusters: a short panel below the nodes, and a view of all clusters discovered.
 
+use super::cluster::ClusterView;
 use super::figures::{StyledLine, UNKNOWN, age, count, micros, one, pad};
-use super::model::ClusterView;
 use crate::cells;
 use crate::theme::Role;
 use rustchat_report::links::{LinkCondition, LinkState, links};
@@ -76,12 +76,12 @@ fn line(link: &LinkState, width: usize) -> StyledLine {
         cells::right(&or(oldest.map(age)), 9)
     );
     let name = format!(" {}", pad(&cells::clip(link.name(), NAME - 1), NAME));
-    let room = width.saturating_sub(cells::width(&name) + 11 + cells::width(&figures));
+    let available = width.saturating_sub(cells::width(&name) + 11 + cells::width(&figures));
     vec![
         (name, Role::Title),
         (pad(link.state.word(), 11), role(link)),
         (figures, Role::Text),
-        (cells::clip(&link.view.why, room), Role::Dim),
+        (cells::clip(&link.view.why, available), Role::Dim),
     ]
 }
 

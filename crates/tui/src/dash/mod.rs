@@ -1,34 +1,35 @@
 //! The dashboard: asks every node for its own status, and shows the answers.
 
 pub mod admin;
-pub(crate) mod choice;
-pub(crate) mod model;
-pub mod record;
-pub mod update;
-pub mod view;
-
+mod cluster;
+mod effect;
 mod figures;
 mod head;
 mod history;
 mod keys;
 mod links;
+mod model;
 mod panes;
 mod player;
+pub mod record;
 mod run;
+mod settings;
 mod shards;
 mod table;
-mod views;
-
 #[cfg(test)]
 mod tests;
+mod update;
+pub mod view;
+mod views;
 
+pub use model::Model;
 pub use run::{Setup, run};
 
 use rustchat_net::security::Security;
 use rustchat_net::survey;
 use rustchat_report::judge::Verdict;
 use std::time::Duration;
-use update::{Model, Msg, update};
+use update::{Msg, update};
 
 /// Asks every node once, including those learned from the answers, and shows them in a single
 /// frame. `time_limit` is the timeout for each node.
@@ -38,11 +39,11 @@ pub async fn ask(addresses: Vec<String>, time_limit: Duration, security: Securit
     let mut model = Model::new(rows.iter().map(|row| row.addr.clone()).collect(), now_ms);
     for row in rows {
         let addr = row.addr.clone();
-        let node_id = row.seat;
+        let node_id = row.node_id;
         drop(update(&mut model, Msg::Answer(Box::new(row))));
         // The ID of a node that does not answer comes from the other nodes.
         if let Some(node) = model.state.nodes.iter_mut().find(|node| node.row.addr == addr) {
-            node.row.seat = node.row.seat.or(node_id);
+            node.row.node_id = node.row.node_id.or(node_id);
         }
     }
     drop(update(&mut model, Msg::Now(now_ms)));

@@ -1,38 +1,44 @@
 //! The panes below the nodes: curves, the leader strip and the timeline.
 
-use super::choice::ZOOM;
+use super::cluster::ClusterView;
 use super::figures::{StyledLine, curve, micros, one, short};
 use super::history::{HistorySecond, LeaderSpan};
-use super::model::ClusterView;
-use super::update::Model;
+use super::model::Model;
+use super::settings::ZOOM;
 use crate::cells;
 use crate::theme::Role;
+use rustchat_chat::ids::NodeId;
 use rustchat_report::NodeReport;
 use rustchat_report::event_text::{self, LineTone};
 
 /// Cells of the labels on the left.
 const LABEL: usize = 9;
 
-/// A value over time: its label, where to read it, and how to format it.
-type Figure = (String, Box<dyn Fn(&HistorySecond) -> Option<u64>>, fn(u64) -> String);
+/// A value over time.
+struct Figure {
+    label: String,
+    value: Value,
+    format: fn(u64) -> String,
+}
+
+type Value = Box<dyn Fn(&HistorySecond) -> Option<u64>>;
 
 /// Two lines of curves.
 #[must_use]
 pub(super) fn curves(state: &ClusterView, width: usize) -> Vec<StyledLine> {
-    let figure = |label: &str,
-                  of: fn(&HistorySecond) -> Option<u64>,
-                  words: fn(u64) -> String|
-     -> Figure { (label.to_owned(), Box::new(of), words) };
+    let figure = |label: &str, of: fn(&HistorySecond) -> Option<u64>, words: fn(u64) -> String| {
+        Figure { label: label.to_owned(), value: Box::new(of), format: words }
+    };
     let mut first = vec![
         figure("commit/s", |s| s.commits, short),
         figure("commit p99", |s| s.commit_us, micros),
         figure("msgs/s", |s| s.messages, short),
     ];
-    let node_ids = state.rows.iter().filter_map(|row| Some(row.fresh()?.seat));
+    let node_ids = state.rows.iter().filter_map(|row| Some(row.fresh()?.node_id()));
     let mut second: Vec<Figure> = node_ids
         .map(|node_id| -> Figure {
             let of = move |s: &HistorySecond| s.fsync_us.get(&node_id).copied();
-            (format!("n{node_id}"), Box::new(of), micros)
+            Figure { label: format!("n{node_id}"), value: Box::new(of), format: micros }
         })
         .collect();
     let sessions = figure("sessions", |s| s.sessions, short);
@@ -57,7 +63,9 @@ fn spread(state: &ClusterView, figures: Vec<Figure>, width: usize) -> StyledLine
     // A few figures stay close together.
     let each = (width / count).min(40);
     let shown = figures.into_iter().take(count);
-    shown.flat_map(|(label, of, words)| self::figure(state, &label, each, of, words)).collect()
+    shown
+        .flat_map(|Figure { label, value, format }| figure(state, &label, each, value, format))
+        .collect()
 }
 
 /// A label, its curve and its newest value in `width` cells.
@@ -70,12 +78,12 @@ fn figure(
 ) -> StyledLine {
     /// Cells of the newest value.
     const VALUE: usize = 7;
-    let room = width.saturating_sub(cells::width(label) + VALUE + 2);
-    let values = state.history.curve(room.max(1), of);
+    let available = width.saturating_sub(cells::width(label) + VALUE + 2);
+    let values = state.history.curve(available.max(1), of);
     let now = values.last().copied().flatten().map_or_else(|| "-".to_owned(), words);
     vec![
         (format!(" {label} "), Role::Dim),
-        (if room == 0 { String::new() } else { curve(&values, room) }, Role::Good),
+        (if available == 0 { String::new() } else { curve(&values, available) }, Role::Good),
         (format!(" {}", super::figures::pad(&now, VALUE - 1)), Role::Text),
     ]
 }
@@ -84,7 +92,7 @@ fn figure(
 #[must_use]
 pub(super) fn strip(model: &Model, width: usize) -> Vec<StyledLine> {
     let state = model.shown();
-    let step = ZOOM.get(model.choice.zoom).copied().unwrap_or(2);
+    let step = ZOOM.get(model.settings.zoom).copied().unwrap_or(2);
     let note = format!(" {}/column", event_text::time(step * 1000).replace(".0s", "s"));
     let columns = width.saturating_sub(LABEL + cells::width(&note) + 1).max(1);
     let led = state.history.strip(&state.timeline, state.now_ms, step, columns);
@@ -127,15 +135,15 @@ fn put(line: &mut String, at: usize, run: usize, text: &str, fill: char) {
 /// The lines of the timeline that pass the filter, newest first.
 fn visible_events(model: &Model) -> Vec<event_text::EventLine> {
     let state = model.shown();
-    let mut lines = if model.choice.expanded {
+    let mut lines = if model.settings.expanded {
         event_text::all(&state.timeline)
     } else {
         event_text::lines(&state.timeline, state.judgement.voters)
     };
     lines.retain(|line| {
-        model.choice.filter.is_empty()
+        model.settings.filter.is_empty()
             || model
-                .choice
+                .settings
                 .matches_filter(&format!("n{} t{} {}", line.node_id, line.term, line.text))
     });
     lines
@@ -151,12 +159,13 @@ pub(super) fn count(model: &Model) -> usize {
 #[must_use]
 pub(super) fn timeline(model: &Model, width: usize, height: usize) -> Vec<StyledLine> {
     let lines = visible_events(model);
-    let first = model.choice.scrolled.min(lines.len().saturating_sub(1));
-    let active = model.choice.in_timeline || model.choice.view == super::choice::View::Timeline;
+    let first = model.settings.scrolled.min(lines.len().saturating_sub(1));
+    let active =
+        model.settings.in_timeline || model.settings.view == super::settings::View::Timeline;
     let role = if active { Role::Title } else { Role::Dim };
     let mut head = one(" TIMELINE", role);
     let more = if first > 0 { format!("  from line {}", first + 1) } else { String::new() };
-    let what = match (active, model.choice.expanded) {
+    let what = match (active, model.settings.expanded) {
         (_, true) => ", every event",
         (true, false) => "; Enter: every event",
         (false, false) => "",
@@ -182,15 +191,15 @@ fn event(line: &event_text::EventLine, width: usize) -> StyledLine {
         LineTone::Bad => Role::Warning,
     };
     let name = format!("n{} ", line.node_id);
-    let room = width.saturating_sub(cells::width(&start) + cells::width(&name));
-    vec![(start, Role::Dim), (name, Role::Title), (cells::clip(&line.text, room), role)]
+    let available = width.saturating_sub(cells::width(&start) + cells::width(&name));
+    vec![(start, Role::Dim), (name, Role::Title), (cells::clip(&line.text, available), role)]
 }
 
 /// The IDs of all known nodes, sorted.
 #[must_use]
-pub(super) fn node_ids(state: &ClusterView) -> Vec<u32> {
-    let mut node_ids: Vec<u32> =
-        state.rows.iter().filter_map(|row: &NodeReport| row.seat).collect();
+pub(super) fn node_ids(state: &ClusterView) -> Vec<NodeId> {
+    let mut node_ids: Vec<NodeId> =
+        state.rows.iter().filter_map(|row: &NodeReport| row.node_id).collect();
     node_ids.sort_unstable();
     node_ids.dedup();
     node_ids

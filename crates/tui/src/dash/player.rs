@@ -1,9 +1,10 @@
 //! Plays a recording at its original speed. To go back, it restores a saved state and plays from
 //! there.
 
-use super::model::ClusterView;
+use super::cluster::ClusterView;
+use super::effect::Play;
+use super::model::{Model, Replay};
 use super::record::Round;
-use super::update::{Model, Play, Replay};
 
 /// Maximum number of saved states, which keep steps back short.
 const MAX_CHECKPOINTS: usize = 32;

@@ -2,6 +2,7 @@
 //! as it was received.
 
 use bytes::Bytes;
+use rustchat_chat::ids::NodeId;
 use rustchat_chat::text::printable_json;
 use rustchat_report::judge::Verdict;
 use rustchat_report::{FailureCause, NodeReport};
@@ -36,7 +37,7 @@ struct RecordedLine {
 struct RecordedAnswer {
     addr: String,
     #[serde(rename = "seat")]
-    node_id: Option<u32>,
+    node_id: Option<NodeId>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     error: Option<(String, String)>,
     /// The status message as the node sent it, in hexadecimal.
@@ -53,9 +54,9 @@ struct RecordedAnswer {
 pub fn write(round: &Round, verdict: Verdict) -> String {
     let answer = |row: &NodeReport| RecordedAnswer {
         addr: row.addr.clone(),
-        node_id: row.seat,
+        node_id: row.node_id,
         error: row.error.as_ref().map(|(cause, text)| (cause.code().to_owned(), text.clone())),
-        status: row.status.as_ref().map(|status| hex(&encode_status(status, &row.details))),
+        status: row.status.as_ref().map(|status| hex::encode(encode_status(status, &row.details))),
         round_trip_us: row.round_trip.and_then(|trip| u64::try_from(trip.as_micros()).ok()),
         skew_ms: row.skew_ms,
     };
@@ -99,7 +100,7 @@ fn row(answer: RecordedAnswer) -> Result<NodeReport, String> {
     let (status, details) = match answer.status {
         None => (None, StatusDetails::default()),
         Some(text) => {
-            let bytes = unhex(&text).ok_or("a status is not hexadecimal")?;
+            let bytes = hex::decode(text).map_err(|_| "a status is not hexadecimal")?;
             match decode_with_details(Bytes::from(bytes)) {
                 Ok((ServerMsg::Status(status), details)) => (Some(status), details),
                 Ok(_) => return Err("an answer is not a status".to_owned()),
@@ -112,7 +113,7 @@ fn row(answer: RecordedAnswer) -> Result<NodeReport, String> {
     }
     Ok(NodeReport {
         addr: answer.addr,
-        seat: answer.node_id,
+        node_id: answer.node_id,
         status,
         details,
         error: answer.error.map(|(code, text)| (FailureCause::of(&code), text)),
@@ -120,18 +121,4 @@ fn row(answer: RecordedAnswer) -> Result<NodeReport, String> {
         skew_ms: answer.skew_ms,
         ..NodeReport::default()
     })
-}
-
-fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
-}
-
-fn unhex(text: &str) -> Option<Vec<u8>> {
-    let digits: Vec<u8> =
-        text.chars().map(|c| u8::try_from(c.to_digit(16)?).ok()).collect::<Option<_>>()?;
-    let pair = |two: &[u8]| match two {
-        [high, low] => Some(high << 4 | low),
-        _ => None,
-    };
-    digits.chunks(2).map(pair).collect()
 }

@@ -1,9 +1,11 @@
 //! Runs the dashboard: passes keys, answers and time to the model, and carries out its effects.
 
 use super::admin::{Action, ActionRunner};
+use super::effect::Effect;
+use super::model::Model;
 use super::player::Player;
 use super::record::{self, Round};
-use super::update::{Effect, Model, Msg, update};
+use super::update::{Msg, update};
 use super::{verdict, view};
 use crate::input::Input;
 use crate::keymap;
@@ -76,7 +78,8 @@ pub async fn run(setup: Setup) -> anyhow::Result<Verdict> {
         Some(player) => player.model(),
         None => Model::new(setup.addresses, now_ms()),
     };
-    (model.admin, model.recording) = (setup.act.is_some(), setup.record.is_some());
+    model.admin = setup.act.is_some();
+    model.recording = setup.record.is_some();
     let mut runner = EffectRunner::new(sender, setup.security, setup.act, setup.record, player);
     let mut tick = ticks();
     let ended = loop {
@@ -179,7 +182,9 @@ impl EffectRunner {
 
     /// Handles a message and its effects. Returns true if the dashboard should end.
     fn take(&mut self, model: &mut Model, msg: Msg) -> bool {
-        if let (Msg::Answer(row), true) = (&msg, self.record.is_some()) {
+        if self.record.is_some()
+            && let Msg::Answer(row) = &msg
+        {
             self.round.rows.push(row.as_ref().clone());
         }
         for effect in update(model, msg) {

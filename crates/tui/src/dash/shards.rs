@@ -1,7 +1,7 @@
 //! The placement of the history: a summary below the nodes, and a view with each server's part.
 
+use super::cluster::ClusterView;
 use super::figures::{StyledLine, one};
-use super::model::ClusterView;
 use crate::cells;
 use crate::theme::Role;
 use rustchat_report::shards::{by_node_id, headline, notes, sharded, table};

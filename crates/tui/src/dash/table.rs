@@ -1,9 +1,9 @@
 //! The table of nodes. A value from an old answer begins with `~`, and an unknown one is `-`, never
 //! 0. A narrow screen drops the least useful columns first.
 
+use super::cluster::{ClusterView, Node};
 use super::figures::{StyledLine, UNKNOWN, age, bytes, count, micros, pad, short, signed};
-use super::model::{ClusterView, Node};
-use super::update::Model;
+use super::model::Model;
 use crate::cells;
 use crate::theme::Role;
 use rustchat_report::reason::Reason;
@@ -77,13 +77,11 @@ const COLUMNS: [Column; 16] = [
         .momentary(),
     column("FSYNCp99", 9, 5, fsync).alarm(Reason::SlowDisk),
     column("SNAP", 6, 14, |n| {
-        Some(short(n.status.snapshot_index)).filter(|_| n.status.snapshot_index > 0)
+        (n.status.snapshot_index > 0).then(|| short(n.status.snapshot_index))
     }),
     column("SESS", 5, 7, |n| Some(short(n.status.sessions.into()))),
     column("CPU", 5, 16, |n| Some(format!("{}%", n.node.cpu? / 10))).momentary(),
-    column("MEM", 6, 17, |n| {
-        Some(bytes(n.status.resident_bytes)).filter(|_| n.status.resident_bytes > 0)
-    }),
+    column("MEM", 6, 17, |n| (n.status.resident_bytes > 0).then(|| bytes(n.status.resident_bytes))),
     column("DISK", 5, 15, disk),
     column("SKEW", 6, 11, |n| Some(signed(n.row.skew_ms?))).momentary(),
 ];
@@ -121,8 +119,8 @@ fn columns(width: usize, wide: bool, cells: &[StyledLine]) -> Vec<(usize, usize)
     if wide {
         return all;
     }
-    let room = width.saturating_sub(NODE + ROLE + least(width));
-    while all.iter().map(|(_, width)| width).sum::<usize>() > room {
+    let available = width.saturating_sub(NODE + ROLE + least(width));
+    while all.iter().map(|(_, width)| width).sum::<usize>() > available {
         let first = all.iter().map(|(at, _)| column(*at).drop_order).max();
         let Some(first) = first else { break };
         all.retain(|(at, _)| column(*at).drop_order != first);
@@ -134,25 +132,25 @@ fn columns(width: usize, wide: bool, cells: &[StyledLine]) -> Vec<(usize, usize)
 #[must_use]
 pub(super) fn lines(model: &Model, width: usize) -> Vec<StyledLine> {
     let state = model.shown();
-    let choice = &model.choice;
-    let indexes = choice.visible_nodes(state);
+    let settings = &model.settings;
+    let indexes = settings.visible_nodes(state);
     let shown: Vec<StyledLine> = indexes.iter().map(|index| cells_of(state, *index)).collect();
-    let columns = columns(width, choice.wide, &shown);
+    let columns = columns(width, settings.wide, &shown);
     let mut head = format!(" {}{}", pad("NODE", NODE - 1), pad("ROLE", ROLE - 1));
     for (at, width) in &columns {
         head += &cells::right(COLUMNS.get(*at).unwrap_or(&SEEN).head, *width);
     }
     head += "  WHY";
     let mut lines = vec![vec![(head, Role::Dim)]];
-    let marked = choice.marked(state).filter(|_| indexes.len() > 1);
+    let marked = if indexes.len() > 1 { settings.marked(state) } else { None };
     for (index, cells) in indexes.iter().zip(&shown) {
         let used: usize = columns.iter().map(|(_, width)| width).sum();
-        let room =
-            if choice.wide { REASONS_WIDTH } else { width.saturating_sub(NODE + ROLE + used) };
-        lines.push(line(state, *index, cells, &columns, room, marked == Some(*index)));
+        let available =
+            if settings.wide { REASONS_WIDTH } else { width.saturating_sub(NODE + ROLE + used) };
+        lines.push(line(state, *index, cells, &columns, available, marked == Some(*index)));
     }
-    if choice.wide {
-        lines = lines.into_iter().map(|line| shift(line, choice.shift)).collect();
+    if settings.wide {
+        lines = lines.into_iter().map(|line| shift(line, settings.shift)).collect();
     }
     lines
 }
@@ -165,7 +163,10 @@ fn cells_of(state: &ClusterView, index: usize) -> StyledLine {
     let stale = row.fresh().is_none();
     let role = if stale { Role::Stale } else { Role::Text };
     let value = |column: &Column| {
-        let status = row.status.as_deref().filter(|_| !(stale && column.momentary))?;
+        if stale && column.momentary {
+            return None;
+        }
+        let status = row.status.as_deref()?;
         let context = CellContext { state, node, row, index, status };
         let value = (column.cell)(&context)?;
         let old = if stale { "~" } else { "" };
@@ -177,7 +178,7 @@ fn cells_of(state: &ClusterView, index: usize) -> StyledLine {
     };
     let cell = |column: &Column| value(column).unwrap_or_else(|| (UNKNOWN.to_owned(), role));
     let seen = match row.status {
-        Some(_) => age(u64::try_from(row.seen.as_millis()).unwrap_or(u64::MAX)),
+        Some(_) => age(u64::try_from(row.age.as_millis()).unwrap_or(u64::MAX)),
         None => UNKNOWN.to_owned(),
     };
     COLUMNS.iter().map(cell).chain([(seen, role)]).collect()
@@ -188,13 +189,13 @@ fn line(
     index: usize,
     cells: &[(String, Role)],
     columns: &[(usize, usize)],
-    room: usize,
+    available: usize,
     marked: bool,
 ) -> StyledLine {
     let (Some(row), Some(node)) = (state.rows.get(index), state.nodes.get(index)) else {
         return StyledLine::new();
     };
-    let name = row.seat.map_or_else(|| "?".to_owned(), |node_id| format!("n{node_id}"));
+    let name = row.node_id.map_or_else(|| "?".to_owned(), |node_id| format!("n{node_id}"));
     let mark = if marked { ">" } else { " " };
     let style = if marked { Role::Selected } else { Role::Title };
     let mut out =
@@ -207,21 +208,21 @@ fn line(
         }
     }
     let (parts, role) = why(state, row, index);
-    out.push((format!("  {}", fit(&parts, room.saturating_sub(2))), role));
+    out.push((format!("  {}", fit(&parts, available.saturating_sub(2))), role));
     out
 }
 
 /// As many parts as fit, but at least a piece of the first.
-fn fit(parts: &[String], room: usize) -> String {
+fn fit(parts: &[String], available: usize) -> String {
     let mut text = String::new();
     for part in parts {
         let longer = if text.is_empty() { part.clone() } else { format!("{text} {part}") };
-        if !text.is_empty() && cells::width(&longer) > room {
-            return if cells::width(&text) + 2 > room { text } else { format!("{text} …") };
+        if !text.is_empty() && cells::width(&longer) > available {
+            return if cells::width(&text) + 2 > available { text } else { format!("{text} …") };
         }
         text = longer;
     }
-    cells::clip(&text, room)
+    cells::clip(&text, available)
 }
 
 /// The role of a node, as the table shows it.
@@ -261,7 +262,7 @@ fn label(state: &ClusterView, node: &Node, row: &NodeReport, index: usize) -> (S
 fn why(state: &ClusterView, row: &NodeReport, index: usize) -> (Vec<String>, Role) {
     let Some(status) = row.fresh() else {
         let Some((cause, _)) = &row.error else { return (Vec::new(), Role::Dim) };
-        let heard = row.seat.and_then(|node_id| state.heard_by(node_id));
+        let heard = row.node_id.and_then(|node_id| state.heard_by(node_id));
         return match heard {
             Some((node_id, ms)) => {
                 let heard = format!("seen by n{node_id} {} ago", age(ms));
@@ -296,8 +297,8 @@ fn shift(line: StyledLine, by: usize) -> StyledLine {
         let keep = NODE.saturating_sub(at).min(text.chars().count());
         let rest = text.chars().count() - keep;
         at += keep;
-        let kept = text.chars().take(keep).chain(text.chars().skip(keep + left));
-        out.push((kept.collect(), role));
+        let visible = text.chars().take(keep).chain(text.chars().skip(keep + left));
+        out.push((visible.collect(), role));
         left -= left.min(rest);
     }
     out

@@ -1,9 +1,9 @@
 //! Updates the dashboard. Pure: answers and the time arrive as messages.
 
-use super::admin::Action;
-use super::choice::ViewSettings;
+use super::cluster::ClusterView;
+use super::effect::Effect;
 use super::keys::press;
-use super::model::ClusterView;
+use super::model::Model;
 use crossterm::event::KeyEvent;
 use rustchat_report::NodeReport;
 use rustchat_report::reason::Reason;
@@ -15,7 +15,7 @@ const FAST_MS: u64 = 100;
 
 /// Input of [`update`].
 #[derive(Clone, Debug)]
-pub enum Msg {
+pub(crate) enum Msg {
     /// The current Unix time in milliseconds.
     Now(u64),
     /// Like `Now`, and also asks the nodes that are due.
@@ -29,75 +29,8 @@ pub enum Msg {
     Key(KeyEvent),
 }
 
-/// What the program does after an update.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Effect {
-    /// Ask the node at this address, and request its events after this ID.
-    Ask(String, u64),
-    Act(Action),
-    /// Write what is shown to a file.
-    Save,
-    Play(Play),
-    Quit,
-}
-
-/// A command to the player.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Play {
-    /// Pause or resume.
-    Toggle,
-    /// One round back.
-    Back,
-    /// One round forward.
-    Forward,
-}
-
-/// Progress of the player.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Replay {
-    /// Number of rounds played.
-    pub at: usize,
-    /// Number of rounds in the recording.
-    pub of: usize,
-    pub paused: bool,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Model {
-    pub state: ClusterView,
-    /// The state when the screen was frozen.
-    pub frozen: Option<Box<ClusterView>>,
-    pub choice: ViewSettings,
-    /// Whether changes to the cluster are allowed.
-    pub admin: bool,
-    /// Whether the answers are recorded.
-    pub recording: bool,
-    /// Only while a recording is played.
-    pub replay: Option<Replay>,
-}
-
-impl Model {
-    #[must_use]
-    pub fn new(addresses: Vec<String>, now_ms: u64) -> Self {
-        Self {
-            state: ClusterView::new(addresses, now_ms),
-            frozen: None,
-            choice: ViewSettings::default(),
-            admin: false,
-            recording: false,
-            replay: None,
-        }
-    }
-
-    /// The state that is shown: the frozen one, if any.
-    #[must_use]
-    pub fn shown(&self) -> &ClusterView {
-        self.frozen.as_deref().unwrap_or(&self.state)
-    }
-}
-
 /// Changes the model and returns the effects.
-pub fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
+pub(crate) fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
     match msg {
         Msg::Now(now_ms) => {
             model.state.refresh(now_ms);
@@ -113,7 +46,7 @@ pub fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
         }
         Msg::Acted(result) | Msg::Notice(result) => {
             let good = result.is_ok();
-            model.choice.notice = Some((result.unwrap_or_else(|why| why), good));
+            model.settings.notice = Some((result.unwrap_or_else(|why| why), good));
             Vec::new()
         }
         Msg::Key(key) => press(model, key),
@@ -133,8 +66,9 @@ fn questions(state: &mut ClusterView, new: bool) -> Vec<Effect> {
     for node in state.nodes.iter_mut().filter(|node| !node.asking) {
         let due = node.asked_ms == 0 || node.asked_ms + pause <= now_ms;
         if if new { node.is_new() && node.asked_ms == 0 } else { due } {
-            (node.asking, node.asked_ms) = (true, now_ms);
-            let after = node.row.seat.and_then(|node_id| state.timeline.last_id(node_id));
+            node.asking = true;
+            node.asked_ms = now_ms;
+            let after = node.row.node_id.and_then(|node_id| state.timeline.last_id(node_id));
             asks.push(Effect::Ask(node.row.addr.clone(), after.unwrap_or(0)));
         }
     }

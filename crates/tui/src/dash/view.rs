@@ -1,16 +1,17 @@
 //! Puts the dashboard together. The same lines are drawn on the terminal or written as plain text.
 
-use super::choice::View;
 use super::figures::{StyledLine, one};
 use super::keys::{KEYS, When, is_active};
-use super::update::Model;
+use super::model::Model;
+use super::settings::View;
 use super::{admin, head, links, panes, shards, table, views};
 use crate::theme::{Role, Theme};
 use crate::{cells, paint};
 use ratatui::Frame;
 
 /// Smallest supported screen.
-const SMALLEST: (usize, usize) = (40, 8);
+const MIN_WIDTH: usize = 40;
+const MIN_HEIGHT: usize = 8;
 /// Events in the plain text.
 const PLAIN_EVENTS: usize = 12;
 /// The timeline gets this many lines before anything else is shown below the nodes.
@@ -58,49 +59,49 @@ pub fn plain(model: &Model, width: usize) -> String {
 
 /// The lines of a screen of this size.
 #[must_use]
-pub fn screen(model: &Model, width: usize, height: usize) -> Vec<StyledLine> {
-    if width < SMALLEST.0 || height < SMALLEST.1 {
-        let text = format!("Terminal too small: needs {}×{}", SMALLEST.0, SMALLEST.1);
+pub(crate) fn screen(model: &Model, width: usize, height: usize) -> Vec<StyledLine> {
+    if width < MIN_WIDTH || height < MIN_HEIGHT {
+        let text = format!("Terminal too small: needs {MIN_WIDTH}×{MIN_HEIGHT}");
         return vec![one(cells::clip(&text, width), Role::Warning)];
     }
     let mut lines = head::lines(model, width);
-    let room = height.saturating_sub(lines.len() + 1);
-    lines.extend(body(model, width, room));
+    let available = height.saturating_sub(lines.len() + 1);
+    lines.extend(body(model, width, available));
     lines.resize(height - 1, StyledLine::new());
     lines.push(foot(model, width));
     lines
 }
 
-fn body(model: &Model, width: usize, room: usize) -> Vec<StyledLine> {
+fn body(model: &Model, width: usize, available: usize) -> Vec<StyledLine> {
     let state = model.shown();
-    let choice = &model.choice;
-    if choice.help {
+    let settings = &model.settings;
+    if settings.help {
         return help(model);
     }
-    if choice.dialog.is_some() {
+    if settings.dialog.is_some() {
         return dialog(model);
     }
-    let mut lines = match choice.view {
-        View::Timeline => panes::timeline(model, width, room),
+    let mut lines = match settings.view {
+        View::Timeline => panes::timeline(model, width, available),
         View::Matrix => views::matrix(state),
         View::Links => links::all(state, width),
         View::Sessions => views::sessions(state),
         View::Shards => shards::all(state, width),
-        View::Nodes => nodes(model, width, room),
+        View::Nodes => nodes(model, width, available),
     };
-    lines.truncate(room);
+    lines.truncate(available);
     lines
 }
 
 /// The nodes, and below them whatever fits.
-fn nodes(model: &Model, width: usize, room: usize) -> Vec<StyledLine> {
+fn nodes(model: &Model, width: usize, available: usize) -> Vec<StyledLine> {
     let state = model.shown();
     let mut lines = table::lines(model, width);
-    if lines.len() > room {
-        return scrolled(model, lines, room);
+    if lines.len() > available {
+        return scrolled(model, lines, available);
     }
-    if model.choice.detail {
-        let index = model.choice.marked(state);
+    if model.settings.detail {
+        let index = model.settings.marked(state);
         lines.push(StyledLine::new());
         lines.extend(index.map_or_else(Vec::new, |index| views::detail(state, index)));
         return lines;
@@ -111,11 +112,11 @@ fn nodes(model: &Model, width: usize, room: usize) -> Vec<StyledLine> {
         (shards::servers(state, width), TIMELINE + CHARTS),
     ];
     for (panel, reserved) in panels {
-        if lines.len() + panel.len() + reserved <= room {
+        if lines.len() + panel.len() + reserved <= available {
             lines.extend(panel);
         }
     }
-    let mut rest = room - lines.len();
+    let mut rest = available - lines.len();
     let mut below = Vec::new();
     let mut take = |more: Vec<StyledLine>| {
         if rest >= more.len() + TIMELINE {
@@ -141,12 +142,12 @@ fn nodes(model: &Model, width: usize, room: usize) -> Vec<StyledLine> {
 }
 
 /// The heading, and the nodes around the marked one.
-fn scrolled(model: &Model, mut lines: Vec<StyledLine>, room: usize) -> Vec<StyledLine> {
+fn scrolled(model: &Model, mut lines: Vec<StyledLine>, available: usize) -> Vec<StyledLine> {
     let state = model.shown();
-    let indexes = model.choice.visible_nodes(state);
-    let marked = model.choice.marked(state);
+    let indexes = model.settings.visible_nodes(state);
+    let marked = model.settings.marked(state);
     let at = indexes.iter().position(|index| Some(*index) == marked).unwrap_or(0);
-    let shown = room.saturating_sub(1);
+    let shown = available.saturating_sub(1);
     let first = (at + 1).saturating_sub(shown);
     lines.drain(1..=first.min(lines.len() - 1)).for_each(drop);
     lines
@@ -164,7 +165,7 @@ fn help(model: &Model) -> Vec<StyledLine> {
 }
 
 fn dialog(model: &Model) -> Vec<StyledLine> {
-    let Some(dialog) = &model.choice.dialog else { return Vec::new() };
+    let Some(dialog) = &model.settings.dialog else { return Vec::new() };
     let mut lines =
         vec![StyledLine::new(), one(format!(" {}", dialog.action.title()), Role::Title)];
     // A change depends on the current state, even if the screen is frozen.
@@ -183,25 +184,25 @@ fn dialog(model: &Model) -> Vec<StyledLine> {
 
 /// The bottom line: the last result, the active options, or some keys.
 fn foot(model: &Model, width: usize) -> StyledLine {
-    let choice = &model.choice;
-    if let Some((text, good)) = &choice.notice {
+    let settings = &model.settings;
+    if let Some((text, good)) = &settings.notice {
         let role = if *good { Role::Good } else { Role::Warning };
         return one(cells::clip(&format!(" {text}"), width), role);
     }
-    if choice.typing {
-        return vec![(" / ".into(), Role::Title), (format!("{}_", choice.filter), Role::Text)];
+    if settings.typing {
+        return vec![(" / ".into(), Role::Title), (format!("{}_", settings.filter), Role::Text)];
     }
     let mut chosen = String::new();
-    if !choice.filter.is_empty() {
-        chosen += &format!(" filter {:?}", choice.filter);
+    if !settings.filter.is_empty() {
+        chosen += &format!(" filter {:?}", settings.filter);
     }
-    if choice.sort != super::choice::Sort::NodeId {
-        chosen += &format!(" sorted by {}", choice.sort.word());
+    if settings.sort != super::settings::Sort::NodeId {
+        chosen += &format!(" sorted by {}", settings.sort.word());
     }
-    if choice.faults {
+    if settings.faults {
         chosen += " problems only";
     }
-    if choice.wide {
+    if settings.wide {
         chosen += " wide: h l scroll";
     }
     let replay = if model.replay.is_some() { "  Space ← → play" } else { "" };
@@ -209,6 +210,6 @@ fn foot(model: &Model, width: usize) -> StyledLine {
     let keys = format!(
         "  q quit  ? help  Enter detail  Tab pane  1-{last} views  / filter  f freeze{replay}"
     );
-    let room = width.saturating_sub(cells::width(&chosen));
-    vec![(chosen, Role::Warning), (cells::clip(&keys, room), Role::Dim)]
+    let available = width.saturating_sub(cells::width(&chosen));
+    vec![(chosen, Role::Warning), (cells::clip(&keys, available), Role::Dim)]
 }

@@ -1,12 +1,12 @@
 //! Who hears whom, the clients of each node, and the details of one node.
 
+use super::cluster::{ClusterView, Node};
 use super::figures::{StyledLine, UNKNOWN, age, bytes, count, micros, one, pad, signed};
-use super::model::{ClusterView, Node};
 use super::panes::node_ids;
 use crate::cells;
 use crate::theme::Role;
-use rustchat_report::event_text;
-use rustchat_report::{NodeReport, document};
+use rustchat_chat::ids::NodeId;
+use rustchat_report::{NodeReport, document, event_text};
 use rustchat_wire::status::{PeerView, Status};
 use std::time::Duration;
 
@@ -28,7 +28,8 @@ pub(super) fn matrix(state: &ClusterView) -> Vec<StyledLine> {
         one(head, Role::Dim),
     ];
     for from in &node_ids {
-        let row = state.rows.iter().find(|row| row.seat == Some(*from)).and_then(NodeReport::fresh);
+        let row =
+            state.rows.iter().find(|row| row.node_id == Some(*from)).and_then(NodeReport::fresh);
         let mut line = one(format!(" {}", pad(&format!("n{from}"), 7)), Role::Title);
         for to in &node_ids {
             line.push(heard(state, row, *from, *to));
@@ -37,7 +38,7 @@ pub(super) fn matrix(state: &ClusterView) -> Vec<StyledLine> {
     }
     let mut dash = one(format!(" {}", pad("dash", 7)), Role::Title);
     for to in &node_ids {
-        let row = state.rows.iter().find(|row| row.seat == Some(*to));
+        let row = state.rows.iter().find(|row| row.node_id == Some(*to));
         dash.push(match row.filter(|row| row.fresh().is_some()).and_then(|row| row.round_trip) {
             Some(trip) => (cells::right(&time(trip), CELL), Role::Good),
             None => (cells::right("X", CELL), Role::Error),
@@ -53,12 +54,12 @@ fn time(time: Duration) -> String {
     micros(u64::try_from(time.as_micros()).unwrap_or(u64::MAX))
 }
 
-fn heard(state: &ClusterView, row: Option<&Status>, from: u32, to: u32) -> (String, Role) {
+fn heard(state: &ClusterView, row: Option<&Status>, from: NodeId, to: NodeId) -> (String, Role) {
     if from == to {
         return (cells::right("·", CELL), Role::Dim);
     }
     let Some(status) = row else { return (cells::right("?", CELL), Role::Stale) };
-    match status.peers.iter().find(|p| p.seat == to) {
+    match status.peers.iter().find(|p| p.node_id() == to) {
         Some(peer) if hears(peer) => {
             let text = peer.round_trip_us.map_or_else(|| "ok".to_owned(), micros);
             (cells::right(&text, CELL), Role::Good)
@@ -77,10 +78,10 @@ fn hears(peer: &PeerView) -> bool {
 }
 
 /// Connections that work in one direction only, and refused ones.
-fn one_way(state: &ClusterView, node_ids: &[u32]) -> Vec<StyledLine> {
-    let peer = |from: u32, to: u32| {
-        let row = state.rows.iter().find(|row| row.seat == Some(from))?.fresh()?;
-        row.peers.iter().find(|p| p.seat == to)
+fn one_way(state: &ClusterView, node_ids: &[NodeId]) -> Vec<StyledLine> {
+    let peer = |from: NodeId, to: NodeId| {
+        let row = state.rows.iter().find(|row| row.node_id == Some(from))?.fresh()?;
+        row.peers.iter().find(|p| p.node_id() == to)
     };
     let mut lines = Vec::new();
     for from in node_ids {
@@ -163,7 +164,7 @@ pub(super) fn detail(state: &ClusterView, index: usize) -> Vec<StyledLine> {
     pair("address", row.addr.clone(), Role::Text);
     if let Some((cause, text)) = &row.error {
         pair("no answer", format!("{}: {text}", cause.code()), Role::Error);
-        if let Some((by, ms)) = row.seat.and_then(|node_id| state.heard_by(node_id)) {
+        if let Some((by, ms)) = row.node_id.and_then(|node_id| state.heard_by(node_id)) {
             pair("seen by", format!("n{by}, {} ago", age(ms)), Role::Text);
         }
         let seen = if node.answered_ms > 0 { "below: its last answer" } else { "never answered" };
@@ -263,7 +264,7 @@ fn peers(state: &ClusterView, s: &Status) -> Vec<StyledLine> {
             format!(", holds {} ({} behind)", count(index), count(behind))
         });
         let heard = state
-            .heard_ago(s.seat, peer.seat)
+            .heard_ago(s.node_id(), peer.node_id())
             .map_or_else(|| "never seen".to_owned(), |ms| format!("seen {} ago", age(ms)));
         let trip = peer
             .round_trip_us
@@ -273,7 +274,7 @@ fn peers(state: &ClusterView, s: &Status) -> Vec<StyledLine> {
         let live = if peer.live { "connected" } else { "NOT connected" };
         let text = format!("{live}, {heard}{trip}{matched}{refusal}");
         let role = if peer.live { Role::Text } else { Role::Warning };
-        let label = pad(&format!("peer n{}", peer.seat), 14);
+        let label = pad(&format!("peer n{}", peer.node_id()), 14);
         lines.push(vec![(format!(" {label}"), Role::Dim), (text, role)]);
     }
     lines

@@ -30,9 +30,11 @@ impl From<&ClientMsg> for Frame {
                 token: token.clone(),
                 signature: signature.clone(),
             }),
-            ClientMsg::Resume { cursor, have } => {
-                let have =
-                    have.iter().map(|(c, seq)| pb::Have { conversation: c.0, seq: *seq }).collect();
+            ClientMsg::Resume { cursor, have: positions } => {
+                let have = positions
+                    .iter()
+                    .map(|(c, seq)| pb::Have { conversation: c.0, seq: *seq })
+                    .collect();
                 Self::Resume(pb::Resume { cursor: Some(cursor.into()), have })
             }
             ClientMsg::Send { runs, confirmed } => Self::Send(pb::Send {

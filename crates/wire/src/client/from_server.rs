@@ -10,12 +10,11 @@ use crate::message::{
 };
 use crate::pb::server_frame::Frame;
 use crate::types::rooms::{role, role_number};
-use crate::types::{kind, kind_number, outcome_fields, refusal};
+use crate::types::{kind, kind_number, refusal};
 use crate::{WireError, pb};
 use bytes::Bytes;
 use rustchat_chat::event::Outcome;
 use rustchat_chat::ids::{ConversationId, Group, Position, UserId};
-use rustchat_chat::message::Run;
 
 impl From<&ServerMsg> for pb::ServerFrame {
     fn from(message: &ServerMsg) -> Self {
@@ -46,7 +45,13 @@ impl From<&ServerMsg> for Frame {
             ServerMsg::Ack(ack) => Self::Ack(ack.into()),
             ServerMsg::Marked(marks) => Self::Marked(pb::Marked { marks: each(marks) }),
             ServerMsg::History { request, conversation, from, to, runs } => {
-                history(*request, *conversation, (*from, *to), runs)
+                Self::History(pb::History {
+                    request: *request,
+                    conversation: conversation.0,
+                    from: *from,
+                    to: *to,
+                    runs: each(runs),
+                })
             }
             ServerMsg::Found { request, user, name, conversation } => Self::Found(pb::Found {
                 request: *request,
@@ -75,7 +80,7 @@ impl From<&ServerMsg> for Frame {
             ServerMsg::Searched { request, searched, more } => {
                 Self::Searched(pb::Searched { request: *request, searched: *searched, more: *more })
             }
-            ServerMsg::Presence(news) => Self::Presence(news.into()),
+            ServerMsg::Presence(presence) => Self::Presence(presence.into()),
             ServerMsg::Visiting => Self::Visiting(pb::Visiting {}),
             ServerMsg::Done { request } => Self::Done(pb::Done { request: *request }),
             ServerMsg::Busy { retry_after_ms } => {
@@ -97,16 +102,6 @@ fn authenticated(user: &UserId, name: &str, token: &Bytes) -> Frame {
     let name = name.to_owned();
     let token = token.clone();
     Frame::Authenticated(pb::Authenticated { user: Some(user.into()), name, token })
-}
-
-fn history(
-    request: u32,
-    conversation: ConversationId,
-    (from, to): (u64, u64),
-    runs: &[Run],
-) -> Frame {
-    let runs = each(runs);
-    Frame::History(pb::History { request, conversation: conversation.0, from, to, runs })
 }
 
 impl TryFrom<pb::ServerFrame> for ServerMsg {
@@ -161,7 +156,7 @@ impl TryFrom<pb::ServerFrame> for ServerMsg {
             Frame::Searched(s) => {
                 Self::Searched { request: s.request, searched: s.searched, more: s.more }
             }
-            Frame::Presence(news) => Self::Presence(news.try_into()?),
+            Frame::Presence(presence) => Self::Presence(presence.try_into()?),
             Frame::Visiting(_) => Self::Visiting,
             Frame::Done(d) => Self::Done { request: d.request },
             Frame::Busy(b) => Self::Busy { retry_after_ms: b.retry_after_ms },
@@ -363,14 +358,15 @@ impl TryFrom<pb::Ready> for Ready {
 
 impl From<&OutcomeRun> for pb::Outcome {
     fn from(o: &OutcomeRun) -> Self {
-        let (conversation, first_seq, at_ms, refusal) = outcome_fields(o.outcome);
-        Self {
-            first_number: o.first_number,
-            count: o.count,
-            conversation,
-            first_seq,
-            at_ms,
-            refusal,
+        let numbers = Self { first_number: o.first_number, count: o.count, ..Self::default() };
+        match o.outcome {
+            Outcome::Committed { conversation, first_seq, at_ms } => {
+                Self { conversation: conversation.0, first_seq, at_ms, ..numbers }
+            }
+            Outcome::Accepted { conversation, at_ms } => {
+                Self { conversation: conversation.0, at_ms, ..numbers }
+            }
+            Outcome::Refused(refusal) => Self { refusal: refusal.code(), ..numbers },
         }
     }
 }

@@ -8,12 +8,13 @@ use super::message::{ClientMsg, ServerMsg};
 use super::pb::server_frame::Frame;
 use super::status::Status;
 use super::status_details::StatusDetails;
-use super::{WireError, convert, pb, stored, value_limits};
+use super::value_limits::{self, Bound};
+use super::{WireError, convert, pb, stored};
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 use prost::Message;
 use prost::encoding::{self, DecodeContext, WireType};
 use rustchat_chat::event::Outcome;
-use rustchat_chat::ids::ConversationId;
+use rustchat_chat::ids::{ConversationId, Seq};
 use rustchat_chat::limits;
 use rustchat_chat::message::{Body, Run};
 use rustchat_chat::refusal::Refusal;
@@ -32,51 +33,51 @@ mod field {
 }
 
 /// Maximum numbers of values in a frame from a client: what a well-behaved client needs.
-const CLIENT_BOUNDS: &[value_limits::Bound] = &[
-    (&[5, 2], limits::CLIENT_HAVE, "number of conversations"),
-    (&[5, 1, 3], limits::CLIENT_POSITIONS, "number of positions"),
-    (&[6, 1], limits::WINDOW_MESSAGES as usize, "number of runs"),
-    (&[6, 1, 5], limits::WINDOW_MESSAGES as usize, "number of messages"),
-    (&[7, 1], limits::MARKS_PER_FRAME, "number of marks"),
-    (&[19, 2], limits::SEARCH_WORDS, "number of words"),
+const CLIENT_BOUNDS: &[Bound] = &[
+    Bound::new(&[5, 2], limits::RESUME_CONVERSATIONS, "number of conversations"),
+    Bound::new(&[5, 1, 3], limits::CLIENT_POSITIONS, "number of positions"),
+    Bound::new(&[6, 1], limits::WINDOW_MESSAGES as usize, "number of runs"),
+    Bound::new(&[6, 1, 5], limits::WINDOW_MESSAGES as usize, "number of messages"),
+    Bound::new(&[7, 1], limits::MARKS_PER_FRAME, "number of marks"),
+    Bound::new(&[19, 2], limits::SEARCH_WORDS, "number of words"),
 ];
 
 /// Maximum numbers of values in a frame from a server: many times what a server sends.
-const SERVER_BOUNDS: &[value_limits::Bound] = &[
-    (&[1, 7], limits::STATUS_ITEMS, "number of servers"),
-    (&[1, 10], limits::STATUS_ITEMS, "number of former clusters"),
-    (&[3, 4], limits::STATUS_ITEMS, "number of servers"),
-    (&[4, 14], limits::STATUS_ITEMS, "number of servers"),
-    (&[4, 28], limits::STATUS_ITEMS, "number of reasons"),
-    (&[4, 33], limits::STATUS_ITEMS, "number of peers"),
-    (&[4, 34], limits::STATUS_ITEMS, "number of members"),
-    (&[4, 37], limits::STATUS_ITEMS, "number of events"),
-    (&[4, 40], limits::STATUS_ITEMS, "number of clusters"),
-    (&[4, 70, 6], limits::STATUS_ITEMS, "number of holders"),
-    (&[4, 80, 10], limits::STATUS_ITEMS, "number of clusters"),
-    (&[4, 80, 11], limits::STATUS_ITEMS, "number of old copies"),
-    (&[7, 1], limits::STATUS_ITEMS, "number of groups"),
-    (&[7, 4, 3], limits::CLIENT_POSITIONS, "number of positions"),
-    (&[8, 1], limits::STATUS_ITEMS, "number of conversations"),
-    (&[8, 1, 3], limits::RUNS_PER_FRAME, "number of members"),
-    (&[9, 1], limits::RUNS_PER_FRAME, "number of runs"),
-    (&[9, 1, 9], limits::BODIES_PER_FRAME, "number of messages"),
-    (&[10, 3], limits::RUNS_PER_FRAME, "number of outcomes"),
-    (&[11, 1], limits::RUNS_PER_FRAME, "number of marks"),
-    (&[12, 5], limits::RUNS_PER_FRAME, "number of runs"),
-    (&[12, 5, 9], limits::BODIES_PER_FRAME, "number of messages"),
-    (&[18, 2], limits::DEVICES_LISTED, "number of devices"),
-    (&[22, 2], limits::STATUS_ITEMS, "number of rooms"),
-    (&[22, 2, 3], limits::RUNS_PER_FRAME, "number of members"),
-    (&[23, 3], limits::STATUS_ITEMS, "number of members"),
-    (&[24, 2], limits::RUNS_PER_FRAME, "number of runs"),
-    (&[24, 2, 9], limits::BODIES_PER_FRAME, "number of messages"),
-    (&[28, 1], limits::STATUS_ITEMS, "number of clusters"),
-    (&[28, 2], limits::STATUS_ITEMS, "number of clusters"),
-    (&[28, 3], limits::RUNS_PER_FRAME, "number of rooms"),
-    (&[28, 4], limits::RUNS_PER_FRAME, "number of writers"),
-    (&[30, 2], limits::STATUS_ITEMS, "number of servers"),
-    (&[30, 6], limits::STATUS_ITEMS, "number of tokens"),
+const SERVER_BOUNDS: &[Bound] = &[
+    Bound::new(&[1, 7], limits::STATUS_ITEMS, "number of servers"),
+    Bound::new(&[1, 10], limits::STATUS_ITEMS, "number of former clusters"),
+    Bound::new(&[3, 4], limits::STATUS_ITEMS, "number of servers"),
+    Bound::new(&[4, 14], limits::STATUS_ITEMS, "number of servers"),
+    Bound::new(&[4, 28], limits::STATUS_ITEMS, "number of reasons"),
+    Bound::new(&[4, 33], limits::STATUS_ITEMS, "number of peers"),
+    Bound::new(&[4, 34], limits::STATUS_ITEMS, "number of members"),
+    Bound::new(&[4, 37], limits::STATUS_ITEMS, "number of events"),
+    Bound::new(&[4, 40], limits::STATUS_ITEMS, "number of clusters"),
+    Bound::new(&[4, 70, 6], limits::STATUS_ITEMS, "number of holders"),
+    Bound::new(&[4, 80, 10], limits::STATUS_ITEMS, "number of clusters"),
+    Bound::new(&[4, 80, 11], limits::STATUS_ITEMS, "number of old copies"),
+    Bound::new(&[7, 1], limits::STATUS_ITEMS, "number of groups"),
+    Bound::new(&[7, 4, 3], limits::CLIENT_POSITIONS, "number of positions"),
+    Bound::new(&[8, 1], limits::STATUS_ITEMS, "number of conversations"),
+    Bound::new(&[8, 1, 3], limits::RUNS_PER_FRAME, "number of members"),
+    Bound::new(&[9, 1], limits::RUNS_PER_FRAME, "number of runs"),
+    Bound::new(&[9, 1, 9], limits::BODIES_PER_FRAME, "number of messages"),
+    Bound::new(&[10, 3], limits::RUNS_PER_FRAME, "number of outcomes"),
+    Bound::new(&[11, 1], limits::RUNS_PER_FRAME, "number of marks"),
+    Bound::new(&[12, 5], limits::RUNS_PER_FRAME, "number of runs"),
+    Bound::new(&[12, 5, 9], limits::BODIES_PER_FRAME, "number of messages"),
+    Bound::new(&[18, 2], limits::DEVICES_LISTED, "number of devices"),
+    Bound::new(&[22, 2], limits::STATUS_ITEMS, "number of rooms"),
+    Bound::new(&[22, 2, 3], limits::RUNS_PER_FRAME, "number of members"),
+    Bound::new(&[23, 3], limits::STATUS_ITEMS, "number of members"),
+    Bound::new(&[24, 2], limits::RUNS_PER_FRAME, "number of runs"),
+    Bound::new(&[24, 2, 9], limits::BODIES_PER_FRAME, "number of messages"),
+    Bound::new(&[28, 1], limits::STATUS_ITEMS, "number of clusters"),
+    Bound::new(&[28, 2], limits::STATUS_ITEMS, "number of clusters"),
+    Bound::new(&[28, 3], limits::RUNS_PER_FRAME, "number of rooms"),
+    Bound::new(&[28, 4], limits::RUNS_PER_FRAME, "number of writers"),
+    Bound::new(&[30, 2], limits::STATUS_ITEMS, "number of servers"),
+    Bound::new(&[30, 6], limits::STATUS_ITEMS, "number of tokens"),
 ];
 
 /// Decodes a message from a client; bodies share `payload`. A message of a newer protocol is
@@ -191,7 +192,8 @@ pub fn with_older_refusals(mut message: ServerMsg) -> ServerMsg {
     };
     match &mut message {
         ServerMsg::Refused { refusal, text, .. } if older(*refusal) != *refusal => {
-            (*text, *refusal) = (refusal.to_string(), older(*refusal));
+            *text = refusal.to_string();
+            *refusal = older(*refusal);
         }
         ServerMsg::Ack(ack) => {
             for run in &mut ack.outcomes {
@@ -212,17 +214,17 @@ pub struct Page {
     pub request: u32,
     pub conversation: ConversationId,
     /// First seq requested.
-    pub from: u64,
+    pub from: Seq,
     /// Last seq requested.
-    pub to: u64,
+    pub to: Seq,
 }
 
 /// Encodes a page of history from stored values, each with its first seq, in order and without
 /// gaps. Decodes only the first and the last value, to cut them to `from..=to`. The page covers the
 /// seqs up to the end of the last value, or up to `to` if there are no more messages.
-pub fn encode_history(page: Page, values: &[(u64, Bytes)]) -> Result<Bytes, WireError> {
+pub fn encode_history(page: Page, values: &[(Seq, Bytes)]) -> Result<Bytes, WireError> {
     let mut runs = BytesMut::new();
-    let mut to = page.to;
+    let mut to = page.to.0;
     for (k, (_, value)) in values.iter().enumerate() {
         if k > 0 && k + 1 < values.len() {
             put_stored(&mut runs, value.clone())?;
@@ -239,7 +241,7 @@ pub fn encode_history(page: Page, values: &[(u64, Bytes)]) -> Result<Bytes, Wire
     let head = pb::History {
         request: page.request,
         conversation: page.conversation.0,
-        from: page.from,
+        from: page.from.0,
         to,
         runs: Vec::new(),
     };
@@ -279,9 +281,9 @@ fn put_stored(out: &mut BytesMut, mut value: Bytes) -> Result<(), WireError> {
 
 /// The part of a run within `from..=to`.
 #[must_use]
-pub fn cut(mut run: Run, from: u64, to: u64) -> Option<Run> {
-    let first = run.first_seq.max(from);
-    let last = run.last_seq().min(to);
+pub fn cut(mut run: Run, from: Seq, to: Seq) -> Option<Run> {
+    let first = run.first_seq.max(from.0);
+    let last = run.last_seq().min(to.0);
     if first > last {
         return None;
     }

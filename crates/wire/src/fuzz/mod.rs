@@ -1,4 +1,4 @@
 //! Fuzz tests for the decoders.
 
+mod decoders;
 mod state;
-mod wire;

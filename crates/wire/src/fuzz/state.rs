@@ -8,6 +8,7 @@ use crate::stored::{next_hash, rows};
 use rand::Rng;
 use rand::rngs::StdRng;
 use rustchat_chat::command::Command;
+use rustchat_chat::ids::LogIndex;
 use rustchat_chat::scripts::log;
 use rustchat_chat::state::State;
 use rustchat_testing::fuzz::{bytes, fuzz};
@@ -27,7 +28,7 @@ fn damaged(rng: &mut StdRng, commands: &[Command]) -> Vec<Command> {
 }
 
 fn all_rows(state: &State) -> Vec<Row> {
-    state.rows().flat_map(|write| rows(1, &write)).collect()
+    state.rows().flat_map(|write| rows(LogIndex(1), &write)).collect()
 }
 
 #[test]
@@ -46,14 +47,17 @@ fn any_commands_give_every_server_the_same_rows() {
             let second = other.apply(at_ms, &commands);
             assert_eq!(first, second, "entry {n}: {commands:?}");
             for (hash, applied) in [(&mut hash, first), (&mut other_hash, second)] {
-                let written: Vec<Row> =
-                    applied.writes.iter().flat_map(|write| rows(n as u64, write)).collect();
+                let written: Vec<Row> = applied
+                    .writes
+                    .iter()
+                    .flat_map(|write| rows(LogIndex(n as u64), write))
+                    .collect();
                 *hash = next_hash(hash, &written);
             }
             if n == restart {
-                let kept = all_rows(&other);
+                let stored = all_rows(&other);
                 other = State::default();
-                for row in &kept {
+                for row in &stored {
                     other.load(crate::stored::write_of(row).expect("a row of our own"));
                 }
             }

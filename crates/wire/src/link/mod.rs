@@ -4,11 +4,12 @@ pub(super) mod records;
 
 use super::message::Challenge;
 use super::presence::LinkPresence;
-use super::{WireError, convert, pb, value_limits};
+use super::value_limits::{self, Bound};
+use super::{WireError, convert, pb};
 use bytes::Bytes;
 use pb::link_answer::Answer as AnswerKind;
 use pb::link_ask::Ask as AskKind;
-use rustchat_chat::ids::{ClusterId, UserId};
+use rustchat_chat::ids::{ClusterId, NodeId, UserId};
 use rustchat_chat::limits;
 use rustchat_chat::link::{ChainHash, Export};
 
@@ -39,15 +40,17 @@ pub enum LinkAsk {
 /// Identifies the asking cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LinkHello {
-    /// Lowest and highest protocol version that it speaks.
-    pub versions: (u32, u32),
+    /// Lowest protocol version that it speaks.
+    pub min_version: u32,
+    /// Highest protocol version that it speaks.
+    pub max_version: u32,
     pub cluster: ClusterId,
     pub name: String,
     pub generation: u64,
     /// The cluster's feature bits; see [`Link::features`](rustchat_chat::link::Link::features).
     pub features: u64,
     /// Node ID of the signing server.
-    pub node_id: u32,
+    pub node_id: NodeId,
     /// Over [`signed`], see [`rustchat_net::tls::Hint`].
     pub signature: Bytes,
 }
@@ -173,29 +176,29 @@ pub fn signed(asked: ClusterId, challenge: &Challenge, asking: ClusterId) -> Vec
 }
 
 /// Maximum numbers of values in a frame from another cluster.
-const ANSWER_BOUNDS: &[value_limits::Bound] = &[
-    (&[2, 4], limits::EXPORTS_PER_FRAME, "number of exports"),
-    (&[2, 4, 1, 8], limits::BODIES_PER_FRAME, "number of messages"),
-    (&[2, 4, 3, 4, 1, 9], limits::BODIES_PER_FRAME, "number of messages in rooms"),
-    (&[2, 4, 3, 7, 9], limits::BODIES_PER_FRAME, "number of messages for rooms"),
-    (&[2, 4, 20, 1, 8], limits::BODIES_PER_FRAME, "number of messages"),
-    (&[2, 4, 20, 3, 4, 1, 9], limits::BODIES_PER_FRAME, "number of messages in rooms"),
-    (&[2, 4, 20, 3, 7, 9], limits::BODIES_PER_FRAME, "number of messages for rooms"),
-    (&[15, 1], limits::STATUS_ITEMS, "number of clusters"),
-    (&[15, 2], limits::LINK_PRESENCE, "number of writers"),
+const ANSWER_BOUNDS: &[Bound] = &[
+    Bound::new(&[2, 4], limits::EXPORTS_PER_FRAME, "number of exports"),
+    Bound::new(&[2, 4, 1, 8], limits::BODIES_PER_FRAME, "number of messages"),
+    Bound::new(&[2, 4, 3, 4, 1, 9], limits::BODIES_PER_FRAME, "number of messages in rooms"),
+    Bound::new(&[2, 4, 3, 7, 9], limits::BODIES_PER_FRAME, "number of messages for rooms"),
+    Bound::new(&[2, 4, 20, 1, 8], limits::BODIES_PER_FRAME, "number of messages"),
+    Bound::new(&[2, 4, 20, 3, 4, 1, 9], limits::BODIES_PER_FRAME, "number of messages in rooms"),
+    Bound::new(&[2, 4, 20, 3, 7, 9], limits::BODIES_PER_FRAME, "number of messages for rooms"),
+    Bound::new(&[15, 1], limits::STATUS_ITEMS, "number of clusters"),
+    Bound::new(&[15, 2], limits::LINK_PRESENCE, "number of writers"),
 ];
 
 #[must_use]
 pub fn encode_ask(ask: &LinkAsk) -> Bytes {
     let ask = match ask {
         LinkAsk::Hello(h) => AskKind::Hello(pb::LinkHello {
-            min: h.versions.0,
-            max: h.versions.1,
+            min: h.min_version,
+            max: h.max_version,
             features: h.features,
             cluster: convert::bytes(&h.cluster.0),
             name: h.name.clone(),
             generation: h.generation,
-            seat: h.node_id,
+            seat: h.node_id.0,
             signature: h.signature.clone(),
         }),
         LinkAsk::Pull(p) => AskKind::Pull(pb::Pull {
@@ -217,12 +220,13 @@ pub fn decode_ask(payload: Bytes) -> Result<LinkAsk, WireError> {
     let ask: pb::LinkAsk = convert::read(payload)?;
     Ok(match ask.ask.ok_or(WireError::Unknown("ask"))? {
         AskKind::Hello(h) => LinkAsk::Hello(LinkHello {
-            versions: (h.min, h.max),
+            min_version: h.min,
+            max_version: h.max,
             cluster: convert::cluster(&h.cluster)?,
             name: h.name,
             generation: h.generation,
             features: h.features,
-            node_id: h.seat,
+            node_id: NodeId(h.seat),
             signature: h.signature,
         }),
         AskKind::Pull(p) => LinkAsk::Pull(Pull {

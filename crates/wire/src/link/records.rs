@@ -5,15 +5,15 @@ use crate::convert::{
     device, each, fixed, fixed_or_zero, need, range, user,
 };
 use crate::pb::export::Export as Kind;
-use crate::pb::exported_room::News;
+use crate::pb::exported_room::News as Update;
 use crate::types::refusal;
 use crate::types::rooms::{role, role_number};
 use crate::{WireError, pb};
 use rustchat_chat::command::{AddRemoteUser, Import, ObserveCluster, TrustCluster};
-use rustchat_chat::ids::{ChangeId, ConversationId, DeviceId};
+use rustchat_chat::ids::{ChangeId, ConversationId, Seq};
 use rustchat_chat::link::{
-    Export, Exported, Imported, Link, Marks, Messages, RoomExport, RoomExportPosition, RoomNews,
-    SharedSettings, Stop, Trust, TurnedDown, UnseenRun,
+    Export, Exported, Imported, Link, MarkedMessage, Marks, Messages, RoomExport,
+    RoomExportPosition, RoomUpdate, SharedSettings, Stop, Trust, TurnedDown, UnseenRun,
 };
 
 impl From<&Export> for pb::Export {
@@ -33,8 +33,8 @@ impl From<&Export> for pb::Export {
             Export::Marks(m) => Kind::Marks(pb::ExportedMarks {
                 reader: Some((&m.reader).into()),
                 writer: Some((&m.writer).into()),
-                delivered: m.delivered.map(place),
-                read: m.read.map(place),
+                delivered: m.delivered.map(Into::into),
+                read: m.read.map(Into::into),
             }),
             Export::Room(room) => Kind::Room(room.into()),
         };
@@ -61,8 +61,8 @@ impl TryFrom<pb::Export> for Export {
             Kind::Marks(m) => Self::Marks(Marks {
                 reader: user(m.reader)?,
                 writer: user(m.writer)?,
-                delivered: m.delivered.map(read_place).transpose()?,
-                read: m.read.map(read_place).transpose()?,
+                delivered: m.delivered.map(TryInto::try_into).transpose()?,
+                read: m.read.map(TryInto::try_into).transpose()?,
             }),
             Kind::Room(room) => Self::Room(room.try_into()?),
         })
@@ -103,8 +103,8 @@ impl TryFrom<pb::ExportedMessages> for Messages {
 
 impl From<&RoomExport> for pb::ExportedRoom {
     fn from(r: &RoomExport) -> Self {
-        let news = match &r.news {
-            RoomNews::Settings(s) => News::Settings(pb::RoomSettings {
+        let update = match &r.update {
+            RoomUpdate::Settings(s) => Update::Settings(pb::RoomSettings {
                 name: s.name.clone(),
                 topic: s.topic.clone(),
                 moderated: s.moderated,
@@ -112,23 +112,23 @@ impl From<&RoomExport> for pb::ExportedRoom {
                 shared_history: s.shared_history,
                 open: s.is_open,
             }),
-            RoomNews::Posted { run, members } => {
-                News::Posted(pb::RoomPosts { run: Some(run.into()), members: *members })
+            RoomUpdate::Posted { run, members } => {
+                Update::Posted(pb::RoomPosts { run: Some(run.into()), members: *members })
             }
-            RoomNews::Role { user, role, answers } => News::Role(pb::RoomRole {
+            RoomUpdate::Role { user, role, answers } => Update::Role(pb::RoomRole {
                 user: Some(user.into()),
                 role: role_number(*role),
                 answers: bytes_or_empty(&answers.0),
             }),
-            RoomNews::Refused { device, first_number, count, refusal } => {
-                News::Refused(pb::RoomRefused {
+            RoomUpdate::Refused { device, first_number, count, refusal } => {
+                Update::Refused(pb::RoomRefused {
                     device: bytes(&device.0),
                     first_number: *first_number,
                     count: *count,
                     code: refusal.code(),
                 })
             }
-            RoomNews::TurnedDown(m) => News::TurnedDown(pb::TurnedDown {
+            RoomUpdate::TurnedDown(m) => Update::TurnedDown(pb::TurnedDown {
                 to: Some((&m.to).into()),
                 origin: bytes(&m.origin.0),
                 device: bytes(&m.device.0),
@@ -136,18 +136,18 @@ impl From<&RoomExport> for pb::ExportedRoom {
                 count: m.count,
                 code: m.refusal.code(),
             }),
-            RoomNews::Written(run) => News::Written(run.into()),
-            RoomNews::Renamed { user, name } => {
-                News::Renamed(pb::RenamedUser { user: Some(user.into()), name: name.clone() })
+            RoomUpdate::Written(run) => Update::Written(run.into()),
+            RoomUpdate::Renamed { user, name } => {
+                Update::Renamed(pb::RenamedUser { user: Some(user.into()), name: name.clone() })
             }
-            RoomNews::Moved { user, name, joins, change } => News::Moved(pb::RoomMove {
+            RoomUpdate::Moved { user, name, joins, change } => Update::Moved(pb::RoomMove {
                 user: Some(user.into()),
                 name: name.clone(),
                 joins: *joins,
                 change: bytes(&change.0),
             }),
         };
-        Self { began_ms: r.began_ms, room: r.room.0, news: Some(news) }
+        Self { began_ms: r.began_ms, room: r.room.0, news: Some(update) }
     }
 }
 
@@ -155,8 +155,8 @@ impl TryFrom<pb::ExportedRoom> for RoomExport {
     type Error = WireError;
 
     fn try_from(r: pb::ExportedRoom) -> Result<Self, WireError> {
-        let news = match r.news.ok_or(WireError::Unknown("room update"))? {
-            News::Settings(s) => RoomNews::Settings(SharedSettings {
+        let update = match r.news.ok_or(WireError::Unknown("room update"))? {
+            Update::Settings(s) => RoomUpdate::Settings(SharedSettings {
                 name: s.name,
                 topic: s.topic,
                 moderated: s.moderated,
@@ -164,21 +164,21 @@ impl TryFrom<pb::ExportedRoom> for RoomExport {
                 shared_history: s.shared_history,
                 is_open: s.open,
             }),
-            News::Posted(p) => {
-                RoomNews::Posted { run: need(p.run, "run")?.try_into()?, members: p.members }
+            Update::Posted(p) => {
+                RoomUpdate::Posted { run: need(p.run, "run")?.try_into()?, members: p.members }
             }
-            News::Role(r) => RoomNews::Role {
+            Update::Role(r) => RoomUpdate::Role {
                 user: user(r.user)?,
                 role: role(r.role)?,
                 answers: ChangeId(fixed_or_zero(&r.answers, "change")?),
             },
-            News::Refused(r) => RoomNews::Refused {
+            Update::Refused(r) => RoomUpdate::Refused {
                 device: device(&r.device)?,
                 first_number: r.first_number,
                 count: r.count,
                 refusal: refusal(r.code)?,
             },
-            News::TurnedDown(m) => RoomNews::TurnedDown(TurnedDown {
+            Update::TurnedDown(m) => RoomUpdate::TurnedDown(TurnedDown {
                 to: user(m.to)?,
                 origin: cluster(&m.origin)?,
                 device: device(&m.device)?,
@@ -186,31 +186,36 @@ impl TryFrom<pb::ExportedRoom> for RoomExport {
                 count: m.count,
                 refusal: refusal(m.code)?,
             }),
-            News::Written(run) => RoomNews::Written(run.try_into()?),
-            News::Renamed(r) => RoomNews::Renamed { user: user(r.user)?, name: r.name },
-            News::Moved(m) => RoomNews::Moved {
+            Update::Written(run) => RoomUpdate::Written(run.try_into()?),
+            Update::Renamed(r) => RoomUpdate::Renamed { user: user(r.user)?, name: r.name },
+            Update::Moved(m) => RoomUpdate::Moved {
                 user: user(m.user)?,
                 name: m.name,
                 joins: m.joins,
                 change: change(&m.change)?,
             },
         };
-        Ok(Self { began_ms: r.began_ms, room: ConversationId(r.room), news })
+        Ok(Self { began_ms: r.began_ms, room: ConversationId(r.room), update })
     }
 }
 
-fn place((device, number): (DeviceId, u64)) -> pb::SentPlace {
-    pb::SentPlace { device: bytes(&device.0), number }
+impl From<MarkedMessage> for pb::SentPlace {
+    fn from(message: MarkedMessage) -> Self {
+        Self { device: bytes(&message.device.0), number: message.number }
+    }
 }
 
-fn read_place(place: pb::SentPlace) -> Result<(DeviceId, u64), WireError> {
-    Ok((device(&place.device)?, place.number))
+impl TryFrom<pb::SentPlace> for MarkedMessage {
+    type Error = WireError;
+    fn try_from(message: pb::SentPlace) -> Result<Self, WireError> {
+        Ok(Self { device: device(&message.device)?, number: message.number })
+    }
 }
 
 impl From<&UnseenRun> for pb::Stretch {
     fn from(s: &UnseenRun) -> Self {
         Self {
-            first_seq: s.first_seq,
+            first_seq: s.first_seq.0,
             count: s.count,
             device: bytes(&s.device.0),
             first_number: s.first_number,
@@ -225,7 +230,7 @@ impl TryFrom<pb::Stretch> for UnseenRun {
         range(s.first_seq, s.count, "seq")?;
         range(s.first_number, s.count, "send number")?;
         Ok(Self {
-            first_seq: s.first_seq,
+            first_seq: Seq(s.first_seq),
             count: s.count,
             device: device(&s.device)?,
             first_number: s.first_number,
@@ -260,8 +265,8 @@ impl From<&Link> for pb::LinkRow {
             undelivered_ms: l.undelivered_ms,
             rows: l.rows,
             features: l.features,
-            news_began_ms: l.room_news.began_ms,
-            news_position: l.room_news.position,
+            news_began_ms: l.last_room_export.began_ms,
+            news_position: l.last_room_export.position,
         }
     }
 }
@@ -296,7 +301,10 @@ impl TryFrom<pb::LinkRow> for Link {
             undelivered_ms: l.undelivered_ms,
             rows: l.rows,
             features: l.features,
-            room_news: RoomExportPosition { began_ms: l.news_began_ms, position: l.news_position },
+            last_room_export: RoomExportPosition {
+                began_ms: l.news_began_ms,
+                position: l.news_position,
+            },
         })
     }
 }
@@ -326,7 +334,7 @@ pub(crate) fn stop_number(stop: Stop) -> u32 {
     }
 }
 
-pub fn stop(number: u32) -> Result<Stop, WireError> {
+pub(crate) fn stop(number: u32) -> Result<Stop, WireError> {
     match number {
         1 => Ok(Stop::OtherHistory),
         2 => Ok(Stop::RolledBack),

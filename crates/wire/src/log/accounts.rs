@@ -6,7 +6,7 @@ use crate::pb::change_user::Action;
 use crate::types::rooms::{requester, requester_fields};
 use crate::{WireError, pb};
 use rustchat_chat::command::{AccountCommand, AddToken, ChangeUser, Erase, HookPost, UserAction};
-use rustchat_chat::ids::{ConversationId, DeviceId};
+use rustchat_chat::ids::{ConversationId, DeviceId, LogIndex};
 use rustchat_chat::write::{Account, RecentPost, Token, UserStatus};
 
 impl From<&AccountCommand> for pb::AccountCommand {
@@ -155,17 +155,17 @@ impl TryFrom<Action> for UserAction {
     }
 }
 
-impl From<&(DeviceId, u64)> for pb::ReplayPosition {
-    fn from((device, index): &(DeviceId, u64)) -> Self {
-        Self { device: bytes(&device.0), index: *index }
+impl From<&(DeviceId, LogIndex)> for pb::ReplayPosition {
+    fn from((device, index): &(DeviceId, LogIndex)) -> Self {
+        Self { device: bytes(&device.0), index: index.0 }
     }
 }
 
-impl TryFrom<pb::ReplayPosition> for (DeviceId, u64) {
+impl TryFrom<pb::ReplayPosition> for (DeviceId, LogIndex) {
     type Error = WireError;
 
     fn try_from(p: pb::ReplayPosition) -> Result<Self, WireError> {
-        Ok((device(&p.device)?, p.index))
+        Ok((device(&p.device)?, LogIndex(p.index)))
     }
 }
 

@@ -11,7 +11,7 @@ use bytes::Bytes;
 use rustchat_chat::command::{
     AddDevice, Advance, Attach, Command, Register, RemoveDevice, Send, SessionRef, SetPassword,
 };
-use rustchat_chat::ids::ConversationId;
+use rustchat_chat::ids::{ConversationId, Seq};
 use rustchat_chat::write::{Invitation, Registration};
 
 impl From<&Command> for pb::Command {
@@ -232,7 +232,7 @@ impl TryFrom<pb::Command> for Command {
 
 /// Copies a key. The state keeps it permanently, and a slice would keep the whole log entry in
 /// memory.
-pub fn own(key: &Bytes) -> Bytes {
+pub(crate) fn own(key: &Bytes) -> Bytes {
     bytes(key)
 }
 
@@ -244,7 +244,7 @@ pub(crate) fn registration_number(registration: Registration) -> u32 {
     }
 }
 
-pub fn registration(number: u32) -> Result<Registration, WireError> {
+pub(crate) fn registration(number: u32) -> Result<Registration, WireError> {
     match number {
         0 => Ok(Registration::Open),
         1 => Ok(Registration::Invite),
@@ -317,8 +317,8 @@ impl From<&Advance> for pb::AdvanceMark {
         Self {
             user: Some((&a.user).into()),
             conversation: a.conversation.0,
-            delivered: a.delivered,
-            read: a.read,
+            delivered: a.delivered.0,
+            read: a.read.0,
         }
     }
 }
@@ -330,8 +330,8 @@ impl TryFrom<pb::AdvanceMark> for Advance {
         Ok(Self {
             user: user(a.user)?,
             conversation: ConversationId(a.conversation),
-            delivered: a.delivered,
-            read: a.read,
+            delivered: Seq(a.delivered),
+            read: Seq(a.read),
         })
     }
 }

@@ -9,7 +9,7 @@ use crate::convert::{
 };
 use crate::types::{kind, kind_number, refusal};
 use crate::{WireError, pb};
-use rustchat_chat::ids::ConversationId;
+use rustchat_chat::ids::{ConversationId, LogIndex, Seq};
 use rustchat_chat::name::UserName;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::write::{Conversation, Device, Kind, Mark, Meta, Sent, Unplaced, User};
@@ -98,7 +98,7 @@ impl From<&Device> for pb::DeviceRow {
             session: bytes_or_empty(&d.session.0),
             seen_at_ms: d.seen_at_ms,
             revoked: d.revoked,
-            replayed: d.replayed,
+            replayed: d.replayed.0,
             token: d.token.as_deref().map(Into::into),
         }
     }
@@ -118,7 +118,7 @@ impl TryFrom<pb::DeviceRow> for Device {
             session: login(&d.session)?,
             seen_at_ms: d.seen_at_ms,
             revoked: d.revoked,
-            replayed: d.replayed,
+            replayed: LogIndex(d.replayed),
             token: d.token.map(|token| Box::new(token.into())),
         })
     }
@@ -130,7 +130,7 @@ impl From<&Conversation> for pb::ConversationRow {
             id: c.id.0,
             kind: kind_number(Kind::Direct),
             members: each(&c.members),
-            last_seq: c.last_seq,
+            last_seq: c.last_seq.0,
             title: String::new(),
             trail: each(&c.trail),
             last_at_ms: c.last_at_ms,
@@ -149,7 +149,7 @@ impl TryFrom<pb::ConversationRow> for Conversation {
         Ok(Self {
             id: ConversationId(c.id),
             members: all(c.members)?,
-            last_seq: c.last_seq,
+            last_seq: Seq(c.last_seq),
             last_at_ms: c.last_at_ms,
             trail: all(c.trail)?,
             space: or_default(c.space),
@@ -162,8 +162,8 @@ impl From<&Mark> for pb::MarkRow {
         Self {
             conversation: m.conversation.0,
             user: Some((&m.user).into()),
-            delivered: m.delivered,
-            read: m.read,
+            delivered: m.delivered.0,
+            read: m.read.0,
         }
     }
 }
@@ -175,8 +175,8 @@ impl TryFrom<pb::MarkRow> for Mark {
         Ok(Self {
             conversation: ConversationId(m.conversation),
             user: user(m.user)?,
-            delivered: m.delivered,
-            read: m.read,
+            delivered: Seq(m.delivered),
+            read: Seq(m.read),
         })
     }
 }

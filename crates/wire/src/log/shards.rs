@@ -7,10 +7,14 @@ use rustchat_chat::shards::{Holder, ShardCommand, ShardMap, Slots};
 
 impl From<&Holder> for pb::HolderRow {
     fn from(holder: &Holder) -> Self {
-        let Holder { raft_id, capacity, is_away, leaving_until_ms, wanted, held } = *holder;
-        let wanted = bytes_or_empty(&wanted.0);
-        let held = bytes_or_empty(&held.0);
-        Self { raft_id, capacity, is_away, leaving_until_ms, wanted, held }
+        Self {
+            raft_id: holder.raft_id,
+            capacity: holder.capacity,
+            is_away: holder.is_away,
+            leaving_until_ms: holder.leaving_until_ms,
+            wanted: bytes_or_empty(&holder.planned.0),
+            held: bytes_or_empty(&holder.held.0),
+        }
     }
 }
 
@@ -18,10 +22,14 @@ impl TryFrom<pb::HolderRow> for Holder {
     type Error = WireError;
 
     fn try_from(row: pb::HolderRow) -> Result<Self, WireError> {
-        let pb::HolderRow { raft_id, capacity, is_away, leaving_until_ms, wanted, held } = row;
-        let wanted = slots(&wanted)?;
-        let held = slots(&held)?;
-        Ok(Self { raft_id, capacity, is_away, leaving_until_ms, wanted, held })
+        Ok(Self {
+            raft_id: row.raft_id,
+            capacity: row.capacity,
+            is_away: row.is_away,
+            leaving_until_ms: row.leaving_until_ms,
+            planned: slots(&row.wanted)?,
+            held: slots(&row.held)?,
+        })
     }
 }
 

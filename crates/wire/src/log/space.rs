@@ -3,7 +3,7 @@
 use crate::convert::{all, bytes, device, each, need, user};
 use crate::pb::change_space::Change;
 use crate::{WireError, pb};
-use rustchat_chat::ids::ConversationId;
+use rustchat_chat::ids::{ConversationId, Seq};
 use rustchat_chat::space::{
     Adjustment, ClusterSpace, DeviceAdjustment, DeviceSpace, HistoryAdjustment, HistorySpace,
     LastRemoved, Retention, SpaceCommand, UserSpace,
@@ -38,20 +38,42 @@ macro_rules! same_fields {
 same_fields!(Retention: max_age_s, max_bytes;);
 same_fields!(ClusterSpace:
     quota, bytes, removed, settings, version, deletions, is_partial; retention);
-same_fields!(HistorySpace: bytes, removed_upto, removed_notes; retention);
+
 same_fields!(UserSpace: quota;);
 same_fields!(DeviceSpace: bytes; last_removed);
 
+impl From<HistorySpace> for pb::HistorySpace {
+    fn from(h: HistorySpace) -> Self {
+        Self {
+            bytes: h.bytes,
+            removed_upto: h.removed_upto.0,
+            removed_notes: h.removed_notes,
+            retention: unless_default(h.retention),
+        }
+    }
+}
+
+impl From<pb::HistorySpace> for HistorySpace {
+    fn from(h: pb::HistorySpace) -> Self {
+        Self {
+            bytes: h.bytes,
+            removed_upto: Seq(h.removed_upto),
+            removed_notes: h.removed_notes,
+            retention: or_default(h.retention),
+        }
+    }
+}
+
 impl From<LastRemoved> for pb::LastRemoved {
     fn from(l: LastRemoved) -> Self {
-        Self { number: l.number, conversation: l.conversation.0, seq: l.seq, at_ms: l.at_ms }
+        Self { number: l.number, conversation: l.conversation.0, seq: l.seq.0, at_ms: l.at_ms }
     }
 }
 
 impl From<pb::LastRemoved> for LastRemoved {
     fn from(l: pb::LastRemoved) -> Self {
         let conversation = ConversationId(l.conversation);
-        Self { number: l.number, conversation, seq: l.seq, at_ms: l.at_ms }
+        Self { number: l.number, conversation, seq: Seq(l.seq), at_ms: l.at_ms }
     }
 }
 
@@ -107,14 +129,14 @@ impl TryFrom<pb::ChangeSpace> for SpaceCommand {
 impl From<&HistoryAdjustment> for pb::HistoryAdjustment {
     fn from(h: &HistoryAdjustment) -> Self {
         let conversation = h.conversation.0;
-        Self { conversation, bytes: h.bytes, remove_upto: h.remove_upto, notes: h.notes }
+        Self { conversation, bytes: h.bytes, remove_upto: h.remove_upto.0, notes: h.notes }
     }
 }
 
 impl From<pb::HistoryAdjustment> for HistoryAdjustment {
     fn from(h: pb::HistoryAdjustment) -> Self {
         let conversation = ConversationId(h.conversation);
-        Self { conversation, bytes: h.bytes, remove_upto: h.remove_upto, notes: h.notes }
+        Self { conversation, bytes: h.bytes, remove_upto: Seq(h.remove_upto), notes: h.notes }
     }
 }
 

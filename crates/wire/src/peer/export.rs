@@ -3,11 +3,21 @@
 use crate::record::Row;
 use crate::{WireError, convert, pb};
 use bytes::Bytes;
-use rustchat_chat::ids::ConversationId;
+use rustchat_chat::ids::{ConversationId, LogIndex};
 use rustchat_chat::shards::Slots;
 
-/// Log index and conversation: the order in which history is exported.
-pub type ExportPlace = (u64, ConversationId);
+/// The messages of one log entry in one conversation. History is exported in this order.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub struct ExportKey {
+    pub index: LogIndex,
+    pub conversation: ConversationId,
+}
+
+impl From<(LogIndex, ConversationId)> for ExportKey {
+    fn from((index, conversation): (LogIndex, ConversationId)) -> Self {
+        Self { index, conversation }
+    }
+}
 
 /// Begins or renews a lease, during which the server removes no messages.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -21,9 +31,9 @@ pub struct ExportRequest {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ExportRange {
     pub slots: Slots,
-    pub after: Option<ExportPlace>,
+    pub after: Option<ExportKey>,
     /// The last log index.
-    pub upto: u64,
+    pub upto: LogIndex,
     /// Number of messages that retention has cut off at that index.
     pub removed: u64,
     /// Of these slots, a server that is still copying them returns the rows that it has.
@@ -32,43 +42,48 @@ pub struct ExportRange {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ExportPage {
-    pub applied: u64,
+    pub applied: LogIndex,
     /// The requested slots of which the page has every row.
     pub slots: Slots,
     pub rows: Vec<Row>,
     /// How far the history was read; `None`: to its end.
-    pub last: Option<ExportPlace>,
+    pub last: Option<ExportKey>,
 }
 
-impl From<ExportPlace> for pb::ExportPlace {
-    fn from((index, conversation): ExportPlace) -> Self {
-        Self { index, conversation: conversation.0 }
+impl From<ExportKey> for pb::ExportPlace {
+    fn from(key: ExportKey) -> Self {
+        Self { index: key.index.0, conversation: key.conversation.0 }
     }
 }
 
-impl From<pb::ExportPlace> for ExportPlace {
-    fn from(place: pb::ExportPlace) -> Self {
-        (place.index, ConversationId(place.conversation))
+impl From<pb::ExportPlace> for ExportKey {
+    fn from(key: pb::ExportPlace) -> Self {
+        Self { index: LogIndex(key.index), conversation: ConversationId(key.conversation) }
     }
 }
 
 impl ExportRequest {
     pub fn encode(self) -> Bytes {
-        let range = self.range.map(|ExportRange { slots, after, upto, removed, partial }| {
-            let slots = convert::bytes_or_empty(&slots.0);
-            let after = after.map(Into::into);
-            let partial = convert::bytes_or_empty(&partial.0);
-            pb::ExportRange { slots, after, upto, removed, partial }
+        let range = self.range.map(|range| pb::ExportRange {
+            slots: convert::bytes_or_empty(&range.slots.0),
+            after: range.after.map(Into::into),
+            upto: range.upto.0,
+            removed: range.removed,
+            partial: convert::bytes_or_empty(&range.partial.0),
         });
         convert::write(&pb::ExportRequest { lease: self.lease, release: self.release, range })
     }
 
     pub fn decode(bytes: Bytes) -> Result<Self, WireError> {
         let pb::ExportRequest { lease, release, range } = convert::read(bytes)?;
-        let range = range.map(|pb::ExportRange { slots, after, upto, removed, partial }| {
-            let (slots, partial) = (convert::slots(&slots)?, convert::slots(&partial)?);
-            let after = after.map(Into::into);
-            Ok::<_, WireError>(ExportRange { slots, after, upto, removed, partial })
+        let range = range.map(|range| {
+            Ok::<_, WireError>(ExportRange {
+                slots: convert::slots(&range.slots)?,
+                after: range.after.map(Into::into),
+                upto: LogIndex(range.upto),
+                removed: range.removed,
+                partial: convert::slots(&range.partial)?,
+            })
         });
         Ok(Self { lease, release, range: range.transpose()? })
     }
@@ -77,7 +92,7 @@ impl ExportRequest {
 impl ExportPage {
     pub fn encode(self) -> Bytes {
         convert::write(&pb::ExportPage {
-            applied: self.applied,
+            applied: self.applied.0,
             slots: convert::bytes_or_empty(&self.slots.0),
             rows: self.rows.into_iter().map(Into::into).collect(),
             last: self.last.map(Into::into),
@@ -88,6 +103,6 @@ impl ExportPage {
         let pb::ExportPage { applied, slots, rows, last } = convert::read(bytes)?;
         let slots = convert::slots(&slots)?;
         let rows = convert::all(rows)?;
-        Ok(Self { applied, slots, rows, last: last.map(Into::into) })
+        Ok(Self { applied: LogIndex(applied), slots, rows, last: last.map(Into::into) })
     }
 }

@@ -9,7 +9,7 @@ use super::message::ServerAddress;
 use super::{WireError, convert, pb};
 use bytes::Bytes;
 use prost::Message as _;
-use rustchat_chat::ids::ClusterId;
+use rustchat_chat::ids::{ClusterId, LogIndex, NodeId};
 use rustchat_chat::limits;
 use std::fmt;
 
@@ -87,7 +87,7 @@ pub struct PeerHello {
     /// The cluster's generation; 0 while unknown.
     pub generation: u64,
     /// Its node ID in `nodes.conf`.
-    pub node_id: u32,
+    pub node_id: NodeId,
     /// Its Raft ID: node ID + 1000 · g, where g rises with each new data directory.
     pub raft_id: u64,
     /// Created with its data directory.
@@ -98,9 +98,9 @@ pub struct PeerHello {
     pub pristine: bool,
     pub cluster_name: String,
     /// The node ID that it expects the receiver to have.
-    pub to_node_id: u32,
+    pub to_node_id: NodeId,
     /// Highest log index that the receiver has acknowledged to it.
-    pub acknowledged: u64,
+    pub acknowledged: LogIndex,
     /// Asks to be admitted as a learner under a new Raft ID.
     pub rejoin: bool,
     /// Why it refuses the connection; `None` if it accepts.
@@ -254,12 +254,18 @@ pub struct PeerFrame {
     pub answer: bool,
     /// Further fragments of this message follow in this lane.
     pub more: bool,
-    /// Credit that the sender of this frame returns for a lane, in bytes.
-    pub credit: Option<(Lane, u32)>,
+    pub credit: Option<Credit>,
     /// The fragment.
     pub payload: Bytes,
     /// The condition of the sender, with a ping and its answer. Older versions do not report it.
-    pub said: Option<PeerReport>,
+    pub report: Option<PeerReport>,
+}
+
+/// Credit that the sender of a frame returns for a lane.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Credit {
+    pub lane: Lane,
+    pub bytes: u32,
 }
 
 /// A server's condition, which it reports with every ping.
@@ -269,7 +275,7 @@ pub struct PeerReport {
     pub now_ms: u64,
     /// Its disk space: 1 if there is enough, 2 if only the reserve is left, 3 if that is nearly
     /// used up.
-    pub room: u32,
+    pub disk_space: u32,
 }
 
 impl PeerHello {
@@ -292,14 +298,14 @@ impl PeerHello {
             format: self.format,
             cluster: self.cluster.map_or_else(Bytes::new, |id| convert::bytes(&id.0)),
             generation: self.generation,
-            seat: self.node_id,
+            seat: self.node_id.0,
             raft_id: self.raft_id,
             incarnation: convert::bytes(&self.incarnation),
             membership_digest: self.membership_digest.clone(),
             pristine: self.pristine,
             cluster_name: self.cluster_name.clone(),
-            to_seat: self.to_node_id,
-            acknowledged: self.acknowledged,
+            to_seat: self.to_node_id.0,
+            acknowledged: self.acknowledged.0,
             rejoin: self.rejoin,
             refusal: self.refusal.as_ref().map(|why| why.text.clone()).unwrap_or_default(),
             refusal_code: self.refusal.as_ref().map_or(0, HelloRefusal::code),
@@ -316,14 +322,14 @@ impl PeerHello {
             format: hello.format,
             cluster: convert::cluster_or_none(&hello.cluster)?,
             generation: hello.generation,
-            node_id: hello.seat,
+            node_id: NodeId(hello.seat),
             raft_id: hello.raft_id,
             incarnation: convert::fixed(&hello.incarnation, "incarnation")?,
             membership_digest: hello.membership_digest,
             pristine: hello.pristine,
             cluster_name: hello.cluster_name,
-            to_node_id: hello.to_seat,
-            acknowledged: hello.acknowledged,
+            to_node_id: NodeId(hello.to_seat),
+            acknowledged: LogIndex(hello.acknowledged),
             rejoin: hello.rejoin,
             refusal: HelloRefusal::decode(hello.refusal_code, hello.refusal),
             address: hello.address.unwrap_or_default().try_into()?,
@@ -334,18 +340,17 @@ impl PeerHello {
 impl PeerFrame {
     #[must_use]
     pub fn encode(self) -> Bytes {
-        let (credit_lane, credit) = self.credit.map_or((0, 0), |(lane, n)| (lane as u32, n));
         convert::write(&pb::PeerFrame {
             lane: self.lane as u32,
             kind: self.kind.map_or(0, |kind| kind as u32),
             call: self.call,
             answer: self.answer,
             more: self.more,
-            credit_lane,
-            credit,
+            credit_lane: self.credit.map_or(0, |credit| credit.lane as u32),
+            credit: self.credit.map_or(0, |credit| credit.bytes),
             payload: self.payload,
-            now_ms: self.said.map_or(0, |said| said.now_ms),
-            room: self.said.map_or(0, |said| said.room),
+            now_ms: self.report.map_or(0, |report| report.now_ms),
+            room: self.report.map_or(0, |report| report.disk_space),
         })
     }
 
@@ -367,7 +372,7 @@ impl PeerFrame {
         }
         let credit = match frame.credit {
             0 => None,
-            bytes => Some((Lane::from_wire(frame.credit_lane)?, bytes)),
+            bytes => Some(Credit { lane: Lane::from_wire(frame.credit_lane)?, bytes }),
         };
         Ok(Self {
             lane,
@@ -377,8 +382,8 @@ impl PeerFrame {
             more: frame.more,
             credit,
             payload: frame.payload,
-            said: (frame.now_ms != 0)
-                .then_some(PeerReport { now_ms: frame.now_ms, room: frame.room }),
+            report: (frame.now_ms != 0)
+                .then_some(PeerReport { now_ms: frame.now_ms, disk_space: frame.room }),
         })
     }
 }
@@ -400,14 +405,14 @@ mod tests {
             format: 2,
             cluster: Some(ClusterId([4; 16])),
             generation: 5,
-            node_id: 6,
+            node_id: NodeId(6),
             raft_id: 1006,
             incarnation: [7; 16],
             membership_digest: Bytes::from_static(b"digest"),
             pristine: true,
             cluster_name: "west".into(),
-            to_node_id: 8,
-            acknowledged: 9,
+            to_node_id: NodeId(8),
+            acknowledged: LogIndex(9),
             rejoin: true,
             refusal: Some("no".into()),
             address: ServerAddress { seat: 6, host: "h".into(), client: 10, peer: 11 },
@@ -432,9 +437,9 @@ mod tests {
                 call: u64::MAX,
                 answer: true,
                 more: true,
-                credit: Some((Lane::Snapshot, u32::MAX)),
+                credit: Some(Credit { lane: Lane::Snapshot, bytes: u32::MAX }),
                 payload: vec![1; limits::PEER_FRAGMENT].into(),
-                said: Some(PeerReport { now_ms: u64::MAX, room: u32::MAX }),
+                report: Some(PeerReport { now_ms: u64::MAX, disk_space: u32::MAX }),
             };
             let payload = frame.clone().encode();
             assert!(payload.len() <= limits::FRAME_PEER);

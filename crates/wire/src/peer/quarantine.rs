@@ -2,6 +2,7 @@
 
 use crate::{WireError, convert, pb};
 use bytes::Bytes;
+use rustchat_chat::ids::LogIndex;
 
 /// A server's result for an entry, with the rolling hash after it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -13,12 +14,12 @@ pub enum EntryResult {
     Applied([u8; 32]),
 }
 
-pub fn encode_question(index: u64) -> Bytes {
-    convert::write(&pb::EntryQuestion { index })
+pub fn encode_question(index: LogIndex) -> Bytes {
+    convert::write(&pb::EntryQuestion { index: index.0 })
 }
 
-pub fn decode_question(bytes: Bytes) -> Result<u64, WireError> {
-    Ok(convert::read::<pb::EntryQuestion>(bytes)?.index)
+pub fn decode_question(bytes: Bytes) -> Result<LogIndex, WireError> {
+    Ok(LogIndex(convert::read::<pb::EntryQuestion>(bytes)?.index))
 }
 
 impl EntryResult {

@@ -3,6 +3,7 @@
 use crate::record::{LogId, Vote};
 use crate::{WireError, convert, pb};
 use bytes::Bytes;
+use rustchat_chat::ids::{LogIndex, NodeId};
 
 /// A server, as the membership in the log describes it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -10,7 +11,7 @@ pub struct Member {
     /// Node ID + 1000 · g, where g rises with each new data directory.
     pub raft_id: u64,
     /// Its node ID in `nodes.conf`.
-    pub node_id: u32,
+    pub node_id: NodeId,
     /// Host name or address.
     pub host: String,
     /// TCP port for the other servers.
@@ -20,7 +21,7 @@ pub struct Member {
     /// Identifies its data directory; `None` until a leader has learned it.
     pub incarnation: Option<[u8; 16]>,
     /// An administrator added it, and must also promote it.
-    pub held: bool,
+    pub manual_promotion: bool,
 }
 
 /// The members of the cluster. There are two sets of voters while the membership changes.
@@ -60,13 +61,13 @@ pub struct Entry {
 
 impl From<LogId> for pb::LogId {
     fn from(id: LogId) -> Self {
-        Self { term: id.term, index: id.index }
+        Self { term: id.term, index: id.index.0 }
     }
 }
 
 impl From<pb::LogId> for LogId {
     fn from(id: pb::LogId) -> Self {
-        Self { term: id.term, index: id.index }
+        Self { term: id.term, index: LogIndex(id.index) }
     }
 }
 
@@ -86,15 +87,15 @@ impl From<&Member> for pb::NodeInfo {
     fn from(m: &Member) -> Self {
         Self {
             raft_id: m.raft_id,
-            seat: m.node_id,
+            seat: m.node_id.0,
             address: Some(pb::ServerAddress {
-                seat: m.node_id,
+                seat: m.node_id.0,
                 host: m.host.clone(),
                 client: m.client.into(),
                 peer: m.peer.into(),
             }),
             incarnation: m.incarnation.map_or_else(Bytes::new, |i| convert::bytes(&i)),
-            held: m.held,
+            held: m.manual_promotion,
         }
     }
 }
@@ -106,12 +107,12 @@ impl TryFrom<pb::NodeInfo> for Member {
         let address = convert::need(node.address, "address")?;
         Ok(Self {
             raft_id: node.raft_id,
-            node_id: node.seat,
+            node_id: NodeId(node.seat),
             host: address.host,
             peer: convert::port(address.peer)?,
             client: convert::port(address.client)?,
             incarnation: convert::fixed_or_none(&node.incarnation, "incarnation")?,
-            held: node.held,
+            manual_promotion: node.held,
         })
     }
 }

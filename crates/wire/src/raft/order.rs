@@ -3,6 +3,7 @@
 use super::entry::Member;
 use crate::{WireError, convert, pb};
 use bytes::Bytes;
+use rustchat_chat::ids::NodeId;
 
 /// A request of an administrator.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -12,14 +13,14 @@ pub enum Order {
     /// Changes the address of the members with this node ID.
     Address(Member),
     /// Makes the learner with this node ID a voter.
-    Promote(u32),
+    Promote(NodeId),
     /// Removes the members with this node ID.
-    Remove(u32),
+    Remove(NodeId),
     /// Transfers the leadership to the server with this node ID; `None`: to any other server.
-    Transfer(Option<u32>),
+    Transfer(Option<NodeId>),
     /// With `true`, the server with this node ID stops accepting clients and leading; `false` ends
     /// the drain.
-    Drain(u32, bool),
+    Drain(NodeId, bool),
 }
 
 /// A request and its options.
@@ -36,7 +37,7 @@ pub enum OrderAnswer {
     /// The request is done, and changes to the log are committed. Holds a description.
     Done(String),
     /// Ask the leader, which has this node ID.
-    Leader(u32),
+    Leader(NodeId),
     /// The request is invalid or would do harm. Holds the reason.
     Refused(String),
     /// Nothing was done; retry later. Holds the reason.
@@ -50,11 +51,11 @@ impl Ordered {
     pub fn encode(&self) -> Bytes {
         let (kind, node, node_id) = match &self.order {
             Order::Add(member) => (1, Some(member.into()), 0),
-            Order::Promote(node_id) => (2, None, *node_id),
-            Order::Remove(node_id) => (3, None, *node_id),
-            Order::Transfer(node_id) => (4, None, node_id.unwrap_or(0)),
-            Order::Drain(node_id, true) => (5, None, *node_id),
-            Order::Drain(node_id, false) => (6, None, *node_id),
+            Order::Promote(node_id) => (2, None, node_id.0),
+            Order::Remove(node_id) => (3, None, node_id.0),
+            Order::Transfer(node_id) => (4, None, node_id.map_or(0, |id| id.0)),
+            Order::Drain(node_id, true) => (5, None, node_id.0),
+            Order::Drain(node_id, false) => (6, None, node_id.0),
             Order::Address(member) => (7, Some(member.into()), 0),
         };
         convert::write(&pb::Order { kind, node, seat: node_id, dry_run: self.dry_run })
@@ -64,11 +65,11 @@ impl Ordered {
         let m: pb::Order = convert::read(bytes)?;
         let order = match m.kind {
             1 => Order::Add(convert::need(m.node, "node")?.try_into()?),
-            2 => Order::Promote(m.seat),
-            3 => Order::Remove(m.seat),
-            4 => Order::Transfer(Some(m.seat).filter(|node_id| *node_id > 0)),
-            5 => Order::Drain(m.seat, true),
-            6 => Order::Drain(m.seat, false),
+            2 => Order::Promote(NodeId(m.seat)),
+            3 => Order::Remove(NodeId(m.seat)),
+            4 => Order::Transfer((m.seat > 0).then_some(NodeId(m.seat))),
+            5 => Order::Drain(NodeId(m.seat), true),
+            6 => Order::Drain(NodeId(m.seat), false),
             7 => Order::Address(convert::need(m.node, "node")?.try_into()?),
             _ => return Err(WireError::Unknown("order")),
         };
@@ -81,7 +82,7 @@ impl OrderAnswer {
     pub fn encode(&self) -> Bytes {
         let (result, text, leader) = match self {
             Self::Done(text) => (1, text.clone(), 0),
-            Self::Leader(node_id) => (2, String::new(), *node_id),
+            Self::Leader(node_id) => (2, String::new(), node_id.0),
             Self::Refused(text) => (3, text.clone(), 0),
             Self::NotNow(text) => (4, text.clone(), 0),
             Self::Unknown(text) => (5, text.clone(), 0),
@@ -93,7 +94,7 @@ impl OrderAnswer {
         let m: pb::OrderAnswer = convert::read(bytes)?;
         Ok(match m.result {
             1 => Self::Done(m.text),
-            2 => Self::Leader(m.leader),
+            2 => Self::Leader(NodeId(m.leader)),
             3 => Self::Refused(m.text),
             4 => Self::NotNow(m.text),
             5 => Self::Unknown(m.text),
@@ -108,17 +109,22 @@ mod tests {
 
     #[test]
     fn orders_and_answers_round_trip() {
-        let member =
-            Member { raft_id: 4, node_id: 4, host: "h".into(), held: true, ..Member::default() };
+        let member = Member {
+            raft_id: 4,
+            node_id: NodeId(4),
+            host: "h".into(),
+            manual_promotion: true,
+            ..Member::default()
+        };
         let orders = [
             Order::Add(member.clone()),
             Order::Address(member),
-            Order::Promote(4),
-            Order::Remove(4),
-            Order::Transfer(Some(2)),
+            Order::Promote(NodeId(4)),
+            Order::Remove(NodeId(4)),
+            Order::Transfer(Some(NodeId(2))),
             Order::Transfer(None),
-            Order::Drain(1, true),
-            Order::Drain(1, false),
+            Order::Drain(NodeId(1), true),
+            Order::Drain(NodeId(1), false),
         ];
         for (order, dry_run) in orders.into_iter().zip([true, false].into_iter().cycle()) {
             let ordered = Ordered { order, dry_run };
@@ -126,7 +132,7 @@ mod tests {
         }
         for answer in [
             OrderAnswer::Done("a".into()),
-            OrderAnswer::Leader(3),
+            OrderAnswer::Leader(NodeId(3)),
             OrderAnswer::Refused("b".into()),
             OrderAnswer::NotNow("c".into()),
             OrderAnswer::Unknown("d".into()),

@@ -4,6 +4,7 @@ use super::entry::{Entry, Member, payload_from, payload_to};
 use crate::record::{LogId, Vote};
 use crate::{WireError, convert, pb};
 use bytes::Bytes;
+use rustchat_chat::ids::{LogIndex, NodeId};
 
 /// AppendEntries (Raft paper, figure 2); a heartbeat has no entries.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -73,10 +74,18 @@ pub enum TransferAnswer {
     LogBehind(Option<LogId>),
 }
 
-/// Items for the leader, each with its number of messages.
+/// An encoded command on its way to the leader.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ForwardedItem {
+    pub bytes: Bytes,
+    /// Number of chat messages in it.
+    pub messages: u32,
+}
+
+/// Items for the leader.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Forward {
-    pub items: Vec<(Bytes, u32)>,
+    pub items: Vec<ForwardedItem>,
 }
 
 /// The leader's answer to a server that asks to be admitted.
@@ -85,7 +94,7 @@ pub enum AdmitAnswer {
     /// The server is now a learner with this Raft ID.
     Admitted(u64),
     /// Ask the leader, which has this node ID.
-    Leader(u32),
+    Leader(NodeId),
     /// Retry later. Holds the reason.
     NotNow(String),
 }
@@ -232,7 +241,8 @@ impl TransferAnswer {
 impl Forward {
     #[must_use]
     pub fn encode(self) -> Bytes {
-        let (items, messages) = self.items.into_iter().unzip();
+        let (items, messages) =
+            self.items.into_iter().map(|item| (item.bytes, item.messages)).unzip();
         convert::write(&pb::Forward { items, messages })
     }
 
@@ -241,17 +251,18 @@ impl Forward {
         if m.items.len() != m.messages.len() {
             return Err(WireError::Field("number of messages"));
         }
-        Ok(Self { items: m.items.into_iter().zip(m.messages).collect() })
+        let item = |(bytes, messages)| ForwardedItem { bytes, messages };
+        Ok(Self { items: m.items.into_iter().zip(m.messages).map(item).collect() })
     }
 }
 
 /// Encodes whether forwarded items were queued.
 #[must_use]
-pub fn encode_taken(taken: bool) -> Bytes {
+pub fn encode_forward_answer(taken: bool) -> Bytes {
     convert::write(&pb::ForwardAnswer { taken })
 }
 
-pub fn decode_taken(bytes: Bytes) -> Result<bool, WireError> {
+pub fn decode_forward_answer(bytes: Bytes) -> Result<bool, WireError> {
     Ok(convert::read::<pb::ForwardAnswer>(bytes)?.taken)
 }
 
@@ -263,16 +274,16 @@ pub fn encode_read_index() -> Bytes {
 
 /// Encodes the index of a quorum read; `None` if there was no quorum or no leader.
 #[must_use]
-pub fn encode_read_answer(read: Option<u64>) -> Bytes {
+pub fn encode_read_answer(read: Option<LogIndex>) -> Bytes {
     convert::write(&pb::ReadIndexAnswer {
         ok: read.is_some(),
-        read: read.map(|index| pb::LogId { term: 0, index }),
+        read: read.map(|index| pb::LogId { term: 0, index: index.0 }),
     })
 }
 
-pub fn decode_read_answer(bytes: Bytes) -> Result<Option<u64>, WireError> {
+pub fn decode_read_answer(bytes: Bytes) -> Result<Option<LogIndex>, WireError> {
     let m: pb::ReadIndexAnswer = convert::read(bytes)?;
-    Ok(m.read.filter(|_| m.ok).map(|id| id.index))
+    Ok(if m.ok { m.read.map(|id| LogIndex(id.index)) } else { None })
 }
 
 /// Encodes a request to be admitted. The member's Raft ID does not matter.
@@ -290,7 +301,7 @@ impl AdmitAnswer {
     pub fn encode(&self) -> Bytes {
         let (raft_id, leader, error) = match self {
             Self::Admitted(id) => (*id, 0, String::new()),
-            Self::Leader(node_id) => (0, *node_id, String::new()),
+            Self::Leader(node_id) => (0, node_id.0, String::new()),
             Self::NotNow(why) => (0, 0, why.clone()),
         };
         convert::write(&pb::AdmitAnswer { raft_id, leader, error })
@@ -300,7 +311,7 @@ impl AdmitAnswer {
         let m: pb::AdmitAnswer = convert::read(bytes)?;
         Ok(match (m.raft_id, m.leader) {
             (0, 0) => Self::NotNow(m.error),
-            (0, node_id) => Self::Leader(node_id),
+            (0, node_id) => Self::Leader(NodeId(node_id)),
             (id, _) => Self::Admitted(id),
         })
     }

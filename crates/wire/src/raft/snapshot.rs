@@ -4,6 +4,7 @@ use super::entry::Membership;
 use crate::record::{LogId, Row, Table, Vote};
 use crate::{WireError, convert, pb};
 use bytes::Bytes;
+use rustchat_chat::ids::LogIndex;
 
 /// A leader's offer of a snapshot.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -22,9 +23,9 @@ pub struct SnapshotOffer {
 
 /// The answer to an offer: what the receiver already has.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct SnapshotWanted {
+pub struct SnapshotAccept {
     /// The last index that it has applied; `None` if it has nothing.
-    pub above: Option<u64>,
+    pub above: Option<LogIndex>,
     /// The rolling hash at that index.
     pub hash: [u8; 32],
     /// Identifies this transfer; never 0.
@@ -34,7 +35,7 @@ pub struct SnapshotWanted {
 /// A page of a snapshot.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SnapshotRows {
-    /// From [`SnapshotWanted`].
+    /// From [`SnapshotAccept`].
     pub session: u64,
     /// Page number, from 0 without gaps.
     pub number: u64,
@@ -79,12 +80,12 @@ impl SnapshotOffer {
     }
 }
 
-impl SnapshotWanted {
+impl SnapshotAccept {
     #[must_use]
     pub fn encode(&self) -> Bytes {
         convert::write(&pb::SnapshotWanted {
             all: self.above.is_none(),
-            above: self.above.unwrap_or_default(),
+            above: self.above.map_or(0, |index| index.0),
             hash: convert::bytes(&self.hash),
             session: self.session,
         })
@@ -93,7 +94,7 @@ impl SnapshotWanted {
     pub fn decode(bytes: Bytes) -> Result<Self, WireError> {
         let m: pb::SnapshotWanted = convert::read(bytes)?;
         Ok(Self {
-            above: (!m.all).then_some(m.above),
+            above: (!m.all).then_some(LogIndex(m.above)),
             hash: convert::fixed(&m.hash, "hash")?,
             session: m.session,
         })

@@ -5,6 +5,7 @@ use crate::record::{LogId, Row, Table, Vote};
 use bytes::Bytes;
 use rand::rngs::StdRng;
 use rand::{Rng as _, SeedableRng as _};
+use rustchat_chat::ids::{LogIndex, NodeId};
 
 const SEEDS: u64 = 300;
 
@@ -13,7 +14,7 @@ pub(crate) struct Random(pub(crate) StdRng);
 
 impl Random {
     pub(crate) fn id(&mut self) -> LogId {
-        LogId { term: self.0.random(), index: self.0.random() }
+        LogId { term: self.0.random(), index: LogIndex(self.0.random()) }
     }
 
     pub(crate) fn some_id(&mut self) -> Option<LogId> {
@@ -37,12 +38,12 @@ impl Random {
     pub(crate) fn member(&mut self) -> Member {
         Member {
             raft_id: self.0.random(),
-            node_id: self.0.random(),
+            node_id: NodeId(self.0.random()),
             host: format!("host{}", self.0.random::<u8>()),
             peer: self.0.random(),
             client: self.0.random(),
             incarnation: self.0.random::<bool>().then(|| self.0.random()),
-            held: self.0.random(),
+            manual_promotion: self.0.random(),
         }
     }
 
@@ -100,9 +101,11 @@ fn all_messages_round_trip() {
         assert_eq!(VoteAnswer::decode(answer.encode()), Ok(answer), "{what}");
         let transfer = Transfer { from: r.vote(), to: r.0.random(), last: r.some_id() };
         assert_eq!(Transfer::decode(transfer.encode()), Ok(transfer), "{what}");
-        let forward = Forward { items: r.some(|r| (r.bytes(), r.0.random())) };
+        let forward = Forward {
+            items: r.some(|r| ForwardedItem { bytes: r.bytes(), messages: r.0.random() }),
+        };
         assert_eq!(Forward::decode(forward.clone().encode()), Ok(forward), "{what}");
-        let read = r.0.random::<bool>().then(|| r.0.random());
+        let read = r.0.random::<bool>().then(|| LogIndex(r.0.random()));
         assert_eq!(decode_read_answer(encode_read_answer(read)), Ok(read), "{what}");
     }
 }
@@ -120,9 +123,9 @@ fn snapshots_round_trip() {
             hash: r.0.random(),
         };
         assert_eq!(SnapshotOffer::decode(offer.encode()), Ok(offer), "{what}");
-        let above = r.0.random::<bool>().then(|| r.0.random());
-        let wanted = SnapshotWanted { above, hash: r.0.random(), session: r.0.random() };
-        assert_eq!(SnapshotWanted::decode(wanted.encode()), Ok(wanted), "{what}");
+        let above = r.0.random::<bool>().then(|| LogIndex(r.0.random()));
+        let accept = SnapshotAccept { above, hash: r.0.random(), session: r.0.random() };
+        assert_eq!(SnapshotAccept::decode(accept.encode()), Ok(accept), "{what}");
         let rows = SnapshotRows {
             session: r.0.random(),
             number: r.0.random(),
@@ -132,7 +135,7 @@ fn snapshots_round_trip() {
         };
         assert_eq!(SnapshotRows::decode(rows.clone().encode()), Ok(rows), "{what}");
         let vote = r.0.random::<bool>().then(|| r.vote());
-        let error = r.0.random::<bool>().then(|| "no room".to_owned());
+        let error = r.0.random::<bool>().then(|| "disk full".to_owned());
         let done = SnapshotDone { vote, error };
         assert_eq!(SnapshotDone::decode(done.clone().encode()), Ok(done), "{what}");
     }

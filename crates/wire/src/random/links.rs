@@ -1,21 +1,21 @@
 //! Random messages between clusters.
 
-use super::log::export;
 use super::presence::link_presence;
-use super::{blob, cluster, list, small, text, user};
+use super::{blob, cluster, export, list, node_id, small, text, user};
 use crate::link::{Exports, LinkAnswer, LinkAsk, LinkHello, LinkReason, LinkRefused, Pull};
 use rand::Rng;
 use rand::rngs::StdRng;
 
-pub(crate) fn link_ask(rng: &mut StdRng) -> LinkAsk {
+pub fn link_ask(rng: &mut StdRng) -> LinkAsk {
     match rng.random_range(0..5) {
         0 => LinkAsk::Hello(LinkHello {
-            versions: (small(rng), small(rng)),
+            min_version: small(rng),
+            max_version: small(rng),
             cluster: cluster(rng),
             name: text(rng),
             generation: rng.random(),
             features: rng.random(),
-            node_id: small(rng),
+            node_id: node_id(rng),
             signature: blob(rng, 200),
         }),
         1 => LinkAsk::Pull(Pull {
@@ -31,7 +31,7 @@ pub(crate) fn link_ask(rng: &mut StdRng) -> LinkAsk {
     }
 }
 
-pub(crate) fn link_answer(rng: &mut StdRng) -> LinkAnswer {
+pub fn link_answer(rng: &mut StdRng) -> LinkAnswer {
     let reasons = [
         LinkReason::Unknown,
         LinkReason::Version,

@@ -1,21 +1,22 @@
 //! Random commands, rows and checkpoints.
 
+use super::parts::target;
+use super::rooms::{self, session_ref};
 use super::{
-    blob, body, cluster, conversation, device, list, number, refusal, rooms, runs, some, space,
-    target, text, user,
+    blob, body, cluster, conversation, device, export, list, number, refusal, runs, seq, some,
+    space, text, user,
 };
 use crate::record::{Checkpoint, LogId};
 use rand::Rng;
 use rand::rngs::StdRng;
 use rustchat_chat::command::{
     AccountCommand, AddDevice, AddRemoteUser, AddToken, Advance, Attach, ChangeUser, Command,
-    Erase, HookPost, Import, ObserveCluster, Register, RemoveDevice, Send, SessionRef, SetPassword,
+    Erase, HookPost, Import, ObserveCluster, Register, RemoveDevice, Send, SetPassword,
     TrustCluster, UserAction,
 };
-use rustchat_chat::ids::{ChangeId, LoginId};
+use rustchat_chat::ids::{ChangeId, LogIndex, LoginId, Seq};
 use rustchat_chat::link::{
-    ChainHash, Export, Exported, Imported, Link, Marks, Messages, RoomExportPosition, Stop, Trust,
-    UnseenRun,
+    ChainHash, Exported, Imported, Link, RoomExportPosition, Stop, Trust, UnseenRun,
 };
 use rustchat_chat::name::UserName;
 use rustchat_chat::write::{self, Invitation, Meta, Registration, SentIndex, Write};
@@ -26,10 +27,6 @@ fn registration(rng: &mut StdRng) -> Registration {
 
 fn invitation(rng: &mut StdRng) -> Invitation {
     Invitation { code_hash: rng.random(), expires_at_ms: rng.random(), used: rng.random() }
-}
-
-pub(super) fn session_ref(rng: &mut StdRng) -> SessionRef {
-    SessionRef { device: device(rng), epoch: rng.random() }
 }
 
 pub fn command(rng: &mut StdRng) -> Command {
@@ -77,8 +74,8 @@ pub fn command(rng: &mut StdRng) -> Command {
         4 => Command::Marks(list(rng, 0, |rng| Advance {
             user,
             conversation: conversation(rng),
-            delivered: rng.random(),
-            read: rng.random(),
+            delivered: Seq(rng.random()),
+            read: Seq(rng.random()),
         })),
         5 => Command::SetFormat(rng.random()),
         9 => Command::SetRegistration(registration(rng)),
@@ -132,7 +129,7 @@ fn account_command(rng: &mut StdRng) -> AccountCommand {
             let post = HookPost { device, token_hash, id, subject, key, window_ms, bodies };
             AccountCommand::HookPost(post)
         }
-        5 => AccountCommand::Replayed(list(rng, 0, |rng| (device, rng.random()))),
+        5 => AccountCommand::Replayed(list(rng, 0, |rng| (device, LogIndex(rng.random())))),
         6 => AccountCommand::ReadTime { user, conversation, at_ms: rng.random() },
         _ => AccountCommand::ChangeUser(ChangeUser { user, version, action: user_action(rng) }),
     }
@@ -186,40 +183,10 @@ fn hash(rng: &mut StdRng) -> ChainHash {
     some(rng, |rng| rng.random()).unwrap_or_default()
 }
 
-fn stretch(rng: &mut StdRng) -> UnseenRun {
-    let first_seq = number(rng);
+fn unseen_run(rng: &mut StdRng) -> UnseenRun {
+    let first_seq = seq(rng);
     let first_number = number(rng);
     UnseenRun { first_seq, count: rng.random_range(1..99), device: device(rng), first_number }
-}
-
-pub fn export(rng: &mut StdRng) -> Export {
-    let place = |rng: &mut StdRng| (device(rng), rng.random());
-    if rng.random_bool(0.3) {
-        let room = rooms::news(rng);
-        if rng.random_bool(0.1) {
-            return Export::DeletedInRoom { room, hash: rng.random() };
-        }
-        return Export::Room(room);
-    }
-    if rng.random() {
-        let delivered = some(rng, place);
-        let read = some(rng, place);
-        return Export::Marks(Marks { reader: user(rng), writer: user(rng), delivered, read });
-    }
-    let messages = Messages {
-        sender: user(rng),
-        name: text(rng),
-        to: user(rng),
-        origin: cluster(rng),
-        device: device(rng),
-        first_number: rng.random(),
-        at_ms: rng.random(),
-        bodies: list(rng, 0, body),
-    };
-    if rng.random_bool(0.2) {
-        return Export::Deleted { messages, hash: rng.random() };
-    }
-    Export::Messages(messages)
 }
 
 fn link(rng: &mut StdRng) -> Link {
@@ -247,7 +214,7 @@ fn link(rng: &mut StdRng) -> Link {
         undelivered_ms: rng.random(),
         rows: rng.random(),
         features: rng.random(),
-        room_news: RoomExportPosition { began_ms: rng.random(), position: rng.random() },
+        last_room_export: RoomExportPosition { began_ms: rng.random(), position: rng.random() },
     }
 }
 
@@ -319,7 +286,7 @@ fn device_row(rng: &mut StdRng) -> write::Device {
         session: some(rng, |rng| LoginId(rng.random())).unwrap_or_default(),
         seen_at_ms: rng.random(),
         revoked: rng.random(),
-        replayed: rng.random(),
+        replayed: LogIndex(rng.random()),
         token: some(rng, token).map(Box::new),
     }
 }
@@ -335,14 +302,14 @@ pub fn write(rng: &mut StdRng) -> Write {
         3 => Write::Conversation(write::Conversation {
             id: conversation,
             members: list(rng, 0, self::user),
-            last_seq: rng.random(),
+            last_seq: Seq(rng.random()),
             last_at_ms: rng.random(),
-            trail: list(rng, 0, stretch),
+            trail: list(rng, 0, unseen_run),
             space: space::of_history(rng),
         }),
         4 => {
-            let delivered = rng.random();
-            let read = rng.random();
+            let delivered = Seq(rng.random());
+            let read = Seq(rng.random());
             Write::Mark(write::Mark { conversation, user, delivered, read })
         }
         5 => Write::Sent(write::Sent {
@@ -364,7 +331,7 @@ pub fn write(rng: &mut StdRng) -> Write {
             items: list(rng, 1, export),
         },
         6 => {
-            let first_seq = number(rng);
+            let first_seq = seq(rng);
             Write::History { conversation, runs: runs(rng, conversation, first_seq) }
         }
         _ => {
@@ -375,16 +342,18 @@ pub fn write(rng: &mut StdRng) -> Write {
                 first_number,
                 last_number: first_number + rng.random_range(0..512),
                 conversation,
-                first_seq: number(rng),
+                first_seq: seq(rng),
                 at_ms: rng.random(),
             })
         }
     }
 }
 
-pub fn mark(rng: &mut StdRng) -> Checkpoint {
-    let id =
-        |rng: &mut StdRng| LogId { term: rng.random_range(0..3), index: rng.random_range(0..3) };
+pub fn checkpoint(rng: &mut StdRng) -> Checkpoint {
+    let id = |rng: &mut StdRng| LogId {
+        term: rng.random_range(0..3),
+        index: LogIndex(rng.random_range(0..3)),
+    };
     Checkpoint {
         applied: some(rng, id),
         hash: some(rng, |rng| rng.random()).unwrap_or_default(),

@@ -19,7 +19,7 @@ fn writer(rng: &mut StdRng) -> Writer {
     (conversation(rng), user(rng))
 }
 
-pub(super) fn news(rng: &mut StdRng) -> PresenceNews {
+pub(super) fn update(rng: &mut StdRng) -> PresenceNews {
     PresenceNews {
         users: users(rng).into_iter().map(|user| (user, rng.random())).collect(),
         rooms: list(rng, 0, |rng| (conversation(rng), small(rng))).into_iter().collect(),
@@ -27,7 +27,7 @@ pub(super) fn news(rng: &mut StdRng) -> PresenceNews {
     }
 }
 
-pub(crate) fn peer_presence(rng: &mut StdRng) -> PeerPresence {
+pub fn peer_presence(rng: &mut StdRng) -> PeerPresence {
     PeerPresence {
         all: rng.random(),
         online: users(rng),

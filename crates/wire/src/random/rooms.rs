@@ -1,20 +1,13 @@
 //! Random rooms: rows, commands and messages to clients.
 
-use super::log::session_ref;
-use super::{conversation, device, list, number, refusal, run, small, some, text, user};
+use super::{conversation, device, list, number, role, seq, small, some, text, user};
 use crate::message::RoomInfo;
 use rand::Rng;
 use rand::rngs::StdRng;
-use rustchat_chat::command::{ChangeRoom, Requester, RoomAction, RoomSetting};
-use rustchat_chat::ids::{ChangeId, UserId};
-use rustchat_chat::link::{RoomExport, RoomNews, SharedSettings, TurnedDown};
+use rustchat_chat::command::{ChangeRoom, Requester, RoomAction, RoomSetting, SessionRef};
+use rustchat_chat::ids::{ChangeId, Seq, UserId};
 use rustchat_chat::name::RoomName;
-use rustchat_chat::write::{Notify, OriginalRoom, Room, RoomMember, RoomRole};
-
-pub(super) fn role(rng: &mut StdRng) -> RoomRole {
-    use RoomRole::{Banned, Invited, Member, Moderator, None, Owner};
-    [Banned, None, Invited, Member, Moderator, Owner][rng.random_range(0..6)]
-}
+use rustchat_chat::write::{Notify, OriginalRoom, Room, RoomMember};
 
 fn notify(rng: &mut StdRng) -> Notify {
     [Notify::All, Notify::Mentions, Notify::Nothing][rng.random_range(0..3)]
@@ -64,20 +57,20 @@ pub(super) fn room(rng: &mut StdRng) -> Room {
         name: some(rng, |_| RoomName::exact("4th-floor.b_2").unwrap()),
         created_by: ChangeId(rng.random()),
         creator: some(rng, user),
-        topic_seq: rng.random(),
+        topic_seq: Seq(rng.random()),
         former_names: list(rng, 0, |_| RoomName::exact("hr").unwrap()),
         topic: text(rng),
         private: rng.random(),
         moderated: rng.random(),
         default: rng.random(),
         archived: rng.random(),
-        shared_from: some(rng, number),
+        shared_from: some(rng, seq),
         version: rng.random(),
-        last_seq: rng.random(),
+        last_seq: Seq(rng.random()),
         last_at_ms: rng.random(),
         notes: rng.random(),
-        recent_notes: list(rng, 0, number),
-        all_mentions: list(rng, 0, number),
+        recent_notes: list(rng, 0, seq),
+        all_mentions: list(rng, 0, seq),
         shared: list(rng, 0, number),
         open_topic: rng.random(),
         created_at_ms: rng.random(),
@@ -100,50 +93,14 @@ pub(super) fn room_member(rng: &mut StdRng) -> RoomMember {
         user: user(rng),
         role: role(rng),
         notify: notify(rng),
-        since: rng.random(),
-        visible_from: rng.random(),
-        delivered: rng.random(),
-        read: rng.random(),
+        since: Seq(rng.random()),
+        visible_from: Seq(rng.random()),
+        delivered: Seq(rng.random()),
+        read: Seq(rng.random()),
         notes_read: rng.random(),
-        mentions: list(rng, 0, number).into(),
+        mentions: list(rng, 0, seq).into(),
         changes: some(rng, |rng| [0; 2].map(|_| ChangeId(rng.random()))).unwrap_or_default(),
     }
-}
-
-/// An update of a room that two clusters share.
-pub(super) fn news(rng: &mut StdRng) -> RoomExport {
-    let user = user(rng);
-    let change = ChangeId(rng.random());
-    let news = match rng.random_range(0..7) {
-        0 => RoomNews::Settings(SharedSettings {
-            name: text(rng),
-            topic: text(rng),
-            moderated: rng.random(),
-            archived: rng.random(),
-            shared_history: rng.random(),
-            is_open: rng.random(),
-        }),
-        1 => RoomNews::Posted { run: run(rng), members: rng.random() },
-        2 => RoomNews::Role { user, role: role(rng), answers: change },
-        3 => RoomNews::Refused {
-            device: device(rng),
-            first_number: rng.random(),
-            count: rng.random(),
-            refusal: refusal(rng),
-        },
-        4 => RoomNews::Written(run(rng)),
-        5 => RoomNews::TurnedDown(TurnedDown {
-            to: user,
-            origin: super::cluster(rng),
-            device: device(rng),
-            first_number: rng.random(),
-            count: rng.random(),
-            refusal: refusal(rng),
-        }),
-        _ if rng.random() => RoomNews::Renamed { user, name: text(rng) },
-        _ => RoomNews::Moved { user, name: text(rng), joins: rng.random(), change },
-    };
-    RoomExport { began_ms: rng.random(), room: conversation(rng), news }
 }
 
 pub(super) fn info(rng: &mut StdRng) -> RoomInfo {
@@ -165,4 +122,8 @@ pub(super) fn info(rng: &mut StdRng) -> RoomInfo {
         mentions: small(rng),
         since: rng.random(),
     }
+}
+
+pub(super) fn session_ref(rng: &mut StdRng) -> SessionRef {
+    SessionRef { device: device(rng), epoch: rng.random() }
 }

@@ -3,6 +3,7 @@
 use super::{conversation, device, list, some, user};
 use rand::Rng;
 use rand::rngs::StdRng;
+use rustchat_chat::ids::Seq;
 use rustchat_chat::shards::{Holder, ShardCommand, ShardMap, Slots};
 use rustchat_chat::space::{
     Adjustment, ClusterSpace, DeviceAdjustment, DeviceSpace, HistoryAdjustment, HistorySpace,
@@ -20,7 +21,7 @@ fn retention(rng: &mut StdRng) -> Retention {
 
 fn last_removed(rng: &mut StdRng) -> LastRemoved {
     let (number, seq, at_ms) = rng.random();
-    some(rng, |rng| LastRemoved { number, conversation: conversation(rng), seq, at_ms })
+    some(rng, |rng| LastRemoved { number, conversation: conversation(rng), seq: Seq(seq), at_ms })
         .unwrap_or_default()
 }
 
@@ -33,7 +34,12 @@ pub(super) fn of_cluster(rng: &mut StdRng) -> ClusterSpace {
 
 pub(super) fn of_history(rng: &mut StdRng) -> HistorySpace {
     let [bytes, removed_upto, removed_notes] = [(); 3].map(|()| amount(rng));
-    HistorySpace { retention: retention(rng), bytes, removed_upto, removed_notes }
+    HistorySpace {
+        retention: retention(rng),
+        bytes,
+        removed_upto: Seq(removed_upto),
+        removed_notes,
+    }
 }
 
 pub(super) fn of_user(rng: &mut StdRng) -> UserSpace {
@@ -56,7 +62,12 @@ pub(super) fn command(rng: &mut StdRng) -> SpaceCommand {
             version: amount(rng),
             histories: list(rng, 0, |rng| {
                 let (bytes, remove_upto, notes) = rng.random();
-                HistoryAdjustment { conversation: conversation(rng), bytes, remove_upto, notes }
+                HistoryAdjustment {
+                    conversation: conversation(rng),
+                    bytes,
+                    remove_upto: Seq(remove_upto),
+                    notes,
+                }
             }),
             devices: list(rng, 0, |rng| DeviceAdjustment {
                 device: device(rng),
@@ -75,9 +86,9 @@ fn slots(rng: &mut StdRng) -> Slots {
 pub(super) fn shard_map(rng: &mut StdRng) -> ShardMap {
     let servers = list(rng, 0, |rng| {
         let (raft_id, capacity, is_away, leaving_until_ms) = rng.random();
-        let wanted = slots(rng);
+        let planned = slots(rng);
         let held = slots(rng);
-        Holder { raft_id, capacity, is_away, leaving_until_ms, wanted, held }
+        Holder { raft_id, capacity, is_away, leaving_until_ms, planned, held }
     });
     ShardMap { version: amount(rng), copies: rng.random(), servers, incomplete: slots(rng) }
 }

@@ -6,7 +6,7 @@ use rustchat_chat::command::{
     AddRemoteUser, Advance, Attach, Command, Import, ObserveCluster, Register, Send, Target,
     TrustCluster,
 };
-use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, LoginId, UserId};
+use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, LogIndex, LoginId, Seq, UserId};
 use rustchat_chat::link::{Export, Messages};
 use rustchat_chat::message::{Body, KIND_TEXT};
 use rustchat_chat::state::State;
@@ -57,7 +57,7 @@ fn talk() -> Vec<Command> {
         send(1, Target::User(BOB), &["@bob hello", "", "again"]),
         send(4, Target::Conversation(ConversationId(9)), &["nowhere"]),
         last,
-        Command::Marks(vec![Advance { user: BOB, conversation, delivered: 2, read: 1 }]),
+        Command::Marks(vec![Advance { user: BOB, conversation, delivered: Seq(2), read: Seq(1) }]),
     ]
 }
 
@@ -112,10 +112,9 @@ fn a_log_of_format_1_gives_unchanged_rows() {
     let log = [users(), talk(), other_cluster(), later()];
     for (index, commands) in (1..).zip(&log) {
         let writes = state.apply(1_000 * index, commands).writes;
-        let rows: Vec<_> = writes.iter().flat_map(|write| rows(index, write)).collect();
+        let rows: Vec<_> = writes.iter().flat_map(|write| rows(LogIndex(index), write)).collect();
         hash = next_hash(&hash, &rows);
     }
     assert_eq!(state.conversations_of(ALICE).count(), 2, "each command has had its effect");
-    let hash: String = hash.iter().map(|byte| format!("{byte:02x}")).collect();
-    assert_eq!(hash, HASH_BEFORE_ROOMS);
+    assert_eq!(hex::encode(hash), HASH_BEFORE_ROOMS);
 }

@@ -6,7 +6,6 @@ pub(super) mod rooms;
 use crate::convert::{all, bytes, cluster, device, each, group, need, range, user};
 use crate::{WireError, pb};
 use rustchat_chat::command::Target;
-use rustchat_chat::event::Outcome;
 use rustchat_chat::ids::{ConversationId, MessageId};
 use rustchat_chat::message::{Body, Run};
 use rustchat_chat::refusal::Refusal;
@@ -112,7 +111,7 @@ pub(crate) fn kind(number: u32) -> Result<Kind, WireError> {
     }
 }
 
-pub fn refusal(code: u32) -> Result<Refusal, WireError> {
+pub(crate) fn refusal(code: u32) -> Result<Refusal, WireError> {
     Refusal::from_code(code).ok_or(WireError::Unknown("refusal"))
 }
 
@@ -157,20 +156,9 @@ impl TryFrom<pb::send_messages::To> for Target {
 }
 
 /// Fails if the target is missing.
-pub fn target<T>(to: Option<T>) -> Result<Target, WireError>
+pub(crate) fn target<T>(to: Option<T>) -> Result<Target, WireError>
 where
     Target: TryFrom<T, Error = WireError>,
 {
     need(to, "target")?.try_into()
-}
-
-/// The fields of an outcome: conversation, first seq, time and refusal code.
-pub(crate) fn outcome_fields(outcome: Outcome) -> (u64, u64, u64, u32) {
-    match outcome {
-        Outcome::Committed { conversation, first_seq, at_ms } => {
-            (conversation.0, first_seq, at_ms, 0)
-        }
-        Outcome::Accepted { conversation, at_ms } => (conversation.0, 0, at_ms, 0),
-        Outcome::Refused(refusal) => (0, 0, 0, refusal.code()),
-    }
 }

@@ -58,8 +58,8 @@ fn writers_from(writers: Vec<pb::Writer>) -> Result<BTreeSet<Writer>, WireError>
 }
 
 impl From<&PresenceNews> for pb::Presence {
-    fn from(news: &PresenceNews) -> Self {
-        let users = |online| news.users.iter().filter(move |(_, is)| **is == online);
+    fn from(update: &PresenceNews) -> Self {
+        let users = |online| update.users.iter().filter(move |(_, is)| **is == online);
         let room = |(room, online): (&ConversationId, &u32)| pb::RoomPresence {
             room: room.0,
             online: *online,
@@ -67,8 +67,8 @@ impl From<&PresenceNews> for pb::Presence {
         Self {
             online: numbers(users(true).map(|(user, _)| user)),
             offline: numbers(users(false).map(|(user, _)| user)),
-            rooms: news.rooms.iter().map(room).collect(),
-            writing: writers_to(&news.writing),
+            rooms: update.rooms.iter().map(room).collect(),
+            writing: writers_to(&update.writing),
         }
     }
 }

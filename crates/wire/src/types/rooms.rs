@@ -6,7 +6,7 @@ use crate::message::RoomInfo;
 use crate::pb::room_action::Action;
 use crate::{WireError, pb};
 use rustchat_chat::command::{ChangeRoom, Requester, RoomAction, RoomSetting};
-use rustchat_chat::ids::{ConversationId, UserId};
+use rustchat_chat::ids::{ConversationId, Seq, UserId};
 use rustchat_chat::name::RoomName;
 use rustchat_chat::write::{Notify, OriginalRoom, Room, RoomMember, RoomRole};
 
@@ -21,7 +21,7 @@ pub(crate) fn role_number(role: RoomRole) -> u32 {
     }
 }
 
-pub fn role(number: u32) -> Result<RoomRole, WireError> {
+pub(crate) fn role(number: u32) -> Result<RoomRole, WireError> {
     match number {
         0 => Ok(RoomRole::None),
         1 => Ok(RoomRole::Invited),
@@ -50,13 +50,21 @@ fn notify(number: u32) -> Result<Notify, WireError> {
     }
 }
 
+fn seqs_to(seqs: &[Seq]) -> Vec<u64> {
+    seqs.iter().map(|seq| seq.0).collect()
+}
+
+fn seqs_from(numbers: Vec<u64>) -> Vec<Seq> {
+    numbers.into_iter().map(Seq).collect()
+}
+
 impl From<&Room> for pb::RoomRow {
     fn from(r: &Room) -> Self {
         Self {
             id: r.id.0,
             name: r.name.as_ref().map_or_else(String::new, |name| name.as_str().to_owned()),
             created_by: bytes(&r.created_by.0),
-            topic_seq: r.topic_seq,
+            topic_seq: r.topic_seq.0,
             creator: r.creator.as_ref().map(Into::into),
             former_names: r.former_names.iter().map(|name| name.as_str().to_owned()).collect(),
             topic: r.topic.clone(),
@@ -64,13 +72,13 @@ impl From<&Room> for pb::RoomRow {
             moderated: r.moderated,
             default: r.default,
             archived: r.archived,
-            shared_from: r.shared_from.unwrap_or(0),
+            shared_from: r.shared_from.map_or(0, |seq| seq.0),
             version: r.version,
-            last_seq: r.last_seq,
+            last_seq: r.last_seq.0,
             last_at_ms: r.last_at_ms,
             notes: r.notes,
-            recent_notes: r.recent_notes.clone(),
-            all_mentions: r.all_mentions.clone(),
+            recent_notes: seqs_to(&r.recent_notes),
+            all_mentions: seqs_to(&r.all_mentions),
             shared: r.shared.clone(),
             original: r.original.map(|o| pb::OriginalRow {
                 link: o.link,
@@ -95,7 +103,7 @@ impl TryFrom<pb::RoomRow> for Room {
             id: ConversationId(r.id),
             name: if r.name.is_empty() { None } else { Some(name(&r.name)?) },
             created_by: change(&r.created_by)?,
-            topic_seq: r.topic_seq,
+            topic_seq: Seq(r.topic_seq),
             creator: r.creator.map(UserId::try_from).transpose()?,
             former_names: r.former_names.iter().map(|one| name(one)).collect::<Result<_, _>>()?,
             topic: r.topic,
@@ -103,13 +111,13 @@ impl TryFrom<pb::RoomRow> for Room {
             moderated: r.moderated,
             default: r.default,
             archived: r.archived,
-            shared_from: (r.shared_from != 0).then_some(r.shared_from),
+            shared_from: (r.shared_from != 0).then_some(Seq(r.shared_from)),
             version: r.version,
-            last_seq: r.last_seq,
+            last_seq: Seq(r.last_seq),
             last_at_ms: r.last_at_ms,
             notes: r.notes,
-            recent_notes: r.recent_notes,
-            all_mentions: r.all_mentions,
+            recent_notes: seqs_from(r.recent_notes),
+            all_mentions: seqs_from(r.all_mentions),
             shared: r.shared,
             original: r.original.map(|o| OriginalRoom {
                 link: o.link,
@@ -131,13 +139,13 @@ impl From<&RoomMember> for pb::RoomMemberRow {
             user: Some((&m.user).into()),
             role: role_number(m.role),
             notify: notify_number(m.notify),
-            since: m.since,
-            visible_from: m.visible_from,
-            delivered: m.delivered,
-            read: m.read,
+            since: m.since.0,
+            visible_from: m.visible_from.0,
+            delivered: m.delivered.0,
+            read: m.read.0,
             notes_read: m.notes_read,
             voiced: m.voiced,
-            mentions: m.mentions.to_vec(),
+            mentions: seqs_to(&m.mentions),
             added_by: m.added_by,
             unconfirmed: m.is_unconfirmed,
             changes: bytes_or_empty(&m.changes.map(|change| change.0).concat()),
@@ -156,13 +164,13 @@ impl TryFrom<pb::RoomMemberRow> for RoomMember {
             user: user(m.user)?,
             role: role(m.role)?,
             notify: notify(m.notify)?,
-            since: m.since,
-            visible_from: m.visible_from,
-            delivered: m.delivered,
-            read: m.read,
+            since: Seq(m.since),
+            visible_from: Seq(m.visible_from),
+            delivered: Seq(m.delivered),
+            read: Seq(m.read),
             notes_read: m.notes_read,
             voiced: m.voiced,
-            mentions: m.mentions.into(),
+            mentions: seqs_from(m.mentions).into(),
             added_by: m.added_by,
             is_unconfirmed: m.unconfirmed,
             changes: [change(latest)?, change(before)?],

@@ -1,6 +1,6 @@
 //! Arguments of the long benchmark jobs.
 
-use crate::cli::bench::args::{LoadArgs, WindowArgs, bound};
+use crate::cli::bench::load_args::{LoadArgs, WindowArgs, bound};
 use clap::{Args, Subcommand, value_parser};
 
 #[derive(Clone, Debug, Subcommand)]

@@ -1,10 +1,12 @@
 //! Lets a benchmark control the servers that it started.
 
-use crate::cli::operate::{self, AdminReply, args::AdminArgs};
+use crate::cli::operate::api::{self, AdminReply};
+use crate::cli::operate::args::AdminArgs;
 use crate::demo::servers::Servers;
 use anyhow::bail;
 use async_trait::async_trait;
 use rustchat_bench::trials::{ClusterControl, DiskUse};
+use rustchat_chat::ids::NodeId;
 use rustchat_wire::message::ServerAddress;
 use serde_json::{Value, json};
 use std::fs::Metadata;
@@ -20,23 +22,23 @@ const BLOCK_BYTES: u64 = 512;
 
 #[async_trait]
 impl ClusterControl for Servers {
-    fn kill(&mut self, node_id: u32) -> anyhow::Result<()> {
+    fn kill(&mut self, node_id: NodeId) -> anyhow::Result<()> {
         self.kill(node_id)
     }
 
-    fn restart(&mut self, node_id: u32) -> anyhow::Result<()> {
+    fn restart(&mut self, node_id: NodeId) -> anyhow::Result<()> {
         self.restart(node_id)
     }
 
-    async fn transfer(&mut self, to: u32) -> anyhow::Result<()> {
+    async fn transfer(&mut self, to: NodeId) -> anyhow::Result<()> {
         order(self.conf(), &json!({ "order": "transfer", "seat": to })).await
     }
 
-    fn disk_bytes(&self, node_id: u32) -> anyhow::Result<u64> {
+    fn disk_bytes(&self, node_id: NodeId) -> anyhow::Result<u64> {
         Ok(files(&self.data(node_id))?.iter().map(|(_, data)| data.len()).sum())
     }
 
-    fn disk_use(&self, node_id: u32) -> anyhow::Result<DiskUse> {
+    fn disk_use(&self, node_id: NodeId) -> anyhow::Result<DiskUse> {
         let mut disk = DiskUse::default();
         for (path, data) in files(&self.data(node_id))? {
             let is_log = path.extension().is_some_and(|kind| kind == "wal" || kind == "jnl");
@@ -48,26 +50,26 @@ impl ClusterControl for Servers {
 
     async fn add(&mut self, capacity: u32) -> anyhow::Result<String> {
         let address = self.prepare(capacity)?;
-        let ServerAddress { seat, host, client, peer } = &address;
-        let add =
-            json!({ "order": "add", "seat": seat, "host": host, "client": client, "peer": peer });
+        let node_id = address.node_id();
+        let ServerAddress { host, client, peer, .. } = &address;
+        let add = json!({ "order": "add", "seat": node_id, "host": host, "client": client, "peer": peer });
         order_until_done(self, &add).await?;
-        self.join(*seat)?;
-        order_until_done(self, &json!({ "order": "promote", "seat": seat })).await?;
+        self.join(node_id)?;
+        order_until_done(self, &json!({ "order": "promote", "seat": node_id })).await?;
         Ok(address.for_clients())
     }
 
     async fn counter(&mut self, series: &str) -> anyhow::Result<u64> {
         let admin = AdminArgs { nodes: Some(self.conf()), ..AdminArgs::default() };
-        let pages = operate::metrics(&admin).await.map_err(|failure| failure.error)?;
+        let pages = api::metrics(&admin).await.map_err(|failure| failure.error)?;
         let value = |line: &str| line.strip_prefix(series)?.trim().parse::<u64>().ok();
         Ok(pages.iter().filter_map(|page| page.lines().find_map(value)).sum())
     }
 }
 
-async fn order(nodes: PathBuf, wanted: &Value) -> anyhow::Result<()> {
+async fn order(nodes: PathBuf, request: &Value) -> anyhow::Result<()> {
     let admin = AdminArgs { nodes: Some(nodes), ..AdminArgs::default() };
-    match operate::send_order(&admin, wanted).await {
+    match api::send_order(&admin, request).await {
         Ok(AdminReply::Done(_)) => Ok(()),
         Ok(AdminReply::Failed(failure)) | Err(failure) => Err(failure.error),
         Ok(AdminReply::Nobody(why) | AdminReply::Confirm { text: why, .. }) => bail!(why),
@@ -75,10 +77,10 @@ async fn order(nodes: PathBuf, wanted: &Value) -> anyhow::Result<()> {
 }
 
 /// Retries an admin command, which is refused until the server has caught up.
-async fn order_until_done(servers: &mut Servers, wanted: &Value) -> anyhow::Result<()> {
+async fn order_until_done(servers: &mut Servers, request: &Value) -> anyhow::Result<()> {
     let begin = Instant::now();
     loop {
-        let result = order(servers.conf(), wanted).await;
+        let result = order(servers.conf(), request).await;
         if result.is_ok() || begin.elapsed() > JOIN_TIMEOUT {
             return result;
         }

@@ -5,7 +5,8 @@ pub(super) mod args;
 mod cluster_control;
 
 use super::cluster::{start, wait_for_leader};
-use super::{files, plan, progress, show};
+use super::files;
+use super::job::{plan, progress, show};
 use crate::cli::outcome::End;
 use crate::config::StoreUrl;
 use crate::demo::servers::{CLUSTER, Layout, Servers};
@@ -15,6 +16,7 @@ use args::{
 };
 use rustchat_bench::Job;
 use rustchat_bench::trials::{connections, failover, history, links, presence, shards};
+use rustchat_chat::ids::NodeId;
 use rustchat_client::Finding;
 use rustchat_net::security::Security;
 use std::time::Duration;
@@ -78,7 +80,7 @@ async fn history(args: &HistoryArgs) -> anyhow::Result<End> {
 async fn shards(args: &ShardsArgs) -> anyhow::Result<End> {
     let servers = u32::try_from(shards::CAPACITIES.len())?;
     let start = async |copies| {
-        let capacities = (1..).zip(shards::CAPACITIES).collect();
+        let capacities = (1..).map(NodeId).zip(shards::CAPACITIES).collect();
         let layout = Layout { capacities, copies: Some(copies), ..Layout::default() };
         let own = OwnServersArgs { servers, insecure_plain: args.insecure_plain };
         let (servers, finding) = start_cluster_as(&own, layout).await?;
@@ -105,7 +107,7 @@ async fn shards(args: &ShardsArgs) -> anyhow::Result<End> {
         max_slowdown: args.max_slowdown,
     };
     let traffic = shards::Traffic { rate: args.rate, baseline: Duration::from_secs(args.seconds) };
-    let report = shards::run((sharded, unsharded), args.rounds, traffic, bounds).await?;
+    let report = shards::run(sharded, unsharded, args.rounds, traffic, bounds).await?;
     show(args.json, &report, &report.text(), report.verdict.as_ref())
 }
 

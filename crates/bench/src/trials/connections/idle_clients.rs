@@ -7,9 +7,11 @@ use crate::clients::{self, BenchClient, DEADLINE, account, log_in};
 use crate::progress::Progress;
 use anyhow::{Context, bail};
 use futures::{StreamExt, stream};
+use parking_lot::Mutex;
+use rustchat_chat::ids::NodeId;
 use rustchat_client::{Account, Client, ClientEvent, Connection, Finding};
 use std::net::{IpAddr, Ipv4Addr};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::runtime::{Builder, Runtime};
 use tokio::sync::mpsc::Receiver;
@@ -33,14 +35,9 @@ pub(super) struct IdleClients {
 
 #[derive(Default)]
 struct IdleShared {
-    places: Mutex<ServerChanges>,
+    server_changes: Mutex<ServerChanges>,
     /// The error of the first client that failed.
     failed: Mutex<Option<String>>,
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    // Ignores poisoning: the data stays right if another thread panics.
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 impl IdleClients {
@@ -66,8 +63,8 @@ impl IdleClients {
     }
 
     /// The clients on this server.
-    pub(super) fn on(&self, node_id: u32) -> Vec<usize> {
-        lock(&self.shared.places).on(node_id)
+    pub(super) fn on(&self, node_id: NodeId) -> Vec<usize> {
+        self.shared.server_changes.lock().on(node_id)
     }
 
     /// Waits until all of these clients have reached a server after `begin`. Returns how long each
@@ -85,10 +82,10 @@ impl IdleClients {
         let mut look = interval(POLL_INTERVAL);
         loop {
             look.tick().await;
-            if let Some(why) = &*lock(&self.shared.failed) {
+            if let Some(why) = &*self.shared.failed.lock() {
                 bail!("a client failed: {why}");
             }
-            let back = lock(&self.shared.places).reconnect_times(who, begin);
+            let back = self.shared.server_changes.lock().reconnect_times(who, begin);
             if back.len() == who.len() {
                 return Ok(back);
             }
@@ -102,7 +99,7 @@ impl IdleClients {
 
     /// How many clients lost their server after `begin`.
     pub(super) fn disturbed(&self, begin: Instant) -> usize {
-        lock(&self.shared.places).disturbed(begin)
+        self.shared.server_changes.lock().disturbed(begin)
     }
 
     pub(super) async fn close(mut self) {
@@ -143,7 +140,7 @@ async fn all(
         let mut entering = stream::iter(entering).buffer_unordered(AT_ONCE);
         while let Some(person) = entering.next().await {
             let BenchClient { client, events, node_id, .. } = person?;
-            let number = lock(&shared.places).add(node_id, Instant::now());
+            let number = shared.server_changes.lock().add(node_id, Instant::now());
             tokio::spawn(follow(events, number, Arc::clone(&shared)));
             all.push(client);
             progress.update(all.len() as u64);
@@ -166,14 +163,14 @@ async fn follow(mut events: Receiver<ClientEvent>, number: usize, shared: Arc<Id
     while let Some(event) = events.recv().await {
         let ClientEvent::Connection(connection) = event else { continue };
         let node_id = match connection {
-            Connection::Ready { seat: node_id, .. } => Some(node_id),
+            Connection::Ready { seat, .. } => Some(NodeId(seat)),
             Connection::Failed(why) => {
-                lock(&shared.failed).get_or_insert(why.to_string());
+                shared.failed.lock().get_or_insert(why.to_string());
                 None
             }
             _ => None,
         };
-        lock(&shared.places).moved(number, node_id, Instant::now());
+        shared.server_changes.lock().moved(number, node_id, Instant::now());
     }
 }
 

@@ -11,10 +11,11 @@ pub(crate) use report::{Acks, ConnectionsReport, Kill};
 use super::cluster_control::ClusterControl;
 use super::probe::Probe;
 use crate::clients::DEADLINE;
-use crate::measure::statuses_of;
+use crate::statuses::statuses_of;
 use anyhow::{Context, bail};
 use idle_clients::{IdleClients, rest};
 use report::{per_client, within};
+use rustchat_chat::ids::NodeId;
 use rustchat_client::Finding;
 use rustchat_wire::message::Status;
 use std::time::{Duration, Instant};
@@ -134,7 +135,7 @@ async fn kill(
 ) -> anyhow::Result<Kill> {
     let nodes = settled(plan, None).await?;
     let leader = leader(&nodes).context("no leader")?;
-    let others = nodes.iter().map(|node| node.seat).filter(|node_id| *node_id != leader);
+    let others = nodes.iter().map(|node| node.node_id()).filter(|node_id| *node_id != leader);
     let node_id = match role {
         Role::Leader => leader,
         Role::Follower => {
@@ -178,23 +179,24 @@ async fn kill(
 }
 
 /// The leader's node ID, if all servers agree on it.
-fn leader(nodes: &[Status]) -> Option<u32> {
-    let leader = nodes.first()?.leader?;
-    nodes.iter().all(|node| node.leader == Some(leader)).then_some(leader)
+fn leader(nodes: &[Status]) -> Option<NodeId> {
+    let leader = nodes.first()?.leader_id()?;
+    nodes.iter().all(|node| node.leader_id() == Some(leader)).then_some(leader)
 }
 
 /// Waits until all servers except `down` agree on a leader and have applied everything that is
 /// committed. Returns their statuses.
-async fn settled(plan: &Plan, down: Option<u32>) -> anyhow::Result<Vec<Status>> {
+async fn settled(plan: &Plan, down: Option<NodeId>) -> anyhow::Result<Vec<Status>> {
     let begin = Instant::now();
     let mut look = interval(POLL_INTERVAL);
-    let up = (1..).zip(&plan.finding.servers).filter(|(node_id, _)| Some(*node_id) != down);
+    let up =
+        (1..).map(NodeId).zip(&plan.finding.servers).filter(|(node_id, _)| Some(*node_id) != down);
     let servers: Vec<_> = up.map(|(_, server)| server.clone()).collect();
     while begin.elapsed() < DEADLINE {
         look.tick().await;
         let nodes = statuses_of(&servers, plan.finding.security).await;
-        let commit = nodes.iter().map(|node| node.commit).max();
-        let even = nodes.iter().all(|node| Some(node.applied) >= commit);
+        let commit = nodes.iter().map(Status::commit_index).max();
+        let even = nodes.iter().all(|node| Some(node.applied_index()) >= commit);
         let led = leader(&nodes).is_some_and(|leader| Some(leader) != down);
         if nodes.len() == servers.len() && even && led {
             return Ok(nodes);

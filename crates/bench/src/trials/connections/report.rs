@@ -4,6 +4,7 @@ use crate::figures::{ms_at, ns_to_ms, secured};
 use crate::trials::numbers::{mib, nearest_rank};
 use crate::verdict::Verdict;
 use hdrhistogram::Histogram;
+use rustchat_chat::ids::NodeId;
 use serde::Serialize;
 use std::time::Duration;
 
@@ -41,7 +42,7 @@ pub struct ConnectionsReport {
 #[derive(Clone, Debug, Serialize)]
 pub struct Kill {
     #[serde(rename = "seat")]
-    pub node_id: u32,
+    pub node_id: NodeId,
     /// Clients that were on it.
     pub clients: usize,
     /// Seconds until all of them were served by other servers.

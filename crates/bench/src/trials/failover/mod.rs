@@ -2,42 +2,24 @@
 //! transfers leadership. One client sends at a fixed rate, and another one counts what arrives.
 
 mod count;
+mod plan;
 mod report;
 mod rounds;
 mod watch;
 
-pub use report::Bounds;
+pub use plan::{Bounds, Plan};
 pub(crate) use report::FailoverReport;
 
 use super::cluster_control::ClusterControl;
 use crate::clients::{account, close_all, log_in};
-use crate::measure::statuses_of;
 use crate::sending::{SendObserver, Sender};
+use crate::statuses::statuses_of;
 use anyhow::Context;
 use report::Measured;
 use rustchat_chat::command::Target;
-use rustchat_client::Finding;
 use tokio::sync::watch as channel;
 use tokio_util::sync::CancellationToken;
 use watch::AckMonitor;
-
-#[derive(Clone, Debug)]
-pub struct Plan {
-    /// How many times the leader is killed.
-    pub kills: u32,
-    /// How many times leadership is transferred.
-    pub planned: u32,
-    /// Messages due per second.
-    pub per_second: u32,
-    /// Bytes of a body; at least 17.
-    pub size: usize,
-    /// How to find the cluster: all servers, ordered by node ID.
-    pub finding: Finding,
-    /// Show progress on standard error.
-    pub progress: bool,
-    /// The limits that the results must meet.
-    pub bounds: Bounds,
-}
 
 /// Runs the job.
 ///

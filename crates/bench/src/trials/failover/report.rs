@@ -1,7 +1,7 @@
-//! The report of the failover job, as JSON or text, and its bounds.
+//! The report of the failover job, as JSON or text, and its verdict.
 
-use super::Plan;
 use super::count::Received;
+use super::plan::{Bounds, Plan};
 use super::rounds::{Kill, RoundResults};
 use super::watch::DisruptionTimes;
 use crate::figures::{ms_at, ns_to_ms, secured};
@@ -11,17 +11,6 @@ use hdrhistogram::Histogram;
 use rustchat_wire::message::Status;
 use serde::Serialize;
 use std::time::Duration;
-
-/// The limits that the results must meet. Every message must be received exactly once in any case.
-#[derive(Clone, Copy, Debug, Default, PartialEq)]
-pub struct Bounds {
-    /// Highest median of the time from a kill to the next new acknowledgement, in seconds.
-    pub max_median_s: Option<f64>,
-    /// Longest such time, in seconds.
-    pub max_longest_s: Option<f64>,
-    /// Longest time without an acknowledgement during a leadership transfer, in milliseconds.
-    pub max_pause_ms: Option<f64>,
-}
 
 #[derive(Clone, Debug, Serialize)]
 pub struct FailoverReport {

@@ -7,6 +7,7 @@ use crate::clients::DEADLINE;
 use crate::progress::Progress;
 use crate::trials::cluster_control::{ClusterControl, another, caught_up, leader};
 use anyhow::Context;
+use rustchat_chat::ids::NodeId;
 use std::time::Duration;
 use tokio::time::timeout;
 
@@ -54,7 +55,7 @@ pub(super) async fn run(
 }
 
 /// Waits a while, then returns the leader's node ID.
-async fn wait_for_calm(plan: &Plan) -> anyhow::Result<u32> {
+async fn wait_for_calm(plan: &Plan) -> anyhow::Result<NodeId> {
     tokio::time::sleep(STEADY_TIME.mul_f64(1.0 + rand::random::<f64>())).await;
     leader(&plan.finding).await
 }
@@ -69,7 +70,7 @@ async fn kill(
     watch.begin();
     control.kill(node_id)?;
     let seen = over(watch).await?;
-    tracing::debug!(seat = node_id, own, took = ?seen.took, "the leader was killed");
+    tracing::debug!(seat = node_id.0, own, took = ?seen.took, "the leader was killed");
     control.restart(node_id)?;
     let back = caught_up(&plan.finding, node_id).await?;
     Ok(Kill { seen, own, back })

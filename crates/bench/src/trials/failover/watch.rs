@@ -2,7 +2,9 @@
 //! distinguishes messages that were sent before the event from those sent afterwards.
 
 use crate::sending::SendObserver;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use parking_lot::{Mutex, MutexGuard};
+use rustchat_chat::ids::NodeId;
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::sync::Notify;
 
@@ -38,14 +40,14 @@ impl SendObserver for AckMonitor {
         }
     }
 
-    fn on_connected(&self, node_id: u32) {
+    fn on_connected(&self, node_id: NodeId) {
         self.ledger().node_id = node_id;
     }
 }
 
 impl AckMonitor {
     /// The node ID of the sender's current or last server.
-    pub(super) fn node_id(&self) -> u32 {
+    pub(super) fn node_id(&self) -> NodeId {
         self.ledger().node_id
     }
 
@@ -66,15 +68,14 @@ impl AckMonitor {
         }
     }
 
-    /// Ignores poisoning: the counts stay right if another thread panics.
     fn ledger(&self) -> MutexGuard<'_, Ledger> {
-        self.0.ledger.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.ledger.lock()
     }
 }
 
 #[derive(Default)]
 struct Ledger {
-    node_id: u32,
+    node_id: NodeId,
     handed: u64,
     acknowledged: u64,
     /// Time of the last acknowledgement.

@@ -2,18 +2,19 @@
 //! with a tenth of all messages.
 
 use super::Plan;
-use crate::IN_FLIGHT;
 use crate::clients::{BenchClient, DEADLINE, account, log_in_all};
+use crate::plan::IN_FLIGHT;
 use crate::progress::Progress;
 use crate::sending::{Pace, Sender};
 use anyhow::{Context, bail, ensure};
+use parking_lot::Mutex;
 use rustchat_chat::command::Target;
-use rustchat_chat::ids::ConversationId;
+use rustchat_chat::ids::{ConversationId, NodeId, Seq};
 use rustchat_chat::limits;
 use rustchat_chat::message::Run;
 use rustchat_client::{Client, ClientEvent, Connection};
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use tokio::time::timeout;
 
 /// Readers that each writer sends to, if there are as many.
@@ -41,12 +42,16 @@ pub(in crate::trials) struct Loaded {
 pub(in crate::trials) struct Reader {
     pub client: Client,
     /// Node ID of its server.
-    pub node_id: u32,
+    pub node_id: NodeId,
     /// The reader's conversations, each with its last seq.
-    pub conversations: Vec<(ConversationId, u64)>,
+    pub conversations: Vec<(ConversationId, Seq)>,
 }
 
-type SharedProgress = Arc<Mutex<(u64, Progress)>>;
+/// The messages that all readers together have received.
+struct Stored {
+    messages: u64,
+    progress: Progress,
+}
 
 /// Logs in all clients. They stay until the end, so that the measurements compare the history and
 /// not the number of clients.
@@ -72,7 +77,7 @@ pub(in crate::trials) async fn run(plan: &Plan, people: HistoryClients) -> anyho
     let users: Vec<_> = receivers.iter().map(|person| Target::User(person.user)).collect();
     let long = plan.stored / 10;
     let progress = Progress::new(plan.progress, plan.stored, "stored");
-    let shown: SharedProgress = Arc::new(Mutex::new((0, progress)));
+    let stored = Arc::new(Mutex::new(Stored { messages: 0, progress }));
     let mut sending = Vec::new();
     let mut expected = vec![0; receivers.len()];
     for (n, writer) in writers.into_iter().enumerate() {
@@ -94,7 +99,7 @@ pub(in crate::trials) async fn run(plan: &Plan, people: HistoryClients) -> anyho
     let receiving: Vec<_> = receivers
         .into_iter()
         .zip(expected)
-        .map(|(person, messages)| tokio::spawn(receive(person, messages, Arc::clone(&shown))))
+        .map(|(person, messages)| tokio::spawn(receive(person, messages, Arc::clone(&stored))))
         .collect();
     let mut writers = Vec::new();
     for sender in sending {
@@ -134,32 +139,32 @@ fn turns(messages: u64, receivers: usize) -> impl Iterator<Item = u64> {
 async fn receive(
     mut person: BenchClient,
     messages: u64,
-    shown: SharedProgress,
+    stored: Arc<Mutex<Stored>>,
 ) -> anyhow::Result<Reader> {
     let mut got = 0;
-    let mut last = BTreeMap::<ConversationId, u64>::new();
+    let mut last = BTreeMap::<ConversationId, Seq>::new();
     while got < messages {
         let event = timeout(DEADLINE, person.events.recv()).await;
         let event = event.with_context(|| format!("{}: {got} of {messages}", person.name))?;
         let run: Run = match event.with_context(|| format!("{} ended", person.name))? {
             ClientEvent::Messages(run) => run,
             ClientEvent::Connection(Connection::Failed(error)) => return Err(error.into()),
-            ClientEvent::Connection(Connection::Ready { seat: node_id, .. }) => {
-                person.node_id = node_id;
+            ClientEvent::Connection(Connection::Ready { seat, .. }) => {
+                person.node_id = NodeId(seat);
                 continue;
             }
             _ => continue,
         };
         let last = last.entry(run.conversation).or_default();
-        if run.first_seq != *last + 1 {
-            bail!("{}: message {} came after {last}", person.name, run.first_seq);
+        if run.first() != *last + 1 {
+            bail!("{}: message {} came after {last}", person.name, run.first());
         }
-        *last = run.last_seq();
+        *last = run.last();
         got += run.count();
-        let mut shown = shown.lock().unwrap_or_else(PoisonError::into_inner);
-        shown.0 += run.count();
-        let done = shown.0;
-        shown.1.update(done);
+        let mut stored = stored.lock();
+        stored.messages += run.count();
+        let done = stored.messages;
+        stored.progress.update(done);
     }
     ensure!(got == messages, "{}: {got} messages instead of {messages}", person.name);
     let BenchClient { client, node_id, mut events, .. } = person;

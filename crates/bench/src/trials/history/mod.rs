@@ -3,21 +3,23 @@
 
 pub(super) mod load;
 pub(super) mod pages;
+mod plan;
 mod report;
 
-pub use report::Bounds;
+pub use plan::{Bounds, Plan};
 pub(crate) use report::HistoryReport;
 
 use super::cluster_control::{ClusterControl, another, caught_up, leader, resident, settled};
 use crate::clients::close_all;
-use crate::measure::statuses_of;
+use crate::statuses::statuses_of;
 use crate::verdict::Bounds as StreamBounds;
 use crate::{self as bench, Job, Plan as StreamPlan, progress};
 use load::Loaded;
+use parking_lot::Mutex;
 use report::{Measured, Memory};
-use rustchat_client::Finding;
+use rustchat_chat::ids::NodeId;
 use rustchat_net::security::Security;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio_util::sync::CancellationToken;
 
@@ -29,28 +31,6 @@ const SETTLE: Duration = Duration::from_secs(5);
 const SETTLE_MILLION: Duration = Duration::from_secs(30);
 /// How often the servers' memory is sampled.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
-
-#[derive(Clone, Debug)]
-pub struct Plan {
-    /// Messages to store before the second measurement; at least 10.
-    pub stored: u64,
-    /// Users, half of them writers and half of them readers; at least 2.
-    pub users: u32,
-    /// Messages in each stream.
-    pub messages: u64,
-    /// Pages of old messages to read.
-    pub pages: u32,
-    /// Bytes of a body; at least 17.
-    pub size: usize,
-    /// Limit for unacknowledged messages in the stream.
-    pub window: u64,
-    /// How to find the cluster: all servers, ordered by node ID.
-    pub finding: Finding,
-    /// Show progress on standard error.
-    pub progress: bool,
-    /// The limits that the results must meet.
-    pub bounds: Bounds,
-}
 
 /// Runs the job.
 ///
@@ -79,7 +59,7 @@ pub async fn run(plan: &Plan, control: &mut dyn ClusterControl) -> anyhow::Resul
     let full_per_s = stream(plan).await?;
     let pages = pages::run(plan, &readers).await?;
     let disk: Result<Vec<_>, _> =
-        (1..).zip(servers).map(|(node_id, _)| control.disk_bytes(node_id)).collect();
+        (1..).zip(servers).map(|(node_id, _)| control.disk_bytes(NodeId(node_id))).collect();
 
     let node_id = another(&plan.finding, leader(&plan.finding).await?)?;
     control.kill(node_id)?;
@@ -148,7 +128,7 @@ impl PeakMemory {
     }
 
     fn see(&self, now: &[u64]) {
-        let mut highest = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut highest = self.0.lock();
         // Ignores incomplete samples: with a server missing, the indices of the others would shift.
         if highest.len() < now.len() {
             highest.resize(now.len(), 0);
@@ -159,6 +139,6 @@ impl PeakMemory {
     }
 
     fn all(&self) -> Vec<u64> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.0.lock().clone()
     }
 }

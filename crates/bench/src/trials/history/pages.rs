@@ -6,7 +6,7 @@ use crate::progress::Progress;
 use anyhow::{Context, ensure};
 use hdrhistogram::Histogram;
 use rand::Rng;
-use rustchat_chat::ids::ConversationId;
+use rustchat_chat::ids::{ConversationId, Seq, SeqRange};
 use rustchat_chat::message::Run;
 use std::time::Instant;
 
@@ -19,9 +19,9 @@ pub(super) async fn run(plan: &Plan, readers: &[Reader]) -> anyhow::Result<Histo
     let mut progress = Progress::new(plan.progress, plan.pages.into(), "pages read");
     let mut times = Histogram::new(3)?;
     for n in 0..plan.pages {
-        let place = choose(readers, n % 2 == 0);
-        let (reader, conversation, last) = place.context("there is nothing to read")?;
-        times.record(time_page(reader, conversation, (1, last)).await?)?;
+        let chosen = choose(readers, n % 2 == 0);
+        let (reader, conversation, last) = chosen.context("there is nothing to read")?;
+        times.record(time_page(reader, conversation, SeqRange::new(Seq::FIRST, last)).await?)?;
         progress.update(n.into());
     }
     Ok(times)
@@ -31,10 +31,11 @@ pub(super) async fn run(plan: &Plan, readers: &[Reader]) -> anyhow::Result<Histo
 pub(in crate::trials) async fn time_page(
     reader: &Reader,
     conversation: ConversationId,
-    (first, last): (u64, u64),
+    seqs: SeqRange,
 ) -> anyhow::Result<u64> {
-    let from = rand::rng().random_range(first..=last.saturating_sub(PAGE - 1).max(first));
-    let to = last.min(from + PAGE - 1);
+    let last_start = seqs.to.saturating_sub(PAGE - 1).max(seqs.from);
+    let from = rand::rng().random_range(seqs.from.0..=last_start.0);
+    let to = seqs.to.0.min(from + PAGE - 1);
     let begin = Instant::now();
     let runs = reader.client.history(conversation, from, to, false).await?;
     let took = u64::try_from(begin.elapsed().as_nanos())?.max(1);
@@ -49,7 +50,7 @@ pub(in crate::trials) async fn time_page(
 
 /// Chooses the long conversation or a random other one. Returns a client that may read it, and its
 /// last seq.
-fn choose(readers: &[Reader], long: bool) -> Option<(&Reader, ConversationId, u64)> {
+fn choose(readers: &[Reader], long: bool) -> Option<(&Reader, ConversationId, Seq)> {
     let (first, others) = readers.split_first()?;
     let reader = match others.len() {
         0 => first,

@@ -1,25 +1,12 @@
-//! The report of the job with a long history, as JSON or text, and its bounds.
+//! The report of the job with a long history, as JSON or text, and its verdict.
 
-use super::Plan;
+use super::plan::{Bounds, Plan};
 use crate::figures::{ms_at, ns_to_ms, secured};
 use crate::trials::numbers::{MIB, mib, nearest_rank};
 use crate::verdict::{Verdict, above};
 use hdrhistogram::Histogram;
 use rustchat_wire::message::Status;
 use serde::Serialize;
-
-/// The limits that the results must meet.
-#[derive(Clone, Copy, Debug, Default, PartialEq)]
-pub struct Bounds {
-    /// Highest 99th percentile of the time for a page, in milliseconds.
-    pub max_page_p99_ms: Option<f64>,
-    /// Longest time until a killed follower is ready again, in seconds.
-    pub max_restart_s: Option<f64>,
-    /// Most memory of any server at any time, in MiB.
-    pub max_resident_mib: Option<f64>,
-    /// Lowest ratio of the stream's rate with the history to that without.
-    pub min_ratio: Option<f64>,
-}
 
 #[derive(Clone, Debug, Serialize)]
 pub struct HistoryReport {

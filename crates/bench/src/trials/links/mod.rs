@@ -7,10 +7,10 @@ pub(crate) use report::LinksReport;
 
 use crate::Plan;
 use crate::clients::{DEADLINE, account, close_all, log_in};
-use crate::count::{ReceiptCounts, receive};
+use crate::count::{Finished, ReceiptCounts, receive};
 use crate::figures::{Counted, Figures};
-use crate::measure::statuses;
 use crate::sending::{Pace, Sender};
+use crate::statuses::statuses;
 use anyhow::{Context, bail};
 use rustchat_chat::command::Target;
 use rustchat_chat::ids::UserId;
@@ -66,8 +66,8 @@ pub async fn run(plan: &Plan, clusters: &[Cluster]) -> anyhow::Result<LinksRepor
     let mut received_s = 0_f64;
     let mut clients = vec![sender.client];
     for receiver in receiving {
-        let (took, person) = receiver.await??;
-        received_s = received_s.max(took);
+        let Finished { after_s, client: person } = receiver.await??;
+        received_s = received_s.max(after_s);
         clients.push(person.client);
     }
     let ages = tally.ages();

@@ -9,9 +9,10 @@ pub use report::{Bounds, Traffic};
 use super::cluster_control::ClusterControl;
 use crate::clients::{BenchClient, DEADLINE, account, close_all, log_in_all};
 use crate::progress::Progress;
-use crate::rooms::wait_for_rooms;
+use crate::room_members::wait_for_rooms;
 use anyhow::Context;
 use futures::future::try_join_all;
+use report::SentBytes;
 use rustchat_chat::ids::ConversationId;
 use rustchat_chat::limits;
 use rustchat_client::{Client, Finding, Presence, PresenceSettings};
@@ -115,8 +116,8 @@ async fn knows(client: &Client, others: usize, all: u32) -> anyhow::Result<()> {
         let counted = is_small || presence.rooms.values().any(|online| *online == all);
         presence.online.len() >= others && counted
     };
-    let mut news = client.presence();
-    drop(news.wait_for(knows).await?);
+    let mut presence = client.presence();
+    drop(presence.wait_for(knows).await?);
     Ok(())
 }
 
@@ -154,9 +155,8 @@ fn show(person: &PresenceClient, visible: bool) {
     person.client.set_presence(PresenceSettings { visible, others: true });
 }
 
-/// Bytes that the servers have sent to clients, and to each other.
-async fn sent(control: &mut dyn ClusterControl) -> anyhow::Result<(u64, u64)> {
+async fn sent(control: &mut dyn ClusterControl) -> anyhow::Result<SentBytes> {
     let clients = control.counter("rustchat_presence_bytes_total{to=\"clients\"}").await?;
     let servers = control.counter("rustchat_presence_bytes_total{to=\"servers\"}").await?;
-    Ok((clients, servers))
+    Ok(SentBytes { clients, servers })
 }

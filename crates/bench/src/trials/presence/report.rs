@@ -38,6 +38,13 @@ pub struct Traffic {
     pub servers_bytes_per_s: f64,
 }
 
+/// Bytes that the servers have sent to clients, and to each other.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct SentBytes {
+    pub clients: u64,
+    pub servers: u64,
+}
+
 /// The limit that the results must meet.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct Bounds {
@@ -59,19 +66,19 @@ impl Traffic {
     /// From the bytes sent to clients and to servers, before and after this time.
     #[expect(clippy::cast_precision_loss, reason = "the counts are far below 2^52")]
     pub(super) fn between(
-        before: (u64, u64),
-        after: (u64, u64),
+        before: SentBytes,
+        after: SentBytes,
         time: Duration,
         clients: u32,
     ) -> Self {
         let per_s = |before: u64, after: u64| {
             after.saturating_sub(before) as f64 / time.as_secs_f64().max(f64::MIN_POSITIVE)
         };
-        let to_clients = per_s(before.0, after.0);
+        let to_clients = per_s(before.clients, after.clients);
         Self {
             clients_bytes_per_s: to_clients,
             client_bytes_per_s: to_clients / f64::from(clients.max(1)),
-            servers_bytes_per_s: per_s(before.1, after.1),
+            servers_bytes_per_s: per_s(before.servers, after.servers),
         }
     }
 
@@ -101,7 +108,12 @@ mod tests {
 
     #[test]
     fn traffic_is_by_second_and_client() {
-        let traffic = Traffic::between((100, 10), (4100, 50), Duration::from_secs(4), 10);
+        let traffic = Traffic::between(
+            SentBytes { clients: 100, servers: 10 },
+            SentBytes { clients: 4100, servers: 50 },
+            Duration::from_secs(4),
+            10,
+        );
         let expected = Traffic {
             clients_bytes_per_s: 1000.0,
             client_bytes_per_s: 100.0,

@@ -1,10 +1,11 @@
 //! Adds a server while a client sends at a fixed rate.
 
+use super::cluster::{Cluster, copied_bytes, share, wait_for_copies};
 use super::report::{Growth, Latency};
-use super::{Cluster, copied_bytes, placed, share};
 use crate::progress::print_line;
 use crate::trials::probe::Probe;
 use anyhow::Context;
+use rustchat_chat::ids::NodeId;
 use rustchat_chat::shards::{SLOTS, Slots};
 use rustchat_wire::shard_status::{HolderView, ShardStatus};
 use std::time::{Duration, Instant};
@@ -29,9 +30,9 @@ pub(super) async fn run(
     history_bytes: f64,
 ) -> anyhow::Result<Growth> {
     let mut finding = cluster.plan.finding.clone();
-    let mut probe = Probe::start(&finding, 0).await?.at_rate(rate);
+    let mut probe = Probe::start(&finding, NodeId::ZERO).await?.at_rate(rate);
     let before = probe.flow(tokio::time::sleep(baseline)).await?;
-    let old = placed(&finding).await?;
+    let old = wait_for_copies(&finding).await?;
     print_line(cluster.plan.progress, "adding a server");
     let begin = Instant::now();
     let stop = CancellationToken::new();
@@ -42,7 +43,7 @@ pub(super) async fn run(
         probe.end().await.map(|()| waits)
     });
     finding.servers.push(cluster.control.add(CAPACITY).await?);
-    let new = placed(&finding).await?;
+    let new = wait_for_copies(&finding).await?;
     let move_s = begin.elapsed().as_secs_f64();
     drop(moving);
     let during = sending.await??;
@@ -62,6 +63,7 @@ pub(super) async fn run(
 
 /// The slots that any server has gained.
 fn moved_slots(from: &ShardStatus, to: &ShardStatus) -> u32 {
-    let had = |server: &HolderView| from.server(server.node_id).map_or(Slots::NONE, |old| old.held);
-    to.servers.iter().map(|server| (server.held - had(server)).len()).sum()
+    let held_before =
+        |server: &HolderView| from.server(server.node_id).map_or(Slots::NONE, |old| old.held);
+    to.servers.iter().map(|server| (server.held - held_before(server)).len()).sum()
 }

@@ -2,73 +2,63 @@
 //! every server, and compares their disks and streams. In the first one, it then reads pages from
 //! other servers and adds a server.
 
+mod cluster;
 mod growth;
 mod pages;
 mod report;
 
+pub use cluster::{CAPACITIES, COPIES, Cluster};
 pub use growth::Traffic;
 pub use report::Bounds;
 pub(crate) use report::ShardsReport;
 
-use super::cluster_control::{ClusterControl, settled};
+use super::cluster_control::settled;
 use super::history::load::{self, Loaded};
 use super::history::{self, Plan};
-use crate::clients::{DEADLINE, close_all};
-use crate::measure::statuses_of;
+use crate::clients::close_all;
 use crate::progress::print_line;
-use anyhow::{Context, ensure};
+use anyhow::Context;
+use cluster::wait_for_copies;
 use report::{ClusterFigures, Rates};
-use rustchat_client::Finding;
-use rustchat_wire::shard_status::{ShardStatus, is_settled};
+use rustchat_chat::ids::NodeId;
 use std::time::{Duration, Instant};
-
-/// The capacities of both clusters, ordered by node ID.
-pub const CAPACITIES: [u32; 5] = [4, 4, 2, 1, 1];
-/// Copies in the sharded cluster.
-pub const COPIES: u32 = 3;
-/// Rare enough that asking for the status does not disturb a measurement.
-const POLL_INTERVAL: Duration = Duration::from_millis(500);
-
-/// One of the two clusters, and what to store in it.
-pub struct Cluster<'a> {
-    pub plan: Plan,
-    pub control: &'a mut dyn ClusterControl,
-}
 
 /// Runs the job. Each stream is measured `rounds` times.
 ///
 /// # Errors
 /// Clients cannot register, or fail later, or the history does not get to its servers.
 pub async fn run(
-    (mut sharded, unsharded): (Cluster<'_>, Cluster<'_>),
+    mut sharded: Cluster<'_>,
+    unsharded: Cluster<'_>,
     rounds: u32,
     traffic: Traffic,
     bounds: Bounds,
 ) -> anyhow::Result<ShardsReport> {
     let plans = [&sharded.plan, &unsharded.plan];
-    placed(&sharded.plan.finding).await?;
+    wait_for_copies(&sharded.plan.finding).await?;
     let [empty, empty_unsharded] = streams(plans, rounds).await?;
     let (unused, load_unsharded) = fill(&unsharded.plan).await?;
     let (loaded, load) = fill(&sharded.plan).await?;
     let [full, full_unsharded] = streams(plans, rounds).await?;
     close(unused).await;
-    let views = placed(&sharded.plan.finding).await?;
+    let views = wait_for_copies(&sharded.plan.finding).await?;
     futures::future::join_all(plans.map(idle)).await;
     let figures = sharded.figures(empty, load, full)?;
     let reference = unsharded.figures(empty_unsharded, load_unsharded, full_unsharded)?;
-    for (node_id, _) in (1..).zip(CAPACITIES) {
+    for (node_id, _) in (1..).map(NodeId).zip(CAPACITIES) {
         unsharded.control.kill(node_id)?;
     }
     let map = views.first().context("no server answers")?;
     let pages = pages::run(&sharded.plan, &loaded.readers, map).await?;
     close(loaded).await;
     let growth = growth::run(&mut sharded, traffic, reference.bytes_of_a_server()).await?;
-    Ok(ShardsReport::of(&sharded.plan, (figures, reference), pages, growth).judged(bounds))
+    Ok(ShardsReport::of(&sharded.plan, figures, reference, pages, growth).judged(bounds))
 }
 
 impl Cluster<'_> {
     fn figures(&self, empty: Rates, load_s: f64, full: Rates) -> anyhow::Result<ClusterFigures> {
-        let disks = (1..).zip(CAPACITIES).map(|(node_id, _)| self.control.disk_use(node_id));
+        let disks =
+            (1..).map(NodeId).zip(CAPACITIES).map(|(node_id, _)| self.control.disk_use(node_id));
         Ok(ClusterFigures { empty, load_s, full, disks: disks.collect::<Result<_, _>>()? })
     }
 }
@@ -103,36 +93,4 @@ async fn idle(plan: &Plan) {
 async fn close(loaded: Loaded) {
     let readers = loaded.readers.into_iter().map(|reader| reader.client);
     close_all(loaded.writers.into_iter().chain(readers)).await;
-}
-
-/// Waits until every server holds what is planned for it. Returns the view of each.
-async fn placed(finding: &Finding) -> anyhow::Result<Vec<ShardStatus>> {
-    let mut copied = 0;
-    let mut since = Instant::now();
-    loop {
-        let all = statuses_of(&finding.servers, finding.security).await;
-        let views: Vec<_> = all.iter().filter_map(|status| status.shards.clone()).collect();
-        let complete = views.iter().filter(|view| view.servers.len() == finding.servers.len());
-        if complete.count() == finding.servers.len() && is_settled(&Vec::from_iter(&all)) {
-            return Ok(views);
-        }
-        if copied_bytes(&views) > copied {
-            (copied, since) = (copied_bytes(&views), Instant::now());
-        }
-        ensure!(
-            since.elapsed() < DEADLINE,
-            "copies are missing, and none was made for {DEADLINE:?}"
-        );
-        tokio::time::sleep(POLL_INTERVAL).await;
-    }
-}
-
-fn copied_bytes(views: &[ShardStatus]) -> u64 {
-    views.iter().map(|view| view.copied_bytes).sum()
-}
-
-/// The part of the history that a server should hold, after this much capacity was added. With
-/// [`CAPACITIES`], no part exceeds one whole copy.
-fn share(capacity: u32, added: u32) -> f64 {
-    f64::from(capacity * COPIES) / f64::from(CAPACITIES.iter().sum::<u32>() + added)
 }

@@ -1,6 +1,6 @@
 //! The report of the job with a sharded history, as JSON or text, and its bounds.
 
-use super::{CAPACITIES, COPIES, share};
+use super::cluster::{CAPACITIES, COPIES, share};
 use crate::figures::{ms_at, secured};
 use crate::trials::DiskUse;
 use crate::trials::history::Plan;
@@ -167,13 +167,14 @@ impl Growth {
 impl ShardsReport {
     pub(super) fn of(
         plan: &Plan,
-        (sharded, unsharded): (ClusterFigures, ClusterFigures),
+        sharded: ClusterFigures,
+        unsharded: ClusterFigures,
         pages: Pages,
         growth: Growth,
     ) -> Self {
         let deviation = |(disk, capacity): (&DiskUse, u32)| {
-            let wanted = share(capacity, 0) * unsharded.bytes_of_a_server();
-            (disk.table_bytes as f64 / wanted - 1.0) * 100.0
+            let expected = share(capacity, 0) * unsharded.bytes_of_a_server();
+            (disk.table_bytes as f64 / expected - 1.0) * 100.0
         };
         let ratio = |bytes: fn(&DiskUse) -> u64| sharded.sum(bytes) / unsharded.sum(bytes);
         Self {

@@ -3,7 +3,7 @@
 
 use super::{Cluster, device_of};
 use crate::command::Command;
-use crate::ids::{DeviceId, MessageId, UserId};
+use crate::ids::{DeviceId, MessageId, Seq, UserId};
 use crate::limits;
 use crate::message::Body;
 use crate::scripts::{seeds, up_to};
@@ -16,7 +16,7 @@ pub(super) const USERS: u64 = 2;
 pub(super) struct World {
     pub(super) clusters: Vec<Cluster>,
     flying: Vec<Vec<Command>>,
-    pub(super) said: u64,
+    pub(super) written: u64,
 }
 
 impl World {
@@ -31,7 +31,7 @@ impl World {
             }
         }
         let flying = clusters.iter().map(|_| Vec::new()).collect();
-        Self { clusters, flying, said: 0 }
+        Self { clusters, flying, written: 0 }
     }
 
     pub(super) fn two(&self, rng: &mut StdRng) -> (usize, usize) {
@@ -50,13 +50,13 @@ impl World {
         match rng.random_range(0..20) {
             0..6 => {
                 let count = rng.random_range(1..4);
-                let texts: Vec<_> = (0..count).map(|n| format!("{} {n}", self.said)).collect();
-                self.said += 1;
+                let texts: Vec<_> = (0..count).map(|n| format!("{} {n}", self.written)).collect();
+                self.written += 1;
                 here.send(device_of(here.id.0[0], mine), with, &texts);
             }
             6..10 => {
                 let last = here.state.direct(user, with).and_then(|c| here.state.conversation(c));
-                let last = last.map_or(0, |room| room.row.last_seq);
+                let last = last.map_or(0, |direct| direct.row.last_seq.0);
                 let read = rng.random_range(0..=last);
                 here.mark(user, with, rng.random_range(read..=last), read);
             }
@@ -169,10 +169,10 @@ fn same_messages(one: &Cluster, two: &Cluster, from: UserId, to: UserId) {
 fn marked_messages(of: &Cluster, reader: UserId, writer: UserId) -> [Option<(DeviceId, u64)>; 2] {
     let Some(conversation) = of.state.direct(reader, writer) else { return [None; 2] };
     let mark = of.state.mark(conversation, reader);
-    [mark.map_or(0, |m| m.delivered), mark.map_or(0, |m| m.read)].map(|upto| {
+    [mark.map_or(Seq::ZERO, |m| m.delivered), mark.map_or(Seq::ZERO, |m| m.read)].map(|upto| {
         let runs = of.between(reader, writer).into_iter().filter(|run| run.sender == writer);
         let mut seqs = runs.flat_map(|run| {
-            (0..run.count()).map(|n| (run.first_seq + n, (run.device, run.first_number + n)))
+            (0..run.count()).map(|n| (run.first() + n, (run.device, run.first_number + n)))
         });
         seqs.rfind(|(seq, _)| *seq <= upto).map(|(_, id)| id)
     })
@@ -225,8 +225,8 @@ fn a_long_unread_conversation_keeps_a_short_trail() {
         east.restart();
     }
     let trail = |of: &Cluster| {
-        let room = of.state.conversation(of.state.direct(alice, bob).unwrap()).unwrap();
-        room.row.trail.len()
+        let direct = of.state.conversation(of.state.direct(alice, bob).unwrap()).unwrap();
+        direct.row.trail.len()
     };
     assert!(trail(&west) <= limits::UNSEEN_RUNS && trail(&east) <= limits::UNSEEN_RUNS);
     same_messages(&west, &east, alice, bob);

@@ -6,13 +6,12 @@ use super::{Cluster, device_of, following, hash_of, messages};
 use crate::command::{Command, Import};
 use crate::ids::{ClusterId, DeviceId, UserId};
 use crate::limits;
-use crate::link::{Export, Link, Marks, Messages, Stop, Trust};
+use crate::link::{Export, Link, MarkedMessage, Marks, Messages, Stop, Trust};
 use crate::message::Body;
-use crate::scripts::{self, seeds};
+use crate::scripts::{self, arbitrary, seeds};
 use crate::state::State;
 use crate::write::Write;
 use rand::Rng;
-use rustchat_wire::random;
 
 /// West imports from East, which is hostile, and from North, which is not. All have exchanged
 /// messages.
@@ -99,8 +98,9 @@ fn forged(w: &World) -> Vec<(&'static str, Messages)> {
 /// Markers that break one rule each.
 fn forged_marks(w: &World) -> Vec<(&'static str, Marks)> {
     let World { west, east, north } = w;
-    let place = Some((device_of(1, 1), 1));
-    let good = Marks { reader: east.user(1), writer: west.user(1), delivered: place, read: place };
+    let message = Some(MarkedMessage { device: device_of(1, 1), number: 1 });
+    let good =
+        Marks { reader: east.user(1), writer: west.user(1), delivered: message, read: message };
     vec![
         ("a reader of ours", Marks { reader: west.user(2), ..good }),
         ("a reader of ours who has read", Marks { reader: west.user(1), ..good }),
@@ -164,8 +164,10 @@ fn marks_that_name_no_message_of_theirs_change_nothing() {
         (device_of(2, 1), 1),
         (device_of(3, 1), 1),
     ] {
-        let place = Some((device, number));
-        for (delivered, read) in [(place, None), (None, place), (place, place), (None, None)] {
+        let message = Some(MarkedMessage { device, number });
+        for (delivered, read) in
+            [(message, None), (None, message), (message, message), (None, None)]
+        {
             let marks = Marks { reader: east.user(1), writer: west.user(1), delivered, read };
             let import = following(&west, &east, vec![Export::Marks(marks)]);
             west.apply(vec![Command::Import(import)]);
@@ -251,13 +253,13 @@ fn another_history_stops_that_link_alone() {
 }
 
 #[test]
-fn a_cluster_brings_no_more_rows_than_there_is_room_for() {
+fn a_cluster_adds_no_more_rows_than_its_limit() {
     let World { mut west, east, mut north } = world();
-    let room = 4;
+    let rows_left = 4;
     for state in [&mut west.state, &mut west.other] {
         let row = |row| match row {
             Write::Link(link) if link.cluster == east.id => {
-                Write::Link(Link { rows: limits::LINK_ROWS - room, ..link })
+                Write::Link(Link { rows: limits::LINK_ROWS - rows_left, ..link })
             }
             row => row,
         };
@@ -310,7 +312,7 @@ fn replicas_agree_on_arbitrary_imports() {
             at_ms += 10;
             let mut import = scripts::links::import(rng, &state);
             if rng.random_bool(0.2) {
-                import.items.extend((0..rng.random_range(1..4)).map(|_| random::export(rng)));
+                import.items.extend((0..rng.random_range(1..4)).map(|_| arbitrary::export(rng)));
             }
             import.items.extend((0..2).map(|_| {
                 let link = state.link(import.cluster).cloned().unwrap_or_default();
@@ -333,9 +335,9 @@ fn replicas_agree_on_arbitrary_imports() {
         assert!(state.rows().eq(other.rows()));
         turned_down += state.links().map(|link| link.turned_down).sum::<u64>();
         for row in state.rows() {
-            let Write::Conversation(room) = row else { continue };
-            assert!(room.trail.len() <= limits::UNSEEN_RUNS);
-            assert!(room.members.iter().any(|member| state.is_local(*member)), "{room:?}");
+            let Write::Conversation(direct) = row else { continue };
+            assert!(direct.trail.len() <= limits::UNSEEN_RUNS);
+            assert!(direct.members.iter().any(|member| state.is_local(*member)), "{direct:?}");
         }
     });
     assert!(only || items >= 100_000, "{items} items");

@@ -12,7 +12,7 @@ use crate::command::{
     AddRemoteUser, Advance, Command, Import, ObserveCluster, Register, Send, Target, TrustCluster,
 };
 use crate::event::Event;
-use crate::ids::{ClusterId, DeviceId, LoginId, UserId};
+use crate::ids::{ClusterId, DeviceId, LoginId, Seq, UserId};
 use crate::link::{Export, Imported, Link, Messages, chain_hash};
 use crate::message::{Body, Run};
 use crate::state::State;
@@ -180,7 +180,7 @@ impl Cluster {
     /// Moves the markers of a local user in the direct conversation with another user.
     fn mark(&mut self, user: UserId, with: UserId, delivered: u64, read: u64) {
         let Some(conversation) = self.state.direct(user, with) else { return };
-        let advance = Advance { user, conversation, delivered, read };
+        let advance = Advance { user, conversation, delivered: Seq(delivered), read: Seq(read) };
         self.apply(vec![Command::Marks(vec![advance])]);
     }
 

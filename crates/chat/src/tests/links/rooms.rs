@@ -25,7 +25,11 @@ use std::collections::BTreeSet;
 
 /// A sender in a room, and their message unless it is a note: names in notes differ between
 /// clusters.
-type HistoryEntry = (UserId, Option<(MessageId, Body)>);
+#[derive(Clone, Debug, PartialEq)]
+struct HistoryEntry {
+    sender: UserId,
+    message: Option<(MessageId, Body)>,
+}
 
 impl Cluster {
     /// Allows rooms here, and in the links to all clusters known so far.
@@ -85,14 +89,15 @@ impl Cluster {
             assert_eq!(run.first_seq, lines.len() as u64 + 1, "the seqs have a gap");
             lines.extend((0..).zip(&run.bodies).map(|(n, body)| {
                 let is_message = body.kind != KIND_NOTE;
-                (run.sender, is_message.then(|| (run.id(n), body.clone())))
+                let message = is_message.then(|| (run.id(n), body.clone()));
+                HistoryEntry { sender: run.sender, message }
             }));
         }
         lines
     }
 
     fn texts(&self) -> Vec<String> {
-        let bodies = self.lines().into_iter().filter_map(|(_, message)| message);
+        let bodies = self.lines().into_iter().filter_map(|line| line.message);
         bodies.map(|(_, body)| String::from_utf8(body.data.to_vec()).unwrap()).collect()
     }
 
@@ -152,8 +157,8 @@ fn step(world: &mut World, rng: &mut StdRng) {
     match rng.random_range(0..20) {
         0..6 if has_room => {
             let count = rng.random_range(1..4);
-            let texts: Vec<_> = (0..count).map(|n| format!("{} {n}", world.said)).collect();
-            world.said += 1;
+            let texts: Vec<_> = (0..count).map(|n| format!("{} {n}", world.written)).collect();
+            world.written += 1;
             here.say(number, &texts);
         }
         // User 1 of the first cluster stays.
@@ -178,7 +183,7 @@ fn decide(world: &mut World, rng: &mut StdRng) {
         0 => RoomSetting::Archived(rng.random_bool(0.3)),
         1 => RoomSetting::Moderated(rng.random_bool(0.3)),
         2 => RoomSetting::SharedHistory(rng.random()),
-        3 => RoomSetting::Topic(format!("after {}", world.said)),
+        3 => RoomSetting::Topic(format!("after {}", world.written)),
         _ if user == owner.user(1) => return,
         _ => {
             let roles = [Banned, RoomRole::None, Invited];
@@ -201,7 +206,7 @@ fn check(world: &World) {
         // The IDs of messages from a third cluster are not kept.
         let keeps = |sender: UserId| [owner.id, copy.id].contains(&sender.cluster);
         let shown = |lines: &[HistoryEntry]| {
-            let each = lines.iter().cloned().map(|(sender, message)| {
+            let each = lines.iter().cloned().map(|HistoryEntry { sender, message }| {
                 let message = message.map(|(id, body)| (keeps(sender).then_some(id), body));
                 (sender, message)
             });
@@ -214,7 +219,7 @@ fn check(world: &World) {
             assert_eq!(copy.room().role(user), owner.room().role(user), "{user}");
         }
     }
-    let stand = all.iter().filter_map(|(_, message)| message.as_ref());
+    let stand = all.iter().filter_map(|line| line.message.as_ref());
     let mut stand: Vec<_> = stand.map(|(id, _)| (id.device, id.number)).collect();
     stand.sort_unstable();
     let accepted: BTreeSet<_> = world.clusters.iter().flat_map(Cluster::accepted).collect();

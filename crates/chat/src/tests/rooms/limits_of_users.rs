@@ -110,8 +110,8 @@ fn invitations_count_against_the_inviter_until_they_are_accepted() {
     }
     world.state.load(Write::User(User::new(user(9), UserName::exact("ivy").unwrap(), 0)));
     assert_eq!(role(&mut world, ALICE, room, BOB, RoomRole::Invited), Ok(()));
-    for wanted in [RoomRole::Invited, RoomRole::Banned] {
-        assert_eq!(role(&mut world, ALICE, room, 9, wanted), Err(Refusal::RoomFull));
+    for new_role in [RoomRole::Invited, RoomRole::Banned] {
+        assert_eq!(role(&mut world, ALICE, room, 9, new_role), Err(Refusal::RoomFull));
     }
     assert_eq!(role(&mut world, BOB, room, BOB, RoomRole::Member), Ok(()));
     assert_eq!(role(&mut world, ALICE, room, 9, RoomRole::Invited), Ok(()));

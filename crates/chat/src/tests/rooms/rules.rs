@@ -3,7 +3,7 @@
 use super::{ADMIN, World, register};
 use crate::command::{Command, RoomAction, RoomSetting};
 use crate::event::Event;
-use crate::ids::{ConversationId, MessageId};
+use crate::ids::{ConversationId, MessageId, Seq};
 use crate::limits;
 use crate::message::Body;
 use crate::name::RoomName;
@@ -301,7 +301,7 @@ fn many_notes_leave_nothing_unread_behind() {
         assert_eq!(world.role(number, OPS, number, role), Ok(()));
     }
     // World checks the counts at each step.
-    for read in (0..=last).step_by(7).chain([last]) {
+    for read in Seq::ZERO.through(last).step_by(7).chain([last]) {
         world.reads(BOB, OPS, read);
     }
     assert_eq!(world.unread(OPS, BOB), (0, 0), "only notes follow");
@@ -334,10 +334,10 @@ fn in_large_rooms_only_moderators_mention_everybody() {
         let room = state.room(OPS).unwrap();
         room.mentions(room.member(user(7)).unwrap())
     };
-    for (number, wanted) in [(6, 0), (1, 1)] {
+    for (number, expected) in [(6, 0), (1, 1)] {
         let all = super::send(&world.state, number, OPS, vec![Body::text("@all lunch")]);
         world.state.apply(0, &[all]);
-        assert_eq!(mentions(&world.state), wanted, "by {number}");
+        assert_eq!(mentions(&world.state), expected, "by {number}");
     }
 }
 

@@ -1,12 +1,11 @@
 //! The commands that change a room. Apply decides who may do what, and the client learns of a
 //! success as every member does: from the room's history.
 
-use super::channels::Channel;
-use super::steps::{REQUEST, Step, Waiting};
-use super::updates::Update;
 use super::{Refusable, Translator, View};
 use crate::irc::input::Message;
 use crate::irc::line::Line;
+use crate::irc::model::command::{Change, MemberChange, REQUEST, RoomRequest, Step, Waiting};
+use crate::irc::model::update::{Channel, Update};
 use crate::irc::numeric::*;
 use crate::irc::{names, text};
 use rustchat_chat::command::{RoomAction, RoomSetting};
@@ -21,29 +20,6 @@ use rustchat_chat::write::RoomRole;
 use rustchat_wire::message::ClientMsg;
 
 const NO_INVITATION: &str = "you need an invitation to this room";
-
-pub(super) struct RoomRequest {
-    channel: String,
-    change: Change,
-}
-
-pub(super) enum Change {
-    Join,
-    /// With the reason.
-    Part(String),
-    Set(RoomSetting),
-    /// Of the user with this nick.
-    Member(String, MemberChange),
-}
-
-pub(super) enum MemberChange {
-    Invite,
-    /// With the reason.
-    Kick(String),
-    Moderator(bool),
-    Voice(bool),
-    Ban(bool),
-}
 
 /// A topic or reason as it can be stored. IRC servers cut long ones.
 fn one_line(text: &str) -> String {

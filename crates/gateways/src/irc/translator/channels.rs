@@ -1,15 +1,14 @@
 //! Keeps the client's channels the same as the user's rooms, and lists rooms and their members.
 
-use super::steps::Waiting;
-use super::updates::Update;
 use super::{Refusable, Translator};
 use crate::irc::capabilities::Cap;
 use crate::irc::line::Line;
+use crate::irc::model::command::Waiting;
+use crate::irc::model::update::{Channel, RoomListing, Update};
 use crate::irc::names;
 use crate::irc::numeric::*;
 use crate::irc::query::Query;
-use rustchat_chat::ids::ConversationId;
-use rustchat_chat::name::RoomName;
+use rustchat_chat::ids::{ConversationId, Seq};
 use rustchat_chat::note::Note;
 use rustchat_chat::rooms::RoomState;
 use rustchat_chat::state::State;
@@ -21,27 +20,9 @@ const LOGIN_NAMES: usize = 100;
 /// Rooms or users processed in one step, during which the state is locked.
 pub(super) const LIST_STEP: usize = 128;
 
-/// What the client knows of a room.
-pub(super) enum Channel {
-    /// The client is in the channel. It has the topic and the members as of `seq`.
-    Shown {
-        name: String,
-        seq: u64,
-    },
-    /// A private room that the client has parted.
-    Hidden,
-    Invited,
-}
-
-/// An unfinished answer to `LIST`.
-pub(super) struct RoomListing {
-    filter: String,
-    after: Option<RoomName>,
-}
-
 impl Translator {
     /// See [`Channel::Shown`].
-    pub(super) fn shown(&self, id: ConversationId) -> Option<(&str, u64)> {
+    pub(super) fn shown(&self, id: ConversationId) -> Option<(&str, Seq)> {
         match self.rooms.get(&id)? {
             Channel::Shown { name, seq } => Some((name, *seq)),
             Channel::Hidden | Channel::Invited => None,
@@ -76,8 +57,9 @@ impl Translator {
             (Some(Channel::Shown { .. } | Channel::Hidden), true) => None,
             (_, true) => self.enter(state, room),
             (Some(Channel::Shown { name, .. }), false) => {
-                let (name, plain) = (name.clone(), part(name));
-                let lines = self.own_note(state, (id, name), false, plain)?;
+                let plain = part(name);
+                let name = name.clone();
+                let lines = self.own_note(state, id, name, false, plain)?;
                 self.rooms.remove(&id);
                 self.read_times.remove(&id);
                 // The user may be invited again by now.
@@ -87,7 +69,7 @@ impl Translator {
             (Some(Channel::Invited), false) if role == RoomRole::Invited => None,
             (_, false) if role == RoomRole::Invited => {
                 let plain = self.addressed("INVITE").param(&channel);
-                let lines = self.own_note(state, (id, channel), true, plain)?;
+                let lines = self.own_note(state, id, channel, true, plain)?;
                 self.rooms.insert(id, Channel::Invited);
                 Some(lines)
             }
@@ -100,7 +82,8 @@ impl Translator {
     fn own_note(
         &mut self,
         state: &State,
-        (id, channel): (ConversationId, String),
+        id: ConversationId,
+        channel: String,
         is_invited: bool,
         plain: Line,
     ) -> Option<Vec<Line>> {

@@ -1,9 +1,9 @@
 //! The commands, their help, and the checks that apply to all of them.
 
-use super::steps::Step;
 use super::{Refusable, Translator, View};
 use crate::irc::input::{Flaw, Message};
 use crate::irc::line::Line;
+use crate::irc::model::command::Step;
 use crate::irc::names;
 use crate::irc::numeric::*;
 use rustchat_chat::time::rfc3339;
@@ -59,7 +59,9 @@ fn help_for(command: &str) -> Option<(&'static str, &'static str)> {
 
 impl Translator {
     pub(super) fn execute(&mut self, view: View<'_>, message: &Message) -> Refusable {
-        if let Some(reference) = message.tag("batch").filter(|_| self.login.is_none()) {
+        if self.login.is_none()
+            && let Some(reference) = message.tag("batch")
+        {
             return self.on_batched(&reference, message);
         }
         self.check(message)?;

@@ -1,10 +1,10 @@
 //! `CHATHISTORY`: pages of a conversation, and the conversations with recent messages.
 
-use super::updates::Update;
 use super::{Refusable, Translator};
 use crate::irc::capabilities::Cap;
 use crate::irc::input::Message;
 use crate::irc::line::Line;
+use crate::irc::model::update::Update;
 use crate::irc::names;
 use crate::irc::query::{Anchor, Query, Selection};
 use rustchat_chat::ids::MessageId;
@@ -55,8 +55,9 @@ impl Translator {
         let limit = limit.parse::<usize>().map_err(|_| invalid())?;
         let limit = if limit == 0 { HISTORY_LIMIT } else { limit.min(HISTORY_LIMIT) };
         if subcommand == "TARGETS" {
-            let times = timestamp(target).zip(timestamp(message.param(2))).ok_or_else(invalid)?;
-            self.list_targets(state, times, limit);
+            let (from, to) =
+                timestamp(target).zip(timestamp(message.param(2))).ok_or_else(invalid)?;
+            self.list_targets(state, from, to, limit);
             return Ok(());
         }
         let (from, towards) = anchors(&subcommand, references).ok_or_else(invalid)?;
@@ -112,7 +113,7 @@ impl Translator {
     }
 
     /// Lists the conversations whose last message is between two times, and nearest to the first.
-    fn list_targets(&mut self, state: &State, (from, to): (u64, u64), limit: usize) {
+    fn list_targets(&mut self, state: &State, from: u64, to: u64, limit: usize) {
         let found = state.listed_after(self.user, Bound::Unbounded).filter_map(|listed| {
             let time = match listed {
                 Listed::Direct(direct) => direct.row.last_at_ms,

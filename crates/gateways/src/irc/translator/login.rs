@@ -1,11 +1,12 @@
 //! A connection up to the welcome: capabilities, nick, and the login by SASL, `PASS` or `REGISTER`.
 
-use super::steps::Waiting;
-use super::updates::Update;
 use super::{Action, Refusable, Translator, View};
 use crate::irc::capabilities::Capabilities;
 use crate::irc::input::Message;
 use crate::irc::line::Line;
+use crate::irc::model::command::Waiting;
+use crate::irc::model::login::{Attempt, Method};
+use crate::irc::model::update::Update;
 use crate::irc::names;
 use crate::irc::numeric::*;
 use crate::irc::token::DeviceToken;
@@ -32,44 +33,6 @@ const ATTEMPTS: u8 = 3;
 const ACCOUNT_REQUIRED: &str =
     "log in by SASL PLAIN or a server password: `rustchat irc add NAME` prints the settings";
 
-#[derive(Default)]
-pub(super) struct Login {
-    /// The device ID to use if the state does not know the user yet.
-    new_device: DeviceId,
-    /// The client has begun with `CAP`, and not sent `CAP END`.
-    negotiating: bool,
-    /// The first parameter of `USER`.
-    username: Option<String>,
-    pass: Option<String>,
-    /// The SASL response so far.
-    sasl: Option<String>,
-    attempt: Option<Attempt>,
-    refused: u8,
-    /// The user's name, once the login has succeeded.
-    account: Option<String>,
-}
-
-impl Login {
-    pub(super) fn new(new_device: DeviceId) -> Self {
-        Self { new_device, ..Self::default() }
-    }
-}
-
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Method {
-    Sasl,
-    Pass,
-    Register,
-}
-
-struct Attempt {
-    method: Method,
-    name: String,
-    secret: String,
-    /// Set if the secret is tried as a token.
-    token: Option<DeviceToken>,
-}
-
 impl Translator {
     pub(super) fn on_cap(&mut self, message: &Message) -> Refusable {
         let subcommand = message.param(0).to_ascii_uppercase();
@@ -88,7 +51,9 @@ impl Translator {
             "END" => {}
             other => return Err(self.numeric(ERR_INVALIDCAPCMD, &[other], "Unknown CAP command")),
         }
-        if let Some(login) = self.login.as_mut().filter(|_| subcommand != "LIST") {
+        if subcommand != "LIST"
+            && let Some(login) = &mut self.login
+        {
             login.negotiating = subcommand != "END";
         }
         Ok(())
@@ -256,7 +221,8 @@ impl Translator {
         let Some(login) = &mut self.login else { return };
         let Some(Attempt { method, .. }) = login.attempt.take() else { return };
         login.account = Some(name.to_owned());
-        (self.user, self.waiting) = (user, None);
+        self.user = user;
+        self.waiting = None;
         if method == Method::Register {
             let success = Line::new(&self.server, "REGISTER").params(&["SUCCESS", name]);
             self.out.reply(success.text("The account was created"));

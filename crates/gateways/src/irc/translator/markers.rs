@@ -1,14 +1,14 @@
 //! `MARKREAD`: IRC's read markers are times, those of the chat are seqs. Each moves the other.
 
 use super::history::timestamp;
-use super::steps::{SETTLE_TIME, Waiting};
-use super::updates::Update;
 use super::{Action, Refusable, Translator, View};
 use crate::irc::capabilities::Cap;
 use crate::irc::input::Message;
 use crate::irc::line::Line;
+use crate::irc::model::command::{SETTLE_TIME, Waiting};
+use crate::irc::model::update::Update;
 use crate::irc::query::Query;
-use rustchat_chat::ids::ConversationId;
+use rustchat_chat::ids::{ConversationId, Seq};
 use rustchat_chat::state::State;
 use rustchat_chat::time::rfc3339;
 use rustchat_wire::message::{ClientMsg, MarkEntry};
@@ -46,8 +46,12 @@ impl Translator {
         if answer.is_unavailable {
             return self.out.reply(self.unavailable(&["MARKREAD", "INTERNAL_ERROR", target]));
         }
-        let mark =
-            |(conversation, read)| MarkEntry { conversation, user: None, delivered: read, read };
+        let mark = |(conversation, Seq(read))| MarkEntry {
+            conversation,
+            user: None,
+            delivered: read,
+            read,
+        };
         self.send(ClientMsg::Mark(answer.seqs.into_iter().map(mark).collect()));
         self.raise_read_time(id, time);
         if view.state.check_admin_format().is_ok() {
@@ -79,7 +83,7 @@ impl Translator {
         let has_only_notes = state.room(id).is_some_and(|room| room.row.last_at_ms == 0);
         let mut time = state.read_time(self.user, id);
         if let Some(markers) =
-            state.markers(self.user, id).filter(|m| m.read > 0 && !has_only_notes)
+            state.markers(self.user, id).filter(|m| m.read > Seq::ZERO && !has_only_notes)
         {
             let answer = self.read(Query::Message(id, markers.read))?;
             time = time.max(answer.runs.first().map(|run| run.at_ms));

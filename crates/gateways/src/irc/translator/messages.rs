@@ -1,9 +1,9 @@
 //! Turns the client's texts, reactions and deletions into bodies, and finds their targets.
 
-use super::steps::Step;
 use super::{Refusable, Translator, View};
 use crate::irc::input::Message;
 use crate::irc::line::Line;
+use crate::irc::model::command::{Draft, Step};
 use crate::irc::numeric::*;
 use crate::irc::{names, text};
 use rustchat_chat::command::Target;
@@ -12,14 +12,6 @@ use rustchat_chat::message::{Body, KIND_DELETION};
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::state::{EDITS_FORMAT, State};
 use rustchat_wire::message::ClientMsg;
-
-/// A message of the client that has no outcome yet.
-pub(super) struct Draft {
-    pub target: String,
-    pub body: Body,
-    /// IRC answers no `NOTICE` with an error, so that programs cannot answer each other forever.
-    pub is_notice: bool,
-}
 
 /// The message that a line answers or reacts to.
 pub(super) fn refers_to(message: &Message) -> Option<MessageId> {
@@ -31,7 +23,7 @@ impl Translator {
         let target = message.param(0);
         let text = message.param(1);
         let relayed = Line::new(&names::source(&self.nick), &message.command).param(target);
-        if text.len() > relayed.room() {
+        if text.len() > relayed.capacity() {
             return Err(self.too_long());
         }
         self.draft_text(target, text, message.command == "NOTICE", refers_to(message))
@@ -127,7 +119,9 @@ impl Translator {
     pub(super) fn not_sent(&self, draft: &Draft, refusal: Refusal) -> Option<Line> {
         let target = draft.target.as_str();
         let why = refusal.to_string();
-        if let Some(id) = draft.body.refers_to.filter(|_| draft.body.kind == KIND_DELETION) {
+        if draft.body.kind == KIND_DELETION
+            && let Some(id) = draft.body.refers_to
+        {
             let id = id.to_string();
             return Some(match refusal {
                 Refusal::NoSuchUser | Refusal::NoSuchConversation | Refusal::NotMember => {

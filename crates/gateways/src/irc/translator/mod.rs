@@ -1,6 +1,6 @@
 //! One IRC connection, sans-IO. The client's commands run one after the other, each as a list of
 //! steps. Updates for the client wait in one queue, which is written in order and only while the
-//! output buffer has room.
+//! output buffer has capacity.
 
 mod changes;
 mod channels;
@@ -22,10 +22,16 @@ mod welcome;
 use super::capabilities::{Cap, Capabilities};
 use super::input::Input;
 use super::line::Line;
+use super::model::command::{Step, Waiting};
+use super::model::keepalive::Keepalive;
+use super::model::login::Login;
+use super::model::multiline::Multiline;
+use super::model::send_window::SendWindow;
+use super::model::update::{Channel, Update};
 use super::names;
 use super::output::Output;
 use super::query::{Query, QueryResult};
-use rustchat_chat::ids::{ConversationId, DeviceId, UserId};
+use rustchat_chat::ids::{ConversationId, DeviceId, LogIndex, UserId};
 use rustchat_chat::limits;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::state::State;
@@ -39,7 +45,7 @@ use std::time::Instant;
 pub struct View<'a> {
     pub state: &'a State,
     /// The log index of the state.
-    pub applied: u64,
+    pub applied: LogIndex,
     pub is_online: &'a dyn Fn(UserId) -> bool,
     pub now: Instant,
     /// Milliseconds of UNIX time.
@@ -57,7 +63,7 @@ pub enum Action {
     /// Answer this query with [`Translator::on_answer`].
     Read(UserId, Query),
     /// Replicate that the device has all messages up to this log index.
-    Replayed(DeviceId, u64),
+    Replayed(DeviceId, LogIndex),
     /// Replicate that the user has read up to this time.
     ReadTime(UserId, ConversationId, u64),
 }
@@ -81,20 +87,20 @@ pub struct Translator {
     /// `*` at first. After the login it is the user's name, in the case that the client chose.
     nick: String,
     /// `None` once the client is welcomed.
-    login: Option<Box<login::Login>>,
+    login: Option<Box<Login>>,
     user: UserId,
     device: DeviceId,
     /// The remaining steps of the current command; `None` between commands.
-    steps: Option<VecDeque<steps::Step>>,
-    waiting: Option<steps::Waiting>,
-    updates: VecDeque<updates::Update>,
+    steps: Option<VecDeque<Step>>,
+    waiting: Option<Waiting>,
+    updates: VecDeque<Update>,
     reading: QueryState,
-    rooms: BTreeMap<ConversationId, channels::Channel>,
+    rooms: BTreeMap<ConversationId, Channel>,
     /// The read times that the client knows.
     read_times: BTreeMap<ConversationId, u64>,
-    sends: sends::SendWindow,
-    multiline: Option<Box<multiline::Multiline>>,
-    keepalive: keepalive::Keepalive,
+    sends: SendWindow,
+    multiline: Option<Box<Multiline>>,
+    keepalive: Keepalive,
     /// The client has closed its side of the connection.
     input_ended: bool,
     /// The final `ERROR` line is in the output.
@@ -111,7 +117,7 @@ impl Translator {
             actions: Vec::new(),
             caps: Capabilities::default(),
             nick: "*".to_owned(),
-            login: Some(Box::new(login::Login::new(DeviceId(random)))),
+            login: Some(Box::new(Login::new(DeviceId(random)))),
             user: UserId::default(),
             device: DeviceId::default(),
             steps: None,
@@ -120,9 +126,9 @@ impl Translator {
             reading: QueryState::Idle,
             rooms: BTreeMap::new(),
             read_times: BTreeMap::new(),
-            sends: sends::SendWindow::default(),
+            sends: SendWindow::default(),
             multiline: None,
-            keepalive: keepalive::Keepalive::new(now),
+            keepalive: Keepalive::new(now),
             input_ended: false,
             closed: false,
         }
@@ -156,7 +162,7 @@ impl Translator {
     }
 
     /// Whether the session may produce more.
-    pub fn has_room(&self) -> bool {
+    pub fn has_capacity(&self) -> bool {
         self.updates.is_empty() && self.output().len() < limits::SESSION_OUT_BYTES
     }
 
@@ -198,7 +204,7 @@ impl Translator {
 
     /// Notes that the session has sent everything up to this log index, and has nothing pending.
     /// Returns whether that lets a command continue.
-    pub fn on_caught_up(&mut self, index: u64, now: Instant) -> bool {
+    pub fn on_caught_up(&mut self, index: LogIndex, now: Instant) -> bool {
         self.keepalive.on_caught_up(index, now);
         self.on_idle(now)
     }
@@ -207,15 +213,18 @@ impl Translator {
     /// continue.
     pub fn on_idle(&mut self, now: Instant) -> bool {
         let is_settled = self.sends.is_settled(now);
-        let ends = |waiting: &mut steps::Waiting| matches!(waiting, steps::Waiting::Outcomes(_));
+        let ends = |waiting: &mut Waiting| matches!(waiting, Waiting::Outcomes(_));
         is_settled && self.waiting.take_if(ends).is_some()
     }
 
     /// When [`Translator::advance`] has work again if nothing else happens.
     pub fn next_tick(&self) -> Option<Instant> {
-        let waiting = self.waiting.as_ref().and_then(steps::Waiting::deadline);
+        if !self.has_capacity() {
+            return None;
+        }
+        let waiting = self.waiting.as_ref().and_then(Waiting::deadline);
         let ticks = [waiting, self.sends.next_tick(), Some(self.keepalive.next_tick())];
-        ticks.into_iter().flatten().min().filter(|_| self.has_room())
+        ticks.into_iter().flatten().min()
     }
 
     /// Ends the connection, and tells the client why.

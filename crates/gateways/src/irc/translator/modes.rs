@@ -1,9 +1,9 @@
 //! `MODE`: the settings of rooms and the roles of their members as letters.
 
-use super::changes::{Change, MemberChange};
 use super::{Refusable, Translator};
 use crate::irc::capabilities::Cap;
 use crate::irc::input::Message;
+use crate::irc::model::command::{Change, MemberChange};
 use crate::irc::names;
 use crate::irc::numeric::*;
 use rustchat_chat::command::RoomSetting;

@@ -5,21 +5,8 @@ use super::{Refusable, Translator};
 use crate::irc::capabilities::{Cap, MULTILINE_LINES};
 use crate::irc::input::Message;
 use crate::irc::line::Line;
-use rustchat_chat::ids::MessageId;
+use crate::irc::model::multiline::Multiline;
 use rustchat_chat::limits;
-
-#[derive(Default)]
-pub(super) struct Multiline {
-    reference: String,
-    label: Option<String>,
-    target: String,
-    refers_to: Option<MessageId>,
-    is_notice: bool,
-    text: String,
-    lines: usize,
-    /// The first error. It is returned at the end of the batch, and the message is not sent.
-    refusal: Option<Line>,
-}
 
 impl Translator {
     pub(super) fn on_batch(&mut self, message: &Message) -> Refusable {

@@ -5,7 +5,7 @@ use crate::irc::capabilities::{Cap, MULTILINE_LINES};
 use crate::irc::line::Line;
 use crate::irc::names;
 use crate::irc::text::{Style, pieces, styled};
-use rustchat_chat::ids::{ConversationId, MessageId, UserId};
+use rustchat_chat::ids::{ConversationId, MessageId, Seq, UserId};
 use rustchat_chat::message::{
     Body, KIND_DELETED, KIND_DELETION, KIND_EDIT, KIND_NOTE, KIND_REACTION, KIND_TEXT, Run,
 };
@@ -15,13 +15,12 @@ use rustchat_chat::state::State;
 use rustchat_chat::text::{printable, printable_lines};
 use rustchat_chat::time::rfc3339;
 use rustchat_chat::write::RoomRole;
-use rustchat_wire::presence::Writer;
 
 /// What the messages of a run have in common, formatted once.
 pub(super) struct Envelope<'a> {
     state: &'a State,
     room: Option<&'a RoomState>,
-    first_seq: u64,
+    first_seq: Seq,
     nick: String,
     source: String,
     target: String,
@@ -85,7 +84,7 @@ impl Translator {
         let mut id = MessageId { number: 0, ..run.id(0) }.to_string();
         id.pop();
         let room = state.room(run.conversation);
-        let first_seq = run.first_seq;
+        let first_seq = run.first();
         Envelope { state, room, first_seq, nick, source, target, tags, privmsg, id }
     }
 
@@ -102,20 +101,26 @@ impl Translator {
         let words = || body.in_words().unwrap_or_default();
         match (body.kind, body.is_change()) {
             (KIND_DELETED, _) => {}
-            (KIND_TEXT, _) => self.render_text(to, styled(&text), lines),
+            (KIND_TEXT, _) => {
+                let (style, text) = styled(&text);
+                self.render_text(to, style, text, lines);
+            }
             // In a direct conversation, any client can write a body of this kind.
             (KIND_NOTE, _) if to.room.is_some() => lines.extend(self.render_note(to, body)),
-            (KIND_EDIT, true) => self.render_text(to, (Style::Plain, &words()), lines),
+            (KIND_EDIT, true) => self.render_text(to, Style::Plain, &words(), lines),
             (KIND_DELETION, true) if self.caps.has(Cap::Redaction) => {
                 lines.extend(refers_to.take().map(|id| to.line("REDACT").param(&id)));
             }
             (KIND_REACTION, true) if self.caps.has(Cap::Tags) => {
                 lines.push(to.line("TAGMSG").tag("+draft/react", &printable(&text)));
             }
-            (_, true) => self.render_text(to, (Style::Action, &words()), lines),
+            (_, true) => self.render_text(to, Style::Action, &words(), lines),
             _ => lines.push(to.line("NOTICE").text("(a message that IRC cannot show)")),
         }
-        let Some(first) = lines.first_mut().filter(|_| self.caps.has(Cap::Tags)) else { return };
+        if !self.caps.has(Cap::Tags) {
+            return;
+        }
+        let Some(first) = lines.first_mut() else { return };
         let line = std::mem::take(first).tag("msgid", &format!("{}{number}", to.id));
         *first = match refers_to {
             Some(id) => line.tag("+draft/reply", &id).tag("+reply", &id),
@@ -123,18 +128,14 @@ impl Translator {
         };
     }
 
-    fn render_text(
-        &mut self,
-        to: &Envelope<'_>,
-        (style, text): (Style, &str),
-        lines: &mut Vec<Line>,
-    ) {
+    fn render_text(&mut self, to: &Envelope<'_>, style: Style, text: &str, lines: &mut Vec<Line>) {
         let notice = (style == Style::Notice).then(|| to.line("NOTICE"));
         let head = notice.as_ref().unwrap_or(&to.privmsg);
         let (before, after) =
             if style == Style::Action { ("\x01ACTION ", "\x01") } else { ("", "") };
-        let room = head.room().saturating_sub(before.len() + after.len());
-        let count = || printable_lines(text).map(|line| pieces(&line, room).count()).sum::<usize>();
+        let max_bytes = head.capacity().saturating_sub(before.len() + after.len());
+        let count =
+            || printable_lines(text).map(|line| pieces(&line, max_bytes).count()).sum::<usize>();
         let can_batch = self.caps.has(Cap::Multiline) && self.caps.has(Cap::Batch);
         let mut batch = None;
         if can_batch && style != Style::Action && (2..=MULTILINE_LINES).contains(&count()) {
@@ -143,7 +144,7 @@ impl Translator {
             batch = Some(id);
         }
         for line in printable_lines(text).filter(|line| batch.is_some() || !line.is_empty()) {
-            for (at, piece) in pieces(&line, room).enumerate() {
+            for (at, piece) in pieces(&line, max_bytes).enumerate() {
                 let line = head.with_printable([before, piece, after]).in_batch(batch);
                 let continues = at > 0 && batch.is_some();
                 lines.push(if continues { line.tag("draft/multiline-concat", "") } else { line });
@@ -172,12 +173,12 @@ impl Translator {
             Note::Created | Note::Joined if !to.nick.is_empty() => to.line("JOIN"),
             Note::Left => reason.into_iter().fold(to.line("PART"), Line::text),
             Note::Removed(name) => kick(name, reason.unwrap_or(&to.nick)),
-            Note::Banned(name) if since(name) == Some(0) => ban(true, name),
+            Note::Banned(name) if since(name) == Some(Seq::ZERO) => ban(true, name),
             Note::Banned(name) => return vec![ban(true, name), kick(name, "banned")],
             Note::Unbanned(name) => ban(false, name),
             Note::Invited(name) => {
-                let is_wanted = self.caps.has(Cap::InviteNotify) && to.nick != self.nick;
-                if !is_wanted && nick(name) != self.nick {
+                let is_subscribed = self.caps.has(Cap::InviteNotify) && to.nick != self.nick;
+                if !is_subscribed && nick(name) != self.nick {
                     return Vec::new();
                 }
                 let invite = Line::new(&to.source, "INVITE").with_tags_of(&to.tags);
@@ -200,9 +201,9 @@ impl Translator {
         vec![line]
     }
 
-    pub(super) fn write_typing(&mut self, state: &State, (id, user): Writer) {
-        let is_wanted = self.caps.has(Cap::Tags) && user != self.user;
-        if let Some(target) = self.target(state, id, user).filter(|_| is_wanted) {
+    pub(super) fn write_typing(&mut self, state: &State, id: ConversationId, user: UserId) {
+        let is_subscribed = self.caps.has(Cap::Tags) && user != self.user;
+        if is_subscribed && let Some(target) = self.target(state, id, user) {
             let line = Line::new(&names::source(&self.nick_of(state, user)), "TAGMSG");
             self.out.push(line.param(&target).tag("+typing", "active"));
         }

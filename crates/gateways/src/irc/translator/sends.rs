@@ -1,95 +1,17 @@
-//! Numbers the client's messages and keeps them until they have an outcome. Echoes and labeled
-//! answers come from the acknowledgement, so only after a majority has the message.
+//! Submits the client's messages and reports their outcomes. Echoes and labeled answers come from
+//! the acknowledgement, so only after a majority has the message.
 
-use super::messages::Draft;
-use super::steps::SETTLE_TIME;
 use super::{Translator, View};
 use crate::irc::capabilities::Cap;
+use crate::irc::model::command::Draft;
+use crate::irc::model::send_window::Unconfirmed;
 use rustchat_chat::command::Target;
 use rustchat_chat::event::Outcome;
 use rustchat_chat::message::Run;
 use rustchat_chat::state::State;
-use rustchat_wire::message::{Ack, ClientMsg, ClusterState, MarkEntry, SendRun};
-use std::collections::VecDeque;
-use std::time::{Duration, Instant};
+use rustchat_wire::message::{Ack, ClientMsg, ClusterState, MarkEntry};
 
-/// Limits for the number and bytes of messages without an outcome. At either limit, reading from
-/// the client pauses.
-const WINDOW: usize = 64;
-const WINDOW_BYTES: usize = 32 * 1024;
-/// Clients show a line as sent at once, so they are warned of one that waits longer than an
-/// election takes.
-const WARN_AFTER: Duration = Duration::from_secs(3);
-
-struct Unconfirmed {
-    number: u64,
-    to: Target,
-    draft: Draft,
-    label: Option<String>,
-    since: Instant,
-}
-
-impl Unconfirmed {
-    fn run(&self) -> SendRun {
-        let bodies = vec![self.draft.body.clone()];
-        SendRun { group: 0, first_number: self.number, to: self.to, bodies }
-    }
-}
-
-#[derive(Default)]
-pub(super) struct SendWindow {
-    pub cluster: ClusterState,
-    /// The device's last send number before this connection. `last` is the current one.
-    before: u64,
-    last: u64,
-    pending: VecDeque<Unconfirmed>,
-    /// When to resend all pending messages, after the session has dropped some.
-    resend: Option<Instant>,
-    warned: bool,
-}
-
-impl SendWindow {
-    pub(super) const fn begin_after(&mut self, last: u64) {
-        (self.before, self.last) = (last, last);
-    }
-
-    /// Whether this connection sent the device's message with this number.
-    pub(super) const fn is_own(&self, number: u64) -> bool {
-        self.before < number && number <= self.last
-    }
-
-    pub(super) fn is_empty(&self) -> bool {
-        self.pending.is_empty()
-    }
-
-    pub(super) fn is_full(&self) -> bool {
-        let bytes: usize = self.pending.iter().map(|sent| sent.draft.body.data.len()).sum();
-        self.pending.len() >= WINDOW || bytes >= WINDOW_BYTES
-    }
-
-    /// Whether nothing is pending, or the oldest message has waited for [`SETTLE_TIME`].
-    pub(super) fn is_settled(&self, now: Instant) -> bool {
-        self.pending.front().is_none_or(|oldest| now >= oldest.since + SETTLE_TIME)
-    }
-
-    pub(super) const fn resend_at(&mut self, at: Instant) {
-        self.resend = Some(at);
-    }
-
-    fn warn_at(&self) -> Option<Instant> {
-        self.pending.front().filter(|_| !self.warned).map(|oldest| oldest.since + WARN_AFTER)
-    }
-
-    pub(super) fn next_tick(&self) -> Option<Instant> {
-        self.resend.into_iter().chain(self.warn_at()).min()
-    }
-
-    /// The message for the session with the pending messages from this offset on.
-    fn message(&self, from: usize) -> ClientMsg {
-        let runs = self.pending.range(from..).map(Unconfirmed::run).collect();
-        ClientMsg::Send { runs, confirmed: self.last - self.pending.len() as u64 }
-    }
-}
+use std::time::Instant;
 
 impl Translator {
     pub(super) fn submit(&mut self, to: Target, draft: Draft, since: Instant) {

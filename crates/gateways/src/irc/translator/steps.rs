@@ -1,55 +1,17 @@
 //! Runs the client's commands in order, and waits between their steps.
 
-use super::changes::RoomRequest;
-use super::messages::Draft;
 use super::{Refusable, Translator, View};
 use crate::irc::capabilities::Cap;
-use crate::irc::input::Message;
+use crate::irc::model::command::{REQUEST, SETTLE_TIME, Step, Waiting};
 use crate::irc::names;
 use crate::irc::numeric::ERR_NOSUCHNICK;
-use rustchat_chat::ids::ConversationId;
 use rustchat_chat::refusal::Refusal;
 use rustchat_wire::message::ClientMsg;
 use std::collections::VecDeque;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
-/// The longest wait for earlier outcomes: clients need their `PONG` in an outage, too.
-pub(super) const SETTLE_TIME: Duration = Duration::from_secs(1);
-/// The number of every request to the session, since only one is open at a time.
-pub(super) const REQUEST: u32 = 1;
 /// The specification's limit for a label.
 const LABEL_BYTES: usize = 64;
-
-pub(super) enum Step {
-    /// Wait until the client has the outcomes of all earlier commands.
-    Settle,
-    Execute(Message),
-    /// Make sure that the state knows the user with this nick, or end the command.
-    Lookup(String),
-    Post(Draft),
-    Change(RoomRequest),
-    Quit,
-}
-
-pub(super) enum Waiting {
-    /// For the session's answer to a login, or until it is ready.
-    Session,
-    Lookup(String),
-    Change(RoomRequest),
-    /// See [`Step::Settle`].
-    Outcomes(Instant),
-    /// Until the state has this read time.
-    ReadTime(ConversationId, u64, Instant),
-}
-
-impl Waiting {
-    pub(super) const fn deadline(&self) -> Option<Instant> {
-        match self {
-            Self::Outcomes(until) | Self::ReadTime(.., until) => Some(*until),
-            Self::Session | Self::Lookup(_) | Self::Change(_) => None,
-        }
-    }
-}
 
 impl Translator {
     /// Adds a step at the end of the current command.
@@ -124,7 +86,7 @@ impl Translator {
             Step::Execute(message) => self.execute(view, &message)?,
             Step::Lookup(nick) => {
                 let is_unknown = names::find_user(view.state, &nick).is_none();
-                if let Some(name) = names::full_name(&nick).filter(|_| is_unknown) {
+                if is_unknown && let Some(name) = names::full_name(&nick) {
                     self.send(ClientMsg::Lookup { request: REQUEST, name: name.to_string() });
                     self.waiting = Some(Waiting::Lookup(nick));
                 }

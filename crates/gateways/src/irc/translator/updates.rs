@@ -1,36 +1,14 @@
 //! The queue of updates for the client.
 
-use super::channels::RoomListing;
-use super::users::WhoListing;
 use super::{QueryState, Translator, View, explained};
 use crate::irc::line::Line;
-use crate::irc::query::Selection;
-use rustchat_chat::ids::ConversationId;
+use crate::irc::model::update::Update;
+use rustchat_chat::ids::Seq;
 use rustchat_chat::limits;
 use rustchat_chat::message::{Body, KIND_NOTE, Run};
 use rustchat_chat::note::Note;
 use rustchat_wire::message::{ClientMsg, MarkEntry, ServerMsg, WARNING};
 use std::time::Duration;
-
-pub(super) enum Update {
-    Session(Box<ServerMsg>),
-    Welcome,
-    /// A room or the user's role in it may have changed.
-    Room(ConversationId),
-    /// New or missed messages, and how many of them are written.
-    Messages(Run, usize),
-    /// The user's read marker may have moved.
-    Marker(ConversationId),
-    /// The answer to `MARKREAD` for a target, with the time to set.
-    MarkRead(ConversationId, String, Option<u64>),
-    /// The answer to `CHATHISTORY` for a target.
-    History(Box<Selection>, String),
-    /// A message of that answer, and its batch.
-    Fetched(Run, Option<u64>),
-    Line(Line),
-    Rooms(RoomListing),
-    Who(WhoListing),
-}
 
 impl Translator {
     pub(super) fn queue_update(&mut self, message: ServerMsg) {
@@ -112,27 +90,26 @@ impl Translator {
                 self.sends.resend_at(view.now + Duration::from_millis(retry_after_ms.into()));
             }
             ServerMsg::Presence(presence) => {
-                presence
-                    .writing
-                    .into_iter()
-                    .for_each(|writer| self.write_typing(view.state, writer));
+                for (id, user) in presence.writing {
+                    self.write_typing(view.state, id, user);
+                }
             }
             _ => {}
         }
     }
 
-    /// Writes messages while there is room. Returns whether all are written.
+    /// Writes messages while the output has capacity. Returns whether all are written.
     fn write_messages(&mut self, view: View<'_>, run: &Run, written: &mut usize) -> bool {
         let conversation = run.conversation;
         let Some(envelope) = self.envelope(view.state, run) else { return true };
         // The client has the room's state as of this seq. Earlier notes would revert it.
-        let known = self.shown(conversation).map_or(0, |(_, seq)| seq);
+        let known = self.shown(conversation).map_or(Seq::ZERO, |(_, seq)| seq);
         let mut lines = Vec::new();
         for body in run.bodies.iter().skip(*written) {
             if self.output().len() >= limits::SESSION_OUT_BYTES {
                 return false;
             }
-            let seq = run.first_seq + *written as u64;
+            let seq = run.first() + *written as u64;
             let number = run.first_number + *written as u64;
             *written += 1;
             let is_note = body.kind == KIND_NOTE;

@@ -2,31 +2,22 @@
 //! share a conversation with them.
 
 use super::channels::LIST_STEP;
-use super::updates::Update;
 use super::{Translator, View};
 use crate::irc::capabilities::Cap;
 use crate::irc::input::Message;
 use crate::irc::line::Line;
+use crate::irc::model::update::{Update, WhoListing};
 use crate::irc::names::{self, HOST};
 use crate::irc::numeric::*;
-use rustchat_chat::ids::{ConversationId, UserId};
+use rustchat_chat::ids::UserId;
 use rustchat_chat::limits;
 use rustchat_chat::state::{Listed, State};
 use rustchat_wire::message::ClientMsg;
-use std::collections::BTreeSet;
+
 use std::ops::Bound;
 
 /// Maximum number of memberships that `WHO` with a mask scans, since the state is locked meanwhile.
 const MASK_MEMBERSHIPS: usize = 2 * limits::ROOM_MEMBERS;
-
-/// An unfinished answer to `WHO`.
-pub(super) struct WhoListing {
-    mask: String,
-    /// What follows the `%` of a WHOX request.
-    fields: Option<String>,
-    room: Option<ConversationId>,
-    users: BTreeSet<UserId>,
-}
 
 impl Translator {
     pub(super) fn set_visible(&mut self, visible: bool) {
@@ -120,18 +111,19 @@ impl Translator {
             &account,
             "n/a",
         ];
-        let wanted =
+        let requested =
             "tcuihsnfdlao".chars().zip(values).filter(|(field, _)| fields.contains(*field));
-        let line = wanted.fold(self.addressed(RPL_WHOSPCRPL), |line, (_, value)| line.param(value));
+        let line =
+            requested.fold(self.addressed(RPL_WHOSPCRPL), |line, (_, value)| line.param(value));
         if fields.contains('r') { line.text(&account) } else { line }
     }
 
-    pub(super) fn on_whois(&mut self, view: View<'_>, wanted: &str) {
-        match names::find_user(view.state, wanted) {
+    pub(super) fn on_whois(&mut self, view: View<'_>, nick: &str) {
+        match names::find_user(view.state, nick) {
             Some(user) => self.describe(view, user),
-            None => self.reply(ERR_NOSUCHNICK, &[wanted], "There is no such user"),
+            None => self.reply(ERR_NOSUCHNICK, &[nick], "There is no such user"),
         }
-        self.reply(RPL_ENDOFWHOIS, &[wanted], "End of WHOIS");
+        self.reply(RPL_ENDOFWHOIS, &[nick], "End of WHOIS");
     }
 
     fn describe(&mut self, view: View<'_>, user: UserId) {

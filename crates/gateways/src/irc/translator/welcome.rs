@@ -5,7 +5,7 @@ use super::{Action, Translator, View};
 use crate::irc::capabilities::Cap;
 use crate::irc::numeric::*;
 use crate::irc::query::Query;
-use rustchat_chat::ids::ConversationId;
+use rustchat_chat::ids::{ConversationId, LogIndex, Seq};
 use rustchat_chat::limits;
 use rustchat_chat::name::UserName;
 use rustchat_chat::send_numbers::password_devices;
@@ -24,7 +24,7 @@ const MOTD: [&str; 3] = [
 
 impl Translator {
     pub(super) fn welcome(&mut self, view: View<'_>) {
-        let Some(have) = self.received(view) else { return };
+        let Some(received) = self.received(view) else { return };
         let meta = view.state.meta();
         self.reply(RPL_WELCOME, &[], &format!("Welcome to {}, {}", meta.name, self.nick));
         self.reply(RPL_YOURHOST, &[], &format!("Your host is {}, running {VERSION}", self.server));
@@ -36,12 +36,13 @@ impl Translator {
         let cluster = meta.cluster;
         let generation = meta.generation;
         let cursor = Cursor { cluster, generation, positions: Vec::new() };
+        let have = received.into_iter().map(|(id, seq)| (id, seq.0)).collect();
         self.send(ClientMsg::Resume { cursor, have });
         self.set_visible(true);
     }
 
     /// The seqs after which the client's messages begin.
-    fn received(&mut self, view: View<'_>) -> Option<Vec<(ConversationId, u64)>> {
+    fn received(&mut self, view: View<'_>) -> Option<Vec<(ConversationId, Seq)>> {
         let state = view.state;
         let token = state.device(self.device).and_then(|known| known.row.token.as_ref());
         // A bot would answer old messages again, and a relay would repeat them.
@@ -52,10 +53,10 @@ impl Translator {
         }
         self.keepalive.confirms = true;
         // Password logins rotate through several devices, which share one replay position.
-        let shared = state.user(self.user).filter(|_| token.is_none());
+        let shared = if token.is_none() { state.user(self.user) } else { None };
         let devices = shared.into_iter().flat_map(password_devices).chain([self.device]);
         let positions = devices.filter_map(|id| Some(state.device(id)?.row.replayed));
-        match positions.filter(|index| (1..=view.applied).contains(index)).max() {
+        match positions.filter(|index| (LogIndex(1)..=view.applied).contains(index)).max() {
             Some(index) => {
                 let answer = self.read(Query::SeqsAt(index))?;
                 // The position stays, so that the next login replays what this one cannot.

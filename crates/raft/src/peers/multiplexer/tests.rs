@@ -29,11 +29,17 @@ fn body(length: usize, mark: u64) -> Bytes {
 
 fn fragment(kind: MessageKind, call: u64, more: bool, payload: Bytes) -> PeerFrame {
     let lane = kind.lane();
-    let kind = Some(kind);
-    let answer = false;
-    let credit = None;
-    let report = None;
-    PeerFrame { lane, kind, call, answer, more, credit, payload, said: report }
+
+    PeerFrame {
+        lane,
+        kind: Some(kind),
+        call,
+        answer: false,
+        more,
+        credit: None,
+        payload,
+        report: None,
+    }
 }
 
 /// One side of the simulation.
@@ -95,7 +101,7 @@ impl Side {
         }
         for lane in Lane::ALL {
             let inn = &self.link.inn[lane as usize];
-            assert!(inn.held + inn.owed <= lane.window(), "memory is bounded");
+            assert!(inn.buffered + inn.owed <= lane.window(), "memory is bounded");
         }
         true
     }
@@ -265,7 +271,7 @@ fn protocol_violations_are_detected() {
 
     let (mut sender, now) = link();
     let mut paid = fragment(kind, 0, false, Bytes::new());
-    paid.credit = Some((Lane::Log, 1));
+    paid.credit = Some(Credit { lane: Lane::Log, bytes: 1 });
     assert_eq!(sender.on_frame(paid, now), Err(ProtocolError::Overpaid));
 
     for (other, call) in [(MessageKind::Vote, 5), (kind, 6)] {
@@ -291,7 +297,9 @@ fn no_frame_makes_it_panic() {
             let mut frame = fragment(kind, rng.random_range(0..3), rng.random(), Bytes::new());
             frame.payload = body(rng.random_range(0..2000), 0);
             frame.answer = rng.random();
-            frame.credit = rng.random::<bool>().then(|| (frame.lane, rng.random_range(0..200)));
+            frame.credit = rng
+                .random::<bool>()
+                .then(|| Credit { lane: frame.lane, bytes: rng.random_range(0..200) });
             if link.on_frame(frame, now).is_err() {
                 break;
             }

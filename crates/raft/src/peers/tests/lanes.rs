@@ -20,12 +20,12 @@ async fn a_slow_receiver_of_bulk_delays_no_urgent_message() {
     until_peers(&one, 1, DEADLINE).await;
     // Twice what the lane holds, so that it is full on both sides.
     let parts = 2 * PEER_LANE_BYTES / PART;
-    let rows = |n| one.call(2, MessageKind::SnapshotRows, numbered(n, PART), 3 * DEADLINE);
+    let rows = |n| one.call(NodeId(2), MessageKind::SnapshotRows, numbered(n, PART), 3 * DEADLINE);
     let mut bulk: FuturesUnordered<_> = (0..parts).map(rows).collect();
     let urgent = async {
         for _ in 0..100 {
             for kind in [MessageKind::Heartbeat, MessageKind::Append, MessageKind::Forward] {
-                one.call(2, kind, numbered(1, 1000), DEADLINE).await.expect("an answer");
+                one.call(NodeId(2), kind, numbered(1, 1000), DEADLINE).await.expect("an answer");
             }
         }
     };
@@ -50,14 +50,16 @@ async fn urgent_messages_overtake_bulk_in_flight() {
     until_peers(&one, 1, DEADLINE).await;
     proxy.set(Path::Slow);
     let parts = 16;
-    let rows = |n| one.call(2, MessageKind::SnapshotRows, numbered(n, PART), 3 * DEADLINE);
+    let rows = |n| one.call(NodeId(2), MessageKind::SnapshotRows, numbered(n, PART), 3 * DEADLINE);
     let mut bulk: FuturesUnordered<_> = (0..parts).map(rows).collect();
     let first = within(DEADLINE, "the first part", bulk.next()).await.unwrap();
     assert_eq!(first.map(|rows| rows.len()), Ok(PART));
     // One at a time: each must overtake the remaining bulk.
     let urgent = async {
         for n in 0..5 {
-            one.call(2, MessageKind::Heartbeat, numbered(n, 10), DEADLINE).await.expect("answer");
+            one.call(NodeId(2), MessageKind::Heartbeat, numbered(n, 10), DEADLINE)
+                .await
+                .expect("answer");
         }
     };
     let mut done = 1;
@@ -84,14 +86,14 @@ async fn messages_of_the_log_are_handled_in_order() {
     until_peers(&one, 1, DEADLINE).await;
     for n in 0..1000 {
         let payload = numbered(n, if n % 50 == 0 { 100_000 } else { n });
-        while one.send(2, MessageKind::Append, payload.clone()) == Err(CallError::Full) {
+        while one.send(NodeId(2), MessageKind::Append, payload.clone()) == Err(CallError::Full) {
             tokio::task::yield_now().await;
         }
     }
     let mut finished = gate.finished.subscribe();
     within(DEADLINE, "all are handled", finished.wait_for(|n| *n == 1000)).await.unwrap();
     for (n, (from, kind, payload)) in gate.started.borrow().iter().enumerate() {
-        assert_eq!((*from, *kind), (1, MessageKind::Append));
+        assert_eq!((*from, *kind), (NodeId(1), MessageKind::Append));
         assert_eq!(payload[..4], (n as u32).to_be_bytes());
     }
 }
@@ -102,19 +104,20 @@ async fn a_server_is_sent_only_message_kinds_that_it_knows() {
     let gate = Gate::new(|_| false);
     let knowing = |node_id, features| {
         let hello = move |to| PeerHello { features, ..hello(node_id, to) };
-        start_saying(node_id, &nodes, gate.clone(), Arc::new(|_, _| Ok(())), Arc::new(hello))
+        start_with_hello(node_id, &nodes, gate.clone(), Arc::new(|_, _| Ok(())), Arc::new(hello))
     };
-    let one = knowing(1, PRESENCE);
-    let _two = knowing(2, PRESENCE);
-    let _older = knowing(3, 0);
+    let one = knowing(NodeId(1), PRESENCE);
+    let _two = knowing(NodeId(2), PRESENCE);
+    let _older = knowing(NodeId(3), 0);
     until_peers(&one, 2, DEADLINE).await;
-    let tell = |to| one.send(to, MessageKind::Presence, Bytes::new());
-    assert_eq!((tell(3), tell(2)), (Err(CallError::NotConnected), Ok(())));
+    let send = |to| one.send(to, MessageKind::Presence, Bytes::new());
+    assert_eq!((send(NodeId(3)), send(NodeId(2))), (Err(CallError::NotConnected), Ok(())));
     let mut started = gate.started.subscribe();
-    let told = started.wait_for(|all| all.contains(&(1, MessageKind::Presence, Bytes::new())));
-    drop(within(DEADLINE, "the newer server is told", told).await.unwrap());
+    let arrived =
+        started.wait_for(|all| all.contains(&(NodeId(1), MessageKind::Presence, Bytes::new())));
+    drop(within(DEADLINE, "the newer server is told", arrived).await.unwrap());
     // An unknown kind would have ended the connection.
-    one.call(3, MessageKind::Vote, Bytes::new(), DEADLINE).await.unwrap();
+    one.call(NodeId(3), MessageKind::Vote, Bytes::new(), DEADLINE).await.unwrap();
     assert_eq!(gate.started(MessageKind::Presence), 1);
 }
 
@@ -124,7 +127,7 @@ async fn appends_are_handled_concurrently_and_forwards_one_at_a_time() {
     let (one, _two, _proxy) = pair(gate.clone());
     until_peers(&one, 1, DEADLINE).await;
     let kinds = [MessageKind::Append, MessageKind::Forward];
-    let ask = |n| one.call(2, kinds[n % 2], numbered(n / 2, 4), DEADLINE);
+    let ask = |n| one.call(NodeId(2), kinds[n % 2], numbered(n / 2, 4), DEADLINE);
     let mut open: FuturesOrdered<_> = (0..4 * PEER_APPENDS).map(ask).collect();
     let mut started = gate.started.subscribe();
     let begun = |kind| gate.started(kind);
@@ -134,7 +137,7 @@ async fn appends_are_handled_concurrently_and_forwards_one_at_a_time() {
         answer = open.next() => panic!("the gate is closed: {answer:?}"),
     }
     // If one call too many could start, it would do so during this round trip.
-    one.call(2, MessageKind::Heartbeat, Bytes::new(), DEADLINE).await.unwrap();
+    one.call(NodeId(2), MessageKind::Heartbeat, Bytes::new(), DEADLINE).await.unwrap();
     assert_eq!(kinds.map(begun), [PEER_APPENDS, 1]);
     gate.open.send_replace(true);
     for n in 0..4 * PEER_APPENDS {
@@ -148,10 +151,10 @@ async fn queues_are_bounded_and_a_full_one_says_so() {
     let gate = Gate::new(|kind| kind == MessageKind::Append);
     let (one, _two, _proxy) = pair(gate.clone());
     until_peers(&one, 1, DEADLINE).await;
-    let send = || one.send(2, MessageKind::Append, numbered(0, PART));
+    let send = || one.send(NodeId(2), MessageKind::Append, numbered(0, PART));
     let stuck = || async {
         let time_limit = Duration::from_millis(300);
-        one.call(2, MessageKind::Append, numbered(0, PART), time_limit).await
+        one.call(NodeId(2), MessageKind::Append, numbered(0, PART), time_limit).await
     };
     let mut sent = 0;
     // `send` may find the queue full only because the socket is slower than this loop. If a call
@@ -171,8 +174,8 @@ async fn queues_are_bounded_and_a_full_one_says_so() {
     let bound = 2 * PEER_LANE_BYTES / PART + 2;
     assert!(sent <= bound, "{sent} messages are under way, where {bound} fit");
     let long = Bytes::from(vec![0; PEER_LANE_BYTES]);
-    assert_eq!(one.send(2, MessageKind::Append, long), Err(CallError::TooLong));
-    let answer = one.call(2, MessageKind::Vote, Bytes::new(), DEADLINE).await;
+    assert_eq!(one.send(NodeId(2), MessageKind::Append, long), Err(CallError::TooLong));
+    let answer = one.call(NodeId(2), MessageKind::Vote, Bytes::new(), DEADLINE).await;
     assert_eq!(answer, Ok(Bytes::new()), "other lanes are free");
     gate.open.send_replace(true);
     let mut finished = gate.finished.subscribe();
@@ -185,10 +188,12 @@ async fn many_slow_reads_do_not_hold_up_a_vote() {
     let (one, _two, _proxy) = pair(gate.clone());
     until_peers(&one, 1, DEADLINE).await;
     let reads = 2 * PEER_CONTROL_HANDLERS;
-    let read = |_| one.call(2, MessageKind::ReadIndex, Bytes::new(), DEADLINE);
+    let read = |_| one.call(NodeId(2), MessageKind::ReadIndex, Bytes::new(), DEADLINE);
     let mut open: FuturesUnordered<_> = (0..reads).map(read).collect();
     tokio::select! {
-        vote = one.call(2, MessageKind::Vote, Bytes::new(), DEADLINE) => assert!(vote.is_ok()),
+        vote = one.call(NodeId(2), MessageKind::Vote, Bytes::new(), DEADLINE) => {
+            assert!(vote.is_ok());
+        }
         read = open.next() => panic!("the gate is closed: {read:?}"),
     }
     assert!(gate.started(MessageKind::ReadIndex) <= PEER_CONTROL_HANDLERS);

@@ -7,10 +7,16 @@ mod review;
 mod unknown_peers;
 
 use super::*;
+use crate::NodeConfig;
+use async_trait::async_trait;
+use bytes::Bytes;
 use proxy::{Path, Proxy};
 use rustchat_chat::limits::PEER_SILENCE;
 use rustchat_wire::message::ServerAddress;
+use rustchat_wire::peer::MessageKind;
+use std::net::SocketAddr;
 use std::sync::atomic::AtomicU32;
+use std::time::Duration;
 
 /// For everything without a deadline of its own.
 const DEADLINE: Duration = Duration::from_secs(10);
@@ -22,7 +28,7 @@ const PORT: u16 = 17_201;
 struct Gate {
     open: watch::Sender<bool>,
     gated: fn(MessageKind) -> bool,
-    started: watch::Sender<Vec<(u32, MessageKind, Bytes)>>,
+    started: watch::Sender<Vec<(NodeId, MessageKind, Bytes)>>,
     finished: watch::Sender<usize>,
 }
 
@@ -43,7 +49,7 @@ impl Gate {
 
 #[async_trait]
 impl Handler for Gate {
-    async fn on_message(&self, from: u32, kind: MessageKind, payload: Bytes) -> Option<Bytes> {
+    async fn on_message(&self, from: NodeId, kind: MessageKind, payload: Bytes) -> Option<Bytes> {
         self.started.send_modify(|all| all.push((from, kind, payload.clone())));
         if (self.gated)(kind) {
             self.open.subscribe().wait_for(|open| *open).await.ok()?;
@@ -88,39 +94,39 @@ fn node_configs(n: u32) -> Vec<NodeConfig> {
         peer: PORT,
         client: 1,
     };
-    (1..=n).map(node).collect()
+    (1..=n).map(NodeId).map(node).collect()
 }
 
-fn address(nodes: &[NodeConfig], node_id: u32) -> SocketAddr {
-    let node = &nodes[node_id as usize - 1];
+fn address(nodes: &[NodeConfig], node_id: NodeId) -> SocketAddr {
+    let node = &nodes[node_id.0 as usize - 1];
     format!("{}:{}", node.host, node.peer).parse().unwrap()
 }
 
-fn hello(node_id: u32, to_node_id: u32) -> PeerHello {
+fn hello(node_id: NodeId, to_node_id: NodeId) -> PeerHello {
     PeerHello {
         min: 1,
         max: 1,
         features: u64::MAX,
         node_id,
-        raft_id: node_id.into(),
+        raft_id: node_id.0.into(),
         cluster_name: "west".into(),
         to_node_id,
-        address: ServerAddress { seat: node_id, ..ServerAddress::default() },
+        address: ServerAddress { seat: node_id.0, ..ServerAddress::default() },
         ..PeerHello::default()
     }
 }
 
 fn start_with(
-    node_id: u32,
+    node_id: NodeId,
     nodes: &[NodeConfig],
     handler: Arc<dyn Handler>,
     accept: Accept,
 ) -> Node {
-    start_saying(node_id, nodes, handler, accept, Arc::new(move |to| hello(node_id, to)))
+    start_with_hello(node_id, nodes, handler, accept, Arc::new(move |to| hello(node_id, to)))
 }
 
-fn start_saying(
-    node_id: u32,
+fn start_with_hello(
+    node_id: NodeId,
     nodes: &[NodeConfig],
     handler: Arc<dyn Handler>,
     accept: Accept,
@@ -133,24 +139,24 @@ fn start_saying(
         nodes: nodes.to_vec(),
         listen,
         peers: None,
-        names: Resolver::default(),
+        resolver: Resolver::new(None),
     };
     Node { mesh: Mesh::start(config, hello, accept, handler, token.clone()).unwrap(), token }
 }
 
-fn start(node_id: u32, nodes: &[NodeConfig], handler: Arc<dyn Handler>) -> Node {
+fn start(node_id: NodeId, nodes: &[NodeConfig], handler: Arc<dyn Handler>) -> Node {
     start_with(node_id, nodes, handler, Arc::new(|_, _| Ok(())))
 }
 
 /// Two servers; what the first sends to the second goes through a proxy.
 fn pair(handler: Arc<dyn Handler>) -> (Node, Node, Proxy) {
     let nodes = node_configs(3);
-    let proxy = Proxy::start(address(&nodes, 3), address(&nodes, 2));
+    let proxy = Proxy::start(address(&nodes, NodeId(3)), address(&nodes, NodeId(2)));
     let mut own = nodes[..2].to_vec();
     let other = nodes[..2].to_vec();
     own[1].host.clone_from(&nodes[2].host);
-    let two = start(2, &other, Arc::clone(&handler));
-    (start(1, &own, handler), two, proxy)
+    let two = start(NodeId(2), &other, Arc::clone(&handler));
+    (start(NodeId(1), &own, handler), two, proxy)
 }
 
 async fn within<T>(deadline: Duration, what: &str, wait: impl Future<Output = T>) -> T {
@@ -165,7 +171,7 @@ async fn until_peers(node: &Mesh, n: usize, deadline: Duration) {
 }
 
 /// Calls until there is an answer.
-async fn until_usable(node: &Mesh, node_id: u32, deadline: Duration) {
+async fn until_usable(node: &Mesh, node_id: NodeId, deadline: Duration) {
     let mut peers = node.peers();
     within(deadline, "the connection is usable", async {
         let ping = Bytes::from_static(b"ping");
@@ -181,15 +187,17 @@ async fn every_pair_has_one_connection_and_calls_go_both_ways() {
     for n in 2..=5 {
         let configs = node_configs(n);
         let gate = Gate::new(|_| false);
-        let nodes: Vec<_> = (1..=n).map(|node_id| start(node_id, &configs, gate.clone())).collect();
+        let nodes: Vec<_> =
+            (1..=n).map(NodeId).map(|node_id| start(node_id, &configs, gate.clone())).collect();
         for node in &nodes {
             until_peers(node, n as usize - 1, DEADLINE).await;
         }
         for node in &nodes {
-            for (kind, to) in
-                MessageKind::ALL.into_iter().flat_map(|kind| (1..=n).map(move |to| (kind, to)))
+            for (kind, to) in MessageKind::ALL
+                .into_iter()
+                .flat_map(|kind| (1..=n).map(NodeId).map(move |to| (kind, to)))
             {
-                let payload = Bytes::from(vec![to as u8; 100_000]);
+                let payload = Bytes::from(vec![to.0 as u8; 100_000]);
                 let answer = node.call(to, kind, payload.clone(), DEADLINE).await;
                 let own = to == node.shared.node_id;
                 assert_eq!(answer, if own { Err(CallError::NotConnected) } else { Ok(payload) });
@@ -209,10 +217,10 @@ async fn every_pair_has_one_connection_and_calls_go_both_ways() {
 async fn shutdown_ends_all_tasks_including_waiting_handlers() {
     let nodes = node_configs(2);
     let gate = Gate::new(|_| true);
-    let one = start(1, &nodes, gate.clone());
-    let two = start(2, &nodes, gate.clone());
+    let one = start(NodeId(1), &nodes, gate.clone());
+    let two = start(NodeId(2), &nodes, gate.clone());
     until_peers(&one, 1, DEADLINE).await;
-    let ask = |kind| one.call(2, kind, Bytes::new(), DEADLINE);
+    let ask = |kind| one.call(NodeId(2), kind, Bytes::new(), DEADLINE);
     let end = async {
         let mut started = gate.started.subscribe();
         started.wait_for(|all| all.len() == 3).await.unwrap();
@@ -236,12 +244,15 @@ async fn shutdown_ends_all_tasks_including_waiting_handlers() {
 async fn a_server_without_the_feature_gets_no_requests() {
     let nodes = node_configs(2);
     let gate = Gate::new(|_| false);
-    let old = Arc::new(|to| PeerHello { features: 0, ..hello(2, to) });
-    let _two = start_saying(2, &nodes, gate.clone(), Arc::new(|_, _| Ok(())), old);
-    let one = start(1, &nodes, gate.clone());
-    until_usable(&one, 2, DEADLINE).await;
+    let old = Arc::new(|to| PeerHello { features: 0, ..hello(NodeId(2), to) });
+    let _two = start_with_hello(NodeId(2), &nodes, gate.clone(), Arc::new(|_, _| Ok(())), old);
+    let one = start(NodeId(1), &nodes, gate.clone());
+    until_usable(&one, NodeId(2), DEADLINE).await;
     for kind in [MessageKind::Read, MessageKind::Bulk, MessageKind::Export, MessageKind::Progress] {
-        assert_eq!(one.call(2, kind, Bytes::new(), DEADLINE).await, Err(CallError::NotConnected));
+        assert_eq!(
+            one.call(NodeId(2), kind, Bytes::new(), DEADLINE).await,
+            Err(CallError::NotConnected)
+        );
         assert_eq!(gate.started(kind), 0);
     }
 }
@@ -250,11 +261,14 @@ async fn a_server_without_the_feature_gets_no_requests() {
 async fn requests_do_not_wait_for_each_other_or_for_a_snapshot() {
     let nodes = node_configs(2);
     let gate = Gate::new(|kind| kind != MessageKind::Read);
-    let one = start(1, &nodes, gate.clone());
-    let _two = start(2, &nodes, gate.clone());
+    let one = start(NodeId(1), &nodes, gate.clone());
+    let _two = start(NodeId(2), &nodes, gate.clone());
     until_peers(&one, 1, DEADLINE).await;
     for kind in [MessageKind::SnapshotRows, MessageKind::Bulk, MessageKind::Progress] {
-        (0..100).for_each(|_| one.send(2, kind, Bytes::new()).unwrap());
+        (0..100).for_each(|_| one.send(NodeId(2), kind, Bytes::new()).unwrap());
     }
-    assert_eq!(one.call(2, MessageKind::Read, Bytes::new(), DEADLINE).await, Ok(Bytes::new()));
+    assert_eq!(
+        one.call(NodeId(2), MessageKind::Read, Bytes::new(), DEADLINE).await,
+        Ok(Bytes::new())
+    );
 }

@@ -19,7 +19,7 @@ pub(super) fn reluctant() -> (Accept, watch::Sender<bool>, watch::Receiver<u32>)
     (accept, refuse, asks)
 }
 
-pub(super) async fn until_refused(node: &Mesh, node_id: u32, by_us: bool, reason: &str) {
+pub(super) async fn until_refused(node: &Mesh, node_id: NodeId, by_us: bool, reason: &str) {
     let mut refusals = node.refusals();
     let expected = PeerRefusal { by_us, reason: reason.into() };
     let what = format!("node {} knows that {node_id}: {reason}", node.shared.node_id);
@@ -29,24 +29,24 @@ pub(super) async fn until_refused(node: &Mesh, node_id: u32, by_us: bool, reason
 
 #[tokio::test(flavor = "multi_thread")]
 async fn either_side_can_refuse_and_both_know_why() {
-    for refuser in [1, 2] {
+    for refuser in [1, 2].map(NodeId) {
         let nodes = node_configs(2);
         let gate = Gate::new(|_| false);
         let (accept, refuse, mut asks) = reluctant();
-        let other = 3 - refuser;
+        let other = NodeId(3 - refuser.0);
         let here = start_with(refuser, &nodes, gate.clone(), accept);
         let there = start(other, &nodes, gate.clone());
         until_refused(&here, other, true, "its log was damaged").await;
         until_refused(&there, refuser, false, "its log was damaged").await;
         // The refusal is reported once, not with every attempt, and neither side ever sees a
         // connection.
-        let mut told = there.refusals();
+        let mut refusals = there.refusals();
         let mut peers = there.peers();
-        told.mark_unchanged();
+        refusals.mark_unchanged();
         peers.mark_unchanged();
         let more = *asks.borrow() + 3;
         within(DEADLINE, "it is tried again", asks.wait_for(|n| *n >= more)).await.unwrap();
-        assert!(!told.has_changed().unwrap() && !peers.has_changed().unwrap());
+        assert!(!refusals.has_changed().unwrap() && !peers.has_changed().unwrap());
         assert!(peers.borrow().is_empty() && here.peers().borrow().is_empty());
 
         refuse.send_replace(false);
@@ -62,13 +62,13 @@ async fn a_peer_with_the_wrong_node_id_is_refused() {
     let gate = Gate::new(|_| false);
     let mut wrong = nodes.clone();
     wrong[1].host.clone_from(&nodes[2].host);
-    let one = start(1, &wrong, gate.clone());
-    let three = start(3, &nodes, gate.clone());
-    until_refused(&one, 2, false, "it expects server 2, but this is server 3").await;
-    until_usable(&one, 3, DEADLINE).await;
-    assert_eq!(one.peers().borrow().keys().copied().collect::<Vec<_>>(), [3]);
-    assert_eq!(three.peers().borrow().keys().copied().collect::<Vec<_>>(), [1]);
-    let message = one.send(2, MessageKind::Append, Bytes::new());
+    let one = start(NodeId(1), &wrong, gate.clone());
+    let three = start(NodeId(3), &nodes, gate.clone());
+    until_refused(&one, NodeId(2), false, "it expects server 2, but this is server 3").await;
+    until_usable(&one, NodeId(3), DEADLINE).await;
+    assert_eq!(one.peers().borrow().keys().copied().collect::<Vec<_>>(), [NodeId(3)]);
+    assert_eq!(three.peers().borrow().keys().copied().collect::<Vec<_>>(), [NodeId(1)]);
+    let message = one.send(NodeId(2), MessageKind::Append, Bytes::new());
     assert_eq!(message, Err(CallError::NotConnected));
 }
 
@@ -86,19 +86,19 @@ async fn send_hello(at: SocketAddr, hello: &PeerHello) -> (Raw, PeerHello) {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_foreign_peer_is_told_why_it_is_refused() {
     let nodes = node_configs(2);
-    let two = start(2, &nodes, Gate::new(|_| false));
-    let good = hello(1, 2);
+    let two = start(NodeId(2), &nodes, Gate::new(|_| false));
+    let good = hello(NodeId(1), NodeId(2));
     for (bad, reason) in [
         (
-            PeerHello { node_id: 7, ..good.clone() },
+            PeerHello { node_id: NodeId(7), ..good.clone() },
             "there is no other server 7 in nodes.conf or the membership",
         ),
         (
-            PeerHello { node_id: 2, ..good.clone() },
+            PeerHello { node_id: NodeId(2), ..good.clone() },
             "there is no other server 2 in nodes.conf or the membership",
         ),
         (
-            PeerHello { node_id: 0, ..good.clone() },
+            PeerHello { node_id: NodeId(0), ..good.clone() },
             "there is no other server 0 in nodes.conf or the membership",
         ),
         (
@@ -110,7 +110,7 @@ async fn a_foreign_peer_is_told_why_it_is_refused() {
             "it speaks versions 2 to 3 of the protocol, this server 1 to 1",
         ),
     ] {
-        let ((mut read, _write), answer) = send_hello(address(&nodes, 2), &bad).await;
+        let ((mut read, _write), answer) = send_hello(address(&nodes, NodeId(2)), &bad).await;
         assert_eq!(answer.refusal, Some(reason.into()));
         let end = within(DEADLINE, "it is closed", read.next()).await;
         assert!(matches!(end, Ok(None)), "{end:?}");
@@ -132,7 +132,10 @@ fn clusters_are_compared_where_both_are_known() {
         (Some(1), Some(1), true),
         (Some(1), Some(2), false),
     ] {
-        let result = super::super::handshake::check(&with(ours, 1, 2), &with(theirs, 2, 1));
+        let result = super::super::handshake::check(
+            &with(ours, NodeId(1), NodeId(2)),
+            &with(theirs, NodeId(2), NodeId(1)),
+        );
         assert_eq!(result.is_ok(), fits, "{ours:?} {theirs:?} {result:?}");
     }
 }
@@ -140,39 +143,39 @@ fn clusters_are_compared_where_both_are_known() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_newer_connection_replaces_an_older_one() {
     let nodes = node_configs(2);
-    let two = start(2, &nodes, Gate::new(|_| false));
-    let good = hello(1, 2);
-    let ((mut old, mut write), _) = send_hello(address(&nodes, 2), &good).await;
+    let two = start(NodeId(2), &nodes, Gate::new(|_| false));
+    let good = hello(NodeId(1), NodeId(2));
+    let ((mut old, mut write), _) = send_hello(address(&nodes, NodeId(2)), &good).await;
     assert!(two.peers().borrow().is_empty(), "not before the dialler has confirmed");
     write.push(&good.encode());
     write.flush_all().await.unwrap();
     until_peers(&two, 1, DEADLINE).await;
-    let number = two.shared.connection(1).unwrap().number;
+    let number = two.shared.connection(NodeId(1)).unwrap().number;
 
-    let ((_new, mut write), _) = send_hello(address(&nodes, 2), &good).await;
+    let ((_new, mut write), _) = send_hello(address(&nodes, NodeId(2)), &good).await;
     write.push(&good.encode());
     write.flush_all().await.unwrap();
     let closed = async { while let Ok(Some(_)) = old.next().await {} };
     within(PEER_SILENCE, "the older one is closed", closed).await;
-    let connection = two.shared.connection(1).unwrap();
+    let connection = two.shared.connection(NodeId(1)).unwrap();
     assert!(connection.number > number);
     // A connection that was accepted earlier is not newer, even if its handshake ends later.
-    let late = Arc::new(Connection::new(1, good, number, &two.shared.shutdown));
+    let late = Arc::new(Connection::new(NodeId(1), good, number, &two.shared.shutdown));
     assert!(!two.shared.admit(&late));
-    assert!(Arc::ptr_eq(&two.shared.connection(1).unwrap(), &connection));
+    assert!(Arc::ptr_eq(&two.shared.connection(NodeId(1)).unwrap(), &connection));
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn garbage_does_no_harm() {
     let nodes = node_configs(2);
     let gate = Gate::new(|_| false);
-    let one = start(1, &nodes, gate.clone());
-    let two = start(2, &nodes, gate);
-    until_usable(&one, 2, DEADLINE).await;
+    let one = start(NodeId(1), &nodes, gate.clone());
+    let two = start(NodeId(2), &nodes, gate);
+    until_usable(&one, NodeId(2), DEADLINE).await;
     let made = two.established();
     for seed in 0..100 {
         let mut rng = StdRng::seed_from_u64(seed);
-        let mut stream = TcpStream::connect(address(&nodes, 2)).await.unwrap();
+        let mut stream = TcpStream::connect(address(&nodes, NodeId(2))).await.unwrap();
         let mut bytes = vec![0; rng.random_range(1..3000)];
         rng.fill(&mut bytes[..]);
         match seed % 4 {
@@ -187,7 +190,7 @@ async fn garbage_does_no_harm() {
         let mut answer = Vec::new();
         let end = within(DEADLINE, "it is closed", stream.read_to_end(&mut answer)).await;
         assert!(end.is_err() || answer.is_empty() || answer.len() > 4, "seed {seed}");
-        let call = one.call(2, MessageKind::Vote, Bytes::new(), DEADLINE).await;
+        let call = one.call(NodeId(2), MessageKind::Vote, Bytes::new(), DEADLINE).await;
         assert_eq!(call, Ok(Bytes::new()), "seed {seed}");
     }
     assert_eq!(two.established(), made, "the connection is the same");
@@ -197,12 +200,12 @@ async fn garbage_does_no_harm() {
 async fn garbage_after_the_hello_ends_that_connection_only() {
     let nodes = node_configs(3);
     let gate = Gate::new(|_| false);
-    let two = start(2, &nodes, gate.clone());
-    let three = start(3, &nodes, gate);
-    until_usable(&two, 3, DEADLINE).await;
-    let good = hello(1, 3);
+    let two = start(NodeId(2), &nodes, gate.clone());
+    let three = start(NodeId(3), &nodes, gate);
+    until_usable(&two, NodeId(3), DEADLINE).await;
+    let good = hello(NodeId(1), NodeId(3));
     for payload in [vec![0xff; 9], vec![8, 9], vec![16, 99], vec![0; FRAME_PEER + 1]] {
-        let ((mut read, mut write), _) = send_hello(address(&nodes, 3), &good).await;
+        let ((mut read, mut write), _) = send_hello(address(&nodes, NodeId(3)), &good).await;
         write.push(&good.encode());
         write.push(&payload);
         // The connection may be closed before everything is written.
@@ -210,7 +213,7 @@ async fn garbage_after_the_hello_ends_that_connection_only() {
         let closed = async { while let Ok(Some(_)) = read.next().await {} };
         within(PEER_SILENCE, "it is closed", closed).await;
         until_peers(&three, 1, DEADLINE).await;
-        until_usable(&two, 3, DEADLINE).await;
+        until_usable(&two, NodeId(3), DEADLINE).await;
     }
     assert_eq!(two.established(), 1);
 }
@@ -219,15 +222,15 @@ async fn garbage_after_the_hello_ends_that_connection_only() {
 async fn silent_connections_do_not_keep_peers_out() {
     let nodes = node_configs(2);
     let gate = Gate::new(|_| false);
-    let two = start(2, &nodes, gate.clone());
+    let two = start(NodeId(2), &nodes, gate.clone());
     let mut silent = Vec::new();
     for _ in 0..UNKNOWN_PEERS + 8 {
-        let mut stream = TcpStream::connect(address(&nodes, 2)).await.unwrap();
+        let mut stream = TcpStream::connect(address(&nodes, NodeId(2))).await.unwrap();
         stream.write_all(&[0, 0, 15, 0]).await.unwrap();
         silent.push(stream);
     }
-    let one = start(1, &nodes, gate);
-    until_usable(&one, 2, DEADLINE).await;
+    let one = start(NodeId(1), &nodes, gate);
+    until_usable(&one, NodeId(2), DEADLINE).await;
     until_peers(&two, 1, DEADLINE).await;
     drop(silent);
 }

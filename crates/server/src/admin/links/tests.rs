@@ -8,7 +8,7 @@ fn id(n: u8) -> ClusterId {
     ClusterId([n; 16])
 }
 
-fn hear(n: u8, key: u8, name: &str) -> ObserveCluster {
+fn observed(n: u8, key: u8, name: &str) -> ObserveCluster {
     ObserveCluster { cluster: id(n), name: name.into(), key: [key; 32], address: format!("h{n}:1") }
 }
 
@@ -20,8 +20,8 @@ fn trusted(n: u8, alias: &str) -> Command {
 fn chat(heard: &[ObserveCluster], more: &[Command]) -> Chat {
     let mut chat = Chat::default();
     chat.apply(1, &[Command::InitCluster { cluster: OWN, name: "west".into() }]);
-    for (at, hear) in (2..).zip(heard) {
-        chat.apply(at, &[Command::ObserveCluster(hear.clone())]);
+    for (at, observed) in (2..).zip(heard) {
+        chat.apply(at, &[Command::ObserveCluster(observed.clone())]);
     }
     chat.apply(1_000_000, more);
     chat
@@ -29,7 +29,7 @@ fn chat(heard: &[ObserveCluster], more: &[Command]) -> Chat {
 
 #[test]
 fn a_lookup_matches_one_cluster_or_none() {
-    let all = [hear(1, 1, "east"), hear(2, 2, "east"), hear(3, 3, "north")];
+    let all = [observed(1, 1, "east"), observed(2, 2, "east"), observed(3, 3, "north")];
     let map = chat(&all, &[trusted(1, "hq")]);
     let found = |who: &str| find(&map, who).map(|link| link.cluster).map_err(|no| no.text);
     for who in ["hq", &id(1).to_string(), &Fingerprint::from([1; 32]).to_string(), "h1:1"] {
@@ -41,52 +41,61 @@ fn a_lookup_matches_one_cluster_or_none() {
     assert!(found("nobody").unwrap_err().contains("link list"));
     assert!(found("").is_err());
     // A name that an administrator gave has priority over one that a cluster gives itself.
-    let map = chat(&[hear(1, 1, "x"), hear(2, 2, "hq")], &[trusted(1, "hq")]);
+    let map = chat(&[observed(1, 1, "x"), observed(2, 2, "hq")], &[trusted(1, "hq")]);
     assert_eq!(find(&map, "hq").map(|link| link.cluster).ok(), Some(id(1)));
 }
 
 #[test]
 fn an_alias_must_be_free_and_valid() {
-    let all = [hear(1, 1, "east"), hear(2, 2, "east"), hear(3, 3, "West End"), hear(4, 4, "west")];
+    let all = [
+        observed(1, 1, "east"),
+        observed(2, 2, "east"),
+        observed(3, 3, "West End"),
+        observed(4, 4, "west"),
+    ];
     let map = chat(&all, &[trusted(1, "east")]);
-    let name = |n: usize, wanted| alias(&map, &all[n - 1], wanted).map_err(|no| no.text);
+    let name = |n: usize, requested| alias(&map, &all[n - 1], requested).map_err(|no| no.text);
     assert_eq!(name(1, None).as_deref(), Ok("east"), "its own again");
     assert_eq!(name(1, Some("hq")).as_deref(), Ok("hq"));
-    for (n, wanted) in
+    for (n, requested) in
         [(2, None), (2, Some("west")), (2, Some("a@b")), (2, Some("")), (3, None), (4, None)]
     {
-        let text = name(n, wanted).unwrap_err();
-        assert!(text.contains("--as"), "{n} {wanted:?}: {text}");
+        let text = name(n, requested).unwrap_err();
+        assert!(text.contains("--as"), "{n} {requested:?}: {text}");
     }
     assert_eq!(name(2, Some("far-east")).as_deref(), Ok("far-east"));
     // A cluster with a known key keeps its name under another ID.
-    assert_eq!(alias(&map, &hear(9, 1, "east"), None).ok().as_deref(), Some("east"));
+    assert_eq!(alias(&map, &observed(9, 1, "east"), None).ok().as_deref(), Some("east"));
 }
 
 #[test]
 fn a_discovered_cluster_is_evicted_for_one_that_an_operator_inspected() {
-    let liar = chat(&[hear(1, 66, "east")], &[]);
+    let liar = chat(&[observed(1, 66, "east")], &[]);
     let forget = |n, heard_ms| vec![Command::Forget { cluster: id(n), heard_ms }];
-    assert_eq!(make_room(&liar, &hear(1, 1, "east")), forget(1, 2));
-    assert_eq!(make_room(&liar, &hear(1, 66, "east")), []);
-    assert_eq!(make_room(&liar, &hear(2, 2, "east")), []);
-    let all: Vec<_> = (1..=64).map(|n| hear(n, n, "x")).collect();
+    assert_eq!(free_entry(&liar, &observed(1, 1, "east")), forget(1, 2));
+    assert_eq!(free_entry(&liar, &observed(1, 66, "east")), []);
+    assert_eq!(free_entry(&liar, &observed(2, 2, "east")), []);
+    let all: Vec<_> = (1..=64).map(|n| observed(n, n, "x")).collect();
     assert_eq!(all.len(), limits::LINKS);
     let full = chat(&all, &[trusted(1, "east")]);
-    assert_eq!(make_room(&full, &hear(99, 99, "y")), forget(2, 3), "the one heard longest ago");
+    assert_eq!(
+        free_entry(&full, &observed(99, 99, "y")),
+        forget(2, 3),
+        "the one heard longest ago"
+    );
     // After these commands the new cluster is trusted.
     let mut full = full;
-    let mut commands = make_room(&full, &hear(99, 99, "y"));
-    commands.extend([Command::ObserveCluster(hear(99, 99, "y")), trusted(99, "y")]);
+    let mut commands = free_entry(&full, &observed(99, 99, "y"));
+    commands.extend([Command::ObserveCluster(observed(99, 99, "y")), trusted(99, "y")]);
     full.apply(2_000_000, &commands);
     assert!(full.link_by_alias("y").is_some() && full.link(id(2)).is_none());
 }
 
 #[test]
 fn a_name_reaches_the_restored_cluster_or_is_refused() {
-    let old = hear(1, 1, "east");
-    let new = hear(2, 1, "east");
-    let other = hear(3, 1, "east");
+    let old = observed(1, 1, "east");
+    let new = observed(2, 1, "east");
+    let other = observed(3, 1, "east");
     let before = chat(std::slice::from_ref(&old), &[trusted(1, "hq")]);
     let after = chat(&[old.clone(), new.clone()], &[trusted(1, "hq")]);
     let chosen = |chat: &Chat, who: &str, answers: &[&ObserveCluster]| {

@@ -135,7 +135,7 @@ impl Hashing for Gated {
     fn verify(&self, password: &[u8], hash: &str) -> Option<bool> {
         let now = self.at_once.fetch_add(1, Ordering::SeqCst) + 1;
         self.most_at_once.fetch_max(now, Ordering::SeqCst);
-        lock(&self.open).recv().ok()?;
+        self.open.lock().recv().ok()?;
         self.at_once.fetch_sub(1, Ordering::SeqCst);
         Some(password == hash.as_bytes())
     }

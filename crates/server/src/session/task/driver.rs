@@ -1,9 +1,9 @@
 //! Connects a session to the rest of its server, whichever protocol the client speaks.
 
-use super::Permits;
-use crate::context::{ServerContext, lock};
 use crate::hub::Mailbox;
+use crate::listener::Permits;
 use crate::presence::VisibleSession;
+use crate::session::services::SessionServices;
 use crate::session::{Output, QueryResult, Session, queries};
 use crate::shares::Share;
 use futures::future::BoxFuture;
@@ -13,7 +13,7 @@ use rustchat_chat::event::Outcome;
 use rustchat_chat::ids::{DeviceId, UserId};
 use rustchat_chat::limits;
 use rustchat_raft::SubmitError;
-use rustchat_store::disk::DiskRoom;
+use rustchat_store::disk::DiskSpace;
 use rustchat_wire::log;
 use rustchat_wire::message::ServerMsg;
 use std::net::SocketAddr;
@@ -22,7 +22,7 @@ use std::sync::atomic::Ordering;
 use std::time::Instant;
 
 pub(crate) struct Driver {
-    ctx: Arc<ServerContext>,
+    sessions: Arc<SessionServices>,
     peer: SocketAddr,
     /// The protocol, for the audit trail.
     via: &'static str,
@@ -35,24 +35,24 @@ pub(crate) struct Driver {
     /// Set at the login.
     pub device: Option<DeviceId>,
     /// The bytes of this session's messages that wait to be committed. Set at the login.
-    pub held: Option<Share>,
+    pub pending_bytes: Option<Share>,
     /// Counts the session against its user's limit.
-    place: Option<Share>,
+    session_share: Option<Share>,
     /// Shows the user as online.
     visible: Option<VisibleSession>,
 }
 
 impl Driver {
-    pub fn new(
-        ctx: Arc<ServerContext>,
+    pub(crate) fn new(
+        sessions: Arc<SessionServices>,
         peer: SocketAddr,
         via: &'static str,
         permits: Permits,
     ) -> Self {
-        let mailbox = ctx.hub.attach();
+        let mailbox = sessions.hub.attach();
         let queries = FuturesUnordered::new();
         Self {
-            ctx,
+            sessions,
             peer,
             via,
             mailbox,
@@ -60,8 +60,8 @@ impl Driver {
             permits,
             with_changes: false,
             device: None,
-            held: None,
-            place: None,
+            pending_bytes: None,
+            session_share: None,
             visible: None,
         }
     }
@@ -70,7 +70,7 @@ impl Driver {
     pub(crate) fn execute(&mut self, session: &mut Session) -> Vec<Output> {
         let pushed = session.take_pushed();
         if pushed > 0 {
-            self.ctx.counts.delivered.fetch_add(pushed, Ordering::Relaxed);
+            self.sessions.counts.delivered.fetch_add(pushed, Ordering::Relaxed);
         }
         let mut rest = Vec::new();
         loop {
@@ -87,7 +87,7 @@ impl Driver {
             }
         }
         for attempt in session.take_logins() {
-            self.ctx.audit.record(attempt.entry(self.peer.ip(), self.via));
+            self.sessions.audit.record(attempt.entry(self.peer.ip(), self.via));
         }
         if let Some(permit) = &mut self.permits.before_login {
             permit.set_busy(!self.queries.is_empty());
@@ -105,30 +105,28 @@ impl Driver {
                 return Some(output);
             }
             Output::Ask(query) => {
-                let ctx = Arc::clone(&self.ctx);
+                let queries = Arc::clone(&self.sessions.queries);
                 let peer = self.peer.ip();
-                let answer = queries::answer(ctx, peer, query, self.with_changes);
+                let answer = queries::answer(queries, peer, query, self.with_changes);
                 self.queries.push(Box::pin(answer));
             }
             Output::BeginLogin(device) => self.mailbox.begin_login(device),
             Output::FinishLogin { user, device, epoch } => {
                 self.mailbox.finish_login(user, device, epoch);
                 self.device = Some(device);
-                self.held = Some(self.ctx.held_by_user.open(user));
-                self.place = self.ctx.sessions_by_user.take_one(user, limits::USER_SESSIONS);
-                if self.place.is_none() {
+                self.pending_bytes = Some(self.sessions.pending_bytes_by_user.open(user));
+                self.session_share =
+                    self.sessions.sessions_by_user.take_one(user, limits::USER_SESSIONS);
+                if self.session_share.is_none() {
                     session.on_too_many();
                 }
                 drop(self.permits.before_login.take());
                 return Some(output);
             }
-            Output::Marks(advances) => {
-                lock(&self.ctx.marks.0).advance(&advances);
-                self.ctx.marks.1.notify_one();
-            }
-            Output::WatchPresence(wanted) => self.mailbox.watch_presence(wanted),
+            Output::Marks(advances) => self.sessions.markers.push(&advances),
+            Output::WatchPresence(is_subscribed) => self.mailbox.watch_presence(is_subscribed),
             Output::Show(user, visible) => self.show(user, visible),
-            Output::Writing(writer) => self.ctx.setup.presence.write(writer),
+            Output::Writing(writer) => self.sessions.presence.write(writer),
             other => return Some(other),
         }
         None
@@ -136,17 +134,17 @@ impl Driver {
 
     fn count(&self, message: &ServerMsg) {
         if let ServerMsg::Ack(ack) = message {
-            let taken =
+            let committed =
                 ack.outcomes.iter().filter(|run| matches!(run.outcome, Outcome::Committed { .. }));
-            let messages = taken.map(|run| u64::from(run.count)).sum();
-            self.ctx.counts.accepted.fetch_add(messages, Ordering::Relaxed);
+            let messages = committed.map(|run| u64::from(run.count)).sum();
+            self.sessions.counts.accepted.fetch_add(messages, Ordering::Relaxed);
         }
     }
 
     /// Lets others see that the user is online, or not.
     fn show(&mut self, user: UserId, visible: bool) {
         if visible {
-            self.visible.get_or_insert_with(|| self.ctx.setup.presence.enter(user));
+            self.visible.get_or_insert_with(|| self.sessions.presence.enter(user));
         } else if let Some(visible) = self.visible.take() {
             visible.hide();
         }
@@ -161,14 +159,14 @@ impl Driver {
         let messages = match command {
             Command::Send(_) if busy => return true,
             // The session accepted it before the disks filled up; the client sends it again.
-            Command::Send(_) if self.ctx.node.room() != DiskRoom::Enough => {
+            Command::Send(_) if self.sessions.server.node.disk_space() != DiskSpace::Enough => {
                 session.on_submit_failed(command, SubmitError::Busy, Instant::now());
                 return true;
             }
             Command::Send(send) => send.bodies.len(),
             _ => 1,
         };
-        match self.ctx.node.submit(log::encode_command(command), messages) {
+        match self.sessions.server.node.submit(log::encode_command(command), messages) {
             Ok(()) => busy,
             Err(error) => {
                 session.on_submit_failed(command, error, Instant::now());

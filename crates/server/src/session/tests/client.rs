@@ -63,7 +63,9 @@ impl Client {
     }
 
     pub(super) fn connect(&mut self) -> ClientMsg {
-        (self.ready, self.ended, self.pushes) = (false, None, 0);
+        self.ready = false;
+        self.ended = None;
+        self.pushes = 0;
         self.pushed.clear();
         self.rooms.clear();
         self.asked.clear();
@@ -122,7 +124,7 @@ impl Client {
     }
 
     /// The highest seq up to which nothing is missing.
-    pub(super) fn have(&self, conversation: ConversationId) -> Option<u64> {
+    pub(super) fn received(&self, conversation: ConversationId) -> Option<u64> {
         let seen = self.seen.get(&conversation)?;
         let (&first, _) = seen.first_key_value()?;
         (first..).take_while(|seq| seen.contains_key(seq)).last()
@@ -137,8 +139,8 @@ impl Client {
                     self.token = Some(token);
                 }
                 let seen = self.seen.keys().copied();
-                let have = seen.filter_map(|id| Some((id, self.have(id)?))).collect();
-                return Some(ClientMsg::Resume { cursor: self.cursor.clone(), have });
+                let received = seen.filter_map(|id| Some((id, self.received(id)?))).collect();
+                return Some(ClientMsg::Resume { cursor: self.cursor.clone(), have: received });
             }
             ServerMsg::Ready(ready) => {
                 assert!(!self.ready, "ready twice");

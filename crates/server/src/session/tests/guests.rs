@@ -7,7 +7,7 @@ use crate::placement::Destination;
 use crate::session::{Output, PeerKind, Query, QueryResult, Session};
 use bytes::Bytes;
 use rustchat_chat::command::{AddDevice, Command};
-use rustchat_chat::ids::{ClusterId, DeviceId, LoginId, UserId};
+use rustchat_chat::ids::{ClusterId, DeviceId, LoginId, NodeId, UserId};
 use rustchat_chat::refusal::Refusal;
 use rustchat_client::key::DeviceKey;
 use rustchat_wire::message::{
@@ -21,10 +21,10 @@ const DEVICE: DeviceId = DeviceId([1; 16]);
 
 fn session(server: &Server) -> Session {
     let cluster = ClusterState { leader: Some(1), term: 1, live: 1, voters: 1 };
-    Session::new(server.setup(1), cluster, [9; 32], Instant::now())
+    Session::new(server.context(1), cluster, [9; 32], Instant::now())
 }
 
-fn said(session: &mut Session, message: ClientMsg) -> Vec<Output> {
+fn outputs_after(session: &mut Session, message: ClientMsg) -> Vec<Output> {
     session.on_frame(message, Instant::now());
     session.outputs()
 }
@@ -52,7 +52,8 @@ fn with_a_key(key: &DeviceKey) -> Server {
 /// A connection that another cluster relays for a user, after the welcome.
 fn carried(server: &Server, user: UserId, device: u8) -> (Session, Challenge) {
     let mut session = session(server).relayed_for(Some(user));
-    let asked = said(&mut session, ClientMsg::Hello(Hello { placed: false, ..hello(device) }));
+    let asked =
+        outputs_after(&mut session, ClientMsg::Hello(Hello { placed: false, ..hello(device) }));
     assert_eq!(asked, [Output::Ask(Query::Destination { placed: true })], "it stays here");
     session.on_answer(QueryResult::Destination(Destination::Here, None), Instant::now());
     match &session.outputs()[..] {
@@ -72,13 +73,13 @@ fn a_relayed_client_needs_the_token_of_a_device_with_a_key() {
     let credentials =
         Credentials { name: "alice".into(), password: "secret".into(), ..Default::default() };
     for message in [ClientMsg::Login(credentials.clone()), ClientMsg::Register(credentials)] {
-        let outputs = said(&mut carried(&server, ALICE, 1).0, message);
+        let outputs = outputs_after(&mut carried(&server, ALICE, 1).0, message);
         assert_eq!(refused(&outputs), Some(Refusal::Protocol), "no password is even looked at");
         assert!(outputs.contains(&Output::Close));
     }
     let (mut session, challenge) = carried(&server, ALICE, 1);
     let right = shown("alice", 1, key.sign(CLUSTER, DEVICE, &challenge));
-    let outputs = said(&mut session, right);
+    let outputs = outputs_after(&mut session, right);
     assert!(matches!(outputs.last(), Some(Output::Submit(Command::Attach(_)))), "{outputs:?}");
 }
 
@@ -91,7 +92,7 @@ fn a_relayed_client_cannot_log_in_as_another_user() {
     for (user, name, device) in [(bob, "alice", 1), (bob, "bob", 2)] {
         let (mut session, challenge) = carried(&server, user, device);
         let signature = key.sign(CLUSTER, DEVICE, &challenge);
-        let asked = said(&mut session, shown(name, device, signature));
+        let asked = outputs_after(&mut session, shown(name, device, signature));
         assert_eq!(asked, [Output::Ask(Query::Barrier)]);
         session.on_answer(QueryResult::Barrier(Ok(())), Instant::now());
         assert_eq!(refused(&session.outputs()), Some(Refusal::UnknownDevice), "{name}");
@@ -103,13 +104,13 @@ fn a_relayed_client_only_chats_and_is_never_redirected() {
     let server = server(Vec::new());
     for purpose in [Purpose::Where, Purpose::Status, Purpose::Link, Purpose::Visit] {
         let mut session = session(&server).relayed_for(Some(ALICE));
-        let outputs = said(&mut session, ClientMsg::Hello(Hello { purpose, ..hello(1) }));
+        let outputs = outputs_after(&mut session, ClientMsg::Hello(Hello { purpose, ..hello(1) }));
         assert_eq!(refused(&outputs), Some(Refusal::Protocol), "{purpose:?}");
     }
     let mut session = session(&server).relayed_for(Some(ALICE));
-    said(&mut session, ClientMsg::Hello(hello(1)));
+    outputs_after(&mut session, ClientMsg::Hello(hello(1)));
     session.on_answer(
-        QueryResult::Destination(Destination::At(2), Some(ServerAddress::default())),
+        QueryResult::Destination(Destination::At(NodeId(2)), Some(ServerAddress::default())),
         Instant::now(),
     );
     let outputs = session.outputs();
@@ -126,20 +127,21 @@ fn a_guest_is_placed_like_anybody_and_then_handed_over() {
         cluster: Some(ClusterId([8; 16])),
         ..hello(1)
     };
-    let placed = |place, address| {
+    let placed = |destination, address| {
         let mut session = session(&server);
-        let asked = said(&mut session, ClientMsg::Hello(guest.clone()));
+        let asked = outputs_after(&mut session, ClientMsg::Hello(guest.clone()));
         assert_eq!(asked, [Output::Ask(Query::Destination { placed: false })]);
-        session.on_answer(QueryResult::Destination(place, address), Instant::now());
+        session.on_answer(QueryResult::Destination(destination, address), Instant::now());
         session.outputs()
     };
     // Another cluster may use any server. Guests are sent to one that has room.
     let mut link = session(&server);
-    let outputs = said(&mut link, ClientMsg::Hello(Hello { purpose: Purpose::Link, ..hello(1) }));
+    let outputs =
+        outputs_after(&mut link, ClientMsg::Hello(Hello { purpose: Purpose::Link, ..hello(1) }));
     assert!(matches!(outputs[1], Output::HandOff { to: PeerKind::Cluster, .. }), "{outputs:?}");
     // A guest is accepted even without a leader here: its home cluster may have one.
-    for place in [Destination::Here, Destination::Nowhere] {
-        let outputs = placed(place, None);
+    for destination in [Destination::Here, Destination::Nowhere] {
+        let outputs = placed(destination, None);
         let [Output::Send(ServerMsg::Welcome(welcome)), Output::HandOff { to, challenge }] =
             &outputs[..]
         else {
@@ -148,6 +150,6 @@ fn a_guest_is_placed_like_anybody_and_then_handed_over() {
         assert_eq!((*to, *challenge), (PeerKind::Guest, welcome.challenge));
     }
     let other = ServerAddress { seat: 2, ..ServerAddress::default() };
-    let outputs = placed(Destination::At(2), Some(other.clone()));
+    let outputs = placed(Destination::At(NodeId(2)), Some(other.clone()));
     assert_eq!(outputs, [Output::Send(ServerMsg::Redirect(other)), Output::Close]);
 }

@@ -28,16 +28,16 @@ fn answer(rng: &mut StdRng, server: &Server, query: Query) -> QueryResult {
             let user = server.state.read(|r| r.state.user_named(&name).map(|u| u.id));
             user.map(|user| Verified { user, passwords: 0, token: [4; 32] })
         })),
-        Query::NewPassword { wanted, .. } => QueryResult::NewPassword {
-            request: wanted.request,
-            keep_devices: wanted.keep_devices,
+        Query::NewPassword { change, .. } => QueryResult::NewPassword {
+            request: change.request,
+            keep_devices: change.keep_devices,
             result: result(fine).map(|()| PasswordChange::AlreadySet),
         },
         Query::Barrier => QueryResult::Barrier(result(fine)),
         Query::Applied(_) => QueryResult::Applied(fine),
-        Query::Page(wanted) => {
-            let page = block_on(queries::page(&server.history, wanted));
-            QueryResult::Page(wanted.conversation, page.map_err(|_| failure))
+        Query::Page(change) => {
+            let page = block_on(queries::page(&server.history, change));
+            QueryResult::Page(change.conversation, page.map_err(|_| failure))
         }
         Query::Outcomes { device, from, to } => {
             let found = queries::outcomes(&server.history, &server.state, device, from, to);
@@ -64,8 +64,9 @@ fn message(rng: &mut StdRng, k: usize) -> ClientMsg {
         }
         2 if rng.random_bool(0.8) => {
             let cursor = Cursor::default();
-            let have = random::list(rng, 0, |rng| (random::conversation(rng), random::number(rng)));
-            ClientMsg::Resume { cursor, have }
+            let received =
+                random::list(rng, 0, |rng| (random::conversation(rng), random::number(rng)));
+            ClientMsg::Resume { cursor, have: received }
         }
         _ => random::client_msg(rng),
     }
@@ -78,7 +79,7 @@ fn nothing_a_client_says_ends_the_server_or_fills_it() {
     seeds(3_000, |rng| {
         let mut now = Instant::now();
         let cluster = ClusterState { leader: Some(1), term: 1, live: 1, voters: 1 };
-        let mut session = Session::new(server.setup(1), cluster, rng.random(), now);
+        let mut session = Session::new(server.context(1), cluster, rng.random(), now);
         for k in 0..30 {
             now += Duration::from_millis(rng.random_range(0..400));
             session.on_frame(message(rng, k), now);
@@ -102,7 +103,7 @@ fn nothing_a_client_says_ends_the_server_or_fills_it() {
                     }
                 }
             }
-            assert!(session.held_bytes() <= limits::WINDOW_BYTES as usize);
+            assert!(session.pending_bytes() <= limits::WINDOW_BYTES as usize);
             live += usize::from(session.is_idle());
         }
     });

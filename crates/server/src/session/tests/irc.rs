@@ -12,7 +12,7 @@ use rand::Rng;
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
 use rustchat_chat::command::{AccountCommand, Command, Register};
-use rustchat_chat::ids::{ClusterId, LoginId};
+use rustchat_chat::ids::{ClusterId, LoginId, Seq, SeqRange};
 use rustchat_chat::message::KIND_TEXT;
 use rustchat_chat::scripts::seeds;
 use rustchat_chat::state::FORMAT;
@@ -96,16 +96,16 @@ impl<'a> World<'a> {
 
     fn connect(&mut self, who: usize) -> Connection {
         let server = self.rng.random_range(0..2);
-        let setup = self.servers[server].setup(1);
+        let context = self.servers[server].context(1);
         let mailbox = self.servers[server].hub.attach();
         let cluster = ClusterState { leader: Some(1), term: 1, live: 2, voters: 2 };
-        let session = Session::new(setup.clone(), cluster, self.rng.random(), self.now);
+        let session = Session::new(context.clone(), cluster, self.rng.random(), self.now);
         let mut translator = Translator::new("west.rustchat".into(), [0; 16], self.now);
         let name = NAMES[who];
         let token = token(who).text();
         let login = format!("CAP REQ :{CAPS}\nPASS {token}\nNICK {name}\nUSER u 0 * u\nCAP END\n");
         translator.on_bytes(login.as_bytes());
-        let bridge = Bridge::new(translator, session, setup);
+        let bridge = Bridge::new(translator, session, context);
         let queries = Vec::new();
         Connection { server, bridge, mailbox, queries, labels: [].into(), ids: [].into() }
     }
@@ -212,9 +212,9 @@ impl<'a> World<'a> {
         let Server { history, state, .. } = &self.servers[connection.server];
         let answer = match query {
             Query::Destination { .. } => QueryResult::Destination(Destination::Here, None),
-            Query::Page(wanted) => {
-                let page = block_on(queries::page(history, wanted));
-                QueryResult::Page(wanted.conversation, Ok(page.unwrap()))
+            Query::Page(request) => {
+                let page = block_on(queries::page(history, request));
+                QueryResult::Page(request.conversation, Ok(page.unwrap()))
             }
             Query::Outcomes { device, from, to } => {
                 let found = block_on(queries::outcomes(history, state, device, from, to));
@@ -266,7 +266,8 @@ impl<'a> World<'a> {
             (0..NAMES.len()).for_each(|who| self.drive(who));
             let is_idle = |c: &Connection| c.labels.is_empty() && c.bridge.session.is_idle();
             let is_quiet = self.connections.iter().all(|c| c.as_ref().is_some_and(is_idle));
-            (rounds, quiet) = (rounds + 1, if is_quiet { quiet + 1 } else { 0 });
+            rounds += 1;
+            quiet = if is_quiet { quiet + 1 } else { 0 };
             assert!(rounds < 400, "a command got no answer");
         }
         self.healthy = false;
@@ -279,7 +280,10 @@ impl<'a> World<'a> {
             let alice = r.state.device(token(0).device).unwrap().row.user;
             r.state.listed_after(alice, Bound::Unbounded).map(|listed| listed.id()).collect()
         });
-        let values = |id| block_on(store.history(id, 1, 1 << 40, usize::MAX)).unwrap();
+        let values = |id| {
+            block_on(store.history(id, SeqRange::new(Seq::FIRST, Seq(1 << 40)), usize::MAX))
+                .unwrap()
+        };
         let runs = ids.into_iter().flat_map(values).flat_map(|(_, v)| decode_runs(v).unwrap().0);
         let mut texts = BTreeMap::new();
         for run in runs.filter(|run| run.device != token(MALLORY).device) {

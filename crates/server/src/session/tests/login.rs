@@ -3,12 +3,13 @@
 use super::world::{Server, block_on};
 use crate::hub::{SessionEvent, SessionEvents};
 use crate::placement::Destination;
-use crate::session::queries;
-use crate::session::{Failure, Output, PeerKind, Query, QueryResult, Session, Verified};
+use crate::session::{Failure, Output, PeerKind, Query, QueryResult, Session, Verified, queries};
 use bytes::Bytes;
 use rustchat_chat::command::{AddDevice, Advance, Attach, Command, Register, Send, Target};
 use rustchat_chat::event::Event;
-use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, LoginId, UserId};
+use rustchat_chat::ids::{
+    ClusterId, ConversationId, DeviceId, LogIndex, LoginId, NodeId, Seq, UserId,
+};
 use rustchat_chat::limits;
 use rustchat_chat::message::Body;
 use rustchat_chat::refusal::Refusal;
@@ -62,10 +63,10 @@ pub(super) fn hello(device: u8) -> Hello {
 
 fn session(server: &Server) -> Session {
     let cluster = ClusterState { leader: Some(1), term: 1, live: 1, voters: 1 };
-    Session::new(server.setup(1), cluster, [9; 32], Instant::now())
+    Session::new(server.context(1), cluster, [9; 32], Instant::now())
 }
 
-fn said(session: &mut Session, message: ClientMsg) -> Vec<Output> {
+fn outputs_after(session: &mut Session, message: ClientMsg) -> Vec<Output> {
     session.on_frame(message, Instant::now());
     session.outputs()
 }
@@ -76,7 +77,7 @@ pub(super) fn welcomed(server: &Server, device: u8) -> Session {
 
 pub(super) fn welcomed_after(server: &Server, hello: Hello) -> Session {
     let mut session = session(server);
-    let asked = said(&mut session, ClientMsg::Hello(hello));
+    let asked = outputs_after(&mut session, ClientMsg::Hello(hello));
     assert_eq!(asked, [Output::Ask(Query::Destination { placed: true })]);
     session.on_answer(QueryResult::Destination(Destination::Here, None), Instant::now());
     assert!(matches!(&session.outputs()[..], [Output::Send(ServerMsg::Welcome(_))]));
@@ -110,11 +111,11 @@ fn a_hello_that_does_not_fit_is_refused() {
         (Hello { cluster: Some(ClusterId([8; 16])), ..hello(1) }, Refusal::WrongCluster),
         (Hello { device: None, ..hello(1) }, Refusal::Protocol),
     ];
-    for (hello, wanted) in cases {
-        let outputs = said(&mut session(&server), ClientMsg::Hello(hello.clone()));
-        assert_eq!(refusal(&outputs), Some((wanted, true)), "{hello:?}");
+    for (hello, expected) in cases {
+        let outputs = outputs_after(&mut session(&server), ClientMsg::Hello(hello.clone()));
+        assert_eq!(refusal(&outputs), Some((expected, true)), "{hello:?}");
     }
-    let early = said(&mut session(&server), ClientMsg::Login(credentials("alice")));
+    let early = outputs_after(&mut session(&server), ClientMsg::Login(credentials("alice")));
     assert_eq!(refusal(&early), Some((Refusal::Protocol, true)));
 }
 
@@ -124,7 +125,7 @@ fn another_cluster_is_handed_over() {
     let server = server(Vec::new());
     let mut session = session(&server);
     let outputs =
-        said(&mut session, ClientMsg::Hello(Hello { purpose: Purpose::Link, ..hello(1) }));
+        outputs_after(&mut session, ClientMsg::Hello(Hello { purpose: Purpose::Link, ..hello(1) }));
     let Output::Send(ServerMsg::Welcome(welcome)) = &outputs[0] else { panic!("{outputs:?}") };
     let handed = Output::HandOff { to: PeerKind::Cluster, challenge: welcome.challenge };
     assert_eq!(outputs[1..], [handed]);
@@ -135,11 +136,11 @@ fn another_cluster_is_handed_over() {
 fn a_client_is_redirected_to_its_assigned_server() {
     let server = server(Vec::new());
     let mut session = session(&server);
-    let asked = said(&mut session, ClientMsg::Hello(Hello { placed: false, ..hello(1) }));
+    let asked = outputs_after(&mut session, ClientMsg::Hello(Hello { placed: false, ..hello(1) }));
     assert_eq!(asked, [Output::Ask(Query::Destination { placed: false })]);
     let address = ServerAddress { seat: 2, host: "there".to_owned(), client: 1, peer: 2 };
     session.on_answer(
-        QueryResult::Destination(Destination::At(2), Some(address.clone())),
+        QueryResult::Destination(Destination::At(NodeId(2)), Some(address.clone())),
         Instant::now(),
     );
     let redirect = Output::Send(ServerMsg::Redirect(address));
@@ -152,7 +153,7 @@ fn wrong_password_and_unknown_user_get_one_answer() {
     let mut answers = Vec::new();
     for name in ["alice", "nobody"] {
         let mut session = welcomed(&server, 1);
-        let asked = said(&mut session, ClientMsg::Login(credentials(name)));
+        let asked = outputs_after(&mut session, ClientMsg::Login(credentials(name)));
         assert!(matches!(&asked[..], [Output::Ask(Query::Verify { .. })]), "{name}: {asked:?}");
         session.on_answer(QueryResult::Verified(Ok(None)), Instant::now());
         answers.push(session.outputs());
@@ -172,7 +173,7 @@ fn who_may_not_register_learns_of_a_name_only_with_its_password() {
         let answer = |name: &str, verified: Option<Verified>| {
             let mut session = welcomed(&server, 9);
             let credentials = Credentials { invite: invite.to_owned(), ..credentials(name) };
-            let asked = said(&mut session, ClientMsg::Register(credentials));
+            let asked = outputs_after(&mut session, ClientMsg::Register(credentials));
             assert_eq!(asked, [Output::Ask(Query::Barrier)], "{name}");
             session.on_answer(QueryResult::Barrier(Ok(())), Instant::now());
             let asked = session.outputs();
@@ -191,15 +192,16 @@ fn who_may_not_register_learns_of_a_name_only_with_its_password() {
 fn a_registration_whose_answer_was_lost_becomes_a_login() {
     let server = server(Vec::new());
     // From another device, the name is taken.
-    let outputs = said(&mut welcomed(&server, 9), ClientMsg::Register(credentials("alice")));
+    let outputs =
+        outputs_after(&mut welcomed(&server, 9), ClientMsg::Register(credentials("alice")));
     assert_eq!(refusal(&outputs), Some((Refusal::NameTaken, false)));
     // From the same device, the password decides.
     let mut session = welcomed(&server, 1);
-    let asked = said(&mut session, ClientMsg::Register(credentials("alice")));
+    let asked = outputs_after(&mut session, ClientMsg::Register(credentials("alice")));
     assert!(matches!(&asked[..], [Output::Ask(Query::Verify { .. })]), "{asked:?}");
     session.on_answer(QueryResult::Verified(Ok(None)), Instant::now());
     assert_eq!(refusal(&session.outputs()), Some((Refusal::NameTaken, false)));
-    said(&mut session, ClientMsg::Register(credentials("alice")));
+    outputs_after(&mut session, ClientMsg::Register(credentials("alice")));
     let alice = UserId { number: 1, ..BOB };
     let proven = Verified { user: alice, passwords: 0, token: [3; 32] };
     session.on_answer(QueryResult::Verified(Ok(Some(proven))), Instant::now());
@@ -216,11 +218,11 @@ fn a_login_that_takes_too_long_or_cannot_be_decided_ends() {
     session.on_tick(Instant::now() + limits::LOGIN_TIME);
     assert!(session.is_closed());
     let mut session = welcomed(&server, 1);
-    said(&mut session, ClientMsg::Login(credentials("alice")));
+    outputs_after(&mut session, ClientMsg::Login(credentials("alice")));
     session.on_answer(QueryResult::Verified(Err(Failure::NoQuorum)), Instant::now());
     assert!(session.is_closed());
     let mut session = welcomed(&server, 1);
-    said(&mut session, ClientMsg::Login(credentials("alice")));
+    outputs_after(&mut session, ClientMsg::Login(credentials("alice")));
     session.on_answer(QueryResult::Verified(Err(Failure::Busy(70))), Instant::now());
     assert_eq!(session.outputs(), [Output::Send(ServerMsg::Busy { retry_after_ms: 70 })]);
     assert!(!session.is_closed());
@@ -230,7 +232,7 @@ fn a_login_that_takes_too_long_or_cannot_be_decided_ends() {
 fn a_lost_registration_is_submitted_again_until_the_state_shows_it() {
     let server = server(Vec::new());
     let mut session = welcomed(&server, 5);
-    said(&mut session, ClientMsg::Register(credentials("eve")));
+    outputs_after(&mut session, ClientMsg::Register(credentials("eve")));
     let hashed = QueryResult::Hashed(Ok(("hash".to_owned(), [5; 32])));
     session.on_answer(hashed, Instant::now());
     let is_register = |o: &Output| matches!(o, Output::Submit(Command::Register(_)));
@@ -266,18 +268,18 @@ pub(super) fn let_in(server: &Server, session: &mut Session, device: u8) {
 }
 
 /// Resumes as the user of this device and returns the seqs of every pushed frame.
-fn pushed(server: &Server, device: u8, have: Vec<(ConversationId, u64)>) -> Vec<Vec<u64>> {
+fn pushed(server: &Server, device: u8, received: Vec<(ConversationId, u64)>) -> Vec<Vec<u64>> {
     let mut session = welcomed(server, device);
     let_in(server, &mut session, device);
     let cursor = Cursor { cluster: CLUSTER, generation: 1, positions: Vec::new() };
-    let mut todo = said(&mut session, ClientMsg::Resume { cursor, have });
+    let mut todo = outputs_after(&mut session, ClientMsg::Resume { cursor, have: received });
     let mut frames = Vec::new();
     loop {
         while let Some(output) = todo.pop() {
             match output {
-                Output::Ask(Query::Page(wanted)) => {
-                    let at = wanted.conversation;
-                    let page = block_on(queries::page(&server.history, wanted)).unwrap();
+                Output::Ask(Query::Page(expected)) => {
+                    let at = expected.conversation;
+                    let page = block_on(queries::page(&server.history, expected)).unwrap();
                     session.on_answer(QueryResult::Page(at, Ok(page)), Instant::now());
                 }
                 Output::Encoded(bytes) => match decode_server(bytes).unwrap() {
@@ -304,10 +306,10 @@ fn pushed(server: &Server, device: u8, have: Vec<(ConversationId, u64)>) -> Vec<
 fn login_pushes_unread_messages_and_no_history() {
     let room = ConversationId(1);
     let read = |read| {
-        Command::Marks(vec![Advance { user: BOB, conversation: room, delivered: 100, read }])
+        Command::Marks(vec![Advance { user: BOB, conversation: room, delivered: Seq(100), read }])
     };
     let mut log: Vec<Command> = (0..10).map(|k| sent(run(10 * k + 1, 10))).collect();
-    log.push(read(74));
+    log.push(read(Seq(74)));
     let server = server(log);
     let all = |from: u64| -> Vec<Vec<u64>> {
         let entries = (from - 1) / 10..10;
@@ -338,7 +340,7 @@ fn ready(server: &Server, device: u8) -> Session {
     let mut session = welcomed(server, device);
     let_in(server, &mut session, device);
     let cursor = Cursor::default();
-    said(&mut session, ClientMsg::Resume { cursor, have: Vec::new() });
+    outputs_after(&mut session, ClientMsg::Resume { cursor, have: Vec::new() });
     while session.advance(Instant::now()) {}
     drop(session.outputs());
     session
@@ -356,12 +358,12 @@ fn duplicate_sends_do_not_use_up_the_window() {
     let mut session = ready(&server, 1);
     let submits = |outputs: &[Output]| outputs.iter().any(|o| matches!(o, Output::Submit(_)));
     let send = |runs| ClientMsg::Send { runs, confirmed: 0 };
-    let outputs = said(&mut session, send(vec![run(1, window)]));
+    let outputs = outputs_after(&mut session, send(vec![run(1, window)]));
     assert!(!submits(&outputs), "it is known");
     assert!(outputs.iter().any(|o| matches!(o, Output::Ask(Query::Outcomes { .. }))), "looked up");
-    let outputs = said(&mut session, send(vec![run(next, window)]));
+    let outputs = outputs_after(&mut session, send(vec![run(next, window)]));
     assert!(!session.is_closed() && submits(&outputs), "a whole window more");
-    let outputs = said(&mut session, send(vec![run(next + window as u64, 1)]));
+    let outputs = outputs_after(&mut session, send(vec![run(next + window as u64, 1)]));
     assert_eq!(refusal(&outputs), Some((Refusal::Protocol, true)));
 }
 
@@ -371,11 +373,11 @@ fn more_than_the_window_is_refused() {
     let mut session = ready(&server, 2);
     let window = limits::WINDOW_MESSAGES as usize;
     let send = |runs| ClientMsg::Send { runs, confirmed: 0 };
-    said(&mut session, send(vec![run(1, window)]));
+    outputs_after(&mut session, send(vec![run(1, window)]));
     assert!(!session.is_closed());
-    said(&mut session, send(vec![run(1, 10)]));
+    outputs_after(&mut session, send(vec![run(1, 10)]));
     assert!(!session.is_closed(), "what is pending already does not count twice");
-    let outputs = said(&mut session, send(vec![run(window as u64 + 1, 1)]));
+    let outputs = outputs_after(&mut session, send(vec![run(window as u64 + 1, 1)]));
     assert_eq!(refusal(&outputs), Some((Refusal::Protocol, true)));
 }
 
@@ -385,10 +387,10 @@ fn a_token_that_is_not_known_is_refused_only_by_a_state_that_is_current() {
     let mut session = welcomed(&server, 1);
     let newer = Bytes::from(vec![7; 32]);
     let token = shown("alice", newer.clone());
-    assert_eq!(said(&mut session, token.clone()), [Output::Ask(Query::Barrier)]);
+    assert_eq!(outputs_after(&mut session, token.clone()), [Output::Ask(Query::Barrier)]);
     session.on_answer(QueryResult::Barrier(Ok(())), Instant::now());
     assert_eq!(refusal(&session.outputs()), Some((Refusal::BadCredentials, false)));
-    assert_eq!(said(&mut session, token), [Output::Ask(Query::Barrier)]);
+    assert_eq!(outputs_after(&mut session, token), [Output::Ask(Query::Barrier)]);
     // Alice has logged in with the password elsewhere. This server applies that only now.
     let login = Command::AddDevice(AddDevice {
         user: UserId { number: 1, ..BOB },
@@ -411,18 +413,19 @@ fn a_token_that_was_replaced_meanwhile_is_refused_by_apply() {
     let server = server(Vec::new());
     let mut session = welcomed(&server, 1);
     let token = Bytes::from(vec![1; 32]);
-    let outputs = said(&mut session, shown("alice", token));
+    let outputs = outputs_after(&mut session, shown("alice", token));
     let [Output::BeginLogin(_), Output::Submit(Command::Attach(own))] = &outputs[..] else {
         panic!("{outputs:?}")
     };
-    let mut told = |session_id, refusal| {
+    let mut refused = |session_id, refusal| {
         let refused = Event::DeviceRefused { device: ALICE, session: session_id, refusal };
-        let delivery = SessionEvents { index: 9, events: vec![SessionEvent::Event(refused)] };
+        let delivery =
+            SessionEvents { index: LogIndex(9), events: vec![SessionEvent::Event(refused)] };
         session.on_events(delivery, Instant::now());
         session.outputs()
     };
-    assert_eq!(told(LoginId([1; 16]), Refusal::BadCredentials), [], "another login's answer");
-    let outputs = told(own.session, Refusal::BadCredentials);
+    assert_eq!(refused(LoginId([1; 16]), Refusal::BadCredentials), [], "another login's answer");
+    let outputs = refused(own.session, Refusal::BadCredentials);
     assert_eq!(refusal(&outputs), Some((Refusal::BadCredentials, false)));
     assert!(!session.is_logged_in());
 }
@@ -443,15 +446,15 @@ fn a_session_ends_when_the_state_shows_a_newer_one_of_its_device() {
     server.state.write(|r| r.state.apply(9, &[attach]));
     session.on_behind(Instant::now());
     assert!(session.is_closed());
-    let told = |o: &Output| matches!(o, Output::Send(ServerMsg::GoAway { .. }));
-    assert!(session.outputs().iter().any(told));
+    let refused = |o: &Output| matches!(o, Output::Send(ServerMsg::GoAway { .. }));
+    assert!(session.outputs().iter().any(refused));
 }
 
 /// A new session, and what its client must sign.
 fn challenge_of(server: &Server, seed: u8) -> (Session, Challenge) {
     let cluster = ClusterState { leader: Some(1), term: 1, live: 1, voters: 1 };
-    let mut session = Session::new(server.setup(1), cluster, [seed; 32], Instant::now());
-    said(&mut session, ClientMsg::Hello(hello(1)));
+    let mut session = Session::new(server.context(1), cluster, [seed; 32], Instant::now());
+    outputs_after(&mut session, ClientMsg::Hello(hello(1)));
     session.on_answer(QueryResult::Destination(Destination::Here, None), Instant::now());
     match &session.outputs()[..] {
         [Output::Send(ServerMsg::Welcome(welcome))] => (session, welcome.challenge),
@@ -485,17 +488,17 @@ fn a_device_with_a_key_must_sign_what_this_connection_wants_signed() {
     };
     let mut session = first;
     for signature in attempts {
-        assert_eq!(said(&mut session, token(signature)), [Output::Ask(Query::Barrier)]);
+        assert_eq!(outputs_after(&mut session, token(signature)), [Output::Ask(Query::Barrier)]);
         session.on_answer(QueryResult::Barrier(Ok(())), Instant::now());
         assert_eq!(refusal(&session.outputs()), Some((Refusal::BadCredentials, false)));
     }
     let captured = token(right);
-    let outputs = said(&mut session, captured.clone());
+    let outputs = outputs_after(&mut session, captured.clone());
     assert!(matches!(outputs.last(), Some(Output::Submit(Command::Attach(_)))), "{outputs:?}");
     // An eavesdropper repeats the whole login on a connection of its own.
     let (mut replay, another) = challenge_of(&server, 10);
     assert_ne!(another, challenge);
-    assert_eq!(said(&mut replay, captured), [Output::Ask(Query::Barrier)]);
+    assert_eq!(outputs_after(&mut replay, captured), [Output::Ask(Query::Barrier)]);
     replay.on_answer(QueryResult::Barrier(Ok(())), Instant::now());
     assert_eq!(refusal(&replay.outputs()), Some((Refusal::BadCredentials, false)));
 }
@@ -504,7 +507,7 @@ fn a_device_with_a_key_must_sign_what_this_connection_wants_signed() {
 fn a_login_ends_if_the_cluster_was_recovered_after_the_welcome() {
     let mut server = server(Vec::new());
     let mut session = welcomed(&server, 1);
-    let outputs = said(&mut session, shown("alice", vec![1; 32].into()));
+    let outputs = outputs_after(&mut session, shown("alice", vec![1; 32].into()));
     let Some(Output::Submit(login)) = outputs.last() else { panic!("{outputs:?}") };
     let entry = vec![Command::Recover { generation: 2, skip: 0 }, login.clone()];
     assert!(server.apply(&[Vec::new(), Vec::new(), entry]));

@@ -24,7 +24,7 @@ fn alice(server: &Server, features: u64, online: &[u64]) -> (Session, Vec<Output
     let mut session = welcomed_after(server, Hello { features, ..hello(1) });
     for number in online {
         // They stay online for a while after they have left.
-        drop(session.setup.presence.enter(user(*number)));
+        drop(session.context.presence.enter(user(*number)));
     }
     let_in(server, &mut session, 1);
     let now = Instant::now();
@@ -34,12 +34,12 @@ fn alice(server: &Server, features: u64, online: &[u64]) -> (Session, Vec<Output
     (session, outputs, now)
 }
 
-fn told(outputs: &[Output]) -> Vec<&PresenceNews> {
-    let news = outputs.iter().filter_map(|output| match output {
-        Output::Send(ServerMsg::Presence(news)) => Some(news),
+fn updates_in(outputs: &[Output]) -> Vec<&PresenceNews> {
+    let updates = outputs.iter().filter_map(|output| match output {
+        Output::Send(ServerMsg::Presence(updates)) => Some(updates),
         _ => None,
     });
-    news.collect()
+    updates.collect()
 }
 
 /// An update that this user came online or went offline.
@@ -53,14 +53,14 @@ fn only_a_client_that_asks_is_told() {
     let (mut session, outputs, now) = alice(&server, ROOMS, &[2, 3]);
     assert!(!outputs.contains(&Output::WatchPresence(true)));
     session.on_presence(change(2, false), now + Duration::from_secs(60));
-    assert!(told(&outputs).is_empty() && session.outputs().is_empty());
+    assert!(updates_in(&outputs).is_empty() && session.outputs().is_empty());
     // Carol is in no conversation with Alice.
     let (_, outputs, _) = alice(&server, ROOMS | PRESENCE, &[2, 3]);
     assert!(outputs.contains(&Output::WatchPresence(true)));
-    assert_eq!(told(&outputs), [&change(2, true)]);
+    assert_eq!(updates_in(&outputs), [&change(2, true)]);
     // The first frame comes even if nobody is online.
     let (_, outputs, _) = alice(&server, PRESENCE, &[]);
-    assert_eq!(told(&outputs), [&PresenceNews::default()]);
+    assert_eq!(updates_in(&outputs), [&PresenceNews::default()]);
 }
 
 #[test]
@@ -75,7 +75,7 @@ fn a_client_gets_one_frame_a_second() {
     let due = now + limits::PRESENCE_INTERVAL;
     assert_eq!(session.presence_tick(), Some(due));
     session.on_tick(due);
-    assert_eq!(told(&session.outputs()), [&change(2, true)]);
+    assert_eq!(updates_in(&session.outputs()), [&change(2, true)]);
 }
 
 #[test]
@@ -90,7 +90,7 @@ fn a_client_changes_its_mind() {
     };
     let outputs = set(false, true);
     assert!(outputs.contains(&Output::WatchPresence(true)));
-    assert_eq!(told(&outputs), [&change(2, true)]);
+    assert_eq!(updates_in(&outputs), [&change(2, true)]);
     assert_eq!(set(true, true), [Output::Show(user(1), true)]);
     assert_eq!(set(true, true), []);
     assert_eq!(set(false, false), [Output::Show(user(1), false), Output::WatchPresence(false)]);
@@ -141,7 +141,7 @@ fn a_larger_room_is_only_counted() {
     for (members, users, writes) in [(20, 1, true), (21, 0, false)] {
         let server = crowded(members);
         let (mut session, outputs, now) = alice(&server, ROOMS | PRESENCE, &[2]);
-        assert_eq!(told(&outputs)[0].users.len(), users, "{members} members");
+        assert_eq!(updates_in(&outputs)[0].users.len(), users, "{members} members");
         session.on_frame(ClientMsg::SetPresence { visible: true, others: true }, now);
         session.on_frame(ClientMsg::Writing(HERE), now);
         let writing = Output::Writing((HERE, user(1)));
@@ -153,6 +153,6 @@ fn a_larger_room_is_only_counted() {
     session.on_frame(ClientMsg::Members { request: 5, room: HERE, after: None }, now);
     session.on_tick(now + limits::PRESENCE_INTERVAL);
     let outputs = session.outputs();
-    let users = &told(&outputs)[0].users;
+    let users = &updates_in(&outputs)[0].users;
     assert_eq!((users.len(), users.values().filter(|online| **online).count()), (20, 1));
 }

@@ -6,7 +6,7 @@ use crate::session::{Output, Query, Session, queries};
 use rustchat_chat::command::{
     ChangeRoom, Command, Requester, RoomAction, Send, SessionRef, Target,
 };
-use rustchat_chat::ids::{ChangeId, ClusterId, ConversationId, DeviceId, MessageId, UserId};
+use rustchat_chat::ids::{ChangeId, ClusterId, ConversationId, DeviceId, MessageId, Seq, UserId};
 use rustchat_chat::message::Body;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::state::FORMAT;
@@ -58,8 +58,8 @@ pub(super) fn session(server: &Server, who: Caller) -> Session {
         return session;
     }
     let cursor = Cursor::default();
-    let have = Vec::new();
-    session.on_frame(ClientMsg::Resume { cursor, have }, Instant::now());
+    let received = Vec::new();
+    session.on_frame(ClientMsg::Resume { cursor, have: received }, Instant::now());
     while session.advance(Instant::now()) {}
     drop(session.outputs());
     session
@@ -142,7 +142,7 @@ fn everybody_reads_what_the_table_says_and_nothing_else() {
         (mark(ROOM, None), [Effect::Nothing, Effect::Moves(2), Effect::Nothing]),
         (mark(ROOM, bob), [Effect::Nothing, Effect::Moves(2), Effect::Nothing]),
     ];
-    for (message, wanted) in table {
+    for (message, expected) in table {
         for who in [Caller::Unknown, Caller::LoggedIn] {
             assert_eq!(
                 gets(&server, who, message.clone()),
@@ -150,8 +150,8 @@ fn everybody_reads_what_the_table_says_and_nothing_else() {
                 "{who:?}: {message:?}"
             );
         }
-        for (who, wanted) in [alice, other, stranger].into_iter().zip(wanted) {
-            assert_eq!(gets(&server, who, message.clone()), wanted, "{who:?}: {message:?}");
+        for (who, expected) in [alice, other, stranger].into_iter().zip(expected) {
+            assert_eq!(gets(&server, who, message.clone()), expected, "{who:?}: {message:?}");
         }
     }
 }
@@ -164,8 +164,8 @@ fn edits_are_accepted_once_all_servers_are_upgraded() {
         let mut session = welcomed_after(server, hello);
         let_in(server, &mut session, device);
         let cursor = Cursor::default();
-        let have = Vec::new();
-        session.on_frame(ClientMsg::Resume { cursor, have }, Instant::now());
+        let received = Vec::new();
+        session.on_frame(ClientMsg::Resume { cursor, have: received }, Instant::now());
         while session.advance(Instant::now()) {}
         drop(session.outputs());
         session
@@ -186,8 +186,8 @@ fn edits_are_accepted_once_all_servers_are_upgraded() {
     let log = [vec![Vec::new(); 4], vec![vec![Command::SetFormat(FORMAT)]]].concat();
     while server.apply(&log) {}
     late.on_frame(ClientMsg::Ping(1), Instant::now());
-    let told = |output: &Output| matches!(output, Output::Send(ServerMsg::Features(now)) if now & HAS_EDITS != 0);
-    assert!(late.outputs().iter().any(told));
+    let announces_edits = |output: &Output| matches!(output, Output::Send(ServerMsg::Features(now)) if now & HAS_EDITS != 0);
+    assert!(late.outputs().iter().any(announces_edits));
     late.on_frame(edit(1), Instant::now());
     let outputs = late.outputs();
     assert!(!outputs.is_empty() && !outputs.iter().any(refused), "{outputs:?}");
@@ -201,17 +201,17 @@ fn a_stranger_is_told_of_nothing() {
         let mut session = welcomed(&server, device);
         let_in(&server, &mut session, device);
         let cursor = Cursor::default();
-        let have = Vec::new();
-        session.on_frame(ClientMsg::Resume { cursor, have }, Instant::now());
+        let received = Vec::new();
+        session.on_frame(ClientMsg::Resume { cursor, have: received }, Instant::now());
         while session.advance(Instant::now()) {}
         let outputs = session.outputs();
-        let told = outputs.iter().filter(|output| {
+        let announces_edits = outputs.iter().filter(|output| {
             matches!(
                 output,
                 Output::Send(ServerMsg::Conversations(_)) | Output::Ask(Query::Page(_))
             )
         });
-        told.count()
+        announces_edits.count()
     };
     assert_eq!((conversations(1), conversations(2), conversations(3)), (1, 2, 0));
 }
@@ -263,8 +263,8 @@ fn a_private_room_is_read_by_its_members_from_their_joining_on() {
         }
     };
     let joined = server.state.read(|r| r.state.room(ROOM).unwrap().member(user(2)).unwrap().since);
-    assert!(joined > 2, "after alice has written");
-    assert_eq!([first(1), first(2)], [Ok(1), Ok(joined)]);
+    assert!(joined > Seq(2), "after alice has written");
+    assert_eq!([first(1), first(2)], [Ok(1), Ok(joined.0)]);
     assert_eq!(first(3), Err(Refusal::NoSuchConversation));
 }
 
@@ -300,8 +300,8 @@ fn only_members_are_told_who_else_is_in_a_private_room_and_online() {
         let mut session = welcomed_after(&server, Hello { features, ..hello(number) });
         let_in(&server, &mut session, number);
         let cursor = Cursor::default();
-        let have = Vec::new();
-        session.on_frame(ClientMsg::Resume { cursor, have }, Instant::now());
+        let received = Vec::new();
+        session.on_frame(ClientMsg::Resume { cursor, have: received }, Instant::now());
         while session.advance(Instant::now()) {}
         drop(session.outputs());
         set_role(&server, number.into(), role);
@@ -339,10 +339,11 @@ fn a_client_from_before_rooms_hears_of_none() {
         let mut session = welcomed_after(&server, Hello { features, ..hello(2) });
         let_in(&server, &mut session, 2);
         let cursor = Cursor::default();
-        let have = Vec::new();
-        session.on_frame(ClientMsg::Resume { cursor, have }, Instant::now());
+        let received = Vec::new();
+        session.on_frame(ClientMsg::Resume { cursor, have: received }, Instant::now());
         while session.advance(Instant::now()) {}
-        let told = |output: &Output| matches!(output, Output::Send(ServerMsg::Conversations(_)));
-        assert_eq!(session.outputs().iter().any(told), features == ROOMS);
+        let announces_edits =
+            |output: &Output| matches!(output, Output::Send(ServerMsg::Conversations(_)));
+        assert_eq!(session.outputs().iter().any(announces_edits), features == ROOMS);
     }
 }

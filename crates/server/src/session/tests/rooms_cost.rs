@@ -1,6 +1,6 @@
 //! What rooms cost: the memory of a server, and the bytes of a login.
 
-use crate::session::rooms::describe;
+use crate::session::describe::describe;
 use bytes::Bytes;
 use rustchat_chat::command::{ChangeRoom, Command, Register, Requester, RoomAction};
 use rustchat_chat::ids::{ChangeId, ConversationId, DeviceId, LoginId};
@@ -8,7 +8,6 @@ use rustchat_chat::name::RoomName;
 use rustchat_chat::scripts::{CLUSTER, user};
 use rustchat_chat::state::{FORMAT, State};
 use rustchat_chat::write::RoomRole;
-use rustchat_testing::fuzz::held;
 use rustchat_wire::client::encode_server;
 use rustchat_wire::message::ServerMsg;
 use std::ops::Bound;
@@ -61,7 +60,8 @@ fn add_rooms(state: &mut State, rooms: u64, members: u64, users: u64) {
 #[test]
 fn ten_thousand_rooms_of_thirty_users_take_at_most_60_mb() {
     let mut state = with_users(1_000);
-    let bytes = held(|| add_rooms(&mut state, 10_000, 30, 1_000));
+    let bytes =
+        allocation_counter::measure(|| add_rooms(&mut state, 10_000, 30, 1_000)).bytes_current;
     assert!(bytes <= 60_000_000, "{bytes} bytes");
 }
 

@@ -11,7 +11,9 @@ use rand::rngs::StdRng;
 use rustchat_chat::command::{
     ChangeRoom, Command, Requester, RoomAction, Send, SessionRef, Target,
 };
-use rustchat_chat::ids::{ChangeId, ClusterId, ConversationId, DeviceId, MessageId, UserId};
+use rustchat_chat::ids::{
+    ChangeId, ClusterId, ConversationId, DeviceId, MessageId, Seq, SeqRange, UserId,
+};
 use rustchat_chat::limits;
 use rustchat_chat::message::{Body, KIND_EDIT, KIND_TEXT, Run};
 use rustchat_chat::refusal::Refusal;
@@ -20,7 +22,7 @@ use rustchat_chat::search::Pattern;
 use rustchat_chat::state::{FORMAT, Listed};
 use rustchat_chat::write::RoomRole;
 use rustchat_wire::client::decode_server;
-use rustchat_wire::history_filter::Probe;
+use rustchat_wire::history_filter::HistoryFilter;
 use rustchat_wire::message::{ClientMsg, Search, ServerMsg};
 use rustchat_wire::stored::decode_runs;
 use std::cmp::Reverse;
@@ -48,7 +50,7 @@ fn everything(user: UserId) -> SearchOrder {
         knows_accounts: true,
         words: Vec::new(),
         author: None,
-        place: None,
+        conversation: None,
         after_ms: 0,
         before_ms: u64::MAX,
         limit: usize::MAX,
@@ -63,9 +65,7 @@ fn reader(server: &Server) -> Reader {
 fn may_read(server: &Server, user: UserId, run: &Run) -> bool {
     let id = run.conversation;
     server.state.read(|r| match r.state.room(id) {
-        Some(room) => {
-            room.present_member(user).is_some_and(|own| run.first_seq >= own.visible_from)
-        }
+        Some(room) => room.present_member(user).is_some_and(|own| run.first() >= own.visible_from),
         None => r.state.conversation(id).is_some_and(|direct| direct.row.members.contains(&user)),
     })
 }
@@ -103,11 +103,11 @@ struct Expected {
 }
 
 fn read_everything(server: &Server, order: &SearchOrder) -> Expected {
-    let probe = Probe::new(Pattern::new(&order.words).unwrap(), order.author);
-    let (places, is_ordered) = server.state.read(|r| {
+    let filter = HistoryFilter::new(Pattern::new(&order.words).unwrap(), order.author);
+    let (conversations, is_ordered) = server.state.read(|r| {
         let listed = r.state.listed_after(order.user, Bound::Unbounded);
-        let wanted = |one: &Listed<'_>| order.place.is_none_or(|only| only == one.id());
-        let listed: Vec<Listed<'_>> = listed.filter(wanted).collect();
+        let is_searched = |one: &Listed<'_>| order.conversation.is_none_or(|only| only == one.id());
+        let listed: Vec<Listed<'_>> = listed.filter(is_searched).collect();
         let is_local = |one: &Listed<'_>| match one {
             Listed::Direct(direct) => direct.row.members.iter().all(|m| r.state.is_local(*m)),
             Listed::Room(_) => true,
@@ -117,14 +117,16 @@ fn read_everything(server: &Server, order: &SearchOrder) -> Expected {
     let mut results = Vec::new();
     let mut space = String::new();
     let mut has_late_edits = false;
-    for id in places {
-        let values = block_on(server.store.history(id, 1, u64::MAX, usize::MAX)).unwrap();
+    for id in conversations {
+        let values =
+            block_on(server.store.history(id, SeqRange::new(Seq::FIRST, Seq::MAX), usize::MAX))
+                .unwrap();
         let runs = values.into_iter().flat_map(|(_, value)| decode_runs(value).unwrap().0);
         let runs: Vec<Run> = runs.collect();
         let mut late = runs.iter().filter(|run| run.at_ms >= order.before_ms);
         has_late_edits |= late.any(|run| run.bodies.iter().any(|body| body.kind == KIND_EDIT));
         for run in with_last_texts(runs) {
-            results.extend(probe.matches(run, &mut space));
+            results.extend(filter.matches(run, &mut space));
         }
     }
     let times = order.after_ms..order.before_ms;
@@ -135,16 +137,16 @@ fn read_everything(server: &Server, order: &SearchOrder) -> Expected {
 
 fn random_order(rng: &mut StdRng, server: &Server) -> SearchOrder {
     let user = scripts::user(rng.random_range(1..6));
-    let (places, last_ms) = server.state.read(|r| {
+    let (conversations, last_ms) = server.state.read(|r| {
         let listed = r.state.listed_after(user, Bound::Unbounded);
         (listed.map(|one| one.id()).collect::<Vec<_>>(), r.state.meta().last_at_ms)
     });
-    let one_place = !places.is_empty() && rng.random_bool(0.5);
+    let in_one = !conversations.is_empty() && rng.random_bool(0.5);
     let words = [&[][..], &["x"], &["LOOK"], &["al", "lice"]][rng.random_range(0..4)];
     SearchOrder {
         words: words.iter().map(|word| (*word).to_owned()).collect(),
         author: rng.random_bool(0.2).then(|| scripts::user(rng.random_range(1..6))),
-        place: one_place.then(|| places[rng.random_range(0..places.len())]),
+        conversation: in_one.then(|| conversations[rng.random_range(0..conversations.len())]),
         after_ms: if rng.random_bool(0.3) { rng.random_range(0..=last_ms) } else { 0 },
         before_ms: if rng.random_bool(0.3) { rng.random_range(0..=last_ms) } else { u64::MAX },
         limit: [1, 7, 1000][rng.random_range(0..3)],
@@ -184,11 +186,11 @@ fn a_search_finds_what_reading_everything_finds() {
         if has_late_edits {
             return;
         }
-        let wanted = all.len().min(order.limit);
-        assert_eq!(results.len(), wanted, "{order:?}");
-        assert!(finder.has_more() || wanted == all.len(), "{order:?}");
+        let is_searched = all.len().min(order.limit);
+        assert_eq!(results.len(), is_searched, "{order:?}");
+        assert!(finder.has_more() || is_searched == all.len(), "{order:?}");
         if is_ordered {
-            assert_eq!(results, all[..wanted], "{order:?}");
+            assert_eq!(results, all[..is_searched], "{order:?}");
             exact += 1;
         }
         found += results.len();
@@ -260,25 +262,25 @@ fn words_are_found_only_by_those_who_may_read_them() {
 #[test]
 fn a_search_is_checked_before_it_starts() {
     let server = with_a_room();
-    let asked = |device, author: &str, place: &str, word: &str| {
+    let asked = |device, author: &str, conversation: &str, word: &str| {
         let mut session = session(&server, Caller::Resumed(device));
         let search = Search {
             request: 5,
             words: vec![word.to_owned()],
             author: author.to_owned(),
-            place: place.to_owned(),
+            place: conversation.to_owned(),
             ..Search::default()
         };
         session.on_frame(ClientMsg::Search(search), Instant::now());
         match &session.outputs()[..] {
-            [Output::Search(order)] => Ok((order.author, order.place)),
+            [Output::Search(order)] => Ok((order.author, order.conversation)),
             [Output::Send(ServerMsg::Refused { request: 5, refusal, .. })] => Err(*refusal),
             other => panic!("{other:?}"),
         }
     };
     assert_eq!(asked(2, "Alice", "#OPS", "disk"), Ok((Some(user(1)), Some(ROOM))));
     assert_eq!(asked(3, "", "", "disk"), Ok((None, None)));
-    for (device, author, place, word, refusal) in [
+    for (device, author, conversation, word, refusal) in [
         (3, "", "#ops", "disk", Refusal::NoSuchConversation),
         (1, "", "#nowhere", "disk", Refusal::NoSuchConversation),
         (1, "", "bob", "disk", Refusal::NoSuchConversation),
@@ -287,7 +289,11 @@ fn a_search_is_checked_before_it_starts() {
         (1, "two words", "", "disk", Refusal::NameInvalid),
         (1, "", "", "\u{301}", Refusal::Protocol),
     ] {
-        assert_eq!(asked(device, author, place, word), Err(refusal), "{author} {place} {word}");
+        assert_eq!(
+            asked(device, author, conversation, word),
+            Err(refusal),
+            "{author} {conversation} {word}"
+        );
     }
 }
 

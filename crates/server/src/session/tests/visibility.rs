@@ -116,16 +116,17 @@ impl Chat {
     }
 
     fn last_seq(&self, conversation: ConversationId) -> u64 {
-        self.server.state.read(|r| r.state.last_seq(conversation)).unwrap()
+        self.server.state.read(|r| r.state.last_seq(conversation)).unwrap().0
     }
 
     fn irc_history(&self, who: u8, conversation: ConversationId) -> Vec<Run> {
         let from = Anchor::End;
         let towards = Some(Anchor::Start);
-        let wanted =
+        let request =
             Selection { conversation, from, towards, limit: 100, events: true, deletions: true };
         let Server { history, state, .. } = &self.server;
-        let answer = irc::history::answer(history, state, user(who), query::Query::History(wanted));
+        let answer =
+            irc::history::answer(history, state, user(who), query::Query::History(request));
         block_on(answer).unwrap().runs
     }
 }
@@ -150,8 +151,8 @@ impl Online {
         let mailbox = chat.server.hub.attach();
         let now = Instant::now();
         mailbox.finish_login(user(who), DeviceId([who; 16]), u64::MAX);
-        let have = vec![(BOARD, 0), (OPS, 0)];
-        session.on_frame(ClientMsg::Resume { cursor: Cursor::default(), have }, now);
+        let received = vec![(BOARD, 0), (OPS, 0)];
+        session.on_frame(ClientMsg::Resume { cursor: Cursor::default(), have: received }, now);
         let pushed = Vec::new();
         let outcomes = Vec::new();
         let mut online =
@@ -178,10 +179,10 @@ impl Online {
     fn execute(&mut self, chat: &mut Chat, output: Output) {
         let Server { history, state, .. } = &chat.server;
         match output {
-            Output::Ask(Query::Page(wanted)) => {
+            Output::Ask(Query::Page(request)) => {
                 self.pages_read += 1;
-                let page = block_on(queries::page(history, wanted)).unwrap();
-                self.session.on_answer(QueryResult::Page(wanted.conversation, Ok(page)), self.now);
+                let page = block_on(queries::page(history, request)).unwrap();
+                self.session.on_answer(QueryResult::Page(request.conversation, Ok(page)), self.now);
             }
             Output::Ask(Query::Futile(..)) if self.failing_checks > 0 => {
                 self.failing_checks -= 1;
@@ -381,15 +382,16 @@ fn a_page_brings_the_later_changes_of_the_messages_that_its_reader_sees() {
     let mut chat = Chat::new();
     let hidden = chat.post(BOARD, &[Body::text("hidden")]);
     chat.add_bob(BOARD);
-    let [kept, deleted] = ["kept", "deleted"].map(|text| chat.post(BOARD, &[Body::text(text)]));
+    let [intact, deleted] = ["kept", "deleted"].map(|text| chat.post(BOARD, &[Body::text(text)]));
     let to = chat.last_seq(BOARD);
     let later = chat.post(BOARD, &[Body::text("later")]);
-    for (id, name) in [(hidden, "hidden"), (kept, "kept"), (deleted, "deleted"), (later, "later")] {
+    for (id, name) in [(hidden, "hidden"), (intact, "kept"), (deleted, "deleted"), (later, "later")]
+    {
         let edit = |version| Body::edit(format!("{name} {version}"), id);
         chat.post(BOARD, &[edit(2), edit(3), Body::reaction(format!("{name}!"), id)]);
     }
-    chat.post(OPS, &[Body::edit("elsewhere", kept), Body::reaction("elsewhere", kept)]);
-    let undone = [Body::edit("undone", kept), Body::reaction("undone", kept)];
+    chat.post(OPS, &[Body::edit("elsewhere", intact), Body::reaction("elsewhere", intact)]);
+    let undone = [Body::edit("undone", intact), Body::reaction("undone", intact)];
     let [edit, reaction] = undone.map(|body| chat.post(BOARD, &[body]));
     chat.post(BOARD, &[deleted, edit, reaction].map(Body::deletion));
     let (runs, end) = chat.page(BOB, BOARD, to);

@@ -4,14 +4,16 @@ use super::client::Client;
 use crate::history::History;
 use crate::hub::{Hub, Mailbox};
 use crate::placement::Destination;
-use crate::replica::{Replica, StateReader};
-use crate::session::queries;
-use crate::session::{Output, Query, QueryResult, Session, SessionContext, Verified};
+use crate::replica::Replica;
+use crate::session::{Output, Query, QueryResult, Session, SessionContext, Verified, queries};
+use crate::state_reader::StateReader;
 use rand::Rng;
 use rand::rngs::StdRng;
 use rand::seq::{IndexedMutRandom, IndexedRandom};
 use rustchat_chat::command::{Command, RoomAction, Target};
-use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, UserId};
+use rustchat_chat::ids::{
+    ClusterId, ConversationId, DeviceId, LogIndex, NodeId, Seq, SeqRange, UserId,
+};
 use rustchat_chat::message::{KIND_NOTE, Run};
 use rustchat_chat::note::Note;
 use rustchat_chat::rooms::RoomState;
@@ -50,7 +52,7 @@ pub(super) struct Server {
 
 impl Server {
     pub(super) fn new(node_id: u32) -> Self {
-        let store: Arc<dyn Store> = Arc::new(Memory::new(node_id));
+        let store: Arc<dyn Store> = Arc::new(Memory::new(NodeId(node_id)));
         let hub = Hub::default();
         let load = Replica::load(Arc::clone(&store), hub.clone(), "west".to_owned());
         let (replica, state) = block_on(load).unwrap();
@@ -64,7 +66,7 @@ impl Server {
         let index = self.applied as u64 + 1;
         self.applied += 1;
         let entry = Committed {
-            id: LogId { term: 1, index },
+            id: LogId { term: 1, index: LogIndex(index) },
             at_ms: 1_000 * index,
             items: commands.iter().map(encode_command).collect(),
             membership: None,
@@ -73,11 +75,11 @@ impl Server {
         true
     }
 
-    pub(super) fn setup(&self, node_id: u32) -> Arc<SessionContext> {
+    pub(super) fn context(&self, node_id: u32) -> Arc<SessionContext> {
         let state = self.state.clone();
         Arc::new(SessionContext {
             cluster_name: "west".to_owned(),
-            node_id,
+            node_id: NodeId(node_id),
             servers: Vec::new(),
             features: 0,
             state,
@@ -167,7 +169,8 @@ impl<'a> World<'a> {
     fn write(&mut self, who: usize) {
         let users: Vec<UserId> = self.clients.iter().filter_map(|c| c.user).collect();
         let Some(&to) = users.choose(self.rng) else { return };
-        let room = self.any_room().filter(|_| self.clients[who].knows_rooms);
+        let room = self.any_room();
+        let room = if self.clients[who].knows_rooms { room } else { None };
         let to = match (self.rng.random_range(0..12), room) {
             (0, _) => Target::Conversation(ConversationId(999)),
             (1, _) => Target::Conversation(ConversationId(1)),
@@ -238,10 +241,10 @@ impl<'a> World<'a> {
         if self.links[who].is_none() {
             let server = self.rng.random_range(0..self.servers.len());
             let cluster = ClusterState { leader: Some(1), term: 1, live: 2, voters: 2 };
-            let setup = self.servers[server].setup(server as u32 + 1);
+            let context = self.servers[server].context(server as u32 + 1);
             self.links[who] = Some(Link {
                 server,
-                session: Session::new(setup, cluster, self.rng.random(), self.now),
+                session: Session::new(context, cluster, self.rng.random(), self.now),
                 mailbox: self.servers[server].hub.attach(),
                 questions: Vec::new(),
                 up: VecDeque::from([self.clients[who].connect()]),
@@ -286,9 +289,9 @@ impl<'a> World<'a> {
                 while server.state.read(|r| r.applied) < index && server.apply(&self.log) {}
                 QueryResult::Applied(true)
             }
-            Query::Page(wanted) => {
-                let conversation = wanted.conversation;
-                let page = block_on(queries::page(&server.history, wanted));
+            Query::Page(request) => {
+                let conversation = request.conversation;
+                let page = block_on(queries::page(&server.history, request));
                 QueryResult::Page(conversation, Ok(page.unwrap()))
             }
             Query::Outcomes { device, from, to } => {
@@ -430,8 +433,9 @@ impl<'a> World<'a> {
         });
     }
 
-    fn history(&self, id: ConversationId, last_seq: u64) -> Vec<Run> {
-        let values = block_on(self.servers[0].store.history(id, 1, last_seq, usize::MAX)).unwrap();
+    fn history(&self, id: ConversationId, last_seq: Seq) -> Vec<Run> {
+        let seqs = SeqRange::new(Seq::FIRST, last_seq);
+        let values = block_on(self.servers[0].store.history(id, seqs, usize::MAX)).unwrap();
         values.into_iter().flat_map(|(_, value)| decode_runs(value).unwrap().0).collect()
     }
 
@@ -453,10 +457,10 @@ impl<'a> World<'a> {
             return;
         };
         assert_eq!(client.rooms.get(&id), Some(&true), "{} is in {id}", client.name);
-        let hidden = seen.range(left..member.visible_from.max(left)).next();
+        let hidden = seen.range(left..member.visible_from.0.max(left)).next();
         assert_eq!(hidden, None, "{} was not in {id} then", client.name);
-        if seen.range(member.since..).next().is_some() {
-            assert_same(client, id, &runs, member.since);
+        if seen.range(member.since.0..).next().is_some() {
+            assert_same(client, id, &runs, member.since.0);
         } else {
             assert_eq!(room.unread(member), 0, "{} heard nothing in {id}", client.name);
         }

@@ -1,7 +1,7 @@
 //! Reads lines from the terminal, on a thread of its own. Lines that arrive together count as one
 //! paste, which is not sent until the user confirms it.
 
-use crate::chat::update::PASTE_BYTES;
+use crate::chat::input::update::PASTE_BYTES;
 use rustchat_chat::limits;
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use std::io::{self, BufRead};
@@ -17,7 +17,7 @@ const CLOSE_TIMEOUT: Duration = Duration::from_millis(500);
 const PASTE_GAP: Timespec = Timespec { tv_sec: 0, tv_nsec: 20_000_000 };
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(in crate::chat) enum Typed {
+pub(crate) enum Typed {
     /// Without its line break.
     Line(String),
     /// Several lines.
@@ -34,7 +34,7 @@ impl Lines {
     ///
     /// # Errors
     /// The thread cannot be spawned.
-    pub(super) fn open() -> io::Result<Self> {
+    pub(crate) fn open() -> io::Result<Self> {
         let (sender, lines) = mpsc::channel(limits::UI_WAITING);
         let stop = CancellationToken::new();
         let stopped = stop.clone();
@@ -44,12 +44,12 @@ impl Lines {
     }
 
     /// `None` once the input has ended.
-    pub(super) async fn next(&mut self) -> Option<Typed> {
+    pub(crate) async fn next(&mut self) -> Option<Typed> {
         self.lines.recv().await
     }
 
     /// Stops reading until [`Lines::resume`], so that input goes to another program.
-    pub(super) async fn pause(&mut self) {
+    pub(crate) async fn pause(&mut self) {
         self.stop.cancel();
         let ended = async { while self.lines.recv().await.is_some() {} };
         drop(tokio::time::timeout(CLOSE_TIMEOUT, ended).await);
@@ -59,7 +59,7 @@ impl Lines {
     ///
     /// # Errors
     /// The thread cannot be spawned.
-    pub(super) fn resume(&mut self) -> io::Result<()> {
+    pub(crate) fn resume(&mut self) -> io::Result<()> {
         if self.stop.is_cancelled() {
             *self = Self::open()?;
         }

@@ -4,14 +4,15 @@
 pub(super) mod lines;
 pub(super) mod printer;
 
-use super::display::{Change, Surface, copy, notify_methods, reload_settings, show_on_desktop};
-use super::effect_runner::EffectRunner;
-use super::memory::MemoryFile;
+use super::effect::{DisplayChange, Notification};
+use super::effects::display::{Surface, copy, notify_methods, reload_settings, show_on_desktop};
+use super::effects::memory_file::MemoryFile;
+use super::effects::notifications::NotifyMethods;
+use super::effects::runner::EffectRunner;
+use super::event_loop::{LoopStep, TICK, client_messages, handle_batch, next_presence};
 use super::model::Model;
-use super::notify::{Notification, NotifyMethod, NotifyMethods};
-use super::settings::Reload;
-use super::update::Msg;
-use super::{LoopStep, TICK, client_messages, handle_batch, presence};
+use super::msg::Msg;
+use super::settings::{NotifyMethod, Reload};
 use crate::terminal::ExitSignals;
 use anyhow::Context;
 use lines::Lines;
@@ -42,7 +43,8 @@ pub(super) async fn show(
     client: &Client,
     mut events: mpsc::Receiver<ClientEvent>,
     model: &mut Model,
-    (file, reload): (Option<MemoryFile>, Option<Reload>),
+    file: Option<MemoryFile>,
+    reload: Option<Reload>,
 ) -> anyhow::Result<Option<ClientError>> {
     let mut exit_signals = ExitSignals::listen().context("signals cannot be handled")?;
     let mut input = Lines::open().context("the terminal cannot be read")?;
@@ -68,7 +70,7 @@ pub(super) async fn show(
                 None => break None,
             },
             Some(msg) = answers.recv() => batch.push_back(msg),
-            Some(msg) = presence::next(&mut people) => batch.push_back(msg),
+            Some(msg) = next_presence(&mut people) => batch.push_back(msg),
             Ok(()) = changes.changed() => batch.push_back(Msg::Waiting(client.waiting())),
             event = events.recv(), if open => {
                 open = event.is_some();
@@ -115,9 +117,14 @@ impl PlainOutput {
 impl Surface for PlainOutput {
     fn redraw(&mut self) {}
 
-    fn apply(&mut self, change: Change, model: &Model, runner: &EffectRunner) -> Option<Msg> {
+    fn apply(
+        &mut self,
+        change: DisplayChange,
+        model: &Model,
+        runner: &EffectRunner,
+    ) -> Option<Msg> {
         match change {
-            Change::Notify(notification) => {
+            DisplayChange::Notify(notification) => {
                 self.lines.push(notification_line(&notification));
                 let via = &model.settings.notifications.via;
                 let is_away = !model.watched();
@@ -129,12 +136,12 @@ impl Surface for PlainOutput {
                 }
                 None
             }
-            Change::Copy(text) => {
+            DisplayChange::Copy(text) => {
                 let write = |sequence: &str| self.commands.push_str(sequence);
                 copy(text, self.notify_methods, runner, write)
             }
-            Change::Reload => Some(reload_settings(self.reload.as_ref())),
-            Change::Title(_) | Change::Mouse(_) | Change::Theme(_) => None,
+            DisplayChange::Reload => Some(reload_settings(self.reload.as_ref())),
+            DisplayChange::Title(_) | DisplayChange::Mouse(_) | DisplayChange::Theme(_) => None,
         }
     }
 }

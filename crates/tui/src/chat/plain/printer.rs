@@ -2,44 +2,41 @@
 
 use super::lines::Typed;
 use crate::cells;
-use crate::chat::commands;
-use crate::chat::edits::Change;
-use crate::chat::help;
-use crate::chat::intent::{self, IntentKind};
-use crate::chat::layout::Layout;
-use crate::chat::list::{List, ListKind, members_text};
+use crate::chat::model::list::{List, ListKind, members_text};
+use crate::chat::model::network::quorum;
+use crate::chat::model::overlay::{Layer, Overlay};
+use crate::chat::model::search::Progress;
+use crate::chat::model::unread::UNREAD_SHOWN;
 use crate::chat::model::{
-    Chat, ChatKey, Content, Message, MessageState, Model, Notice, Reach, Scroll,
+    At, Change, Chat, ChatKey, Content, IntentKind, Message, MessageState, Model, Notice, Reach,
+    Scroll, commands,
 };
-use crate::chat::notes;
-use crate::chat::presence;
-use crate::chat::search::Progress;
-use crate::chat::selection::At;
-use crate::chat::status;
-use crate::chat::timeline::{Frame, Row};
-use crate::chat::update::Msg;
+use crate::chat::msg::Msg;
+use crate::chat::text::notes;
+use crate::chat::view::hints::intent_summary;
+use crate::chat::view::layout::Layout;
+use crate::chat::view::timeline::{Frame, Row};
+use crate::chat::view::{help, presence, status};
+use rustchat_chat::ids::Seq;
 use rustchat_chat::write::RoomRole;
 use std::ops::Range;
 
 /// Messages shown when a conversation is opened, if fewer are unread.
 const SHOWN: usize = 5;
-/// Unread messages shown when a conversation is opened. `/older` shows the others.
-pub(in crate::chat) const UNREAD_SHOWN: usize = 50;
 /// A connection is reported once it has lasted this long, in milliseconds.
 const CONNECTION_MS: u64 = 1_000;
 /// The state of the last own message is reported once it has lasted this long, in milliseconds.
 const STATE_MS: u64 = 500;
-
 /// Maximum width of a quoted message, in cells.
 const QUOTE: usize = 60;
 
 /// Tracks what was printed so far.
 #[derive(Debug, Default)]
-pub(in crate::chat) struct Printer {
+pub(crate) struct Printer {
     open: Option<ChatKey>,
     /// Sequence numbers of the open conversation's messages that were printed; empty before the
     /// first.
-    written: Range<u64>,
+    written: Range<Seq>,
     /// The last notice written.
     notice: Option<Notice>,
     /// The date and time of the last message written.
@@ -48,13 +45,11 @@ pub(in crate::chat) struct Printer {
     draft: String,
     connection: Debounced<String>,
     /// The last own message in the open conversation, and its state.
-    state: Debounced<(u64, Option<String>)>,
+    state: Debounced<(Seq, Option<String>)>,
     /// The selected message, and what was written about it.
     selected: Option<At>,
     details: Vec<String>,
-    /// Number of the last search, how many of its results were written, and whether its end was
-    /// reported.
-    search: (u32, usize, bool),
+    search: PrintedSearch,
     /// The user wants earlier messages.
     wants_older: bool,
     /// The user has typed something in the open conversation.
@@ -62,6 +57,14 @@ pub(in crate::chat) struct Printer {
     /// The last input was a paste. If it has no final line break, its last line arrives with the
     /// next Enter.
     has_pasted: bool,
+}
+
+/// What was printed of the last search.
+#[derive(Clone, Copy, Debug, Default)]
+struct PrintedSearch {
+    number: u32,
+    hits: usize,
+    has_ended: bool,
 }
 
 /// A value that is reported only after it has been stable for a while.
@@ -87,14 +90,15 @@ impl<T: Clone + PartialEq> Debounced<T> {
             self.next = Some((value, since));
             return None;
         }
-        (self.reported, self.next) = (Some(value.clone()), None);
+        self.reported = Some(value.clone());
+        self.next = None;
         Some(value)
     }
 }
 
 impl Printer {
     /// Converts what was typed.
-    pub(in crate::chat) fn typed(&mut self, model: &mut Model, typed: Typed) -> Msg {
+    pub(crate) fn typed(&mut self, model: &mut Model, typed: Typed) -> Msg {
         let had_pasted = self.has_pasted;
         self.has_pasted = matches!(typed, Typed::Paste(_));
         let text = match typed {
@@ -113,21 +117,24 @@ impl Printer {
             };
         }
         self.draft.clear();
-        (self.selected, self.details) = (None, Vec::new());
+        self.selected = None;
+        self.details = Vec::new();
         self.has_typed = true;
         Msg::Line(text)
     }
 
     /// The new lines to print. Call it after each batch of messages.
-    pub(in crate::chat) fn lines(&mut self, model: &mut Model) -> Vec<String> {
+    pub(crate) fn lines(&mut self, model: &mut Model) -> Vec<String> {
         let mut out = Vec::new();
         let now_ms = model.now_ms;
         out.extend(self.connection.report(connection(model), now_ms, CONNECTION_MS));
-        if model.help.take().is_some() {
-            out.extend(commands());
-        }
-        if let Some(list) = model.list.take_if(|list| list.entries.is_some()) {
-            out.extend(entries(model, &list));
+        // A list stays open until the server has sent its entries.
+        if model.overlays.list().is_none_or(|list| list.entries.is_some()) {
+            match model.overlays.close(Layer::FullScreen) {
+                Some(Overlay::Help { .. }) => out.extend(commands()),
+                Some(Overlay::List(list)) => out.extend(entries(model, &list)),
+                _ => {}
+            }
         }
         self.search(model, &mut out);
         if model.open != self.open {
@@ -191,7 +198,9 @@ impl Printer {
         };
         out.push(format!("Now in {}{online}{unread}{room}", chat.title));
         // Announce a reply in progress.
-        out.extend(intent::summary(model).filter(|_| chat.editor.is_empty()));
+        if chat.editor.is_empty() {
+            out.extend(intent_summary(model));
+        }
         if chat.role() == Some(RoomRole::Invited) {
             out.push("You are invited: /join accepts, /leave declines".to_owned());
         }
@@ -203,16 +212,16 @@ impl Printer {
     /// Results of a search that have arrived, each with the `/go` command for it.
     fn search(&mut self, model: &Model, out: &mut Vec<String>) {
         let search = &model.search;
-        let (number, written, has_ended) = self.search;
-        let written = if number == search.number { written } else { 0 };
+        let PrintedSearch { number, hits, has_ended } = self.search;
+        let written = if number == search.number { hits } else { 0 };
         for hit in search.hits.iter().skip(written) {
-            let (place, author) = hit.origin(model);
+            let (title, author) = hit.origin(model);
             let at = model.local(hit.at_ms);
             let day = at.strftime("%-d %b %Y");
             let time = model.settings.clock.text(&at);
             let time = format!("{day} {}", time.trim_start());
-            let place = place.map_or_else(String::new, |place| format!("{place}/"));
-            let begin = format!("{time}, {author}, /go {place}{}: ", hit.seq);
+            let title = title.map_or_else(String::new, |title| format!("{title}/"));
+            let begin = format!("{time}, {author}, /go {title}{}: ", hit.seq);
             out.extend(text_lines(&begin, &hit.text));
         }
         let ends = !matches!(search.progress, Progress::Nothing | Progress::Looking(_));
@@ -226,7 +235,8 @@ impl Printer {
                 _ => format!("{found} found"),
             });
         }
-        self.search = (search.number, search.hits.len(), ends);
+        self.search =
+            PrintedSearch { number: search.number, hits: search.hits.len(), has_ended: ends };
     }
 
     /// New messages, or the last ones of a conversation that was just opened.
@@ -240,7 +250,7 @@ impl Printer {
             self.written = first..first;
         }
         // A line is written once, so it waits for its quote.
-        if awaits(model, chat, self.written.end..u64::MAX) {
+        if awaits(model, chat, self.written.end..Seq::MAX) {
             return;
         }
         let is_new = self.written.is_empty() && !self.has_typed;
@@ -250,28 +260,31 @@ impl Printer {
             // opened conversation, skip changes: its messages are printed in their current form.
             let is_shown = if is_new { !message.is_change() } else { !is_typed };
             if is_shown {
-                self.message(model, chat, (*seq, message), out);
+                self.message(model, chat, *seq, message, out);
             }
-            self.written.end = seq + 1;
+            self.written.end = *seq + 1;
         }
     }
 
     /// Prints earlier messages after `/older`, once they are loaded.
     fn older(&mut self, model: &Model, chat: &Chat, out: &mut Vec<String>) {
-        let Some(layout) = Layout::of(model).filter(|_| self.wants_older) else { return };
+        if !self.wants_older {
+            return;
+        }
+        let Some(layout) = Layout::of(model) else { return };
         let window = Frame::new(model, layout.timeline).window(chat);
-        let has = |wanted: fn(&Row) -> bool| window.rows.iter().any(wanted);
+        let has = |matches: fn(&Row) -> bool| window.rows.iter().any(matches);
         if has(|row| matches!(row, Row::Gap(..))) && model.ready() {
             return;
         }
-        let from = window.top.0.min(self.written.start);
+        let from = window.top.seq.min(self.written.start);
         if awaits(model, chat, from..self.written.start) {
             return;
         }
         self.wants_older = false;
         let earlier = chat.messages.range(from..self.written.start);
         for (seq, message) in earlier.filter(|(_, message)| !message.is_change()) {
-            self.message(model, chat, (*seq, message), out);
+            self.message(model, chat, *seq, message, out);
         }
         self.written.start = from;
         if has(|row| matches!(row, Row::Start)) {
@@ -289,11 +302,12 @@ impl Printer {
             if matches!(at, Some(At::Committed(seq)) if awaits(model, chat, seq..seq + 1)) {
                 return;
             }
-            (self.selected, self.details) = (at, Vec::new());
+            self.selected = at;
+            self.details = Vec::new();
             if let Some(At::Committed(seq)) = at
                 && let Some(message) = chat.messages.get(&seq)
             {
-                self.message(model, chat, (seq, message), out);
+                self.message(model, chat, seq, message, out);
             }
         }
         let details = selection.map(|selection| selection.details.clone()).unwrap_or_default();
@@ -306,7 +320,8 @@ impl Printer {
         &mut self,
         model: &Model,
         chat: &Chat,
-        (seq, message): (u64, &Message),
+        seq: Seq,
+        message: &Message,
         out: &mut Vec<String>,
     ) {
         let at = model.local(message.at_ms);
@@ -317,10 +332,11 @@ impl Printer {
         }
         let stamp = if date == self.date && time == self.time { "" } else { time.trim_start() };
         let stamp = if stamp.is_empty() { String::new() } else { format!("{stamp} ") };
-        (self.date, self.time) = (date, time);
+        self.date = date;
+        self.time = time;
         let name = name(model, chat, message);
         let quoted = || {
-            let quoted = message.about.map(|id| chat.quoted((model.me, &model.name), id));
+            let quoted = message.about.map(|id| chat.quoted(model.me, &model.name, id));
             cells::clip(&quoted.unwrap_or_default(), QUOTE)
         };
         match &message.content {
@@ -374,7 +390,7 @@ impl Printer {
 }
 
 /// Whether an answer is on its way that may change the lines of these messages.
-fn awaits(model: &Model, chat: &Chat, seqs: Range<u64>) -> bool {
+fn awaits(model: &Model, chat: &Chat, seqs: Range<Seq>) -> bool {
     model.ready() && chat.awaits(seqs)
 }
 
@@ -391,8 +407,8 @@ fn answers(chat: &Chat) -> impl DoubleEndedIterator<Item = &Notice> {
 }
 
 /// The first message to show of a conversation that was just opened. All later ones are loaded.
-fn first_shown(chat: &Chat) -> Option<u64> {
-    let unread = chat.marker.map(|(first, _)| first);
+fn first_shown(chat: &Chat) -> Option<Seq> {
+    let unread = chat.unread_line.map(|line| line.first);
     let mut first = None;
     for (count, (&seq, _)) in chat.messages.iter().rev().enumerate() {
         let is_gap = first.is_some_and(|first| seq + 1 != first);
@@ -425,9 +441,11 @@ fn text_lines(begin: &str, text: &str) -> Vec<String> {
 
 /// The state of the connection in words.
 fn connection(model: &Model) -> String {
-    let has_leader = model.cluster.is_none_or(|state| state.leader.is_some());
-    match model.cluster.is_none_or(status::quorum) {
-        true if model.ready() && has_leader => format!("Connected to {}", model.cluster_name),
+    let has_leader = model.network.cluster.is_none_or(|state| state.leader.is_some());
+    match model.network.cluster.is_none_or(quorum) {
+        true if model.ready() && has_leader => {
+            format!("Connected to {}", model.network.cluster_name)
+        }
         true if model.ready() => {
             "The servers are electing a leader. New messages wait here".to_owned()
         }
@@ -437,7 +455,7 @@ fn connection(model: &Model) -> String {
 
 /// The state of the user's last message in words.
 fn own_state(model: &Model, chat: &Chat) -> Option<String> {
-    let waiting = chat.waiting().0;
+    let waiting = chat.unsent().waiting;
     if waiting > 0 {
         let (messages, them) =
             if waiting == 1 { ("message waits", "it") } else { ("messages wait", "them") };
@@ -449,7 +467,7 @@ fn own_state(model: &Model, chat: &Chat) -> Option<String> {
             "Your message is saved by the servers, and waits to appear in {title}"
         ));
     }
-    if chat.last_own == 0 {
+    if chat.last_own == Seq::ZERO {
         return None;
     }
     let state = match chat.state(model.me, chat.last_own) {

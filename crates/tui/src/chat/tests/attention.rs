@@ -1,15 +1,15 @@
 //! Notifications, the terminal's title, muted conversations, and messages marked as unread.
 
 use super::*;
-use crate::chat::display::Change;
-use crate::chat::notify::{Notification, When};
+use crate::chat::effect::{DisplayChange, Notification};
+use crate::chat::settings::When;
 use rustchat_chat::write::Notify;
 
 /// Time after which the end of a conversation counts as read, in milliseconds.
 const READ_AFTER_MS: u64 = 1_500;
 
 /// The changes of the terminal since the last call.
-fn changes(b: &mut Bench) -> Vec<Change> {
+fn changes(b: &mut Bench) -> Vec<DisplayChange> {
     let changes = b.effects.drain(..).filter_map(|effect| match effect {
         Effect::Display(change) => Some(change),
         _ => None,
@@ -19,11 +19,13 @@ fn changes(b: &mut Bench) -> Vec<Change> {
 
 /// The notifications since the last call, as title and text.
 fn notifications(b: &mut Bench) -> Vec<String> {
-    let news = changes(b).into_iter().filter_map(|change| match change {
-        Change::Notify(Notification { title, text, .. }) => Some(format!("{title} | {text}")),
+    let notifications = changes(b).into_iter().filter_map(|change| match change {
+        DisplayChange::Notify(Notification { title, text, .. }) => {
+            Some(format!("{title} | {text}"))
+        }
         _ => None,
     });
-    news.collect()
+    notifications.collect()
 }
 
 /// Conversations 1 with bob and 2 with carol; the first is open.
@@ -149,7 +151,7 @@ fn the_title_counts_what_is_unread() {
     let mut b = Bench::cold(80, 24);
     let titles = |b: &mut Bench| {
         let titles = changes(b).into_iter().filter_map(|change| match change {
-            Change::Title(title) => Some(title),
+            DisplayChange::Title(title) => Some(title),
             _ => None,
         });
         titles.collect::<Vec<_>>()

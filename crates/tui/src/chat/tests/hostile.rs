@@ -2,9 +2,9 @@
 //! change nothing else on the screen, and cannot pass for a line from the program.
 
 use super::*;
-use crate::chat::layout::Layout;
-use crate::chat::list::RoomsFor;
-use crate::chat::search::SearchMsg;
+use crate::chat::effect::RoomsFor;
+use crate::chat::msg::SearchMsg;
+use crate::chat::view::layout::Layout;
 use crate::theme::Role;
 use rustchat_chat::note::Note;
 use rustchat_client::{ClientError, FoundUser, SearchPart, Via};
@@ -29,7 +29,10 @@ fn drawn(b: &Bench, name: &str) -> (Buffer, Layout) {
     }
     let layout = Layout::of(&b.model).unwrap();
     for x in [layout.sidebar.map(|a| a.right() - 1), layout.members.map(|a| a.x)] {
-        for y in (0..layout.rule.y).filter(|_| x.is_some() && b.model.list.is_none()) {
+        if x.is_none() || b.model.overlays.list().is_some() {
+            continue;
+        }
+        for y in 0..layout.rule.y {
             assert_eq!(buf[(x.unwrap(), y)].symbol(), "│", "{name}: the edge in row {y}");
         }
     }
@@ -222,7 +225,7 @@ fn lists_of_rooms_and_members_show_what_a_terminal_must_not_get() {
         b.keys("esc /switch_ops enter /who enter");
         let somebody = Member { name: text.clone(), ..member(7, RoomRole::Member) };
         b.msg(Msg::Members { room: conversation(5), result: Ok(vec![somebody]) });
-        assert!(b.model.list.is_some(), "{name}");
+        assert!(b.model.overlays.list().is_some(), "{name}");
         for cell in of_rooms.content().iter().chain(b.draw().content()) {
             assert!(!cell.symbol().contains(acts), "{name}: {cell:?}");
         }

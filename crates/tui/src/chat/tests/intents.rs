@@ -75,7 +75,7 @@ fn words_that_are_typed_by_mistake_remove_nothing() {
     let letters = ["", "d", "x", "i", "o", "u", "y", "k", "R", "a", "_"];
     for is_unsent in [false, true] {
         for n in 0..letters.len().pow(3) {
-            let letter = |place| letters[n / letters.len().pow(place) % letters.len()];
+            let letter = |digit| letters[n / letters.len().pow(digit) % letters.len()];
             let word = [letter(0), letter(1), letter(2)].concat();
             let mut b = Bench::new(80, 24, 0);
             b.say(1, ALICE, 1, &["one", "two"]);

@@ -1,7 +1,8 @@
 //! A typed name means the user who has it now.
 
 use super::{ALICE, BOB, Bench, conversation, member, user};
-use crate::chat::update::{Effect, Msg};
+use crate::chat::effect::Effect;
+use crate::chat::msg::Msg;
 use rustchat_chat::write::{Kind, RoomRole};
 use rustchat_client::{ClientEvent, FoundUser, Recipient};
 use rustchat_wire::message::{ConversationInfo, Member};

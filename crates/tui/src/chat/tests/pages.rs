@@ -20,7 +20,9 @@ impl Stored {
         for seq in self.last() + 1..=last {
             let given = bodies.iter().find(|(at, _)| *at == seq).map(|(_, body)| body.clone());
             let body = given.unwrap_or_else(|| Body::text(format!("message {seq}.")));
-            if let Some(target) = body.refers_to.filter(|_| body.kind == KIND_DELETION) {
+            if body.kind == KIND_DELETION
+                && let Some(target) = body.refers_to
+            {
                 let target = &mut self.0[usize::try_from(target.number).unwrap() - 1];
                 *target = target.deleted();
             }
@@ -35,7 +37,7 @@ impl Stored {
     /// The messages `from..=to`, and the last edit and the reactions of each that follow them.
     fn page(&self, from: u64, to: u64) -> Vec<Run> {
         let all = || (1..).zip(&self.0);
-        let is_wanted = |(seq, body): &(u64, &Body)| {
+        let is_unresolved = |(seq, body): &(u64, &Body)| {
             let changes = matches!(body.kind, KIND_EDIT | KIND_REACTION)
                 && body.refers_to.is_some_and(|id| (from..=to).contains(&id.number));
             let is_replaced = || {
@@ -47,14 +49,14 @@ impl Stored {
         };
         let alone =
             |(seq, body): (u64, &Body)| Run { bodies: vec![body.clone()], ..run(1, BOB, seq, &[]) };
-        all().filter(is_wanted).map(alone).collect()
+        all().filter(is_unresolved).map(alone).collect()
     }
 
     /// Answers requests until there are no more, and calls `then` after each answer.
     fn serve_with(&self, b: &mut Bench, mut then: impl FnMut(&mut Bench)) {
         for _ in 0..20 {
             let answers = b.effects.drain(..).filter_map(|effect| match effect {
-                Effect::History { chat, from, to, .. } => {
+                Effect::History { chat, from: Seq(from), to: Seq(to), .. } => {
                     Some(Msg::Page { chat, result: Ok(self.page(from, to)) })
                 }
                 Effect::Quote { chat, message, .. } => {
@@ -115,7 +117,7 @@ fn a_page_shows_the_later_changes_of_its_messages() {
         stored.serve(&mut b);
         shows(&b, "cancelled  edited · [ok]");
         let chat = b.model.current().unwrap();
-        assert_eq!((chat.unread(), chat.messages.contains_key(&500)), (1_000 - read, false));
+        assert_eq!((chat.unread(), chat.messages.contains_key(&Seq(500))), (1_000 - read, false));
     }
 }
 

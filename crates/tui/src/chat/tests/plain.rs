@@ -1,11 +1,10 @@
 //! The chat as lines: whatever the screen shows is written once, in words.
 
 use super::*;
-use crate::chat::display::Change;
+use crate::chat::effect::{DisplayChange, RoleChange, RoomOrder};
+use crate::chat::msg::SearchMsg;
 use crate::chat::plain::lines::Typed;
 use crate::chat::plain::printer::Printer;
-use crate::chat::room_requests::{RoleChange, RoomOrder};
-use crate::chat::search::SearchMsg;
 use rustchat_client::{Presence, Saved, SearchPart};
 
 const HINT: &str = "An empty line sends it, another line replaces it";
@@ -249,16 +248,16 @@ fn commands_copy_and_inspect_a_message_by_its_number() {
         ("/url", "https://example.org/a"),
     ] {
         assert_eq!(output.line(command), ["Copied"]);
-        let change = Effect::Display(Change::Copy(copied.into()));
+        let change = Effect::Display(DisplayChange::Copy(copied.into()));
         assert!(output.bench.effects.contains(&change), "{command}");
     }
-    let told = output.line("/inspect 2");
-    assert_eq!(told[0], "bob: see https://example.org/a");
-    assert!(told[1].starts_with("bob/1, 23 Nov 2026 14:02:01, read, ID "), "{told:?}");
-    assert_eq!(told[2..], ["asking the servers …"]);
+    let details = output.line("/inspect 2");
+    assert_eq!(details[0], "bob: see https://example.org/a");
+    assert!(details[1].starts_with("bob/1, 23 Nov 2026 14:02:01, read, ID "), "{details:?}");
+    assert_eq!(details[2..], ["asking the servers …"]);
     let chat = output.bench.model.open.unwrap();
-    let saved = Saved { on: vec![1, 3], servers: 3, ..Saved::default() };
-    output.bench.msg(Msg::Inspected { chat, seq: 1, saved });
+    let saved = Saved { on: vec![NodeId(1), NodeId(3)], servers: 3, ..Saved::default() };
+    output.bench.msg(Msg::Inspected { chat, seq: Seq(1), saved });
     assert_eq!(output.lines(), ["on n1 n3 of 3 servers"]);
     assert_eq!(output.lines(), [""; 0]);
     assert_eq!(output.line("/go 2"), ["bob: last"]);
@@ -335,7 +334,9 @@ fn a_search_and_who_is_online_are_lines_too() {
     output.bench.msg(found(SearchPart::End { searched: 9, more: false }));
     assert_eq!(output.lines(), ["1 found"]);
     assert_eq!(output.lines(), [""; 0]);
-    let online = Presence { known: true, online: [user(BOB)].into(), ..Presence::default() };
+    let mut online = Presence::default();
+    online.known = true;
+    online.online = [user(BOB)].into();
     output.bench.msg(Msg::Presence(online));
     assert_eq!(output.line("/switch")[1], "bob: online");
     assert_eq!(output.line("/switch bob"), ["Now in bob, online"]);

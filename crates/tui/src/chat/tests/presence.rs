@@ -19,12 +19,12 @@ fn together(columns: u16, rows: u16) -> Bench {
 fn tell(b: &mut Bench, online: &[u64], writing: &[u64]) {
     let online = online.iter();
     let writing = writing.iter();
-    b.msg(Msg::Presence(Presence {
-        known: true,
-        online: online.map(|who| user(*who)).collect(),
-        rooms: [(conversation(OPS), 31)].into(),
-        writing: writing.map(|who| (conversation(OPS), user(*who))).collect(),
-    }));
+    let mut presence = Presence::default();
+    presence.known = true;
+    presence.online = online.map(|who| user(*who)).collect();
+    presence.rooms = [(conversation(OPS), 31)].into();
+    presence.writing = writing.map(|who| (conversation(OPS), user(*who))).collect();
+    b.msg(Msg::Presence(presence));
 }
 
 fn has(b: &Bench, text: &str) -> bool {

@@ -1,10 +1,9 @@
 //! Reading messages: Markdown, long texts, the selected message, links, and the bare view.
 
 use super::*;
-use crate::chat::display::Change;
-use crate::chat::model::Scroll;
-use crate::chat::selection::At;
-use crate::chat::{LoopStep, next};
+use crate::chat::effect::DisplayChange;
+use crate::chat::event_loop::{LoopStep, next};
+use crate::chat::model::{At, Scroll};
 use crate::theme::Role;
 use ratatui::style::Modifier;
 use rustchat_client::{ClientError, Saved};
@@ -29,7 +28,7 @@ fn expect(screen: &str, expected: &str) {
 /// What was copied since the last call.
 fn copied(b: &mut Bench) -> Vec<String> {
     let copied = b.effects.iter().filter_map(|effect| match effect {
-        Effect::Display(Change::Copy(text)) => Some(text.clone()),
+        Effect::Display(DisplayChange::Copy(text)) => Some(text.clone()),
         _ => None,
     });
     let copied = copied.collect();
@@ -166,11 +165,11 @@ fn characters_are_commands_only_while_a_message_is_selected() {
     b.say(1, BOB, 1, &["one", "two", "three"]);
     b.keys("draf ctrl+o t ctrl+o up up up up");
     let selected = |b: &Bench| b.model.current().unwrap().selected().map(|known| known.at);
-    assert_eq!((selected(&b), b.text()), (Some(At::Committed(1)), "draft"));
+    assert_eq!((selected(&b), b.text()), (Some(At::Committed(Seq(1))), "draft"));
     b.keys("?");
     assert!(b.screen().contains("Selected message (Ctrl+O)"), "{}", b.screen());
     b.keys("esc j");
-    assert_eq!(selected(&b), Some(At::Committed(2)));
+    assert_eq!(selected(&b), Some(At::Committed(Seq(2))));
     b.keys("esc y");
     assert_eq!((selected(&b), b.text()), (None, "drafty"));
     b.keys("ctrl+o");
@@ -227,16 +226,21 @@ fn only_known_details_are_shown() {
     b.keys("ctrl+o i");
     let chat = b.model.open.unwrap();
     let conversation = conversation(1);
-    assert!(b.effects.contains(&Effect::Inspect { chat, conversation, seq: 2 }));
+    assert!(b.effects.contains(&Effect::Inspect { chat, conversation, seq: Seq(2) }));
     let id = run(1, BOB, 1, &["one", "two"]).id(1);
     let joined = |b: &Bench| b.screen().replace(['\n', '│'], " ");
     let squeezed = |text: String| text.split_whitespace().collect::<Vec<_>>().join(" ");
     let known = format!("~ bob/2 · 23 Nov 2026 14:02:01 · read · ID {id} ~ asking the servers …");
     assert!(squeezed(joined(&b)).contains(&known), "{}", b.screen());
-    let saved = Saved { index: Some(48), on: vec![1, 3], servers: 3, ..Saved::default() };
-    b.msg(Msg::Inspected { chat, seq: 1, saved: Saved::default() });
+    let saved = Saved {
+        index: Some(LogIndex(48)),
+        on: vec![NodeId(1), NodeId(3)],
+        servers: 3,
+        ..Saved::default()
+    };
+    b.msg(Msg::Inspected { chat, seq: Seq(1), saved: Saved::default() });
     assert!(b.screen().contains("asking the servers"), "an answer for another message");
-    b.msg(Msg::Inspected { chat, seq: 2, saved });
+    b.msg(Msg::Inspected { chat, seq: Seq(2), saved });
     assert!(b.screen().contains("~ log index 48 · on n1 n3 of 3 servers"), "{}", b.screen());
     b.keys("k");
     assert!(!b.screen().contains("log index"), "{}", b.screen());
@@ -247,7 +251,7 @@ fn going_to_a_message_loads_what_surrounds_it() {
     let mut b = Bench::new(80, 24, 1_000_000);
     let serve = |b: &mut Bench, asked: &mut Vec<(u64, u64)>| loop {
         let page = b.effects.drain(..).find_map(|effect| match effect {
-            Effect::History { chat, from, to, .. } => Some((chat, from, to)),
+            Effect::History { chat, from, to, .. } => Some((chat, from.0, to.0)),
             _ => None,
         });
         let Some((chat, from, to)) = page else { return };
@@ -262,7 +266,7 @@ fn going_to_a_message_loads_what_surrounds_it() {
     assert!(asked.contains(&(499_950, 500_049)), "{asked:?}");
     assert!(asked.len() < 5, "{asked:?}");
     let selected = b.model.current().unwrap().selected().map(|known| known.at);
-    assert_eq!(selected, Some(At::Committed(500_000)));
+    assert_eq!(selected, Some(At::Committed(Seq(500_000))));
     for n in [499_997, 500_000, 500_003] {
         assert!(b.screen().contains(&format!("message {n}.")), "{}", b.screen());
     }
@@ -305,9 +309,9 @@ fn tab_lets_the_user_choose_and_esc_brings_back_what_was_typed() {
     b.keys("down down down down");
     assert_eq!(b.text(), "/retry");
     b.keys("esc");
-    assert_eq!((b.text(), b.model.choice.is_some()), ("/re", false));
+    assert_eq!((b.text(), b.model.overlays.choice().is_some()), ("/re", false));
     b.keys("tab up x");
-    assert_eq!((b.text(), b.model.choice.is_some()), ("/retryx", false));
+    assert_eq!((b.text(), b.model.overlays.choice().is_some()), ("/retryx", false));
 }
 
 #[test]

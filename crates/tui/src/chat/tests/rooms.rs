@@ -1,10 +1,8 @@
 //! Rooms: the list, counts, notes, members, commands and invitations.
 
 use super::*;
-use crate::chat::display::Change;
-use crate::chat::list::RoomsFor;
+use crate::chat::effect::{DisplayChange, RoleChange, RoomOrder, RoomsFor};
 use crate::chat::model::Chat;
-use crate::chat::room_requests::{RoleChange, RoomOrder};
 use crate::theme::Role;
 use rustchat_chat::command::{RoomAction, RoomSetting};
 use rustchat_chat::note::Note;
@@ -47,7 +45,7 @@ fn in_ops(who: &[u64], last_seq: u64) -> Bench {
 
 fn marks(b: &Bench) -> Vec<u64> {
     let marks = b.effects.iter().filter_map(|effect| match effect {
-        Effect::Mark { read, .. } => Some(*read),
+        Effect::Mark { read, .. } => Some(read.0),
         _ => None,
     });
     marks.collect()
@@ -62,13 +60,15 @@ fn busy(columns: u16, rows: u16) -> Bench {
     describe(&mut b, room(OPS, "ops", &[BOB, ALICE, 3, 4], 5, 2), |info| {
         info.topic = "what runs and what does not".into();
         info.notify = Notify::All;
-        (info.unread, info.mentions) = (2, 1);
+        info.unread = 2;
+        info.mentions = 1;
     });
     let mut random = room(3, "random", &[BOB, ALICE], 7, 0);
     random.last_at_ms = START_MS + 500;
     describe(&mut b, random, |info| info.notify = Notify::Nothing);
     describe(&mut b, room(4, "lounge", &[BOB], 9, 0), |info| {
-        (info.role, info.unread) = (RoomRole::Invited, 0);
+        info.role = RoomRole::Invited;
+        info.unread = 0;
     });
     b.post(OPS, 4, 3, vec![Note::Joined.body()]);
     b.post(OPS, 3, 4, texts(&["the disk of db2 is full"]));
@@ -182,7 +182,9 @@ fn the_server_counts_at_login_and_the_screen_from_then_on() {
     assert_eq!(counts(&b), (0, 0));
     // The room comes again with other settings, before the server knows what was read.
     describe(&mut b, ConversationInfo { last_seq: 13, ..ops }, |info| {
-        (info.unread, info.mentions, info.notify) = (6, 2, Notify::All);
+        info.unread = 6;
+        info.mentions = 2;
+        info.notify = Notify::All;
     });
     assert_eq!(counts(&b), (0, 0));
     b.post(OPS, BOB, 14, texts(&["new"]));
@@ -259,7 +261,7 @@ fn scrolling_over_notes_comes_back_to_the_same_rows() {
 /// Answers requests for history, as a server does for a member who sees messages from 301 on.
 fn serve(b: &mut Bench) -> Vec<(u64, u64)> {
     let mut asked = Vec::new();
-    while let Some(Effect::History { chat, from, to, .. }) =
+    while let Some(Effect::History { chat, from: Seq(from), to: Seq(to), .. }) =
         b.effects.iter().find(|effect| matches!(effect, Effect::History { .. })).cloned()
     {
         b.effects.clear();
@@ -277,7 +279,8 @@ fn unpushed_messages_are_loaded_on_reading() {
     let mut b = Bench::cold(80, 24);
     b.talk(1, &[ALICE, BOB], 0, 0);
     describe(&mut b, room(OPS, "ops", &[BOB, ALICE], 1_000, 400), |info| {
-        (info.visible_from, info.pushed_from) = (301, 801);
+        info.visible_from = 301;
+        info.pushed_from = 801;
     });
     b.ready(2);
     let pushed = (801..=1_000).map(|n| Body::text(format!("message {n}."))).collect();
@@ -334,7 +337,11 @@ fn a_message_to_another_cluster_has_its_mark_at_once_and_its_place_later() {
     let screen = b.screen();
     let row = |text: &str| screen.lines().position(|row| row.contains(text)).expect(&screen);
     assert!(row("✓         alice  can you hear me?") > row("bob  anybody there?"), "{screen}");
-    assert_eq!(chat(&b, "#ops@west").waiting(), (0, 0), "no message waits on this machine");
+    assert_eq!(
+        chat(&b, "#ops@west").unsent(),
+        UnsentCounts::default(),
+        "no message waits on this machine"
+    );
     b.keys("/queue enter");
     assert!(b.flash().starts_with("No queued messages"), "{}", b.flash());
     b.commit(OPS, 1, 2);
@@ -357,7 +364,7 @@ fn a_room_of_another_cluster_is_found_and_named_like_any_other() {
     b.post(OPS, BOB, 1, texts(&["anybody there?"]));
     b.after(500);
     let is_notification = |effect: &Effect| match effect {
-        Effect::Display(Change::Notify(news)) => news.title == "#ops@west",
+        Effect::Display(DisplayChange::Notify(notification)) => notification.title == "#ops@west",
         _ => false,
     };
     assert!(b.effects.iter().any(is_notification), "{:?}", b.effects);
@@ -571,7 +578,9 @@ fn rooms_are_chosen_from_a_list() {
         assert!(b.effects.contains(&asked));
         let mut news = room(5, "news", &[], 1, 1);
         let info = news.room.as_mut().unwrap();
-        (info.role, info.members, info.topic) = (RoomRole::None, 120, "what is new".into());
+        info.role = RoomRole::None;
+        info.members = 120;
+        info.topic = "what is new".into();
         let rooms = vec![news, room(OPS, "ops", &[BOB, ALICE], 1, 1)];
         b.msg(Msg::Rooms { search: String::new(), purpose, result: Ok(rooms) });
         let screen = b.screen();
@@ -580,9 +589,9 @@ fn rooms_are_chosen_from_a_list() {
         b.keys("down down up enter");
         let chat = b.model.open.unwrap();
         assert!(b.effects.contains(&Effect::Join { chat, name: "#news".into() }), "{screen}");
-        assert!(b.model.list.is_none());
+        assert!(b.model.overlays.list().is_none());
         b.keys("f2 x");
-        assert_eq!((b.model.list.is_none(), b.text()), (true, "x"), "typing goes on");
+        assert_eq!((b.model.overlays.list().is_none(), b.text()), (true, "x"), "typing goes on");
     }
 }
 
@@ -643,7 +652,9 @@ fn a_new_user_is_offered_the_public_rooms() {
         assert!(b.effects.contains(&asked), "{:?}", b.effects);
         let mut general = room(5, "general", &[], 1, 1);
         let info = general.room.as_mut().unwrap();
-        (info.role, info.members, info.topic) = (RoomRole::None, 12, "everything".into());
+        info.role = RoomRole::None;
+        info.members = 12;
+        info.topic = "everything".into();
         b.msg(Msg::Rooms { search: String::new(), purpose, result: Ok(vec![general]) });
         let screen = b.screen();
         assert!(screen.contains("These rooms are open to you. F2 chooses one:"), "{screen}");

@@ -1,6 +1,7 @@
 //! Compares whole screens with the expected ones.
 
 use super::*;
+use crate::chat::view::status::connection;
 use crate::theme::Role;
 use ratatui::style::Color;
 use rustchat_client::Via;
@@ -132,7 +133,7 @@ fn the_first_screen_shows_hints() {
 
 /// The last row but one, and the role of the connection's text in it.
 fn status(b: &Bench) -> (String, Role) {
-    let (text, role) = crate::chat::status::connection(&b.model);
+    let (text, role) = connection(&b.model);
     let row = b.screen().lines().nth(usize::from(b.model.size.1) - 2).unwrap_or("").to_owned();
     assert!(row.starts_with(&format!(" {}", text.chars().take(20).collect::<String>())), "{row}");
     (row, role)
@@ -153,15 +154,15 @@ fn the_status_line_shows_the_state_of_the_connection() {
     b.queue(1, 2, "b");
     b.cluster(None, 9, 1);
     let (row, role) = status(&b);
-    let kept = " No majority (1 of 3 servers up). New messages wait here │ 2 queued │ west ";
-    assert!(row.starts_with(kept), "{row}");
+    let status_text = " No majority (1 of 3 servers up). New messages wait here │ 2 queued │ west ";
+    assert!(row.starts_with(status_text), "{row}");
     assert_eq!(role, Role::Error);
 }
 
 /// Records the status line whenever its text changes.
 fn watch(b: &mut Bench, seen: &mut Vec<String>, event: ClientEvent) {
     b.tell(event);
-    let text = crate::chat::status::connection(&b.model).0;
+    let text = connection(&b.model).0;
     if seen.last() != Some(&text) {
         seen.push(text);
     }
@@ -291,8 +292,8 @@ fn a_guest_sees_which_cluster_relays() {
         assert!(row.starts_with(" alice@east via west n2 ▸ n1 t8 │ east "), "{row}");
         assert_eq!(role, Role::Good);
         b.keys("'/status enter");
-        let said = "connected to n1 of east via west n2 at";
-        assert!(b.screen().contains(said), "{}", b.screen());
+        let answer = "connected to n1 of east via west n2 at";
+        assert!(b.screen().contains(answer), "{}", b.screen());
     }
 }
 
@@ -301,14 +302,14 @@ fn a_guest_whose_home_is_away_sees_what_works_and_what_does_not() {
     for (columns, rows) in [(80, 24), (120, 40)] {
         let mut b = guest(columns, rows);
         away(&mut b);
-        let kept = "east cannot be reached through west; new messages wait here";
-        assert!(status(&b).0.starts_with(&format!(" {kept} ")), "{}", status(&b).0);
-        let told = |b: &Bench| {
+        let status_text = "east cannot be reached through west; new messages wait here";
+        assert!(status(&b).0.starts_with(&format!(" {status_text} ")), "{}", status(&b).0);
+        let notices = |b: &Bench| {
             let notices = &b.model.current().unwrap().notices;
             let parts = notices.iter().flat_map(|notice| &notice.parts);
             parts.filter(|part| part.contains("you can read the messages here")).count()
         };
-        assert_eq!(told(&b), 1);
+        assert_eq!(notices(&b), 1);
         assert!(b.screen().contains("what was said before"), "{}", b.screen());
         b.queue(1, 1, "a");
         let one = "east cannot be reached through west: 1 queued; it is sent when it answers";
@@ -323,7 +324,7 @@ fn a_guest_whose_home_is_away_sees_what_works_and_what_does_not() {
         let (row, role) = status(&b);
         assert!(row.contains(all), "{row}");
         assert_eq!(role, Role::Warning);
-        assert_eq!(told(&b), 1, "{}", b.screen());
+        assert_eq!(notices(&b), 1, "{}", b.screen());
         b.ready(1);
         assert!(status(&b).0.starts_with(" alice@n1"), "{}", status(&b).0);
     }

@@ -83,14 +83,15 @@ fn somebody_new_can_be_written_to_at_once() {
         b.keys("and_more enter");
         assert_eq!(written(&mut b), [(named("carol"), "and more".to_owned())]);
         b.write(named("carol"), 2, "and more");
-        assert_eq!(b.model.waiting(), (2, 0));
+        assert_eq!(b.model.unsent(), UnsentCounts { waiting: 2, failed: 0 });
         assert!(b.screen().contains("│ 2 queued"), "{}", b.screen());
         b.ready(2);
         // Carol's conversation may be here already, or arrive with the first message.
         b.commit(7, 1, 1);
         b.talk(7, &[ALICE, 3], 1, 0);
         assert_eq!(b.model.chats.len(), 1);
-        assert_eq!((title(&b), b.model.waiting()), ("carol", (1, 0)));
+        let unsent = UnsentCounts { waiting: 1, failed: 0 };
+        assert_eq!((title(&b), b.model.unsent()), ("carol", unsent));
         b.keys("third enter");
         let to = Recipient::Known(Target::Conversation(conversation(7)));
         assert_eq!(written(&mut b), [(to, "third".to_owned())]);
@@ -199,12 +200,12 @@ fn drafts_and_history_are_there_after_a_restart() {
     b.keys("ctrl+u draft");
     assert!(!b.effects.iter().any(|e| matches!(e, Effect::Remember(_))), "while typing goes on");
     b.after(500);
-    let kept = b.effects.iter().rev().find_map(|effect| match effect {
+    let saved = b.effects.iter().rev().find_map(|effect| match effect {
         Effect::Remember(memory) => Some(memory.clone()),
         _ => None,
     });
     let mut b = Bench::cold(80, 24);
-    b.model.restore(kept.expect("typing has stopped"));
+    b.model.restore(saved.expect("typing has stopped"));
     assert_eq!(b.text(), "for nobody");
     // No server has answered yet.
     b.keys("alt+1");
@@ -238,7 +239,7 @@ fn a_waiting_message_can_be_taken_back() {
     b.waiting.pop();
     let edit = b.model.open.map(|chat| (chat, Body::text("three")));
     b.msg(Msg::Withdrawn { taken: vec![LocalId(3)], late: 0, edit });
-    assert_eq!((b.text(), b.model.waiting().0), ("three", 2));
+    assert_eq!((b.text(), b.model.unsent().waiting), ("three", 2));
     b.keys("ctrl+u /discard enter");
     assert_eq!(withdrawn(&mut b), (vec![LocalId(2)], None));
     b.keys("/discard_all enter");
@@ -314,7 +315,7 @@ fn tab_goes_to_the_oldest_unread_and_completes_what_is_written() {
     b.say(2, 3, 1, &["newer"]);
     b.say(1, BOB, 1, &["older"]);
     let carol = b.model.chats.iter_mut().find(|chat| chat.title == "carol").unwrap();
-    carol.messages.get_mut(&1).unwrap().at_ms += 5;
+    carol.messages.get_mut(&Seq(1)).unwrap().at_ms += 5;
     b.keys("tab");
     assert_eq!(b.model.current().unwrap().title, "bob");
     b.keys("tab");
@@ -373,7 +374,7 @@ fn a_failed_message_can_be_sent_again_or_dropped() {
     b.refuse(2, Refusal::NotMember);
     assert!(b.screen().contains("!  alice  lost"), "{}", b.screen());
     assert!(b.screen().contains("▸ not sent: you are not a member"), "{}", b.screen());
-    assert_eq!(b.model.waiting(), (1, 2));
+    assert_eq!(b.model.unsent(), UnsentCounts { waiting: 1, failed: 2 });
     b.keys("/retry enter /discard enter");
     let failed = vec![LocalId(1), LocalId(2)];
     assert!(b.effects.contains(&Effect::Retry(failed.clone())), "{:?}", b.effects);
@@ -403,9 +404,9 @@ fn the_help_opens_scrolls_and_closes_and_takes_no_text() {
     b.keys("pgdn pgdn pgdn pgdn pgdn pgdn pgdn pgdn");
     assert!(b.screen().contains("/quit"), "{}", b.screen());
     b.keys("esc");
-    assert!(b.model.help.is_none());
+    assert!(b.model.overlays.front().is_none());
     b.keys("/help enter x");
-    assert!(b.model.help.is_none(), "any other key closes it");
+    assert!(b.model.overlays.front().is_none(), "any other key closes it");
     assert_eq!(b.text(), "x", "and the first letter is not lost");
 }
 
@@ -440,7 +441,7 @@ fn every_key_of_the_help_does_something() {
             let editor = b.model.editor();
             let text = (editor.text().to_owned(), editor.cursor());
             let model = &b.model;
-            let over = (model.help, model.list.clone(), model.flash.clone());
+            let over = (model.overlays.clone(), model.flash.clone());
             (chat, text, over, model.settings.panes, b.effects.len())
         };
         let before = state(&b);

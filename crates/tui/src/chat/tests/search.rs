@@ -1,7 +1,8 @@
 //! The search over the timeline, and exports.
 
 use super::*;
-use crate::chat::search::{SearchEffect, SearchMsg};
+use crate::chat::effect::SearchEffect;
+use crate::chat::msg::SearchMsg;
 use crate::chat::settings::Clock;
 use rustchat_client::SearchPart;
 use rustchat_client::export::ExportRequest;
@@ -99,7 +100,7 @@ fn enter_opens_the_message_with_those_around_it() {
     let chat = b.model.open.unwrap();
     let id = conversation(1);
     let current = false;
-    let page = Effect::History { chat, conversation: id, from: 150, to: 249, current };
+    let page = Effect::History { chat, conversation: id, from: Seq(150), to: Seq(249), current };
     assert!(b.effects.contains(&page), "{:?}", b.effects);
     let texts: Vec<String> = (150..=249).map(|seq| format!("disk {seq}")).collect();
     let texts: Vec<&str> = texts.iter().map(String::as_str).collect();
@@ -145,7 +146,8 @@ fn messages_hidden_by_the_search_stay_unread() {
     b.keys("alt+1 ctrl+s");
     b.say(1, BOB, 1, &["hello"]);
     b.after(5_000);
-    let is_read = |b: &Bench| b.effects.iter().any(|e| matches!(e, Effect::Mark { read: 1, .. }));
+    let is_read =
+        |b: &Bench| b.effects.iter().any(|e| matches!(e, Effect::Mark { read: Seq(1), .. }));
     assert!(!is_read(&b));
     b.keys("esc");
     assert!(is_read(&b));
@@ -157,12 +159,12 @@ fn the_open_conversation_is_exported() {
     b.keys("/export_x.md enter");
     assert_eq!(b.flash(), "Open a conversation with messages first");
     b.keys("ctrl+c alt+1 /export_out_age.json enter");
-    let place = "bob".to_owned();
+    let conversation = "bob".to_owned();
     let own_name = "alice".to_owned();
     let from_ms = 0;
     let to_ms = u64::MAX;
     let format = Format::Json;
-    let order = ExportRequest { place, own_name, from_ms, to_ms, format };
+    let order = ExportRequest { conversation, own_name, from_ms, to_ms, format };
     let export = SearchEffect::Export { order, file: "out age.json".into() };
     assert!(b.effects.contains(&Effect::Search(export)), "{:?}", b.effects);
     b.msg(Msg::Search(SearchMsg::Exported(Err("no room".to_owned()))));

@@ -2,8 +2,11 @@
 //! borders stay straight. A failure names its seed; `RUSTCHAT_SEED=n` runs only that one.
 
 use super::*;
-use crate::chat::list::RoomsFor;
-use crate::chat::search::SearchMsg;
+use crate::chat::effect::RoomsFor;
+use crate::chat::model::ChatKey;
+use crate::chat::model::overlay::Layer;
+use crate::chat::msg::SearchMsg;
+use crate::chat::view::layout::Layout;
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
 use rustchat_chat::note::Note;
@@ -44,15 +47,17 @@ fn strange_room(rng: &mut StdRng) -> ConversationInfo {
     if rng.random_bool(0.3) {
         info.members.clear();
     }
-    let told = info.room.as_mut().unwrap();
-    told.topic = pick(rng).to_owned();
-    told.role = [Banned, None, Invited, Member, Member, Moderator, Owner][rng.random_range(0..7)];
-    told.notify = [Notify::All, Notify::Mentions, Notify::Nothing][rng.random_range(0..3)];
-    told.members = rng.random_range(0..600);
-    told.unread = rng.random_range(0..=last);
-    told.mentions = rng.random_range(0..17);
-    told.visible_from = rng.random_range(0..last + 2);
-    (told.archived, told.moderated) = (rng.random(), rng.random());
+    let details = info.room.as_mut().unwrap();
+    details.topic = pick(rng).to_owned();
+    details.role =
+        [Banned, None, Invited, Member, Member, Moderator, Owner][rng.random_range(0..7)];
+    details.notify = [Notify::All, Notify::Mentions, Notify::Nothing][rng.random_range(0..3)];
+    details.members = rng.random_range(0..600);
+    details.unread = rng.random_range(0..=last);
+    details.mentions = rng.random_range(0..17);
+    details.visible_from = rng.random_range(0..last + 2);
+    details.archived = rng.random();
+    details.moderated = rng.random();
     info
 }
 
@@ -100,17 +105,19 @@ fn step_in_rooms(b: &mut Bench, rng: &mut StdRng) {
         }
         3 => b.msg(Msg::Members { room: id, result: Ok(strange_room(rng).members) }),
         4 => {
-            let chat = b.model.open.unwrap_or(crate::chat::model::ChatKey(9));
+            let chat = b.model.open.unwrap_or(ChatKey(9));
             let missing = ClientError::Refused(Refusal::NoSuchConversation);
             let result = if rng.random() { Ok(id) } else { Err(missing) };
             b.msg(Msg::Joined { chat, result });
         }
-        5 => b.msg(Msg::Presence(Presence {
-            known: rng.random(),
-            online: (0..5).filter(|_| rng.random()).map(user).collect(),
-            rooms: [(id, rng.random_range(0..600))].into(),
-            writing: (0..5).filter(|_| rng.random()).map(|who| (id, user(who))).collect(),
-        })),
+        5 => {
+            let mut presence = Presence::default();
+            presence.known = rng.random();
+            presence.online = (0..5).filter(|_| rng.random()).map(user).collect();
+            presence.rooms = [(id, rng.random_range(0..600))].into();
+            presence.writing = (0..5).filter(|_| rng.random()).map(|who| (id, user(who))).collect();
+            b.msg(Msg::Presence(presence));
+        }
         _ => b.keys(COMMANDS[rng.random_range(0..COMMANDS.len())]),
     }
 }
@@ -158,7 +165,7 @@ fn step(b: &mut Bench, rng: &mut StdRng) {
         }
         19 => b.ready(2),
         20 => {
-            let chat = b.model.open.unwrap_or(crate::chat::model::ChatKey(9));
+            let chat = b.model.open.unwrap_or(ChatKey(9));
             let texts = vec![pick(rng); 30];
             let result = if rng.random() {
                 Ok(vec![run(1, BOB, rng.random_range(1..300), &texts)])
@@ -196,9 +203,8 @@ fn check(b: &Bench, seed: u64, at: usize) {
         };
         assert!(!cell.symbol().contains(bad), "RUSTCHAT_SEED={seed} step {at}: {cell:?}");
     }
-    if b.model.help.is_none()
-        && b.model.list.is_none()
-        && let Some(layout) = crate::chat::layout::Layout::of(&b.model)
+    if !b.model.overlays.has(Layer::FullScreen)
+        && let Some(layout) = Layout::of(&b.model)
     {
         let edges = [layout.sidebar.map(|a| a.right() - 1), layout.members.map(|a| a.x)];
         for x in edges.into_iter().flatten() {

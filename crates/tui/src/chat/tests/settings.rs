@@ -1,7 +1,7 @@
 //! Settings, the switcher, waiting messages, and the mouse.
 
 use super::*;
-use crate::chat::display::Change;
+use crate::chat::effect::DisplayChange;
 use crate::chat::model::Scroll;
 use crate::chat::settings::{Clock, Settings};
 use crossterm::event::{MouseButton, MouseEvent, MouseEventKind};
@@ -37,7 +37,7 @@ fn a_remapped_key_works_and_appears_in_the_help() {
 fn settings_that_are_read_again_apply_at_once() {
     let mut b = with_three();
     b.keys("/reload enter");
-    assert!(b.effects.contains(&Effect::Display(Change::Reload)));
+    assert!(b.effects.contains(&Effect::Display(DisplayChange::Reload)));
     let settings = Settings {
         theme: Some("light".into()),
         clock: Clock::new("12h").unwrap(),
@@ -46,7 +46,7 @@ fn settings_that_are_read_again_apply_at_once() {
     };
     b.msg(Msg::Settings(Box::new(Ok(settings))));
     assert_eq!(b.flash(), "Settings reloaded");
-    for change in [Change::Theme(Some("light".into())), Change::Mouse(true)] {
+    for change in [DisplayChange::Theme(Some("light".into())), DisplayChange::Mouse(true)] {
         assert!(b.effects.contains(&Effect::Display(change.clone())), "{change:?}");
     }
     b.msg(Msg::Settings(Box::new(Err("chat.toml:3: no".into()))));
@@ -123,7 +123,7 @@ fn queued_messages_can_be_read_edited_and_withdrawn() {
     let at_ms = b.model.now_ms;
     let first = run(1, ALICE, 1, &[]).id(0);
     let conversation = conversation(1);
-    b.msg(Msg::Committed { ids, first, conversation, first_seq: 1, at_ms });
+    b.msg(Msg::Committed { ids, first, conversation, first_seq: Seq(1), at_ms });
     assert!(b.screen().contains("│15:02 ✓  alice  to bob  written Mon 14:02"), "{}", b.screen());
 }
 

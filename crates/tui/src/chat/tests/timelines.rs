@@ -6,7 +6,7 @@ use crate::theme::Role;
 
 fn history(b: &Bench) -> Vec<(u64, u64, bool)> {
     let pages = b.effects.iter().filter_map(|effect| match effect {
-        Effect::History { from, to, current, .. } => Some((*from, *to, *current)),
+        Effect::History { from, to, current, .. } => Some((from.0, to.0, *current)),
         _ => None,
     });
     pages.collect()
@@ -14,7 +14,7 @@ fn history(b: &Bench) -> Vec<(u64, u64, bool)> {
 
 fn marks(b: &Bench) -> Vec<u64> {
     let marks = b.effects.iter().filter_map(|effect| match effect {
-        Effect::Mark { read, .. } => Some(*read),
+        Effect::Mark { read, .. } => Some(read.0),
         _ => None,
     });
     marks.collect()
@@ -95,7 +95,7 @@ fn committed_never_shows_before_the_cluster_says_so() {
     b.tell(ClientEvent::Connection(Connection::Discovering));
     b.ready(3);
     assert!(b.screen().contains(".  alice  a"), "{}", b.screen());
-    assert_eq!(b.model.waiting(), (1, 0));
+    assert_eq!(b.model.unsent(), UnsentCounts { waiting: 1, failed: 0 });
 }
 
 #[test]
@@ -431,7 +431,7 @@ fn states_need_every_other_member() {
     let mut b = Bench::new(80, 24, 0);
     b.talk(2, &[ALICE, BOB, 3], 5, 0);
     b.mark(2, BOB, 5, 5);
-    let state = |b: &Bench| b.model.chats[1].state(b.model.me, 4);
+    let state = |b: &Bench| b.model.chats[1].state(b.model.me, Seq(4));
     assert_eq!(state(&b), MessageState::Committed);
     b.mark(2, 3, 4, 2);
     assert_eq!(state(&b), MessageState::Delivered);

@@ -1,10 +1,10 @@
 //! The rows of messages.
 
 use super::Painter;
-use crate::chat::lines::MarkedLine;
-use crate::chat::markdown::Mark;
+use super::timeline::{Head, Row, Suffix};
 use crate::chat::model::MessageState;
-use crate::chat::timeline::{Head, Row, Suffix};
+use crate::chat::text::lines::MarkedLine;
+use crate::chat::text::markdown::Mark;
 use crate::paint;
 use crate::theme::Role;
 use ratatui::buffer::Buffer;
@@ -13,7 +13,7 @@ use ratatui::style::{Modifier, Style};
 
 impl Painter<'_> {
     /// Draws a [`Row::Text`]. Its text begins after `indent` cells.
-    pub(super) fn message(&self, buf: &mut Buffer, area: Rect, row: &Row, indent: u16) {
+    pub(crate) fn message(&self, buf: &mut Buffer, area: Rect, row: &Row, indent: u16) {
         let Row::Text { head, text, mention, selected, suffix } = row else { return };
         if let Some(head) = head {
             self.head(buf, area, head);

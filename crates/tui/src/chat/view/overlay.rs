@@ -1,9 +1,7 @@
 //! Overlays that cover the screen: the help, and lists to choose from.
 
-use super::Painter;
-use crate::chat::help;
-use crate::chat::list::{List, ListKind};
-use crate::chat::presence;
+use super::{Painter, help, presence};
+use crate::chat::model::list::{List, ListKind};
 use crate::theme::Role;
 use crate::{cells, paint};
 use ratatui::buffer::Buffer;
@@ -19,29 +17,35 @@ impl Painter<'_> {
     fn overlay(&self, buf: &mut Buffer, area: Rect, title: &str, foot: &str) -> Rect {
         paint::fill(buf, area, self.style(Role::Text));
         let line = self.style(Role::Rule);
-        paint::rule(buf, area, area.y, title, (line, self.style(Role::Title)));
-        paint::rule(buf, area, area.bottom() - 1, foot, (line, self.style(Role::Dim)));
+        paint::rule(buf, area, area.y, title, line, self.style(Role::Title));
+        paint::rule(buf, area, area.bottom() - 1, foot, line, self.style(Role::Dim));
         let width = area.width.saturating_sub(2).min(WIDTH);
         Rect::new((area.width - width) / 2, 1, width, area.height.saturating_sub(2))
     }
 
-    pub(super) fn help(&self, buf: &mut Buffer, area: Rect, first: usize) {
+    pub(crate) fn help(&self, buf: &mut Buffer, area: Rect, first: usize) {
         let inner = self.overlay(buf, area, "help", "Esc closes, PgUp and PgDn scroll");
         let second = inner.x + (inner.width / 2).clamp(16, 34).min(inner.width);
         let lines = help::lines(&self.model.settings.keymap);
         for (y, (keys, help)) in (inner.top()..inner.bottom()).zip(lines.iter().skip(first)) {
             let role = if help.is_empty() { Role::Title } else { Role::Own };
-            let room = if help.is_empty() { inner.width } else { second - inner.x - 1 };
-            let keys = cells::clip(keys, usize::from(room));
+            let available = if help.is_empty() { inner.width } else { second - inner.x - 1 };
+            let keys = cells::clip(keys, usize::from(available));
             paint::put(buf, inner, (inner.x, y), &keys, self.style(role));
-            let room = usize::from(inner.right() - second);
-            paint::put(buf, inner, (second, y), &cells::clip(help, room), self.style(Role::Text));
+            let available = usize::from(inner.right() - second);
+            paint::put(
+                buf,
+                inner,
+                (second, y),
+                &cells::clip(help, available),
+                self.style(Role::Text),
+            );
         }
     }
 
     /// The words to choose from, above the input.
-    pub(super) fn choice(&self, buf: &mut Buffer) {
-        let Some(choice) = &self.model.choice else { return };
+    pub(crate) fn choice(&self, buf: &mut Buffer) {
+        let Some(choice) = self.model.overlays.choice() else { return };
         let area = self.layout.timeline;
         let rows = choice.words.len().min(WORDS).min(usize::from(area.height));
         let first = choice.selected.map_or(0, |at| (at + 1).saturating_sub(rows));
@@ -58,7 +62,7 @@ impl Painter<'_> {
         }
     }
 
-    pub(super) fn list(&self, buf: &mut Buffer, area: Rect, list: &List) {
+    pub(crate) fn list(&self, buf: &mut Buffer, area: Rect, list: &List) {
         let (foot, none) = match list.kind {
             ListKind::Rooms(_) => {
                 ("Enter joins or opens, Esc closes", "No such room. /create #ROOM makes one")
@@ -101,8 +105,8 @@ impl Painter<'_> {
                 paint::put(buf, row, (row.x + names + 3, y), mark, style(role));
             }
             let second = row.x + names + 5;
-            let room = usize::from(row.right().saturating_sub(second));
-            let detail = cells::clip(&entry.detail, room);
+            let available = usize::from(row.right().saturating_sub(second));
+            let detail = cells::clip(&entry.detail, available);
             paint::put(buf, row, (second, y), &detail, style(Role::Text));
         }
     }

@@ -1,7 +1,8 @@
 //! Draws the search over the timeline. The lists beside it stay.
 
 use super::Painter;
-use crate::chat::search::{Hit, Progress, rows};
+use crate::chat::model::Model;
+use crate::chat::model::search::{Hit, Progress};
 use crate::theme::Role;
 use crate::{cells, paint};
 use ratatui::buffer::Buffer;
@@ -21,7 +22,7 @@ const HINTS: [&str; 5] = [
 ];
 
 impl Painter<'_> {
-    pub(super) fn search(&self, buf: &mut Buffer) {
+    pub(crate) fn search(&self, buf: &mut Buffer) {
         let search = &self.model.search;
         let header = self.layout.header;
         let area = self.layout.timeline;
@@ -53,7 +54,7 @@ impl Painter<'_> {
             self.hit(buf, Rect { y, height: 1, ..area }, hit, at == search.selected);
         }
         let line = self.style(Role::Rule);
-        paint::rule(buf, area, area.bottom() - 1, &self.progress(), (line, self.style(Role::Dim)));
+        paint::rule(buf, area, area.bottom() - 1, &self.progress(), line, self.style(Role::Dim));
     }
 
     fn hit(&self, buf: &mut Buffer, row: Rect, hit: &Hit, is_selected: bool) {
@@ -66,18 +67,18 @@ impl Painter<'_> {
         let width = DATE.max(self.model.settings.clock.width());
         let mut x = row.x + 3 + u16::try_from(width).unwrap_or(0);
         let most = usize::from(row.width / 4);
-        let (place, author) = hit.origin(self.model);
+        let (title, author) = hit.origin(self.model);
         // Omit the conversation's name if it is the author's, as in most direct conversations.
-        let place = place.filter(|place| *place != author);
-        if let Some(place) = place {
-            x = paint::put(buf, row, (x, row.y), &cells::clip(&place, most), style(Role::Dim)) + 1;
+        let title = title.filter(|title| *title != author);
+        if let Some(title) = title {
+            x = paint::put(buf, row, (x, row.y), &cells::clip(&title, most), style(Role::Dim)) + 1;
         }
         let author = format!("{}:", cells::clip(&author, most));
         x = paint::put(buf, row, (x, row.y), &author, style(Role::Own)) + 1;
-        let room = |x: u16| usize::from(row.right().saturating_sub(x));
-        let parts = excerpt(&hit.text, &self.model.search.pattern, room(x));
+        let available = |x: u16| usize::from(row.right().saturating_sub(x));
+        let parts = excerpt(&hit.text, &self.model.search.pattern, available(x));
         for (part, role) in parts.iter().zip([Role::Text, Role::Title, Role::Text]) {
-            x = paint::put(buf, row, (x, row.y), &cells::clip(part, room(x)), style(role));
+            x = paint::put(buf, row, (x, row.y), &cells::clip(part, available(x)), style(role));
         }
     }
 
@@ -112,26 +113,46 @@ impl Painter<'_> {
 
 /// A text on one line, cut so that its first match is in view: the text before the match, the
 /// match, and the rest. The rest may be too long.
-fn excerpt(text: &str, pattern: &Pattern, room: usize) -> [String; 3] {
+fn excerpt(text: &str, pattern: &Pattern, available: usize) -> [String; 3] {
     let line = text.split_whitespace().collect::<Vec<_>>().join(" ");
     let line = printable(&line);
     let at = pattern.find(&line).unwrap_or(0..0);
     let (before, rest) = line.split_at(at.start);
     let (found, rest) = rest.split_at(at.end - at.start);
-    let most = room / 3;
+    let most = available / 3;
     let mut front = before.to_owned();
     if cells::width(before) > most {
         let mut used = 1;
         let all: Vec<_> = cells::graphemes(before).collect();
-        let kept = all.iter().rev().take_while(|(_, width)| {
+        let shown = all.iter().rev().take_while(|(_, width)| {
             used += width;
             used <= most
         });
-        let kept = kept.count();
-        let end: String = all[all.len() - kept..].iter().map(|(grapheme, _)| *grapheme).collect();
+        let shown = shown.count();
+        let end: String = all[all.len() - shown..].iter().map(|(grapheme, _)| *grapheme).collect();
         front = format!("…{end}");
     }
     [front, found.to_owned(), rest.to_owned()]
+}
+
+impl Hit {
+    /// The name of its conversation, and that of its author.
+    #[must_use]
+    pub(crate) fn origin(&self, model: &Model) -> (Option<String>, String) {
+        let chat = model.chats.iter().find(|chat| chat.id == Some(self.conversation));
+        let author = match chat {
+            _ if Some(self.sender) == model.me => model.name.clone(),
+            Some(chat) if self.sender_name.is_empty() => chat.name_of(self.sender),
+            _ => self.sender_name.clone(),
+        };
+        (chat.map(|chat| chat.title.clone()), author)
+    }
+}
+
+/// Number of results on a timeline of this height: the last row shows the progress.
+#[must_use]
+pub(crate) fn rows(height: u16) -> usize {
+    usize::from(height).saturating_sub(1).max(1)
 }
 
 #[cfg(test)]
@@ -162,10 +183,10 @@ mod tests {
         seeds(2_000, |rng| {
             let parts = (0..rng.random_range(0..30)).map(|_| PARTS[rng.random_range(0..6)]);
             let text: String = parts.collect();
-            let room = rng.random_range(0..60);
-            let [before, found, _] = excerpt(&text, &pattern("disk"), room);
+            let available = rng.random_range(0..60);
+            let [before, found, _] = excerpt(&text, &pattern("disk"), available);
             assert_eq!(found == "disk", text.contains("disk"), "{text:?}");
-            assert!(cells::width(&before) <= (room / 3).max(1), "{before:?} in {room}");
+            assert!(cells::width(&before) <= (available / 3).max(1), "{before:?} in {available}");
         });
     }
 }

@@ -1,9 +1,8 @@
 //! The columns at the sides: the list of conversations on the left, the members on the right.
 
-use super::Painter;
-use crate::chat::model::{Chat, ChatKey, Model};
-use crate::chat::presence;
-use crate::chat::rooms::Room;
+use super::{Painter, presence};
+use crate::chat::model::room::Room;
+use crate::chat::model::{Chat, ChatKey, Model, UnsentCounts};
 use crate::theme::Role;
 use crate::{cells, paint};
 use ratatui::buffer::Buffer;
@@ -67,17 +66,17 @@ const fn heading(role: RoomRole) -> &'static str {
 }
 
 /// The conversation in this row of the screen, given the area of the list.
-pub(in crate::chat) fn chat_at(model: &Model, area: Rect, row: u16) -> Option<ChatKey> {
+pub(crate) fn chat_at(model: &Model, area: Rect, row: u16) -> Option<ChatKey> {
     let chats = &model.chats;
     let open = chats.iter().position(|c| Some(c.key) == model.open).unwrap_or(0);
     let shown = listed(chats.len(), open, usize::from(area.height.saturating_sub(1)));
     let top = area.y + 1 + u16::from(shown.start > 0);
     let at = shown.start + usize::from(row.checked_sub(top)?);
-    chats.get(at).filter(|_| shown.contains(&at)).map(|chat| chat.key)
+    if shown.contains(&at) { chats.get(at).map(|chat| chat.key) } else { None }
 }
 
 impl Painter<'_> {
-    pub(super) fn sidebar(&self, buf: &mut Buffer) {
+    pub(crate) fn sidebar(&self, buf: &mut Buffer) {
         let Some(area) = self.layout.sidebar else { return };
         let edge = Rect { x: area.right() - 1, width: 1, ..area };
         paint::side(buf, edge, self.style(Role::Rule));
@@ -116,7 +115,7 @@ impl Painter<'_> {
 
     /// The marks after the name of a conversation, from left to right.
     fn marks(&self, chat: &Chat) -> Vec<(String, Role)> {
-        let (waiting, failed) = chat.waiting();
+        let UnsentCounts { waiting, failed } = chat.unsent();
         let open = Some(chat.key) == self.model.open;
         let pen = if self.theme.letters { "e" } else { "✎" };
         let counted = if chat.alerts() > 0 { Role::Unread } else { Role::Dim };
@@ -158,8 +157,8 @@ impl Painter<'_> {
         }
         let name = if chat.alerts() > 0 && !open { self.style(Role::Title) } else { base };
         let mark = chat.peer.and_then(|peer| presence::mark(self.model, peer));
-        let room = usize::from(right.width).saturating_sub(if mark.is_some() { 2 } else { 0 });
-        let title = cells::clip(&chat.title, room);
+        let available = usize::from(right.width).saturating_sub(if mark.is_some() { 2 } else { 0 });
+        let title = cells::clip(&chat.title, available);
         let x = paint::put(buf, right, (x, area.y), &title, name);
         if let Some((mark, role)) = mark {
             let style = if open { base } else { self.style(role) };
@@ -167,7 +166,7 @@ impl Painter<'_> {
         }
     }
 
-    pub(super) fn members(&self, buf: &mut Buffer) {
+    pub(crate) fn members(&self, buf: &mut Buffer) {
         let Some(area) = self.layout.members else { return };
         paint::side(buf, Rect { width: 1, ..area }, self.style(Role::Rule));
         let area = Rect { x: area.x + 2, width: area.width - 2, ..area };
@@ -188,8 +187,8 @@ impl Painter<'_> {
                 }
                 Row::Member(member) => (member.name.clone(), self.theme.nick(member.user.number)),
             };
-            let room = usize::from(area.width) - if mark.is_some() { 2 } else { 0 };
-            let x = paint::put(buf, area, (area.x, y), &cells::clip(&text, room), style);
+            let available = usize::from(area.width) - if mark.is_some() { 2 } else { 0 };
+            let x = paint::put(buf, area, (area.x, y), &cells::clip(&text, available), style);
             if let Some((mark, role)) = mark {
                 paint::put(buf, area, (x + 1, y), mark, self.style(role));
             }

@@ -2,8 +2,9 @@
 
 use super::*;
 use crate::dash::admin::{Action, Dialog, consequence};
+use crate::dash::effect::Play;
 use crate::dash::keys::{KEYS, When};
-use crate::dash::update::{Play, Replay};
+use crate::dash::model::Replay;
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 
 fn press(model: &mut Model, name: &str) -> Vec<Effect> {
@@ -26,11 +27,12 @@ pub(super) fn type_in(model: &mut Model, text: &str) -> Vec<Effect> {
 /// A dashboard on which every key has an effect.
 fn busy() -> Model {
     let mut model = electing();
-    (model.admin, model.replay) = (true, Some(Replay { at: 3, of: 9, paused: false }));
-    model.choice.filter = "n".into();
-    model.choice.wide = true;
-    model.choice.shift = 8;
-    model.choice.view = crate::dash::choice::View::Sessions;
+    model.admin = true;
+    model.replay = Some(Replay { at: 3, of: 9, paused: false });
+    model.settings.filter = "n".into();
+    model.settings.wide = true;
+    model.settings.shift = 8;
+    model.settings.view = crate::dash::settings::View::Sessions;
     type_in(&mut model, "j");
     model
 }
@@ -53,22 +55,23 @@ fn every_key_in_the_help_does_something_that_is_seen() {
                 }
                 "Tab" | "g" | "k" | "G" | "j" | "s" | "!" | "Enter" | "w" | "h" | "l" | "+"
                 | "-" => {
-                    model.choice.view = crate::dash::choice::View::Nodes;
+                    model.settings.view = crate::dash::settings::View::Nodes;
                 }
                 _ => {}
             }
             if *key == "!" {
                 // One node has no problems.
-                let mut well = status(3, "follower", 42, Some(2));
-                well.links = vec![1, 2];
-                tell(&mut model, well);
+                let mut healthy = status(3, "follower", 42, Some(2));
+                healthy.links = vec![1, 2];
+                tell(&mut model, healthy);
             }
-            let before = model.choice.clone();
+            let before = model.settings.clone();
             let seen = screen(&model, 120, 40);
             let effects = press(&mut model, key);
             let shown = screen(&model, 120, 40) != seen;
             assert!(
-                !effects.is_empty() || (model.choice != before || model.frozen.is_some()) && shown,
+                !effects.is_empty()
+                    || (model.settings != before || model.frozen.is_some()) && shown,
                 "{key}"
             );
         }
@@ -96,7 +99,7 @@ fn keys_that_quit_and_keys_that_do_not() {
     assert_eq!(press(&mut model, "Esc"), []);
     press(&mut model, "/");
     assert_eq!(press(&mut model, "q"), [], "it is part of the filter");
-    assert_eq!(model.choice.filter, "q");
+    assert_eq!(model.settings.filter, "q");
 }
 
 #[test]
@@ -131,7 +134,7 @@ fn a_change_is_refused_without_admin() {
     let mut model = healthy();
     for key in ["T", "D", "M", "X"] {
         assert_eq!(press(&mut model, key), []);
-        assert!(model.choice.dialog.is_none());
+        assert!(model.settings.dialog.is_none());
         assert!(screen(&model, 80, 24).contains("start dash with --admin"), "{key}");
     }
 }
@@ -150,12 +153,12 @@ fn a_change_shows_the_quorum_and_needs_the_name_typed() {
     assert_eq!(press(&mut model, "Enter"), [], "another name");
     update(&mut model, Msg::Key(KeyEvent::new(KeyCode::Backspace, KeyModifiers::NONE)));
     type_in(&mut model, "2");
-    assert_eq!(press(&mut model, "Enter"), [Effect::Act(Action::Remove(2))]);
+    assert_eq!(press(&mut model, "Enter"), [Effect::Act(Action::Remove(NodeId(2)))]);
     update(&mut model, Msg::Acted(Err("it would lose the quorum".into())));
     assert!(screen(&model, 80, 24).contains("it would lose the quorum"));
     type_in(&mut model, "T");
     press(&mut model, "Esc");
-    assert_eq!(model.choice.dialog, None);
+    assert_eq!(model.settings.dialog, None);
 }
 
 #[test]
@@ -166,12 +169,12 @@ fn the_quorum_after_a_change() {
         let lines = consequence(&model.state, action).into_iter().map(|(text, _)| text);
         lines.collect::<Vec<_>>().join(" ")
     };
-    let lost = then(Action::Remove(2));
+    let lost = then(Action::Remove(NodeId(2)));
     assert!(lost.contains("then: 2 of 2 needed, 1 live, NO QUORUM"), "{lost}");
-    assert!(then(Action::Remove(3)).contains("then: 2 of 2 needed, 2 live, can lose 0"));
-    assert!(then(Action::Remove(3)).contains("n3 does not answer"));
-    assert!(then(Action::Drain(2)).contains("then: 2 of 3 needed, 2 live, can lose 0"));
-    assert!(then(Action::Promote(2)).contains("then: 3 of 4 needed"));
+    assert!(then(Action::Remove(NodeId(3))).contains("then: 2 of 2 needed, 2 live, can lose 0"));
+    assert!(then(Action::Remove(NodeId(3))).contains("n3 does not answer"));
+    assert!(then(Action::Drain(NodeId(2))).contains("then: 2 of 3 needed, 2 live, can lose 0"));
+    assert!(then(Action::Promote(NodeId(2))).contains("then: 3 of 4 needed"));
 }
 
 #[test]
@@ -184,7 +187,7 @@ fn a_drained_node_offers_undrain_and_the_leader_no_transfer() {
     drained.draining = true;
     tell(&mut model, drained);
     type_in(&mut model, "jD");
-    assert_eq!(model.choice.dialog, Some(Dialog::new(Action::Undrain(2))));
+    assert_eq!(model.settings.dialog, Some(Dialog::new(Action::Undrain(NodeId(2)))));
 }
 
 #[test]

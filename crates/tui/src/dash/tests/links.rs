@@ -1,7 +1,7 @@
 //! Links to other clusters, on the dashboard.
 
 use super::{NOW, at, healthy, screen, tell};
-use crate::dash::update::Model;
+use crate::dash::model::Model;
 use crate::dash::view;
 use rustchat_chat::ids::ClusterId;
 use rustchat_wire::code::LinkTrust;
@@ -33,13 +33,15 @@ fn linked(clusters: &[LinkView]) -> Model {
         status.clusters = clusters.to_vec();
         for view in &mut status.clusters {
             if node_id != 1 {
-                (view.line, view.round_trip_us) = ("idle".into(), None);
+                view.line = "idle".into();
+                view.round_trip_us = None;
                 if view.trust == LinkTrust::Trusted {
                     view.why.clear();
                 }
             }
             if node_id != 2 {
-                (view.taken, view.taken_ms) = (None, None);
+                view.taken = None;
+                view.taken_ms = None;
             }
         }
         tell(&mut model, status);
@@ -49,9 +51,12 @@ fn linked(clusters: &[LinkView]) -> Model {
 
 fn several() -> Vec<LinkView> {
     let mut up = link(1, "east", "trusted", "up");
-    (up.round_trip_us, up.taken, up.taken_ms) = (Some(42_000), Some(40), Some(900));
+    up.round_trip_us = Some(42_000);
+    up.taken = Some(40);
+    up.taken_ms = Some(900);
     let mut down = link(2, "north", "trusted", "down");
-    (down.taken, down.taken_ms) = (Some(28), Some(95_000));
+    down.taken = Some(28);
+    down.taken_ms = Some(95_000);
     down.why = "it refuses: this cluster's operator has not trusted yours, or does not".into();
     let mut stopped = link(3, "south", "stopped", "idle");
     stopped.why = "it tells another history than before".into();

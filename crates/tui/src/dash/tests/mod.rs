@@ -7,13 +7,15 @@ mod rows;
 mod screens;
 mod shards;
 
-use super::model::ClusterView;
-use super::update::{Effect, Model, Msg, update};
+use super::cluster::ClusterView;
+use super::effect::Effect;
+use super::model::Model;
+use super::update::{Msg, update};
 use super::view;
 use crate::theme::Theme;
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
-use rustchat_chat::ids::ClusterId;
+use rustchat_chat::ids::{ClusterId, NodeId};
 use rustchat_report::{FailureCause, NodeReport};
 use rustchat_wire::message::ServerAddress;
 use rustchat_wire::status::{Elections, Event, LastLeader, Load, MemberView, PeerView, Status};
@@ -104,14 +106,15 @@ fn event(node_id: u32, at_ms: u64, term: u64, kind: &str, peer: Option<u32>, cau
 }
 
 fn answered(mut event: Event, granted: bool, took_ms: u64) -> Event {
-    (event.granted, event.took_ms) = (Some(granted), Some(took_ms));
+    event.granted = Some(granted);
+    event.took_ms = Some(took_ms);
     event
 }
 
 fn answer(status: Status) -> NodeReport {
     NodeReport {
         addr: address(status.seat),
-        seat: Some(status.seat),
+        node_id: Some(status.node_id()),
         status: Some(Box::new(status)),
         round_trip: Some(Duration::from_micros(500)),
         skew_ms: Some(0),
@@ -199,9 +202,11 @@ fn electing() -> Model {
             let mut status = at(60, node_id, role, term);
             status.heartbeat_age_ms = Some(second * 1000);
             status.leader = None;
-            (status.live, status.links) = (2, vec![5 - node_id]);
+            status.live = 2;
+            status.links = vec![5 - node_id];
             if let Some(dead) = status.peers.iter_mut().find(|p| p.seat == 1) {
-                (dead.live, dead.heard_ms) = (false, Some(second * 1000 + 90));
+                dead.live = false;
+                dead.heard_ms = Some(second * 1000 + 90);
             }
             status.vote = if second == 1 { Some(1) } else { Some(2) };
             status.reasons = vec!["no_leader".into()];
@@ -258,11 +263,13 @@ fn no_quorum() -> Model {
             status.leader = None;
             status.reasons = vec!["no_leader".into()];
             status.elections.leaderless_ms = Some((second - 35) * 1000);
-            (status.live, status.links) = (1, vec![]);
+            status.live = 1;
+            status.links = vec![];
         }
         for peer in &mut status.peers {
             let silent = if peer.seat == 2 { second } else { second.saturating_sub(35) };
-            (peer.live, peer.heard_ms) = (silent == 0, Some(silent * 1000 + 100));
+            peer.live = silent == 0;
+            peer.heard_ms = Some(silent * 1000 + 100);
         }
         if second == 41 {
             status.events =

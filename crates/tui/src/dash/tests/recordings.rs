@@ -2,9 +2,9 @@
 //! original screens.
 
 use super::*;
+use crate::dash::effect::Play;
 use crate::dash::player::Player;
 use crate::dash::record::{Round, read, read_all, write};
-use crate::dash::update::Play;
 use crate::dash::verdict;
 use rustchat_report::judge::Verdict;
 

@@ -1,7 +1,7 @@
 //! The rows of the table: short-lived roles, old answers, and which nodes are listed.
 
 use super::*;
-use crate::dash::model::TRANSIENT_ROLE_MS;
+use crate::dash::cluster::TRANSIENT_ROLE_MS;
 use crate::dash::verdict;
 use crate::theme::Role;
 use rustchat_report::judge::Verdict;
@@ -143,7 +143,8 @@ fn rates_come_from_two_answers_and_a_restart_gives_none() {
 fn a_node_that_waits_for_its_database_is_shown_with_its_cause() {
     let mut model = healthy();
     let mut waits = at(60, 3, "down", 41);
-    (waits.live, waits.why) = (0, "no database".into());
+    waits.live = 0;
+    waits.why = "no database".into();
     waits.reasons = vec!["storage_unavailable".into()];
     tell(&mut model, waits);
     let third = row(&model, 3);
@@ -243,7 +244,8 @@ fn the_marked_node_stays_visible_when_not_all_fit() {
         status.servers = (1..=9).map(server).collect();
         status.members = (1..=9).map(member).collect();
         status.links = (1..=9).filter(|other| *other != node_id).collect();
-        (status.voters, status.live) = (9, 9);
+        status.voters = 9;
+        status.live = 9;
         tell(&mut model, status);
     }
     update(&mut model, Msg::Now(NOW + 10));
@@ -265,7 +267,9 @@ fn every_size_is_drawn_and_hostile_names_stay_text() {
     hostile.cluster_name = "\x1b[2J\u{202e}日本".repeat(20);
     hostile.store = "\u{9b}31m".into();
     hostile.why = "\x1b[31m".repeat(9);
-    (hostile.last_index, hostile.commit, hostile.applied) = (u64::MAX, u64::MAX, u64::MAX);
+    hostile.last_index = u64::MAX;
+    hostile.commit = u64::MAX;
+    hostile.applied = u64::MAX;
     hostile.events = vec![event(2, u64::MAX / 2000, u64::MAX, "\x1b[2J", Some(u32::MAX), "\x07")];
     hostile.events.extend(
         ["prevote", "elected", "lost_leader", "vote_asked", "new_leader"]
@@ -305,11 +309,11 @@ fn roles_are_never_shown_by_colour_alone() {
         ("~41", Role::Stale),
         ("810ms!!", Role::Error),
     ] {
-        let place = text.lines().zip(0..).find_map(|(line, y)| {
+        let position = text.lines().zip(0..).find_map(|(line, y)| {
             let x = line.find(word)?;
             Some((u16::try_from(line[..x].chars().count()).unwrap(), y))
         });
-        let at = place.unwrap_or_else(|| panic!("no {word} in\n{text}"));
+        let at = position.unwrap_or_else(|| panic!("no {word} in\n{text}"));
         let fg = theme.style(role).fg.unwrap_or(ratatui::style::Color::Reset);
         assert_eq!(terminal.backend().buffer()[at].fg, fg, "{word}");
     }

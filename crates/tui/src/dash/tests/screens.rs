@@ -1,7 +1,8 @@
 //! Expected screens for each state of the cluster, at two sizes.
 
 use super::{NOW, electing, healthy, no_quorum, screen, split};
-use crate::dash::update::{Model, Msg, update};
+use crate::dash::model::Model;
+use crate::dash::update::{Msg, update};
 
 #[track_caller]
 fn check(model: &Model, at_80: &str, at_120: &str) {

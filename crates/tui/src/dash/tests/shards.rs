@@ -3,7 +3,8 @@
 use super::keys::type_in;
 use super::{at, healthy, screen, tell};
 use crate::dash::admin::{Action, consequence};
-use crate::dash::update::Model;
+use crate::dash::model::Model;
+use rustchat_chat::ids::NodeId;
 use rustchat_chat::shards::Slots;
 use rustchat_wire::shard_status::ShardStatus;
 
@@ -12,7 +13,9 @@ fn repairing() -> Model {
     let mut model = healthy();
     let mut shards = ShardStatus::example(2, &["012", "013", "23"]);
     let third = &mut shards.servers[2];
-    (third.held, third.held_bytes, third.missing_bytes) = (Slots::NONE, 0, 128 << 20);
+    third.held = Slots::NONE;
+    third.held_bytes = 0;
+    third.missing_bytes = 128 << 20;
     for node_id in 1..=3 {
         let mut status = at(60, node_id, if node_id == 1 { "leader" } else { "follower" }, 41);
         status.shards = Some(shards.clone());
@@ -47,7 +50,8 @@ fn a_small_screen_has_the_summary_and_a_view_with_the_servers() {
 #[test]
 fn the_confirmation_of_a_drain_warns_of_a_last_copy() {
     let model = repairing();
-    let warns =
-        |node_id| consequence(&model.state, Action::Drain(node_id)).iter().any(|line| line.1);
+    let warns = |node_id| {
+        consequence(&model.state, Action::Drain(NodeId(node_id))).iter().any(|line| line.1)
+    };
     assert_eq!([1, 3].map(warns), [true, false]);
 }

@@ -5,7 +5,7 @@ use super::{Cluster, restored};
 use crate::command::{
     AccountCommand, AddDevice, AddRemoteUser, ChangeUser, Command, Register, UserAction,
 };
-use crate::ids::{ClusterId, DeviceId, LoginId, UserId};
+use crate::ids::{ClusterId, DeviceId, LoginId, Seq, UserId};
 use crate::link::{Export, KNOWS_EDITS, KNOWS_RENAMES, KNOWS_ROOMS, KNOWS_TURNED_DOWN};
 use crate::name::UserName;
 use crate::scripts::seeds;
@@ -155,7 +155,7 @@ fn an_upgrade_delivers_what_was_turned_down_for_lack_of_a_former_id() {
     east.mark(erin, alice, 1, 1);
     west.pull_all(&east);
     let conversation = west.state.direct(alice, erin).unwrap();
-    assert_eq!(west.state.mark(conversation, erin).map(|mark| mark.read), Some(1));
+    assert_eq!(west.state.mark(conversation, erin).map(|mark| mark.read), Some(Seq(1)));
     assert_eq!(west.link(&east).turned_down, 0);
 }
 

@@ -5,7 +5,7 @@ use crate::command::{Command, Send, Target};
 use crate::event::Event;
 use crate::ids::{ChangeId, ClusterId, ConversationId, Group, MessageId, UserId};
 use crate::limits;
-use crate::link::{Export, RoomExport, RoomNews, SharedSettings};
+use crate::link::{Export, RoomExport, RoomUpdate, SharedSettings};
 use crate::message::{Body, KIND_DELETION, KIND_EDIT, KIND_NOTE, KIND_REACTION, KIND_TEXT, Run};
 use crate::name::RoomName;
 use crate::refusal::Refusal;
@@ -109,8 +109,8 @@ fn a_copy_ends_when_everybody_there_is_removed_and_goes_on_when_they_are_invited
     assert_eq!(east.texts(), ["before", "again"]);
     assert_eq!(east.set_role(1, east.user(1), Member), Ok(()));
     let from = east.room().member(east.user(1)).unwrap().visible_from;
-    let seen = east.lines().split_off(usize::try_from(from - 1).unwrap());
-    assert_eq!(seen.iter().filter(|(_, message)| message.is_some()).count(), 1, "only \"again\"");
+    let seen = east.lines().split_off(usize::try_from(from.previous().0).unwrap());
+    assert_eq!(seen.iter().filter(|line| line.message.is_some()).count(), 1, "only \"again\"");
     west.agrees();
     east.agrees();
 }
@@ -193,9 +193,14 @@ fn run(sender: UserId, text: &str) -> Run {
 }
 
 /// Imports one room update. Returns how many exports were rejected.
-fn import_update(here: &mut Cluster, from: &Cluster, room: ConversationId, news: RoomNews) -> u64 {
+fn import_update(
+    here: &mut Cluster,
+    from: &Cluster,
+    room: ConversationId,
+    update: RoomUpdate,
+) -> u64 {
     let turned_down = here.link(from).turned_down;
-    let export = Export::Room(RoomExport { began_ms: 0, room, news });
+    let export = Export::Room(RoomExport { began_ms: 0, room, update });
     let import = following(here, from, vec![export]);
     here.apply(vec![Command::Import(import)]);
     here.link(from).turned_down - turned_down
@@ -206,11 +211,11 @@ fn import_without_effect(
     here: &mut Cluster,
     from: &Cluster,
     room: ConversationId,
-    news: RoomNews,
+    update: RoomUpdate,
 ) -> u64 {
     let rooms = here.state.rooms.clone();
-    let what = format!("{news:?}");
-    let turned_down = import_update(here, from, room, news);
+    let what = format!("{update:?}");
+    let turned_down = import_update(here, from, room, update);
     assert_eq!(here.state.rooms, rooms, "{what}");
     turned_down
 }
@@ -221,15 +226,15 @@ fn an_owner_cannot_speak_for_guests_or_give_them_power() {
     let ops = west.room().row.id;
     let guest = east.user(1);
     let members = 2;
-    let posted = |run| RoomNews::Posted { run, members };
+    let posted = |run| RoomUpdate::Posted { run, members };
     // A message that nobody here has written is not an error: after a recovery the owner may send
     // one again.
     assert_eq!(import_without_effect(&mut east, &west, ops, posted(run(guest, "forged"))), 0);
     let long = vec![Body::text("x"); limits::EXPORT_MESSAGES + 1];
-    let role = |user, role| RoomNews::Role { user, role, answers: ChangeId::default() };
+    let role = |user, role| RoomUpdate::Role { user, role, answers: ChangeId::default() };
     let settings = |name: &str| {
         let name = name.to_owned();
-        RoomNews::Settings(SharedSettings { name, ..SharedSettings::default() })
+        RoomUpdate::Settings(SharedSettings { name, ..SharedSettings::default() })
     };
     let bad = [
         posted(Run { first_number: 0, ..run(west.user(1), "no number") }),
@@ -243,8 +248,8 @@ fn an_owner_cannot_speak_for_guests_or_give_them_power() {
         settings("Not a name"),
         settings("ops@c3"),
     ];
-    for news in bad {
-        assert_eq!(import_without_effect(&mut east, &west, ops, news), 1);
+    for update in bad {
+        assert_eq!(import_without_effect(&mut east, &west, ops, update), 1);
     }
     let unknown = ConversationId(99);
     assert_eq!(
@@ -266,7 +271,7 @@ fn only_the_owner_refuses_what_was_written_for_its_room() {
     east.say(1, &["hello".to_owned()]);
     let device = east.own_device(1);
     let first_number = 1;
-    let refused = RoomNews::Refused { device, first_number, count: 1, refusal: Refusal::Banned };
+    let refused = RoomUpdate::Refused { device, first_number, count: 1, refusal: Refusal::Banned };
     assert_eq!(import_without_effect(&mut east, &north, west.room().row.id, refused), 1);
     west.pull_all(&east);
     east.pull_all(&west);
@@ -285,8 +290,8 @@ fn nobody_passes_for_a_user_of_another_cluster() {
         (nobody, "eve", "eve@c1.c1"),
     ] {
         let run = Run { sender_name: named.to_owned(), ..run(sender, "who am I?") };
-        let news = RoomNews::Posted { run, members: 2 };
-        assert_eq!(import_update(&mut east, &west, west.room().row.id, news), 0, "{named}");
+        let update = RoomUpdate::Posted { run, members: 2 };
+        assert_eq!(import_update(&mut east, &west, west.room().row.id, update), 0, "{named}");
         assert_eq!(east.history.last().unwrap().sender_name, name);
     }
     east.agrees();
@@ -302,8 +307,8 @@ fn a_sender_always_has_a_name_of_their_own() {
     for (named, name) in [("eve@c2", long), ("", nobody.to_string()), ("E v e", nobody.to_string())]
     {
         let run = Run { sender_name: named.to_owned(), ..run(nobody, "who am I?") };
-        let news = RoomNews::Posted { run, members: 2 };
-        assert_eq!(import_update(&mut east, &west, west.room().row.id, news), 0, "{named}");
+        let update = RoomUpdate::Posted { run, members: 2 };
+        assert_eq!(import_update(&mut east, &west, west.room().row.id, update), 0, "{named}");
         assert_eq!(east.history.last().unwrap().sender_name, name);
     }
     east.agrees();
@@ -343,7 +348,7 @@ fn a_name_that_is_given_again_is_that_of_the_new_room() {
     let again = ConversationId(99);
     let before = east.state.room_named(&name).unwrap().row.id;
     let settings = SharedSettings { name: "ops".to_owned(), ..SharedSettings::default() };
-    assert_eq!(import_update(&mut east, &west, again, RoomNews::Settings(settings)), 0);
+    assert_eq!(import_update(&mut east, &west, again, RoomUpdate::Settings(settings)), 0);
     let now = east.state.room_named(&name).unwrap();
     assert_eq!(now.row.original.map(|original| original.id), Some(again));
     let before = east.state.room(before).unwrap();
@@ -359,25 +364,25 @@ fn a_guest_cluster_writes_and_moves_only_its_own_users() {
     let moved = |user, name: &str| {
         let name = name.to_owned();
         let change = ChangeId([9; 16]);
-        RoomNews::Moved { user, name, joins: false, change }
+        RoomUpdate::Moved { user, name, joins: false, change }
     };
     let note = Body { kind: KIND_NOTE, ..Body::text("{}") };
     let bad = [
-        RoomNews::Written(run(west.user(1), "forged")),
-        RoomNews::Written(Run { origin: west.id, ..run(guest, "from elsewhere") }),
-        RoomNews::Written(Run { group: Group::MAX, ..run(guest, "as a note") }),
-        RoomNews::Written(Run { bodies: vec![note], ..run(guest, "") }),
-        RoomNews::Written(Run { device: device_of(1, 1), ..run(guest, "from a device here") }),
+        RoomUpdate::Written(run(west.user(1), "forged")),
+        RoomUpdate::Written(Run { origin: west.id, ..run(guest, "from elsewhere") }),
+        RoomUpdate::Written(Run { group: Group::MAX, ..run(guest, "as a note") }),
+        RoomUpdate::Written(Run { bodies: vec![note], ..run(guest, "") }),
+        RoomUpdate::Written(Run { device: device_of(1, 1), ..run(guest, "from a device here") }),
         moved(west.user(1), "user1"),
         moved(guest, "No name"),
     ];
-    for news in bad {
-        assert_eq!(import_without_effect(&mut west, &east, ops, news), 1);
+    for update in bad {
+        assert_eq!(import_without_effect(&mut west, &east, ops, update), 1);
     }
     // Not an error: the room may have ended meanwhile.
     let ended = ConversationId(99);
     assert_eq!(
-        import_without_effect(&mut west, &east, ended, RoomNews::Written(run(guest, "where?"))),
+        import_without_effect(&mut west, &east, ended, RoomUpdate::Written(run(guest, "where?"))),
         0
     );
     west.agrees();
@@ -389,8 +394,8 @@ fn news_of_rooms_are_turned_down_before_there_are_rooms() {
     let mut old = Cluster::founded(3, 1);
     old.trust(&west);
     let settings = SharedSettings { name: "ops".to_owned(), ..SharedSettings::default() };
-    let news = RoomNews::Settings(settings);
-    assert_eq!(import_without_effect(&mut old, &west, west.room().row.id, news), 1);
+    let update = RoomUpdate::Settings(settings);
+    assert_eq!(import_without_effect(&mut old, &west, west.room().row.id, update), 1);
 }
 
 /// User 1 sends the next body to the only room. Returns why it is refused at once.
@@ -413,7 +418,7 @@ fn message(of: &Cluster, number: u64) -> MessageId {
 }
 
 fn kinds(of: &Cluster) -> Vec<u32> {
-    of.lines().into_iter().filter_map(|(_, message)| Some(message?.1.kind)).collect()
+    of.lines().into_iter().filter_map(|line| Some(line.message?.1.kind)).collect()
 }
 
 #[test]
@@ -473,7 +478,7 @@ fn guest_messages_cannot_be_changed_while_a_third_cluster_is_in_the_room() {
     assert_eq!(post(&mut world.clusters[0], Body::deletion(theirs)), Some(Refusal::ThirdCluster));
     assert_eq!(post(&mut world.clusters[1], Body::edit("again", theirs)), None);
     assert_eq!(post(&mut world.clusters[2], Body::reaction("+1", ours)), None);
-    let (_, seen) = world.clusters[2].lines().pop().unwrap();
+    let seen = world.clusters[2].lines().pop().unwrap().message;
     let about = seen.unwrap().0;
     let refused = post(&mut world.clusters[2], Body::reaction("+1", about));
     assert_eq!(refused, Some(Refusal::ThirdCluster));

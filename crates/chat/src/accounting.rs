@@ -1,0 +1,182 @@
+//! Applies retention and quotas. The state counts the bytes of messages and records up to which seq
+//! each history is removed (its cut). It holds no messages, so the leader computes the cuts from its
+//! store and proposes them.
+
+use super::changes::Changes;
+use super::ids::{ConversationId, DeviceId, Seq, UserId};
+use super::message::{Body, KIND_DELETION, KIND_EDIT, Run};
+use super::refusal::Refusal;
+use super::space::{
+    Adjustment, HistoryAdjustment, HistorySpace, SpaceCommand, UNLIMITED, counted_bytes,
+};
+use super::state::{ADMIN_FORMAT, State};
+use super::write::MarkerPair;
+
+/// Bytes that a user may still send; `None`: no limit.
+pub(super) struct QuotaLeft(Option<u64>);
+
+impl QuotaLeft {
+    pub(super) fn take(&mut self, body: &Body) -> Result<(), Refusal> {
+        if let Some(left) = &mut self.0 {
+            *left = left.checked_sub(counted_bytes(body)).ok_or(Refusal::OverQuota)?;
+        }
+        Ok(())
+    }
+}
+
+impl State {
+    /// All conversations and rooms, each with its last seq.
+    pub fn histories(&self) -> impl Iterator<Item = (ConversationId, Seq, HistorySpace)> {
+        let direct = self.conversations.values().map(|c| (c.row.id, c.row.last_seq, c.row.space));
+        direct.chain(self.rooms.values().map(|r| (r.row.id, r.row.last_seq, r.row.space)))
+    }
+
+    /// Seq of the last message that retention has removed from a conversation or room, or 0.
+    #[must_use]
+    pub fn removed_upto(&self, id: ConversationId) -> Seq {
+        let direct = self.conversations.get(&id).map(|direct| direct.row.space.removed_upto);
+        direct.or_else(|| Some(self.rooms.get(&id)?.row.space.removed_upto)).unwrap_or_default()
+    }
+
+    /// The bytes of each device that has sent messages.
+    pub fn device_bytes(&self) -> impl Iterator<Item = (DeviceId, u64)> {
+        self.devices.iter().filter_map(|(id, device)| Some((*id, device.sent.get(&0)?.space.bytes)))
+    }
+
+    /// The bytes of a user's messages.
+    #[must_use]
+    pub fn bytes_of(&self, user: UserId) -> u64 {
+        self.user_devices
+            .get(&user)
+            .map_or(0, |owned| u64::try_from(owned.bytes).unwrap_or(u64::MAX))
+    }
+
+    /// The quota that applies to a user, in bytes.
+    #[must_use]
+    pub fn quota_of(&self, user: UserId) -> Option<u64> {
+        if self.meta.space.settings == 0 {
+            return None;
+        }
+        let own = self.users.get(&user)?.space.quota;
+        let quota = if own == 0 { self.meta.space.quota } else { own };
+        (quota != 0 && quota != UNLIMITED).then_some(quota)
+    }
+
+    /// This cluster's users in order of their names, each with their bytes and their quota.
+    pub fn usage(&self) -> impl Iterator<Item = (UserId, u64, Option<u64>)> {
+        self.names.values().map(|user| (*user, self.bytes_of(*user), self.quota_of(*user)))
+    }
+
+    pub(super) fn quota_left(&self, user: UserId) -> QuotaLeft {
+        QuotaLeft(self.quota_of(user).map(|quota| quota.saturating_sub(self.bytes_of(user))))
+    }
+
+    /// Counts new messages for the cluster and their device. Returns their bytes.
+    pub(super) fn count_run(&mut self, changes: &mut Changes, run: &Run) -> u64 {
+        if self.meta.format < ADMIN_FORMAT {
+            return 0;
+        }
+        let mut bytes = 0;
+        let space = &mut self.meta.space;
+        for body in &run.bodies {
+            bytes += counted_bytes(body);
+            // An edit loses its text, too, if its message is deleted already.
+            space.deletions += u64::from(matches!(body.kind, KIND_DELETION | KIND_EDIT));
+        }
+        space.bytes = space.bytes.saturating_add(bytes);
+        if run.group == 0 && self.count_device_bytes(run.device, bytes.cast_signed()).is_some() {
+            changes.sent.insert((run.device, run.group));
+        }
+        bytes
+    }
+
+    /// On the upgrade to [`ADMIN_FORMAT`], records that existing messages are not counted yet.
+    pub(super) const fn begin_counting(&mut self, format: u32) {
+        if self.meta.format < ADMIN_FORMAT && format >= ADMIN_FORMAT {
+            self.meta.space.is_partial = self.meta.last_conversation > 0;
+        }
+    }
+
+    pub(super) fn change_space(&mut self, changes: &mut Changes, command: &SpaceCommand) {
+        let space = &mut self.meta.space;
+        match command {
+            _ if self.meta.format < ADMIN_FORMAT => return,
+            SpaceCommand::Adjust(adjustment) => return self.adjust(changes, adjustment),
+            SpaceCommand::SetRetention { settings, .. }
+            | SpaceCommand::SetQuota { settings, .. }
+                if *settings != space.settings =>
+            {
+                return;
+            }
+            SpaceCommand::SetRetention { room: None, retention, .. } => {
+                space.retention = *retention;
+            }
+            SpaceCommand::SetRetention { room: Some(id), retention, .. } => {
+                let Some(room) = self.rooms.get_mut(id) else { return };
+                room.row.space.retention = *retention;
+                changes.rooms.insert(*id);
+            }
+            SpaceCommand::SetQuota { user: None, quota, .. } => space.quota = *quota,
+            SpaceCommand::SetQuota { user: Some(id), quota, .. } => {
+                let Some(user) = self.users.get_mut(id) else { return };
+                user.space.quota = *quota;
+                changes.users.insert(*id);
+            }
+        }
+        space.settings += 1;
+        space.version += 1;
+    }
+
+    fn adjust(&mut self, changes: &mut Changes, adjustment: &Adjustment) {
+        let space = &mut self.meta.space;
+        if adjustment.version != space.version {
+            return;
+        }
+        space.version += 1;
+        if let Some(deletions) = adjustment.recounted {
+            space.deletions = space.deletions.saturating_sub(deletions);
+            space.is_partial = false;
+        }
+        for history in &adjustment.histories {
+            self.adjust_history(changes, history);
+        }
+        for change in &adjustment.devices {
+            let Some(sent) = self.count_device_bytes(change.device, change.bytes) else { continue };
+            sent.space.last_removed = sent.space.last_removed.max(change.last_removed);
+            changes.sent.insert((change.device, 0));
+        }
+    }
+
+    fn adjust_history(&mut self, changes: &mut Changes, change: &HistoryAdjustment) {
+        let id = change.conversation;
+        let upto = change.remove_upto.min(self.last_seq(id).unwrap_or_default());
+        let space = if let Some(room) = self.rooms.get_mut(&id) {
+            changes.rooms.insert(id);
+            &mut room.row.space
+        } else if let Some(direct) = self.conversations.get_mut(&id) {
+            changes.conversations.insert(id);
+            // Clients count unread messages from the markers. There is no event: nobody read them.
+            for member in &direct.row.members {
+                let MarkerPair { delivered, read } =
+                    direct.marks.get(member).copied().unwrap_or_default();
+                if read < upto {
+                    direct
+                        .marks
+                        .insert(*member, MarkerPair { delivered: delivered.max(upto), read: upto });
+                    changes.marks.insert((id, *member));
+                }
+            }
+            &mut direct.row.space
+        } else {
+            return;
+        };
+        let all = &mut self.meta.space;
+        let others = all.bytes.saturating_sub(space.bytes);
+        space.bytes = space.bytes.saturating_add_signed(change.bytes);
+        all.bytes = others.saturating_add(space.bytes);
+        let count = upto.since(space.removed_upto);
+        all.removed += count;
+        space.removed_upto += count;
+        space.removed_notes += change.notes.min(count);
+    }
+}

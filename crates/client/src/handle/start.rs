@@ -1,0 +1,148 @@
+//! Starts a client: takes its device, decides where messages begin, and spawns its tasks.
+
+use super::{Client, QuestionSender, lookup};
+use crate::device::{Device, Known};
+use crate::driver::Driver;
+use crate::event_queue::EventQueue;
+use crate::inbox::StartPositions;
+use crate::log_entries::LogEntries;
+use crate::presence::PresenceRequests;
+use crate::recent::Recent;
+use crate::send_queue::SendQueue;
+use crate::server_finder::ServerFinder;
+use crate::shared::ClientShared;
+use crate::{ClientConfig, ClientError, ClientEvent, Finding, StartOptions};
+use parking_lot::Mutex;
+use rustchat_chat::limits;
+use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
+use std::time::Duration;
+use tokio::sync::{Notify, Semaphore, mpsc, watch};
+use tokio_util::sync::CancellationToken;
+use tokio_util::task::TaskTracker;
+
+/// Interval for saving positions and recent conversations.
+const SAVE_INTERVAL: Duration = Duration::from_secs(1);
+
+impl Client {
+    /// Takes a device and starts to connect. Needs a tokio runtime.
+    ///
+    /// The program must receive the events: while the channel is full, the client reads nothing
+    /// more from its server.
+    ///
+    /// # Errors
+    /// The state directory cannot be used.
+    pub fn start(config: ClientConfig) -> Result<(Self, mpsc::Receiver<ClientEvent>), ClientError> {
+        Self::start_with(config, &StartOptions::new())
+    }
+
+    /// Like [`Client::start`], with options.
+    ///
+    /// # Errors
+    /// The state directory cannot be used.
+    pub fn start_with(
+        config: ClientConfig,
+        options: &StartOptions,
+    ) -> Result<(Self, mpsc::Receiver<ClientEvent>), ClientError> {
+        let user = config.account.name.clone();
+        let (mut device, outbox) = match &config.state_dir {
+            Some(state) => {
+                let finding = &config.finding;
+                let cluster = finding.home.as_deref().or(finding.cluster.as_deref());
+                Device::take_for(state, &user, cluster, options.reader.as_deref())?
+            }
+            None => Device::memory(config.device),
+        };
+        let finder = ServerFinder::new(&config, device.cluster)?;
+        let unsent = device.unsent_file();
+        let outbox = SendQueue::new(outbox, unsent.as_deref()).map_err(|why| {
+            let file = unsent.unwrap_or_default();
+            ClientError::State(format!("{}: {why}", file.display()))
+        })?;
+        let (positions, recent) = start_positions(&config, &mut device, options)?;
+        let is_persistent = device.is_kept();
+        let presence = PresenceRequests { settings: Some(options.presence), writing: None };
+        let shared = Arc::new(ClientShared {
+            recent,
+            log_entries: LogEntries::default(),
+            start_positions: Mutex::new(positions),
+            outbox: Mutex::new(outbox),
+            device: Mutex::new(device),
+            marks: Mutex::default(),
+            server: Mutex::default(),
+            presence_requests: Mutex::new(presence),
+            warnings: Mutex::default(),
+            presence: watch::Sender::default(),
+            failure: Mutex::default(),
+            wake: Notify::new(),
+            moved: Notify::new(),
+            reconnect: AtomicBool::new(false),
+            marks_by_hand: AtomicBool::new(false),
+            stop: CancellationToken::new(),
+            ended: CancellationToken::new(),
+        });
+        let (events, receiver) = mpsc::channel(limits::CLIENT_EVENTS);
+        let (asked, questions) = mpsc::channel(limits::CLIENT_REQUESTS);
+        let tasks = TaskTracker::new();
+        let end = Arc::new(shared.stop.clone().drop_guard());
+        let events = EventQueue::new(events, shared.recent.clone());
+        tasks.spawn(Driver::new(config, shared.clone(), finder, events, questions).run());
+        let turns = Arc::new(Semaphore::new(limits::CLIENT_REQUESTS));
+        let questions = QuestionSender { shared: shared.clone(), asked, turns };
+        tasks.spawn(lookup::run(questions.clone()));
+        if is_persistent {
+            tasks.spawn(save_periodically(shared.clone()));
+        }
+        tasks.close();
+        Ok((Self { shared, questions, tasks, _end: end }, receiver))
+    }
+}
+
+/// Returns where messages begin, and the cache of recent conversations.
+fn start_positions(
+    config: &ClientConfig,
+    device: &mut Device,
+    options: &StartOptions,
+) -> Result<(Option<StartPositions>, Option<Recent>), ClientError> {
+    if options.reader.is_some() {
+        return Ok((Some(device.places()), None));
+    }
+    match options.recent {
+        None => Ok((None, None)),
+        Some(false) => {
+            let removed = device.remove_recent();
+            removed.map_err(|why| ClientError::State(why.to_string()))?;
+            Ok((None, None))
+        }
+        Some(true) => {
+            let recent = device.open_recent(found_by(config, device));
+            let at = recent.as_ref().map(|recent| recent.events().1);
+            Ok((at.map(|at| StartPositions { at, complete: false }), recent))
+        }
+    }
+}
+
+/// Describes how the cluster is searched for if that might lead to another one than last time;
+/// otherwise empty.
+fn found_by(config: &ClientConfig, device: &Device) -> String {
+    let Finding { servers, cluster, .. } = &config.finding;
+    let state = config.state_dir.as_deref();
+    let known = state.and_then(|dir| Known::load(dir, &config.account.name)).unwrap_or_default();
+    let own = device.cluster.is_some_and(|id| id.to_string() == known.cluster);
+    let same = own && servers.iter().all(|server| known.servers.contains(server));
+    let servers = if same { String::new() } else { servers.join(" ") };
+    let named = cluster.as_ref().filter(|name| !own || **name != known.name);
+    [servers, named.cloned().unwrap_or_default()].join(" ").trim().to_owned()
+}
+
+/// Saves positions and recent conversations at regular intervals, for the next process.
+async fn save_periodically(shared: Arc<ClientShared>) {
+    loop {
+        tokio::select! {
+            () = shared.ended.cancelled() => return,
+            () = tokio::time::sleep(SAVE_INTERVAL) => {}
+        }
+        let shared = shared.clone();
+        drop(tokio::task::spawn_blocking(move || shared.device().keep_up()).await);
+    }
+}

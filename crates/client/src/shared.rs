@@ -1,0 +1,191 @@
+//! What a client's handle and its driver share: the state behind locks, and the channels for
+//! questions and answers.
+
+use crate::device::Device;
+use crate::inbox::StartPositions;
+use crate::log_entries::LogEntries;
+use crate::presence::{Presence, PresenceRequests};
+use crate::recent::Recent;
+use crate::requests::{Answer, Question, SearchPart};
+use crate::send_queue::SendQueue;
+use crate::session::Session;
+use crate::{ClientError, Outgoing};
+use parking_lot::{Mutex, MutexGuard};
+use rustchat_chat::ids::{ClusterId, ConversationId};
+use rustchat_chat::limits;
+use rustchat_chat::write::MarkerPair;
+use rustchat_net::security::Security;
+use std::collections::BTreeMap;
+use std::io;
+use std::panic::RefUnwindSafe;
+use std::sync::atomic::AtomicBool;
+use tokio::sync::{Notify, mpsc, oneshot, watch};
+use tokio_util::sync::CancellationToken;
+
+/// Warnings that wait for the program. Further ones are dropped.
+const WARNINGS: usize = 64;
+
+/// State shared by the handle and the driver.
+pub(super) struct ClientShared {
+    pub outbox: Mutex<SendQueue>,
+    pub device: Mutex<Device>,
+    /// Delivery and read markers that the driver has not taken yet.
+    pub marks: Mutex<BTreeMap<ConversationId, MarkerPair>>,
+    /// Positions at which messages continue, until the driver has taken them.
+    pub start_positions: Mutex<Option<StartPositions>>,
+    /// Presence changes that the driver has not taken yet.
+    pub presence_requests: Mutex<PresenceRequests>,
+    pub warnings: Mutex<Vec<String>>,
+    /// Who is online and who is writing.
+    pub presence: watch::Sender<Presence>,
+    /// Cache of the recent conversations, if enabled.
+    pub recent: Option<Recent>,
+    pub log_entries: LogEntries,
+    /// The server of the last connection; `None` for a guest.
+    pub server: Mutex<Option<OwnServer>>,
+    /// Why the client ended.
+    pub failure: Mutex<Option<ClientError>>,
+    /// Wakes the driver.
+    pub wake: Notify,
+    /// Notified when messages get an outcome, or when the outbox opens.
+    pub moved: Notify,
+    pub reconnect: AtomicBool,
+    /// If set, only `Client::mark` marks received messages as delivered.
+    pub marks_by_hand: AtomicBool,
+    /// Cancelled when the program closes the client.
+    pub stop: CancellationToken,
+    /// Cancelled when the driver has ended.
+    pub ended: CancellationToken,
+}
+
+// A panic leaves the data behind the locks usable, so programs may catch it and keep their client.
+impl RefUnwindSafe for ClientShared {}
+
+/// The server of this connection.
+#[derive(Clone, Debug)]
+pub(super) struct OwnServer {
+    pub cluster: ClusterId,
+    /// `host:port`.
+    pub address: String,
+    pub security: Security,
+}
+
+/// A question to the driver, and the channel for its answer.
+pub(super) struct PendingQuestion {
+    pub question: Question,
+    pub answer: AnswerSender,
+}
+
+/// The channel for the answers to a question.
+pub(super) enum AnswerSender {
+    Once(oneshot::Sender<Result<Answer, ClientError>>),
+    /// For a search, which has several answers.
+    Each(mpsc::Sender<Result<Answer, ClientError>>),
+}
+
+impl AnswerSender {
+    /// True if the program no longer waits for an answer.
+    pub(super) fn is_closed(&self) -> bool {
+        match self {
+            Self::Once(answer) => answer.is_closed(),
+            Self::Each(answers) => answers.is_closed(),
+        }
+    }
+
+    /// Sends an answer. Returns the channel if others follow. Ignores a program that has stopped
+    /// waiting.
+    pub(super) fn send(self, result: Result<Answer, ClientError>) -> Option<Self> {
+        let answers = match self {
+            Self::Once(answer) => {
+                drop(answer.send(result));
+                return None;
+            }
+            Self::Each(answers) => answers,
+        };
+        let Ok(Answer::Search(SearchPart::Found { runs, .. })) = &result else {
+            drop(answers.try_send(result));
+            return None;
+        };
+        // Drop a mere progress report unless the channel has space for all results and the end.
+        if !runs.is_empty() || answers.capacity() > limits::SEARCH_RESULTS + 1 {
+            drop(answers.try_send(result));
+        }
+        Some(Self::Each(answers))
+    }
+}
+
+impl ClientShared {
+    pub(super) fn outbox(&self) -> MutexGuard<'_, SendQueue> {
+        self.outbox.lock()
+    }
+
+    pub(super) fn device(&self) -> MutexGuard<'_, Device> {
+        self.device.lock()
+    }
+
+    pub(super) fn set_server(&self, server: Option<OwnServer>) {
+        *self.server.lock() = server;
+    }
+
+    /// Takes the markers set since the last call.
+    pub(super) fn take_marks(&self) -> BTreeMap<ConversationId, MarkerPair> {
+        std::mem::take(&mut *self.marks.lock())
+    }
+
+    /// Takes the program's presence changes since the last call.
+    pub(super) fn take_presence_requests(&self) -> PresenceRequests {
+        std::mem::take(&mut *self.presence_requests.lock())
+    }
+
+    /// Takes the positions at which messages continue. `None` if they begin at the user's read
+    /// markers.
+    pub(super) fn take_start_positions(&self) -> Option<StartPositions> {
+        self.start_positions.lock().take()
+    }
+
+    /// Takes the messages that got a send number since the last call.
+    pub(super) fn take_messages(&self, session: &mut Session) -> Vec<Outgoing> {
+        let mut outbox = self.outbox();
+        outbox.set_edits(session.has_edits());
+        let fresh = outbox.take(session.takes_messages());
+        session.hold(outbox.holds());
+        fresh
+    }
+
+    /// Adjusts the outbox to the server, which knows `last` send numbers of this device. Waiting
+    /// messages get the next numbers before the program learns of the connection.
+    pub(super) fn settle(&self, last: u64, session: &Session) -> Result<(), ClientError> {
+        let mut outbox = self.outbox();
+        outbox.settle(last)?;
+        outbox.set_edits(session.has_edits());
+        outbox.open(session.takes_messages());
+        Ok(())
+    }
+
+    /// Starts the outbox over for the new device. No messages are waiting.
+    pub(super) fn restart_messages(&self) -> io::Result<()> {
+        let device = self.device().id;
+        self.outbox().restart(device)
+    }
+
+    /// Gives the waiting messages new numbers for the new device.
+    pub(super) fn renumber_messages(&self) -> io::Result<()> {
+        let device = self.device().id;
+        self.outbox().renumber(0, Some(device))
+    }
+
+    pub(super) fn fail(&self, why: ClientError) {
+        *self.failure.lock() = Some(why);
+    }
+
+    pub(super) fn why_ended(&self) -> ClientError {
+        self.failure.lock().clone().unwrap_or(ClientError::Closed)
+    }
+
+    pub(super) fn add_warning(&self, text: String) {
+        let mut warnings = self.warnings.lock();
+        if warnings.len() < WARNINGS && !warnings.contains(&text) {
+            warnings.push(text);
+        }
+    }
+}

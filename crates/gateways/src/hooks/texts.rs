@@ -1,0 +1,41 @@
+//! Puts a message's text together from the fields of a request.
+
+use std::collections::BTreeSet;
+
+/// The fields in which other chats and push services take a text without markup.
+pub(super) const PLAIN_TEXTS: [&str; 3] = ["message", "content", "msg"];
+
+/// A summary with more words is not compared with the text that it stands for.
+const SUMMARY_WORDS: usize = 50_000;
+
+/// Whether `summary` has a word that none of `texts` has. Senders repeat their content in
+/// summaries, but some put more there.
+pub(super) fn adds_to<'a>(summary: &str, texts: impl IntoIterator<Item = &'a str>) -> bool {
+    fn words(text: &str) -> impl Iterator<Item = &str> {
+        let is_sign = |c: char| c.is_whitespace() || c.is_ascii_punctuation();
+        text.split(is_sign).filter(|word| !word.is_empty())
+    }
+    if words(summary).nth(SUMMARY_WORDS).is_some() {
+        return true;
+    }
+    let mut missing: BTreeSet<_> = words(summary).collect();
+    let mut present = texts.into_iter().flat_map(words);
+    while !missing.is_empty()
+        && let Some(word) = present.next()
+    {
+        missing.remove(word);
+    }
+    !missing.is_empty()
+}
+
+/// Joins the parts that are not empty.
+pub(super) fn join(parts: impl IntoIterator<Item = impl AsRef<str>>, between: &str) -> String {
+    let mut joined = String::new();
+    for part in parts.into_iter().filter(|part| !part.as_ref().is_empty()) {
+        if !joined.is_empty() {
+            joined.push_str(between);
+        }
+        joined.push_str(part.as_ref());
+    }
+    joined
+}

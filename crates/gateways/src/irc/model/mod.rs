@@ -1,0 +1,8 @@
+//! The parts of a connection's state. The translator's files change them.
+
+pub(super) mod command;
+pub(super) mod keepalive;
+pub(super) mod login;
+pub(super) mod multiline;
+pub(super) mod send_window;
+pub(super) mod update;

@@ -1,0 +1,212 @@
+//! This node's view of its cluster: who leads, who is a member and who is connected, and the
+//! handles from which that is read.
+
+use super::addresses;
+use super::config::{NodeConfig, RaftConfig};
+use super::election_state::ElectionState;
+use super::peers::Mesh;
+use super::raft_id::node_id_of;
+use super::state_machine::{Applied, StateMachine};
+use super::type_config::{RaftStoredMembership, TypeConfig};
+use openraft::async_runtime::watch::WatchReceiver as _;
+use openraft::{Instant as _, RaftMetrics, ServerState};
+use parking_lot::Mutex;
+use rustchat_chat::ids::NodeId;
+use rustchat_wire::code::Cause;
+use rustchat_wire::message::ServerAddress;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock};
+use std::time::Duration;
+use tokio::sync::watch;
+
+pub(super) type Raft = openraft::Raft<TypeConfig, StateMachine>;
+
+/// Leader lease, counted from the last acknowledgement by a majority: three heartbeats.
+pub(super) const LEASE: Duration = Duration::from_millis(1500);
+
+/// Who leads, and so where proposals and reads go.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Leader {
+    /// This node leads and has applied an entry of its own term.
+    ThisNode,
+    /// This node was elected, but has not applied its predecessors' entries yet.
+    Electing,
+    /// The server with this node ID leads.
+    Other(NodeId),
+    /// No leader is known.
+    None,
+}
+
+pub(super) struct Consensus {
+    pub config: RaftConfig,
+    pub applied: Arc<Applied>,
+    pub elections: ElectionState,
+    raft_id: AtomicU64,
+    admitted: AtomicBool,
+    mesh: Mutex<Option<Mesh>>,
+    raft: OnceLock<Raft>,
+    running: watch::Sender<bool>,
+}
+
+impl Consensus {
+    pub(super) fn new(config: RaftConfig, applied: Arc<Applied>) -> Self {
+        Self {
+            applied,
+            elections: ElectionState::new(config.draining),
+            raft_id: AtomicU64::new(config.raft_id),
+            admitted: AtomicBool::new(false),
+            mesh: Mutex::new(None),
+            raft: OnceLock::new(),
+            running: watch::Sender::new(false),
+            config,
+        }
+    }
+
+    pub(super) fn raft_id(&self) -> u64 {
+        self.raft_id.load(Ordering::Relaxed)
+    }
+
+    /// Sets the Raft ID under which the node was admitted.
+    pub(super) fn admit(&self, id: u64) {
+        self.raft_id.store(id, Ordering::Relaxed);
+        self.admitted.store(true, Ordering::Relaxed);
+    }
+
+    /// Whether this node is still waiting to be admitted.
+    pub(super) fn asks_admission(&self) -> bool {
+        self.config.rejoin && self.raft().is_none() && !self.admitted.load(Ordering::Relaxed)
+    }
+
+    /// Whether this node is still waiting for another server to accept its data.
+    pub(super) fn is_doubted(&self) -> bool {
+        self.config.doubted && self.raft().is_none()
+    }
+
+    /// The connections to the other servers, while there are any.
+    pub(super) fn mesh(&self) -> Option<Mesh> {
+        self.mesh.lock().clone()
+    }
+
+    pub(super) fn set_mesh(&self, mesh: Option<Mesh>) {
+        *self.mesh.lock() = mesh;
+    }
+
+    /// openraft's handle, once it runs.
+    pub(super) fn raft(&self) -> Option<&Raft> {
+        self.raft.get()
+    }
+
+    /// Sets openraft's handle, once it runs. Later calls have no effect.
+    pub(super) fn set_raft(&self, raft: Raft) {
+        drop(self.raft.set(raft));
+        self.running.send_replace(true);
+    }
+
+    /// Waits until openraft runs.
+    pub(super) async fn wait_for_raft(&self) -> Option<&Raft> {
+        let mut running = self.running.subscribe();
+        running.wait_for(|runs| *runs).await.ok()?;
+        self.raft()
+    }
+
+    pub(super) fn metrics(&self) -> Option<RaftMetrics<TypeConfig>> {
+        self.raft().map(|raft| raft.metrics().borrow_watched().clone())
+    }
+
+    /// The leader, as far as this node knows. A leader that this node is not connected with does
+    /// not count.
+    pub(super) fn leader(&self) -> Leader {
+        let Some(raft) = self.raft() else { return Leader::None };
+        let metrics = raft.metrics();
+        let metrics = metrics.borrow_watched();
+        if metrics.state == ServerState::Leader {
+            // Without a majority openraft accepts nothing, and nobody should wait for this node.
+            let alone = metrics.membership_config.voter_ids().count() <= 1;
+            if !alone && metrics.last_quorum_acked.is_some_and(|at| at.elapsed() >= LEASE) {
+                return Leader::None;
+            }
+            let own = self.applied.last().is_some_and(|id| id.term == metrics.current_term);
+            return if own { Leader::ThisNode } else { Leader::Electing };
+        }
+        match metrics.current_leader {
+            Some(id) if id != self.raft_id() && self.hears_leader(node_id_of(id)) => {
+                Leader::Other(node_id_of(id))
+            }
+            _ => Leader::None,
+        }
+    }
+
+    /// Whether the leader with this node ID is connected and was heard within the lease.
+    fn hears_leader(&self, node_id: NodeId) -> bool {
+        self.elections.leader_silence().is_some_and(|silence| silence < LEASE)
+            && self.mesh().is_some_and(|mesh| mesh.is_connected(node_id))
+    }
+
+    /// Why there is no leader, if there is none.
+    pub(super) fn why_no_leader(&self) -> Cause {
+        match self.elections.last_leader() {
+            None => Cause::NoLeader,
+            Some(node_id) if node_id == self.config.node_id => Cause::QuorumAckLost,
+            Some(node_id) if self.live().iter().any(|id| node_id_of(*id) == node_id) => {
+                Cause::Timeout
+            }
+            Some(_) => Cause::ConnectionLost,
+        }
+    }
+
+    /// Raft IDs of this node and of the connected servers.
+    pub(super) fn live(&self) -> BTreeSet<u64> {
+        let mut live = BTreeSet::from([self.raft_id()]);
+        if let Some(mesh) = self.mesh() {
+            let peers = mesh.peers();
+            let peers = peers.borrow();
+            live.extend(peers.values().filter(|hello| !hello.rejoin).map(|hello| hello.raft_id));
+        }
+        live
+    }
+
+    /// The effective membership, committed or not.
+    pub(super) fn membership(&self) -> Option<Arc<RaftStoredMembership>> {
+        // Reads the watch channel that `handshake::review` waits on, because openraft's other
+        // channels may lag behind it.
+        let metrics = self.raft()?.server_metrics();
+        let membership = Arc::clone(&metrics.borrow_watched().membership_config);
+        Some(membership)
+    }
+
+    /// Whether the effective membership is committed.
+    pub(super) fn membership_is_committed(&self) -> bool {
+        let Some(raft) = self.raft() else { return false };
+        let metrics = raft.metrics();
+        let metrics = metrics.borrow_watched();
+        metrics.membership_config.log_id() == metrics.committed_membership_config.log_id()
+    }
+
+    /// All servers, this one included, with one element for each possible address, the most likely
+    /// first.
+    pub(super) fn nodes(&self) -> Vec<NodeConfig> {
+        match self.membership() {
+            Some(membership) => addresses::peer_addresses(membership.nodes(), &self.config.nodes),
+            None => self.config.nodes.clone(),
+        }
+    }
+
+    /// Warnings for the administrator, by node ID, about servers whose address in the membership is
+    /// not the one that they announce or that `nodes.conf` has.
+    pub(super) fn address_warnings(&self) -> BTreeMap<NodeId, String> {
+        let Some(membership) = self.membership() else { return BTreeMap::new() };
+        let own = self.config.node_id;
+        let nodes = &self.config.nodes;
+        addresses::address_differences(own, membership.nodes(), nodes, &self.announced_addresses())
+    }
+
+    /// Addresses that this server and the connected ones announce, by node ID.
+    pub(super) fn announced_addresses(&self) -> BTreeMap<NodeId, ServerAddress> {
+        let own = self.config.own_address();
+        let peers = self.mesh().map(|mesh| mesh.peers().borrow().clone()).unwrap_or_default();
+        let peers = peers.into_iter().map(|(node_id, hello)| (node_id, hello.address));
+        let all = own.map(|own| (own.node_id(), own)).into_iter().chain(peers);
+        all.filter(|(_, address)| !address.host.is_empty()).collect()
+    }
+}

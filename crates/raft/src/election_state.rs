@@ -1,0 +1,100 @@
+//! What this node has lately seen and done in elections, beyond what openraft tells.
+
+use super::election::RETRY;
+use parking_lot::Mutex;
+use rustchat_chat::ids::NodeId;
+use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
+use std::time::{Duration, Instant};
+use tokio::sync::Notify;
+
+#[derive(Debug, Default)]
+pub(super) struct ElectionState {
+    leader_heard: Mutex<Option<Instant>>,
+    last_leader: Mutex<Option<NodeId>>,
+    /// The Raft ID of the last candidate that got this node's vote, and when.
+    voted_for: Mutex<Option<(u64, Instant)>>,
+    /// Requests for a pre-vote that wait for their answer.
+    pre_votes: AtomicUsize,
+    draining: AtomicBool,
+    /// 0: none.
+    transferred_term: AtomicU64,
+    /// Signals changes of the status that neither openraft nor the mesh reports.
+    pub status_changed: Notify,
+}
+
+impl ElectionState {
+    pub(super) fn new(draining: bool) -> Self {
+        Self { draining: AtomicBool::new(draining), ..Self::default() }
+    }
+
+    /// Records that the leader was heard just now.
+    pub(super) fn record_leader_heard(&self) {
+        *self.leader_heard.lock() = Some(Instant::now());
+        self.status_changed.notify_one();
+    }
+
+    /// Time since the leader was last heard.
+    pub(super) fn leader_silence(&self) -> Option<Duration> {
+        self.leader_heard.lock().map(|at| at.elapsed())
+    }
+
+    /// Records that the server with this node ID leads.
+    pub(super) fn record_leader(&self, node_id: NodeId) {
+        *self.last_leader.lock() = Some(node_id);
+    }
+
+    pub(super) fn last_leader(&self) -> Option<NodeId> {
+        *self.last_leader.lock()
+    }
+
+    /// Records that this node gave its vote to this candidate.
+    pub(super) fn record_vote(&self, raft_id: u64) {
+        let now = Some((raft_id, Instant::now()));
+        *self.voted_for.lock() = now;
+    }
+
+    /// Whether another candidate has just got this node's vote, and may be about to lead.
+    pub(super) fn expects_another(&self, raft_id: u64) -> bool {
+        let voted = *self.voted_for.lock();
+        voted.is_some_and(|(id, at)| id != raft_id && at.elapsed() < RETRY)
+    }
+
+    /// Marks this node as a pre-candidate until the returned guard is dropped.
+    pub(super) fn pre_vote(&self) -> impl Drop + '_ {
+        struct Round<'a>(&'a AtomicUsize);
+        impl Drop for Round<'_> {
+            fn drop(&mut self) {
+                self.0.fetch_sub(1, Ordering::Relaxed);
+            }
+        }
+        self.pre_votes.fetch_add(1, Ordering::Relaxed);
+        self.status_changed.notify_one();
+        Round(&self.pre_votes)
+    }
+
+    pub(super) fn is_pre_candidate(&self) -> bool {
+        self.pre_votes.load(Ordering::Relaxed) > 0
+    }
+
+    /// Records that the leadership of this term is being transferred.
+    pub(super) fn record_transfer(&self, term: u64) {
+        self.transferred_term.store(term, Ordering::Relaxed);
+    }
+
+    /// The last term whose leadership was transferred.
+    pub(super) fn transferred_term(&self) -> Option<u64> {
+        Some(self.transferred_term.load(Ordering::Relaxed)).filter(|term| *term > 0)
+    }
+
+    /// Whether this node is drained: it accepts no new clients and does not lead.
+    pub(super) fn draining(&self) -> bool {
+        self.draining.load(Ordering::Relaxed)
+    }
+
+    /// Drains this node, or ends the drain. Returns whether that changes anything.
+    pub(super) fn set_draining(&self, draining: bool) -> bool {
+        let before = self.draining.swap(draining, Ordering::Relaxed);
+        self.status_changed.notify_one();
+        before != draining
+    }
+}

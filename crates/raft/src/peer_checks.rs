@@ -1,0 +1,101 @@
+//! What this node remembers in order to check the hellos of the other servers.
+
+use super::consensus::Consensus;
+use super::raft_id::node_id_of;
+use parking_lot::Mutex;
+use rustchat_chat::ids::{LogIndex, NodeId};
+use rustchat_wire::peer::PeerHello;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU32, Ordering};
+use std::time::{Duration, Instant};
+
+/// A server that was removed from the cluster stays connected for this long.
+const REMOVED_PEER_TIME: Duration = Duration::from_secs(1);
+
+pub(super) struct PeerChecks {
+    consensus: Arc<Consensus>,
+    /// The highest committed index that each Raft ID has acknowledged to this node.
+    acknowledged: Mutex<BTreeMap<u64, LogIndex>>,
+    seen_peers: Mutex<BTreeMap<NodeId, SeenPeer>>,
+    membership_since: Mutex<Instant>,
+    /// The format that this leader is about to propose; 0: none.
+    next_format: AtomicU32,
+}
+
+/// A data directory that was seen under a node ID.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct SeenPeer {
+    raft_id: u64,
+    incarnation: [u8; 16],
+}
+
+impl PeerChecks {
+    pub(super) fn new(consensus: Arc<Consensus>) -> Self {
+        Self {
+            consensus,
+            acknowledged: Mutex::default(),
+            seen_peers: Mutex::default(),
+            membership_since: Mutex::new(Instant::now()),
+            next_format: AtomicU32::new(0),
+        }
+    }
+
+    /// Records that the membership has just changed.
+    pub(super) fn record_membership(&self) {
+        *self.membership_since.lock() = Instant::now();
+    }
+
+    /// When the connections to removed servers end. Until then they can learn of their removal.
+    pub(super) fn removed_peer_deadline(&self) -> Instant {
+        *self.membership_since.lock() + REMOVED_PEER_TIME
+    }
+
+    /// Records that the peer with this Raft ID acknowledged the committed `index`.
+    pub(super) fn record_acknowledged(&self, raft_id: u64, index: LogIndex) {
+        let mut all = self.acknowledged.lock();
+        let known = all.entry(raft_id).or_default();
+        *known = index.max(*known);
+    }
+
+    /// The highest committed index that the newest member with this node ID acknowledged to this
+    /// node.
+    pub(super) fn acknowledged_by(&self, node_id: NodeId) -> LogIndex {
+        let Some(membership) = self.consensus.membership() else { return LogIndex::ZERO };
+        let newest =
+            membership.nodes().map(|(id, _)| *id).filter(|id| node_id_of(*id) == node_id).max();
+        let all = self.acknowledged.lock();
+        newest.and_then(|id| all.get(&id)).copied().unwrap_or_default()
+    }
+
+    /// Remembers the first data directory seen under each Raft ID: only that one can hold the votes
+    /// and entries acknowledged under the ID. Kept in memory only.
+    pub(super) fn record_peers<'a>(&self, peers: impl Iterator<Item = &'a PeerHello>) {
+        let mut seen = self.seen_peers.lock();
+        for hello in peers.filter(|hello| !hello.rejoin) {
+            let new = SeenPeer { raft_id: hello.raft_id, incarnation: hello.incarnation };
+            let known = seen.entry(hello.node_id).or_insert(new);
+            if known.raft_id < new.raft_id {
+                *known = new;
+            }
+        }
+    }
+
+    /// The incarnation of the data directory that was seen under a Raft ID.
+    pub(super) fn seen_incarnation(&self, raft_id: u64) -> Option<[u8; 16]> {
+        let seen = self.seen_peers.lock();
+        let seen = seen.get(&node_id_of(raft_id)).filter(|seen| seen.raft_id == raft_id)?;
+        Some(seen.incarnation)
+    }
+
+    /// The format that every connected server must support: that of the state, or the next one if
+    /// this leader is about to propose it.
+    pub(super) fn needed_format(&self) -> u32 {
+        self.consensus.applied.facts().format.max(self.next_format.load(Ordering::Relaxed))
+    }
+
+    /// Sets the format that this leader is about to propose; 0: none.
+    pub(super) fn set_next_format(&self, format: u32) {
+        self.next_format.store(format, Ordering::Relaxed);
+    }
+}

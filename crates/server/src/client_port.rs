@@ -1,0 +1,98 @@
+//! The protocol of the client port: every connection begins as a session. One that is not for chat
+//! is then passed to the admin API, to a link or to the relay.
+
+use super::admin::{self, AdminServices};
+use super::federation::links::{self, RelayedDevice};
+use super::federation::relay::{self, Relay, RelayedClient};
+use super::listener::{Permits, Protocol};
+use super::session::PeerKind;
+use super::session::task::{ChatSessions, HandedOff, SessionTask};
+use rustchat_chat::limits;
+use rustchat_federation::guest_access::distrusted;
+use rustchat_net::connection::{ConnError, frames};
+use rustchat_net::tls::Stream;
+use rustchat_wire::client::encode_server;
+use rustchat_wire::message::ServerMsg;
+use std::net::SocketAddr;
+use std::sync::Arc;
+
+/// Retry delay for rejected clients, in milliseconds.
+const BUSY_RETRY_AFTER_MS: u32 = 1_000;
+
+pub(crate) struct ClientPort {
+    pub chat: Arc<ChatSessions>,
+    pub admin: Arc<AdminServices>,
+    pub relay: Relay,
+}
+
+impl Protocol for ClientPort {
+    async fn serve(self: Arc<Self>, stream: Stream, peer: SocketAddr, permits: Permits) {
+        if let Err(error) = self.serve_any(stream, peer, permits).await {
+            tracing::debug!(%peer, %error, "a client's connection ended");
+        }
+    }
+
+    async fn reject(stream: Stream) -> Result<(), ConnError> {
+        let (mut reader, mut writer) = frames(stream, limits::FRAME_BEFORE_LOGIN)?;
+        writer.push(&encode_server(&ServerMsg::Busy { retry_after_ms: BUSY_RETRY_AFTER_MS }));
+        writer.finish().await?;
+        while reader.next().await?.is_some() {}
+        Ok(())
+    }
+}
+
+impl ClientPort {
+    async fn serve_any(
+        &self,
+        stream: Stream,
+        peer: SocketAddr,
+        permits: Permits,
+    ) -> Result<(), ConnError> {
+        let task = SessionTask::new(Arc::clone(&self.chat), stream, peer, permits, None)?;
+        let Some(HandedOff { to, challenge, connection, mut permits }) = task.run().await? else {
+            return Ok(());
+        };
+        let Some(permit) = permits.before_login.take() else { return Ok(()) };
+        match to {
+            // Boxed: few clients need it, and it would enlarge the task of every other one.
+            PeerKind::Guest => {
+                Box::pin(relay::serve_guest(&self.relay, connection, challenge, permit)).await
+            }
+            PeerKind::Operator => {
+                let admin = Arc::clone(&self.admin);
+                Box::pin(admin::serve_remote(admin, connection, challenge, peer, permit)).await
+            }
+            PeerKind::Cluster => {
+                let served =
+                    links::serve(&self.relay.federation, connection, challenge, || drop(permit));
+                match Box::pin(served).await? {
+                    Some(relayed) => Box::pin(self.serve_relayed(relayed, peer, permits)).await,
+                    None => Ok(()),
+                }
+            }
+        }
+    }
+
+    /// Serves a device of a local user that another cluster relays.
+    async fn serve_relayed(
+        &self,
+        relayed: RelayedDevice,
+        peer: SocketAddr,
+        permits: Permits,
+    ) -> Result<(), ConnError> {
+        let user = relayed.user;
+        let by = relayed.by.cluster;
+        let Some(arrived) = relay::accept_relayed(&self.relay, relayed, peer).await? else {
+            return Ok(());
+        };
+        let RelayedClient { stream, permit, slot } = arrived;
+        let permits = Permits { before_login: Some(permit), ..permits };
+        let task = SessionTask::new(Arc::clone(&self.chat), stream, peer, permits, Some(user))?;
+        let served = tokio::select! {
+            served = task.run() => served.map(drop),
+            () = distrusted(&*self.relay.federation, by) => Ok(()),
+        };
+        drop(slot);
+        served
+    }
+}

@@ -1,0 +1,102 @@
+//! The handle that each task of a running server gets: the node, the state and the store, and who
+//! this server is. It knows no feature.
+
+use super::state_reader::StateReader;
+use rustchat_chat::ids::NodeId;
+use rustchat_net::security::Security;
+use rustchat_net::tls::{Identity, NodeKeys};
+use rustchat_raft::{Node, NodeStatus};
+use rustchat_store::Store;
+use rustchat_wire::message::{ClusterState, ServerAddress};
+use rustchat_wire::status::MemberView;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use tokio_util::sync::CancellationToken;
+
+#[derive(Clone)]
+pub(crate) struct ServerHandle {
+    pub node: Node,
+    pub state: StateReader,
+    pub store: Arc<dyn Store>,
+    /// Stops all tasks.
+    pub stop: CancellationToken,
+    pub node_id: NodeId,
+    pub cluster_name: String,
+    /// This server's keys, if connections are encrypted.
+    pub keys: Option<Arc<Identity>>,
+    /// The servers from `nodes.conf`.
+    pub configured_servers: Vec<ServerAddress>,
+}
+
+impl ServerHandle {
+    /// The members of the cluster or, before there are any, the servers from `nodes.conf`.
+    #[must_use]
+    pub(crate) fn servers(&self) -> Vec<ServerAddress> {
+        let status = self.node.status();
+        let status = status.borrow();
+        servers(&self.configured_servers, &status.members, &status.announced_addresses)
+    }
+
+    /// The address of the server with this node ID.
+    #[must_use]
+    pub(crate) fn address(&self, node_id: NodeId) -> Option<ServerAddress> {
+        self.servers().into_iter().find(|server| server.node_id() == node_id)
+    }
+
+    /// The keys with the latest certificate.
+    #[must_use]
+    pub(crate) fn current_keys(&self) -> Option<Arc<NodeKeys>> {
+        self.keys.as_ref().map(|identity| identity.keys())
+    }
+
+    /// How the other servers prove their identity on their client ports.
+    #[must_use]
+    pub(crate) fn security(&self) -> Security {
+        self.current_keys().map_or(Security::PLAIN, |keys| Security::of(Some(keys.fingerprint)))
+    }
+
+    #[must_use]
+    pub(crate) fn node_status(&self) -> NodeStatus {
+        self.node.status().borrow().clone()
+    }
+
+    #[must_use]
+    pub(crate) fn cluster_state(&self) -> ClusterState {
+        cluster_state(&self.node.status().borrow())
+    }
+}
+
+/// The members' addresses. The address that a connected server reports overrides the one in the
+/// log, because a server that has moved knows its new address first.
+fn servers(
+    configured: &[ServerAddress],
+    members: &[MemberView],
+    announced_addresses: &BTreeMap<NodeId, ServerAddress>,
+) -> Vec<ServerAddress> {
+    if members.is_empty() {
+        return configured.to_vec();
+    }
+    let mut servers: Vec<ServerAddress> = Vec::new();
+    for member in members {
+        let node_id = member.server.node_id();
+        if servers.iter().all(|server| server.node_id() != node_id) {
+            // The newest member with this node ID.
+            let newest = members.iter().rfind(|other| other.server.node_id() == node_id);
+            let logged = newest.map_or(&member.server, |newest| &newest.server);
+            servers.push(announced_addresses.get(&node_id).unwrap_or(logged).clone());
+        }
+    }
+    servers.sort_by_key(|server| server.node_id());
+    servers
+}
+
+/// The part of a node's status that is sent to clients.
+#[must_use]
+pub(super) fn cluster_state(status: &NodeStatus) -> ClusterState {
+    ClusterState {
+        leader: status.leader.map(|leader| leader.0),
+        term: status.term,
+        live: status.live,
+        voters: status.voters,
+    }
+}

@@ -1,0 +1,42 @@
+//! Answers a read of history from this server's store.
+
+use rustchat_chat::ids::SeqRange;
+use rustchat_chat::limits;
+use rustchat_store::{Store, StoreError, reactions};
+use rustchat_wire::peer::history::{HistoryAnswer, Read};
+
+/// Leaves space in a message for the last value, which is never split.
+const ANSWER_BYTES: usize = limits::MESSAGE_PEER / 4;
+
+/// The store's part of an answer.
+pub(super) async fn read_store(
+    store: &dyn Store,
+    read: &Read,
+) -> Result<HistoryAnswer, StoreError> {
+    let mut answer = HistoryAnswer::default();
+    match *read {
+        Read::Page(span) => {
+            let max_bytes = span.max_bytes.min(ANSWER_BYTES);
+            answer.values = store
+                .history(span.conversation, SeqRange::new(span.from, span.to), max_bytes)
+                .await?;
+        }
+        Read::Find(span, ref probe) => {
+            let seqs = SeqRange::new(span.from, span.to);
+            let max_bytes = span.max_bytes.min(ANSWER_BYTES);
+            let found = store.find(span.conversation, seqs, probe, max_bytes).await?;
+            answer.searched_from = found.from;
+            answer.searched_at_ms = found.at_ms;
+            answer.matches = found.runs;
+        }
+        Read::Reactions(span, ref messages) => {
+            answer.matches =
+                reactions(store, span.conversation, SeqRange::new(span.from, span.to), messages)
+                    .await?;
+        }
+        Read::Sent { device, group, number } => {
+            answer.sent = store.sent_index(device, group, number).await?;
+        }
+    }
+    Ok(answer)
+}

@@ -1,0 +1,53 @@
+//! What every session needs of its server, whichever protocol the client speaks.
+
+use super::queries::Queries;
+use super::{Session, SessionContext};
+use crate::audit::Audit;
+use crate::handle::ServerHandle;
+use crate::hub::Hub;
+use crate::presence::Presence;
+use crate::read_markers::MarkerQueue;
+use crate::shares::Shares;
+use crate::status::MessageCounts;
+use parking_lot::Mutex;
+use rustchat_wire::message::ClusterState;
+use std::sync::Arc;
+use std::time::Instant;
+use tokio::sync::watch;
+
+pub(crate) struct SessionServices {
+    pub server: ServerHandle,
+    /// The context that the last session got.
+    pub context: Mutex<Arc<SessionContext>>,
+    pub queries: Arc<Queries>,
+    pub hub: Hub,
+    pub presence: Presence,
+    pub markers: Arc<MarkerQueue>,
+    pub audit: Arc<Audit>,
+    pub counts: Arc<MessageCounts>,
+    /// Bytes of messages that wait to be committed, by user.
+    pub pending_bytes_by_user: Shares,
+    /// Sessions that are logged in, by user.
+    pub sessions_by_user: Shares,
+    /// The leader, its term and the number of live voters. Notified only when they change.
+    pub cluster_state: watch::Receiver<ClusterState>,
+    /// Whether this server sends its clients elsewhere.
+    pub draining: watch::Receiver<bool>,
+}
+
+impl SessionServices {
+    pub(crate) fn new_session(&self, now: Instant) -> Session {
+        let cluster = self.server.cluster_state();
+        Session::new(self.current_context(), cluster, rand::random(), now)
+    }
+
+    /// The context with the present members. Sessions share it until these change.
+    pub(crate) fn current_context(&self) -> Arc<SessionContext> {
+        let servers = self.server.servers();
+        let mut context = self.context.lock();
+        if context.servers != servers {
+            *context = Arc::new(SessionContext { servers, ..SessionContext::clone(&context) });
+        }
+        Arc::clone(&context)
+    }
+}

@@ -1,0 +1,17 @@
+//! Runs the parts of sharding side by side.
+
+use super::{Shards, mover, rounds};
+use crate::history::History;
+use std::sync::Arc;
+
+/// Runs until the server stops.
+pub(crate) async fn run(shards: Arc<Shards>, history: History) {
+    tokio::select! {
+        biased;
+        () = shards.server.stop.cancelled() => {}
+        () = rounds::answer(&shards) => {}
+        () = rounds::run(&shards) => {}
+        error = rounds::sync(&shards) => shards.server.node.stop_for_store(error),
+        error = mover::run(&shards, &history) => shards.server.node.stop_for_store(error),
+    }
+}

@@ -1,0 +1,59 @@
+//! The state in memory, which the replica writes and all tasks read.
+
+use super::history::RecentSends;
+use super::integrity::findings::Integrity;
+use parking_lot::RwLock;
+use rustchat_chat::ids::{ClusterId, LogIndex};
+use rustchat_chat::state::State;
+use std::sync::Arc;
+use tokio::sync::watch;
+
+/// The state and the last entry it includes.
+#[derive(Clone, Debug, Default)]
+pub struct AppliedState {
+    pub state: State,
+    /// Index of the last entry applied.
+    pub applied: LogIndex,
+}
+
+/// Read access to the state. Reads must be short: apply waits for them.
+#[derive(Clone, Debug, Default)]
+pub struct StateReader {
+    inner: Arc<RwLock<AppliedState>>,
+    /// Counts changes that concern other clusters.
+    pub(crate) linked: Arc<watch::Sender<u64>>,
+    pub(crate) integrity: Arc<Integrity>,
+    pub(crate) recent_sends: Arc<RecentSends>,
+}
+
+impl StateReader {
+    /// A reader of a state that no longer changes.
+    #[must_use]
+    pub fn fixed(state: State, applied: LogIndex) -> Self {
+        let inner = Arc::new(RwLock::new(AppliedState { state, applied }));
+        Self { inner, ..Self::default() }
+    }
+
+    pub fn read<R>(&self, look: impl FnOnce(&AppliedState) -> R) -> R {
+        look(&self.inner.read())
+    }
+
+    /// The cluster's ID and generation, once it is founded.
+    #[must_use]
+    pub fn identity(&self) -> Option<(ClusterId, u64)> {
+        self.read(|r| {
+            let meta = r.state.meta();
+            (meta.cluster != ClusterId::default()).then_some((meta.cluster, meta.generation))
+        })
+    }
+
+    /// Changes after an entry that concerns another cluster is in the store.
+    #[must_use]
+    pub fn linked(&self) -> watch::Receiver<u64> {
+        self.linked.subscribe()
+    }
+
+    pub(super) fn write<R>(&self, change: impl FnOnce(&mut AppliedState) -> R) -> R {
+        change(&mut self.inner.write())
+    }
+}

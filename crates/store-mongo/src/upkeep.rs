@@ -1,0 +1,72 @@
+//! Stores messages that were copied from other servers, and deletes those that retention has
+//! removed or that other servers hold now.
+
+use super::fields::{MESSAGES, WRITTEN, int};
+use super::flush::{Flush, messages_in};
+use super::store::Mongo;
+use super::{fence, messages};
+use async_trait::async_trait;
+use mongodb::bson::doc;
+use rustchat_chat::ids::{Seq, SeqRange};
+use rustchat_store::record::Row;
+use rustchat_store::{Extent, Removal, StoreError, Upkeep, UpkeepStore};
+
+#[async_trait]
+impl UpkeepStore for Mongo {
+    fn upkeep(&self) -> &Upkeep {
+        &self.upkeep
+    }
+
+    async fn adopt(&self, rows: Vec<Row>) -> Result<(), StoreError> {
+        self.flush.adopt(&rows).await
+    }
+
+    async fn remove(&self, removal: Removal) -> Result<(), StoreError> {
+        self.flush.remove(&removal).await
+    }
+}
+
+impl Flush {
+    /// See [`UpkeepStore::adopt`].
+    async fn adopt(&self, rows: &[Row]) -> Result<(), StoreError> {
+        self.state.persist().await?;
+        let names = self.names.lock().await;
+        let mut documents = messages_in(rows.iter(), Some(&names))?;
+        for document in &mut documents {
+            let position = messages::position_of(document)?;
+            if names.is_read(position.conversation, position.sender, position.seq) {
+                document.insert("read", true);
+            }
+        }
+        // Written backwards: readers detect a row that lacks its first message, but not one that
+        // lacks its last.
+        documents.reverse();
+        self.put_messages(documents).await
+    }
+
+    /// See [`UpkeepStore::remove`]. The messages are deleted last, because their exports
+    /// are found through them.
+    async fn remove(&self, removal: &Removal) -> Result<(), StoreError> {
+        // The state's documents must record the removal or the released slots first; see
+        // `may_be_partial`.
+        self.state.persist().await?;
+        drop(self.names.lock().await);
+        self.clear(&removal.cleared).await?;
+        let number = self.lease.number();
+        match removal.extent {
+            Extent::Upto(id, upto) => {
+                let filter = doc! { "_id": messages::keys(id, SeqRange::new(Seq::ZERO, upto)) };
+                fence::sweep(&self.db, MESSAGES, filter, number).await
+            }
+            Extent::Spans { conversation, ref spans, applied } => {
+                let filter = |seqs: &SeqRange| {
+                    doc! {
+                        "_id": messages::keys(conversation, *seqs),
+                        "entry": { "$lte": int(applied.0) }, WRITTEN: fence::before(number),
+                    }
+                };
+                self.db.delete(MESSAGES, spans.iter().map(filter).collect()).await
+            }
+        }
+    }
+}

@@ -1,0 +1,85 @@
+//! Tells the valid documents of history from those of later entries, of replaced histories, and of
+//! incomplete rows.
+
+use super::db::Db;
+use super::fields::{CONVERSATIONS, FieldReader, ROOMS, WRITTEN, int};
+use super::{fence, messages, shards, space};
+use mongodb::bson::{Document, doc};
+use rustchat_chat::ids::{LogIndex, SeqRange};
+use rustchat_store::StoreError;
+
+/// Selects the valid documents of history.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct ValidRange {
+    /// Log index of the last valid entry.
+    pub(super) upto: LogIndex,
+    /// Number of the first valid write: earlier ones belong to a history that was replaced.
+    pub(super) since: u64,
+}
+
+impl ValidRange {
+    pub(super) fn includes(&self, document: &Document) -> bool {
+        fence::written(document) >= self.since
+    }
+
+    /// Restricts a filter to the valid documents.
+    pub(super) fn only(&self, mut filter: Document) -> Document {
+        filter.insert("entry", doc! { "$lte": int(self.upto.0) });
+        if self.since > 0 {
+            filter.insert(WRITTEN, doc! { "$gte": int(self.since) });
+        }
+        filter
+    }
+
+    /// Returns valid documents that `filter` matches, ordered by the field `by`, until `until`
+    /// returns true for one, which is left out. Also returns whether it did.
+    pub(super) async fn find(
+        &self,
+        db: &Db,
+        collection: &str,
+        filter: Document,
+        by: &str,
+        mut until: impl FnMut(&Document) -> bool + Send,
+    ) -> Result<(Vec<Document>, bool), StoreError> {
+        let until = |document: &Document| self.includes(document) && until(document);
+        let (mut found, cut) = db.find_until(collection, filter, by, until).await?;
+        if cut {
+            found.pop();
+        }
+        found.retain(|document| self.includes(document));
+        Ok((found, cut))
+    }
+}
+
+/// Whether the row of these messages, which are in order of seq, may lack some: it was removed by
+/// retention, or is outside the complete slots. Neither deleting nor copying a row's documents is
+/// atomic, and a late write can restore some of them.
+pub(super) async fn may_be_partial(db: &Db, documents: &[Document]) -> Result<bool, StoreError> {
+    let Some(last) = documents.last().map(messages::position_of).transpose()? else {
+        return Ok(false);
+    };
+    let seqs = SeqRange::new(last.first, last.seq);
+    if !shards::complete_slots(db).await?.overlaps(last.conversation, seqs) {
+        return Ok(true);
+    }
+    for collection in [CONVERSATIONS, ROOMS] {
+        let id = doc! { "_id": last.conversation.to_string() };
+        if let Some(document) = &db.one(collection, id, doc! {}).await? {
+            let space = space::read_history(&FieldReader { collection, document })?;
+            return Ok(last.seq <= space.removed_upto);
+        }
+    }
+    Ok(false)
+}
+
+/// Retries a read once if it reports damage: it may have seen a partly copied row, in a slot that
+/// became complete meanwhile.
+pub(super) async fn retry_if_corrupt<T, F>(read: impl Fn() -> F) -> Result<T, StoreError>
+where
+    F: Future<Output = Result<T, StoreError>>,
+{
+    match read().await {
+        Err(StoreError::Corrupt(_)) => read().await,
+        result => result,
+    }
+}

@@ -1,0 +1,34 @@
+//! What the suite needs to know about a kind of store.
+
+use crate::Store;
+use crate::memory::Memory;
+use async_trait::async_trait;
+use std::sync::Arc;
+
+/// Where the store of server 1 keeps its data across restarts. Each case gets an empty one.
+#[async_trait]
+pub trait Backend: Sync {
+    async fn open(&self) -> Arc<dyn Store>;
+
+    /// Called between closing the store and opening it again.
+    fn restarting(&self) {}
+
+    /// Ends late writes. Returns whether there were any.
+    fn calm(&self) -> bool {
+        false
+    }
+
+    async fn reopen(&self, store: Arc<dyn Store>) -> Arc<dyn Store> {
+        store.close().await.unwrap();
+        drop(store);
+        self.restarting();
+        self.open().await
+    }
+}
+
+#[async_trait]
+impl Backend for Arc<Memory> {
+    async fn open(&self) -> Arc<dyn Store> {
+        Self::clone(self)
+    }
+}

@@ -1,0 +1,62 @@
+//! Identity and failures of the embedded store.
+
+use super::dir;
+use super::store::{Embedded, Inner};
+use crate::disk::{Disk, DiskSpace};
+use crate::{Identity, Lifecycle, StoreError};
+use async_trait::async_trait;
+
+#[async_trait]
+impl Lifecycle for Embedded {
+    fn kind(&self) -> &'static str {
+        "embedded"
+    }
+
+    fn identity(&self) -> Identity {
+        self.inner.identity()
+    }
+
+    async fn save_identity(&self, identity: Identity) -> Result<(), StoreError> {
+        self.blocking(move |inner| inner.save_identity(identity)).await
+    }
+
+    /// Some damage is only found when an old message is read.
+    async fn failed(&self) -> StoreError {
+        let mut damage = self.inner.damage.subscribe();
+        let text = damage.wait_for(Option::is_some).await.map(|text| text.clone());
+        match text {
+            Ok(text) => StoreError::Corrupt(text.unwrap_or_default()),
+            Err(_) => std::future::pending().await,
+        }
+    }
+
+    fn disk(&self) -> Option<(Disk, DiskSpace)> {
+        let gauge = &self.inner.gauge;
+        Some((gauge.disk(), gauge.space())).filter(|(disk, _)| disk.total > 0)
+    }
+
+    async fn close(&self) -> Result<(), StoreError> {
+        self.blocking(Inner::close).await
+    }
+}
+
+impl Inner {
+    fn identity(&self) -> Identity {
+        *self.identity.lock()
+    }
+
+    fn save_identity(&self, identity: Identity) -> Result<(), StoreError> {
+        dir::save(&self.dir, &identity)?;
+        self.log.guard().save_identity(&identity)?;
+        *self.identity.lock() = identity;
+        Ok(())
+    }
+
+    fn close(&self) -> Result<(), StoreError> {
+        self.gauge.close();
+        let log = self.log.close();
+        let state = self.state.close();
+        drop(self.lock.lock().take());
+        log.and(state)
+    }
+}

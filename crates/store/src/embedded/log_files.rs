@@ -1,0 +1,315 @@
+//! The Raft log on disk: entries, vote and committed index, stored by `raft-log` and checked by the
+//! guard. One queue and one sync thread make changes durable in order. After a failed write or sync
+//! every later write fails.
+
+use super::failure::{WriteFailure, closed};
+use super::guard::Guard;
+use super::records::{Ballot, Payload, Records, SyncCallback, config, id, pair};
+use crate::record::{LogBounds, LogEntry, LogId, Vote};
+use crate::{OnDurable, StoreError, follows};
+use parking_lot::{RwLock, RwLockReadGuard, RwLockWriteGuard};
+use raft_log::RaftLog;
+use raft_log::api::raft_log_writer::RaftLogWriter as _;
+use rustchat_chat::ids::LogIndex;
+use rustchat_chat::limits::LOG_ENTRY_COST;
+use std::io;
+use std::path::Path;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, mpsc};
+use tokio::sync::watch;
+
+/// The open log. Its methods block for a write to the page cache; those that also block for a sync
+/// say so.
+pub(super) struct Log {
+    /// `None` once closed.
+    inner: RwLock<Option<RaftLog<Records>>>,
+    guard: Arc<Guard>,
+    /// Index after the last entry on disk. Watchers are also notified when a write failed.
+    durable: Arc<watch::Sender<LogIndex>>,
+    failure: Arc<WriteFailure>,
+    bytes: AtomicU64,
+    /// Index of the first entry, if there is one.
+    start: AtomicU64,
+}
+
+/// Opens the log's files, which must have been checked.
+pub(super) fn open_files(dir: &Path, chunk_bytes: usize) -> io::Result<RaftLog<Records>> {
+    RaftLog::open(config(dir, chunk_bytes)?)
+}
+
+impl Log {
+    pub(super) fn new(log: RaftLog<Records>, guard: Guard, failure: Arc<WriteFailure>) -> Self {
+        let next = |id: Option<&(u64, u64)>| id.map_or(0, |id| id.1 + 1);
+        let state = log.log_state();
+        let first = log.read(0, u64::MAX).next().and_then(Result::ok).map(|(id, _)| id.1);
+        let start = first.unwrap_or_else(|| next(state.purged()));
+        let count = next(state.last()).saturating_sub(start);
+        let bytes = if count == 0 { 0 } else { log.on_disk_size() + count * LOG_ENTRY_COST };
+        Self {
+            guard: Arc::new(guard),
+            durable: Arc::new(watch::Sender::new(LogIndex(next(state.last())))),
+            failure,
+            bytes: AtomicU64::new(bytes),
+            start: AtomicU64::new(start),
+            inner: RwLock::new(Some(log)),
+        }
+    }
+
+    pub(super) fn guard(&self) -> &Guard {
+        &self.guard
+    }
+
+    fn reading(&self) -> RwLockReadGuard<'_, Option<RaftLog<Records>>> {
+        self.inner.read()
+    }
+
+    /// Do not hold this lock while waiting for a sync of the log: the sync thread also runs the
+    /// callbacks.
+    fn writing(&self) -> RwLockWriteGuard<'_, Option<RaftLog<Records>>> {
+        self.inner.write()
+    }
+
+    fn writable(&self) -> Result<(), StoreError> {
+        self.failure.check()
+    }
+
+    /// Records a failed write, after which every write fails.
+    fn check<T>(&self, result: io::Result<T>) -> Result<T, StoreError> {
+        result.map_err(|error| fail(&self.failure, &self.durable, error))
+    }
+
+    /// Like [`Log::check`], for a change of `log`. If the sync thread has died, the change only
+    /// reports a closed channel; the thread's own error says why.
+    fn changed<T>(&self, log: &RaftLog<Records>, result: io::Result<T>) -> Result<T, StoreError> {
+        self.check(result.map_err(|error| match error.kind() {
+            io::ErrorKind::Other => log.wait_worker_idle().err().unwrap_or(error),
+            _ => error,
+        }))
+    }
+
+    pub(super) fn bounds(&self) -> LogBounds {
+        let inner = self.reading();
+        let Some(log) = inner.as_ref() else { return LogBounds::default() };
+        bounds(log)
+    }
+
+    pub(super) fn vote(&self) -> Option<Vote> {
+        self.reading().as_ref()?.log_state().vote().map(|vote| vote.0)
+    }
+
+    pub(super) fn committed(&self) -> Option<LogId> {
+        self.reading().as_ref()?.log_state().committed().copied().map(id)
+    }
+
+    /// Reads entries, from disk if they are not cached.
+    pub(super) fn read(&self, from: LogIndex, to: LogIndex) -> Result<Vec<LogEntry>, StoreError> {
+        if from >= to {
+            return Ok(Vec::new());
+        }
+        let inner = self.reading();
+        let log = inner.as_ref().ok_or_else(closed)?;
+        let entries = log.read(from.0, to.0).map(|entry| {
+            entry.map(|(entry, payload)| LogEntry { id: id(entry), payload: payload.0 })
+        });
+        Ok(entries.collect::<io::Result<_>>()?)
+    }
+
+    /// Queues entries; the sync thread calls `on_durable`.
+    pub(super) fn append(
+        &self,
+        entries: Vec<LogEntry>,
+        on_durable: OnDurable,
+    ) -> Result<(), StoreError> {
+        let mut inner = self.writing();
+        self.writable()?;
+        let log = inner.as_mut().ok_or_else(closed)?;
+        let before = bounds(log);
+        follows(before, &entries)?;
+        if before.last.is_none()
+            && let Some(first) = entries.first()
+        {
+            self.start.store(first.id.index.0, Ordering::Release);
+        }
+        let mut bytes = 0;
+        let records = entries.iter().map(|entry| {
+            bytes += entry.payload.len() as u64 + LOG_ENTRY_COST;
+            (pair(entry.id), Payload(entry.payload.clone()))
+        });
+        let appended = log.append(records);
+        self.changed(log, appended)?;
+        self.bytes.fetch_add(bytes, Ordering::AcqRel);
+        let done = self.when_durable(entries.last().map(|entry| entry.id), on_durable);
+        let flushed = log.flush(true, Some(done));
+        self.changed(log, flushed)
+    }
+
+    fn when_durable(&self, last: Option<LogId>, on_durable: OnDurable) -> SyncCallback {
+        let guard = Arc::clone(&self.guard);
+        let durable = Arc::clone(&self.durable);
+        let failure = Arc::clone(&self.failure);
+        let epoch = self.guard.epoch();
+        let start = LogIndex(self.start.load(Ordering::Acquire));
+        SyncCallback::new(move |result| {
+            let result = result.map_err(|error| fail(&failure, &durable, error));
+            if let (Ok(()), Some(last)) = (&result, last) {
+                guard.note_durable(epoch, start, last);
+                raise(&durable, last.index + 1);
+            }
+            on_durable(result);
+        })
+    }
+
+    /// Resolves when the entry at `index` is on disk.
+    pub(super) async fn wait_durable(&self, index: LogIndex) -> Result<(), StoreError> {
+        let mut durable = self.durable.subscribe();
+        let there = durable.wait_for(|next| *next > index || self.writable().is_err());
+        drop(there.await.map_err(|_| closed())?);
+        self.writable()
+    }
+
+    /// Queues a change and returns a receiver for the result of its sync.
+    fn queue(
+        &self,
+        change: impl FnOnce(&mut RaftLog<Records>) -> io::Result<()>,
+    ) -> Result<mpsc::Receiver<io::Result<()>>, StoreError> {
+        let mut inner = self.writing();
+        self.writable()?;
+        let log = inner.as_mut().ok_or_else(closed)?;
+        let (done, wait) = mpsc::sync_channel(1);
+        let changed = change(log);
+        self.changed(log, changed)?;
+        let flushed =
+            log.flush(true, Some(SyncCallback::new(move |result| drop(done.send(result)))));
+        self.changed(log, flushed)?;
+        Ok(wait)
+    }
+
+    fn wait(&self, wait: &mpsc::Receiver<io::Result<()>>) -> Result<(), StoreError> {
+        let result = wait.recv().unwrap_or_else(|_| Err(io::Error::other("no sync thread")));
+        self.check(result)
+    }
+
+    /// Saves the vote, first in the log, then in the guard. Blocks for two syncs.
+    pub(super) fn save_vote(&self, vote: Vote) -> Result<(), StoreError> {
+        let wait = self.queue(|log| log.save_vote(Ballot(vote)).map(drop))?;
+        self.wait(&wait)?;
+        self.guard.save_vote(vote)
+    }
+
+    /// Records the committed index, which becomes durable with the next sync. Ignores an index that
+    /// the log would reject (past its end, or lower than before): it is only a hint.
+    pub(super) fn save_committed(&self, committed: LogId) -> Result<(), StoreError> {
+        let mut inner = self.writing();
+        self.writable()?;
+        let log = inner.as_mut().ok_or_else(closed)?;
+        let state = log.log_state();
+        let committed = pair(committed);
+        let known = state.committed();
+        if Some(&committed) > state.last() || Some(&committed) <= known {
+            return Ok(());
+        }
+        let noted = log.commit(committed).map(drop);
+        self.changed(log, noted)
+    }
+
+    /// Truncates the log after durably lowering the guard. Blocks for two syncs.
+    pub(super) fn truncate(&self, from: LogIndex) -> Result<(), StoreError> {
+        let mut inner = self.writing();
+        self.writable()?;
+        let log = inner.as_mut().ok_or_else(closed)?;
+        let bounds = self::bounds(log);
+        let first = bounds.purged.map_or(LogIndex::ZERO, |purged| purged.index + 1);
+        let start = LogIndex(self.start.load(Ordering::Acquire));
+        if bounds.last.is_none_or(|last| last.index < from.max(first)) {
+            return Ok(());
+        }
+        // `raft-log` expects the entry before the cut, or the index after the last purged entry.
+        let (from, keep) = if from <= start.max(first) {
+            (first, bounds.purged)
+        } else {
+            let before = log.read(from.0 - 1, from.0).next();
+            let before =
+                self.check(before.unwrap_or_else(|| Err(io::ErrorKind::NotFound.into())))?;
+            (from, Some(id(before.0)))
+        };
+        self.guard.lower(keep)?;
+        self.durable.send_modify(|next| *next = (*next).min(from));
+        let cut = log.truncate(from.0).map(drop);
+        self.changed(log, cut)?;
+        let (done, wait) = mpsc::sync_channel(1);
+        let flushed =
+            log.flush(true, Some(SyncCallback::new(move |result| drop(done.send(result)))));
+        self.changed(log, flushed)?;
+        drop(inner);
+        self.wait(&wait)
+    }
+
+    /// Removes entries up to `upto`, and all entries if the one at that index is not `upto`. Blocks
+    /// for a sync.
+    pub(super) fn purge(&self, upto: LogId) -> Result<(), StoreError> {
+        let bounds = self.bounds();
+        if bounds.purged.is_some_and(|purged| purged.index >= upto.index) {
+            return Ok(());
+        }
+        let ours = self.read(upto.index, upto.index + 1)?.first().map(|entry| entry.id);
+        if ours.is_some_and(|ours| ours != upto) {
+            self.truncate(bounds.purged.map_or(LogIndex::ZERO, |purged| purged.index + 1))?;
+        }
+        let wait = self.queue(|log| {
+            self.start.store(upto.index.0 + 1, Ordering::Release);
+            log.purge(pair(upto)).map(drop)
+        })?;
+        self.wait(&wait)?;
+        self.bytes.store(0, Ordering::Release);
+        self.guard.note_purged(upto);
+        raise(&self.durable, upto.index + 1);
+        Ok(())
+    }
+
+    /// See [`super::scrub::fill_log`]. Blocks for a sync.
+    pub(super) fn fill(&self) -> Result<bool, StoreError> {
+        let mut is_closed = false;
+        let wait = self.queue(|log| super::scrub::fill_log(log).map(|done| is_closed = done))?;
+        self.wait(&wait).map(|()| is_closed)
+    }
+
+    /// See [`crate::LogStore::log_bytes`].
+    pub(super) fn bytes(&self) -> u64 {
+        self.bytes.load(Ordering::Acquire)
+    }
+
+    pub(super) fn syncs(&self) -> u64 {
+        self.reading().as_ref().map_or(0, |log| log.stat().flush_metrics.sync_batch_count)
+    }
+
+    /// Syncs queued changes, updates the guard, and stops the threads. Blocks.
+    pub(super) fn close(&self) -> Result<(), StoreError> {
+        if self.reading().is_none() {
+            return Ok(());
+        }
+        let flushed = self.queue(|_| Ok(())).and_then(|wait| self.wait(&wait));
+        drop(self.writing().take());
+        self.guard.close()?;
+        flushed
+    }
+}
+
+fn bounds(log: &RaftLog<Records>) -> LogBounds {
+    let state = log.log_state();
+    LogBounds { purged: state.purged().copied().map(id), last: state.last().copied().map(id) }
+}
+
+fn raise(durable: &watch::Sender<LogIndex>, to: LogIndex) {
+    durable.send_if_modified(|next| {
+        let raised = to > *next;
+        *next = to.max(*next);
+        raised
+    });
+}
+
+/// Records the failure and wakes tasks that wait for a sync.
+fn fail(failure: &WriteFailure, durable: &watch::Sender<LogIndex>, error: io::Error) -> StoreError {
+    let first = failure.note(error);
+    durable.send_modify(|_| ());
+    first
+}

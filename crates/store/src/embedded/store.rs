@@ -1,0 +1,69 @@
+//! The parts of an open directory, and the threads on which they are used.
+
+use super::dir;
+use super::log_files::Log;
+use super::state_tables::StateTables;
+use crate::disk::Gauge;
+use crate::received::Received;
+use crate::{Identity, StoreError, Upkeep};
+use parking_lot::Mutex;
+use std::io;
+use std::panic::AssertUnwindSafe;
+use std::path::PathBuf;
+use std::sync::Arc;
+use tokio::sync::watch;
+
+pub struct Embedded {
+    pub(super) inner: Arc<Inner>,
+}
+
+pub(super) struct Inner {
+    pub(super) dir: PathBuf,
+    pub(super) identity: Mutex<Identity>,
+    pub(super) log: Log,
+    pub(super) state: StateTables,
+    /// The directory's lock, held until the store is closed.
+    pub(super) lock: Mutex<Option<dir::Lock>>,
+    pub(super) gauge: Gauge,
+    pub(super) received: Received,
+    pub(super) upkeep: Upkeep,
+    /// Damage found while reading; [`crate::Lifecycle::failed`] reports it.
+    pub(super) damage: watch::Sender<Option<String>>,
+}
+
+impl Embedded {
+    /// Runs a function that may wait for the disk on the blocking pool.
+    pub(super) async fn blocking<T: Send + 'static>(
+        &self,
+        act: impl FnOnce(&Inner) -> Result<T, StoreError> + Send + 'static,
+    ) -> Result<T, StoreError> {
+        let inner = Arc::clone(&self.inner);
+        let done = match tokio::task::spawn_blocking(move || act(&inner)).await {
+            Ok(done) => done,
+            // The storage crates panic on some damaged files.
+            Err(error) if error.is_panic() => {
+                Err(dir::corrupt(&self.inner.dir, "its files are damaged"))
+            }
+            Err(error) => Err(StoreError::Io(io::Error::other(error))),
+        };
+        self.report_damage(done)
+    }
+
+    /// Runs a function that reads from the disk on this thread.
+    pub(super) fn on_this_thread<T>(
+        &self,
+        act: impl FnOnce(&Inner) -> Result<T, StoreError>,
+    ) -> Result<T, StoreError> {
+        let done = std::panic::catch_unwind(AssertUnwindSafe(|| act(&self.inner)));
+        let damaged = |_| Err(dir::corrupt(&self.inner.dir, "its files are damaged"));
+        self.report_damage(done.unwrap_or_else(damaged))
+    }
+
+    /// Makes [`crate::Lifecycle::failed`] resolve if the result is that the data is damaged.
+    fn report_damage<T>(&self, done: Result<T, StoreError>) -> Result<T, StoreError> {
+        if let Err(StoreError::Corrupt(text)) = &done {
+            self.inner.damage.send_replace(Some(text.clone()));
+        }
+        done
+    }
+}

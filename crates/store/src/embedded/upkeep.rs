@@ -1,0 +1,96 @@
+//! Upkeep of the embedded store.
+
+use super::failure::failed;
+use super::history_tables::{History, key_of};
+use super::state_tables::StateTables;
+use super::store::Embedded;
+use super::write_buffer::number;
+use super::{reclaim, scrub};
+use crate::record::Row;
+use crate::{Lifecycle as _, Removal, StoreError, Upkeep, UpkeepStore};
+use async_trait::async_trait;
+use fjall::{OwnedWriteBatch, PersistMode};
+
+#[async_trait]
+impl UpkeepStore for Embedded {
+    fn upkeep(&self) -> &Upkeep {
+        &self.inner.upkeep
+    }
+
+    async fn adopt(&self, rows: Vec<Row>) -> Result<(), StoreError> {
+        self.blocking(move |inner| inner.state.adopt(&rows)).await
+    }
+
+    async fn remove(&self, removal: Removal) -> Result<(), StoreError> {
+        self.blocking(move |inner| inner.state.remove(&removal)).await
+    }
+
+    async fn reclaim(&self) -> Result<bool, StoreError> {
+        let free = self.disk().map_or(u64::MAX, |(disk, _)| disk.free);
+        self.blocking(move |inner| inner.state.reclaim(free)).await
+    }
+
+    async fn scrub(&self) -> Result<bool, StoreError> {
+        let free = self.disk().map_or(u64::MAX, |(disk, _)| disk.free);
+        if !self.blocking(move |inner| inner.state.scrub(free)).await? {
+            return Ok(false);
+        }
+        while !self.blocking(|inner| inner.log.fill()).await? {}
+        Ok(true)
+    }
+}
+
+impl StateTables {
+    fn remove(&self, removal: &Removal) -> Result<(), StoreError> {
+        if removal.keys.is_empty() && removal.cleared.is_empty() {
+            return Ok(());
+        }
+        self.change_history(|history, batch| {
+            removal.cleared.iter().for_each(|cleared| history.put(batch, &cleared.row));
+            for (table, key) in &removal.keys {
+                batch.remove(history.keyspace(*table), key_of(number(*table), key));
+            }
+        })
+    }
+
+    fn adopt(&self, rows: &[Row]) -> Result<(), StoreError> {
+        self.change_history(|history, batch| rows.iter().for_each(|row| history.put(batch, row)))
+    }
+
+    /// Adds or removes rows of applied entries. Syncs, because the log could not repair a change
+    /// that a power loss has left in only one keyspace.
+    fn change_history(
+        &self,
+        fill: impl FnOnce(&History, &mut OwnedWriteBatch),
+    ) -> Result<(), StoreError> {
+        // The buffer may have one of the rows, or rows of earlier entries.
+        self.shared.buffer.flush()?;
+        self.shared.with(|open| {
+            let mut batch = open.db.batch();
+            fill(&open.history, &mut batch);
+            batch.durability(Some(PersistMode::SyncData)).commit().map_err(failed)
+        })
+    }
+
+    /// The disk has `free` bytes.
+    fn reclaim(&self, free: u64) -> Result<bool, StoreError> {
+        let shared = &self.shared;
+        let _compacting = shared.compacting.lock();
+        let (state, history) =
+            shared.with(|open| Ok((open.state.clone(), open.history.clone())))?;
+        match reclaim::compact(&state, &history, free) {
+            Err(error) if error.is_temporary() => Ok(false),
+            compacted => compacted,
+        }
+    }
+
+    /// The disk has `free` bytes.
+    fn scrub(&self, free: u64) -> Result<bool, StoreError> {
+        let shared = &self.shared;
+        shared.buffer.flush()?;
+        let _compacting = shared.compacting.lock();
+        let (state, history) =
+            shared.with(|open| Ok((open.state.clone(), open.history.clone())))?;
+        scrub::state(&shared.dir, &state, &history, free)
+    }
+}

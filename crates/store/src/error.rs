@@ -1,0 +1,61 @@
+//! The errors of all stores.
+
+use super::files;
+
+/// Store errors, grouped by what the caller must do.
+#[derive(Debug, thiserror::Error)]
+pub enum StoreError {
+    /// A write or sync failed: the node must stop (exit code 74). Writes are never retried.
+    // Not marked as the error's source: its text would be printed twice.
+    #[error("{disk}{0}", disk = files::disk_prefix(.0))]
+    Io(std::io::Error),
+    /// The store holds less than this node acknowledged, or different data: the node must not vote
+    /// (exit code 65) and is restored with `serve --rejoin`.
+    #[error("{0}")]
+    Corrupt(String),
+    /// A newer program wrote the data (exit code 65). It is not damaged, so `--rejoin` leaves it.
+    #[error("{0}")]
+    NewerFormat(String),
+    /// Another process uses the data, it belongs to another cluster or node ID, or this program
+    /// cannot open it (exit code 78).
+    #[error("{0}")]
+    NotOurs(String),
+    #[error("the database cannot be reached: {0}")]
+    Unavailable(String),
+}
+
+impl StoreError {
+    /// Whether upkeep that failed with this error has lost nothing, and may succeed later. If the
+    /// store cannot take writes any more, the next commit or [`crate::Lifecycle::failed`] reports
+    /// that.
+    pub fn is_temporary(&self) -> bool {
+        use rustix::io::Errno;
+        use std::io::ErrorKind::{OutOfMemory, QuotaExceeded, StorageFull, TimedOut};
+        match self {
+            Self::Io(error) => {
+                matches!(error.kind(), TimedOut | StorageFull | QuotaExceeded | OutOfMemory)
+                    || matches!(Errno::from_io_error(error), Some(Errno::MFILE | Errno::NFILE))
+            }
+            other => matches!(other, Self::Unavailable(_)),
+        }
+    }
+}
+
+impl Clone for StoreError {
+    /// An I/O error keeps only its kind and text.
+    fn clone(&self) -> Self {
+        match self {
+            Self::Io(error) => Self::Io(std::io::Error::new(error.kind(), error.to_string())),
+            Self::Corrupt(text) => Self::Corrupt(text.clone()),
+            Self::NewerFormat(text) => Self::NewerFormat(text.clone()),
+            Self::NotOurs(text) => Self::NotOurs(text.clone()),
+            Self::Unavailable(text) => Self::Unavailable(text.clone()),
+        }
+    }
+}
+
+impl From<std::io::Error> for StoreError {
+    fn from(error: std::io::Error) -> Self {
+        Self::Io(error)
+    }
+}

@@ -1,0 +1,38 @@
+//! The part of a store that concerns it as a whole, from opening to closing.
+
+use super::disk::{Disk, DiskSpace};
+use super::{Identity, StoreError};
+use async_trait::async_trait;
+
+/// Whose data a store has, and whether it can still be used.
+#[async_trait]
+pub trait Lifecycle: Send + Sync + 'static {
+    /// The backend, as status shows it: `embedded` or `mongodb`.
+    fn kind(&self) -> &'static str;
+
+    fn identity(&self) -> Identity;
+
+    /// Replaces the identity; durable on return.
+    async fn save_identity(&self, identity: Identity) -> Result<(), StoreError>;
+
+    /// Resolves when the store itself detects a fatal error (another process took over the data,
+    /// the database does not answer). Never resolves for stores that only fail when called.
+    async fn failed(&self) -> StoreError {
+        std::future::pending().await
+    }
+
+    /// The last measurement of the disk that holds the data; `None` if the data is not on this
+    /// machine. Does not block.
+    fn disk(&self) -> Option<(Disk, DiskSpace)> {
+        None
+    }
+
+    /// Whether this process still owns the data. A store that another process can take over returns
+    /// false if its lease was not renewed in time. Checked before every answer to another server.
+    fn owns_data(&self) -> bool {
+        true
+    }
+
+    /// Makes everything durable and stops the store's own threads.
+    async fn close(&self) -> Result<(), StoreError>;
+}

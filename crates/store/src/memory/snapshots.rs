@@ -1,0 +1,64 @@
+//! Snapshots of the store in memory.
+
+use super::{Data, Memory, put};
+use crate::record::{Checkpoint, Row};
+use crate::{SnapshotPage, SnapshotStore, StoreError, change_index, changes, tables};
+use async_trait::async_trait;
+use rustchat_chat::ids::LogIndex;
+use rustchat_wire::peer::export::ExportKey;
+
+#[async_trait]
+impl SnapshotStore for Memory {
+    async fn export(
+        &self,
+        after: Option<ExportKey>,
+        upto: LogIndex,
+        max_bytes: usize,
+    ) -> Result<Option<SnapshotPage>, StoreError> {
+        tables::export(&*self.lock(), after, upto, max_bytes)
+    }
+
+    async fn begin_import(&self, all: bool) -> Result<(), StoreError> {
+        self.writable()?.import = Some((Data::default(), all));
+        self.received.begin(all);
+        Ok(())
+    }
+
+    async fn import(&self, rows: Vec<Row>) -> Result<(), StoreError> {
+        let changes = changes::changes_in_rows(&rows)?;
+        let written = change_index::written_in_rows(&rows)?;
+        let reactions = change_index::reactions_in_rows(&rows)?;
+        self.received.add(&changes);
+        let mut inner = self.writable()?;
+        let (data, _) = inner.import.get_or_insert_default();
+        put(&mut data.tables, rows);
+        put(
+            &mut data.tables,
+            change_index::index_rows(&changes).chain(written).chain(reactions).collect(),
+        );
+        Ok(())
+    }
+
+    async fn install(&self, checkpoint: Checkpoint, state: Vec<Row>) -> Result<(), StoreError> {
+        let _rewriting = self.upkeep.install().await;
+        let cleared = self.received.finish(self, &state).await?;
+        let mut inner = self.writable()?;
+        put(&mut inner.data.tables, cleared.into_iter().map(|cleared| cleared.row).collect());
+        match inner.import.take() {
+            Some((history, true)) => inner.data = history,
+            Some((history, false)) => {
+                for (table, rows) in history.tables {
+                    inner.data.tables.entry(table).or_default().extend(rows);
+                }
+            }
+            None => {}
+        }
+        inner.data.tables.retain(|table, _| !tables::is_small(*table));
+        put(&mut inner.data.tables, state);
+        if let Some(applied) = checkpoint.applied {
+            inner.data.hashes.insert(applied.index, checkpoint.hash);
+        }
+        inner.checkpoint = checkpoint;
+        Ok(())
+    }
+}

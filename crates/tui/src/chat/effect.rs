@@ -1,0 +1,210 @@
+//! Everything that an update asks the program to do.
+
+use super::model::ChatKey;
+use super::model::memory::Memory;
+use rustchat_chat::command::RoomAction;
+use rustchat_chat::ids::{ConversationId, MessageId, Seq};
+use rustchat_chat::message::Body;
+use rustchat_chat::write::RoomRole;
+use rustchat_client::export::ExportRequest;
+use rustchat_client::{LocalId, PresenceSettings, Recipient, SearchQuery};
+use std::path::PathBuf;
+
+/// What the program does after an update.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Effect {
+    /// Store messages in the outbox and send them, in this order.
+    Write {
+        chat: ChatKey,
+        to: Recipient,
+        bodies: Vec<Body>,
+    },
+    /// Withdraw waiting messages.
+    Withdraw {
+        ids: Vec<LocalId>,
+        /// Put the text of the last one into the input of this conversation.
+        edit: Option<ChatKey>,
+    },
+    /// Send failed messages again.
+    Retry(Vec<LocalId>),
+    /// Find out which user has this name.
+    Lookup {
+        /// Returned with the answer.
+        chat: ChatKey,
+        /// In lower case.
+        name: String,
+    },
+    Join {
+        /// Returned with the answer.
+        chat: ChatKey,
+        /// With the `#`.
+        name: String,
+    },
+    Create {
+        /// Returned with the answer.
+        chat: ChatKey,
+        /// With the `#`.
+        name: String,
+        topic: String,
+        private: bool,
+    },
+    ChangeRoom {
+        room: ConversationId,
+        order: RoomOrder,
+        /// The command that requested the change. Returned with the answer.
+        command: String,
+    },
+    /// List the rooms whose names contain `search`.
+    Rooms {
+        search: String,
+        purpose: RoomsFor,
+    },
+    /// List the members of a room.
+    Members {
+        room: ConversationId,
+    },
+    /// Request a page of history, from `from` to `to` inclusive, and its later changes.
+    History {
+        /// Returned with the page.
+        chat: ChatKey,
+        conversation: ConversationId,
+        from: Seq,
+        to: Seq,
+        /// Whether to read through a quorum.
+        current: bool,
+    },
+    /// Request a message that another one refers to, and its changes.
+    Quote {
+        /// Returned with the answer.
+        chat: ChatKey,
+        conversation: ConversationId,
+        message: MessageId,
+    },
+    /// Search or export messages.
+    Search(SearchEffect),
+    /// Report how far the user has read.
+    Mark {
+        conversation: ConversationId,
+        /// Sequence number of the last message read.
+        read: Seq,
+    },
+    /// Change the presence settings.
+    SetPresence(PresenceSettings),
+    /// The user is writing in this conversation.
+    Writing(ConversationId),
+    /// Save this for the next start.
+    Remember(Memory),
+    /// Carry out a terminal operation other than drawing.
+    Display(DisplayChange),
+    /// Open this link in the browser.
+    OpenLink(String),
+    /// Ask the servers where a message is saved.
+    Inspect {
+        /// Returned with the answer.
+        chat: ChatKey,
+        conversation: ConversationId,
+        seq: Seq,
+    },
+    /// Let the user change this text in their editor.
+    Compose(String),
+    /// Connect to another server.
+    Reconnect,
+    /// Redraw every cell.
+    Redraw,
+    /// Return the terminal to the shell until the user comes back.
+    Suspend,
+    Quit,
+}
+
+/// A terminal operation other than drawing.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum DisplayChange {
+    /// Set the title. An empty one restores the original title.
+    Title(String),
+    /// Notify the user of new messages.
+    Notify(Notification),
+    /// Put this text into the clipboard.
+    Copy(String),
+    /// Turn mouse reporting on or off. While it is off, the mouse selects text.
+    Mouse(bool),
+    /// Draw with this theme; `None` picks one that suits the terminal. The name is valid.
+    Theme(Option<String>),
+    /// Read the settings again.
+    Reload,
+}
+
+/// What a list of rooms was requested for.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum RoomsFor {
+    /// The open list.
+    List,
+    /// The first screen of a user without conversations.
+    Welcome,
+    /// Completing this input.
+    Completion(String),
+}
+
+/// A notification. Its texts are printable.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Notification {
+    /// The conversation, or the program's name if there are several.
+    pub title: String,
+    pub text: String,
+    /// The notification covers several conversations.
+    pub is_summary: bool,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum RoomOrder {
+    /// A change of settings, or of the user's own role.
+    Action {
+        action: RoomAction,
+        /// Status text shown on success; empty if the timeline shows the change.
+        done: String,
+    },
+    /// A change of somebody's role.
+    Role { name: String, change: RoleChange },
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum RoleChange {
+    Invite,
+    Remove,
+    Ban,
+    Unban,
+    Set(RoomRole),
+}
+
+impl RoomOrder {
+    /// A change that the timeline shows.
+    #[must_use]
+    pub(super) const fn own(action: RoomAction) -> Self {
+        Self::Action { action, done: String::new() }
+    }
+}
+
+impl RoleChange {
+    pub(super) const fn role(self) -> RoomRole {
+        match self {
+            Self::Invite => RoomRole::Invited,
+            Self::Remove | Self::Unban => RoomRole::None,
+            Self::Ban => RoomRole::Banned,
+            Self::Set(role) => role,
+        }
+    }
+}
+
+/// What the program does for the search.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum SearchEffect {
+    /// Start a search, and cancel the previous one.
+    Start {
+        /// Returned with the results.
+        number: u32,
+        query: SearchQuery,
+    },
+    /// End the search.
+    Stop,
+    /// Write a conversation to a new file.
+    Export { order: ExportRequest, file: PathBuf },
+}

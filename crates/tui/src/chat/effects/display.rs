@@ -1,0 +1,233 @@
+//! The terminal of the chat screen: draws the model in a theme, lends the terminal to the user's
+//! editor, and handles output other than drawing, such as the title and notifications.
+
+use super::notifications::NotifyMethods;
+use super::programs;
+use super::runner::EffectRunner;
+use crate::backend::usable;
+use crate::background::{AnswerFilter, Background, QUESTION};
+use crate::chat::effect::{DisplayChange, Notification};
+use crate::chat::model::Model;
+use crate::chat::msg::Msg;
+use crate::chat::settings::Reload;
+use crate::chat::view;
+use crate::input::Input;
+use crate::terminal::Screen;
+use crate::theme::Theme;
+use crossterm::event::Event;
+use std::io;
+use std::path::Path;
+use std::process::Stdio;
+use std::time::Duration;
+use tokio::process::Command;
+
+/// The program that shows notifications on a Linux desktop.
+const NOTIFIER: &str = "notify-send";
+/// Timeout for that program.
+const NOTIFIER_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// Where the chat appears: on a screen, or as lines.
+pub(crate) trait Surface {
+    /// Draws everything again.
+    fn redraw(&mut self);
+
+    /// Carries out a change. Returns any resulting message.
+    fn apply(&mut self, change: DisplayChange, model: &Model, runner: &EffectRunner)
+    -> Option<Msg>;
+}
+
+pub(crate) struct Display {
+    pub screen: Screen,
+    theme: Theme,
+    /// Name of the theme that the user has chosen.
+    theme_name: Option<String>,
+    background: Option<Background>,
+    answers: AnswerFilter,
+    notify_methods: NotifyMethods,
+    reload: Option<Reload>,
+}
+
+/// Reads an environment variable.
+pub(crate) fn variable(name: &str) -> Option<String> {
+    std::env::var(name).ok()
+}
+
+impl Display {
+    /// Takes over the terminal.
+    ///
+    /// # Errors
+    /// The terminal cannot be set up.
+    pub(crate) fn open(theme: Theme, model: &Model, reload: Option<Reload>) -> io::Result<Self> {
+        let mut display = Self {
+            screen: Screen::open()?,
+            theme,
+            theme_name: None,
+            background: None,
+            answers: AnswerFilter::default(),
+            notify_methods: notify_methods(),
+            reload,
+        };
+        display.screen.set_mouse(model.settings.mouse);
+        display.set_theme(model.settings.theme.clone());
+        Ok(display)
+    }
+
+    /// Draws one frame, unless the user's editor has the terminal. Takes the terminal back once the
+    /// editor has ended.
+    ///
+    /// # Errors
+    /// The terminal is gone, or was restored because a thread panicked.
+    pub(crate) fn draw(&mut self, model: &mut Model, input: &mut Input) -> io::Result<()> {
+        if model.is_composing {
+            return Ok(());
+        }
+        if self.screen.is_lent() {
+            self.screen.take_back()?;
+            input.resume()?;
+            model.size = self.screen.size();
+        }
+        let theme = &self.theme;
+        let model = &*model;
+        self.screen.draw(|frame| view::draw(model, theme, frame))
+    }
+
+    /// Lends the terminal to the user's editor. Messages are still sent and received meanwhile.
+    pub(crate) async fn lend(&mut self, input: &mut Input) {
+        input.pause().await;
+        self.screen.lend();
+    }
+
+    /// Converts a terminal event, unless it is part of the answer to the background colour query.
+    pub(crate) fn messages(&mut self, event: Event) -> Vec<Msg> {
+        let (events, background) = self.answers.take(event);
+        if background.is_some() {
+            self.background = background;
+            let theme_name = self.theme_name.take();
+            self.set_theme(theme_name);
+        }
+        events.into_iter().filter_map(to_msg).collect()
+    }
+
+    /// Sets the theme. If it depends on the background colour and the environment does not specify
+    /// that, queries the terminal.
+    fn set_theme(&mut self, theme_name: Option<String>) {
+        let name = match (Theme::pick(theme_name.as_deref(), &variable), self.background) {
+            ("auto", Some(Background::Light)) => "light",
+            ("auto", Some(Background::Dark)) => "dark",
+            (name, _) => name,
+        };
+        if name == "auto" && self.notify_methods.is_modern() && !self.answers.is_asked {
+            self.answers.is_asked = true;
+            self.screen.write(QUESTION);
+        }
+        if let Ok(theme) = Theme::choose(Some(name), variable) {
+            self.theme = theme;
+        }
+        self.theme_name = theme_name;
+    }
+}
+
+impl Surface for Display {
+    fn redraw(&mut self) {
+        self.screen.clear();
+    }
+
+    fn apply(
+        &mut self,
+        change: DisplayChange,
+        model: &Model,
+        runner: &EffectRunner,
+    ) -> Option<Msg> {
+        match change {
+            DisplayChange::Title(title) if self.notify_methods.is_modern() => {
+                self.screen.set_title(&title)
+            }
+            DisplayChange::Title(_) => {}
+            DisplayChange::Notify(notification) => {
+                let via = &model.settings.notifications.via;
+                self.screen.write(&self.notify_methods.text(via, &notification));
+                if self.notify_methods.uses_desktop(via) {
+                    runner.spawn(show_on_desktop(notification));
+                }
+            }
+            DisplayChange::Copy(text) => {
+                let write = |sequence: &str| self.screen.write(sequence);
+                return copy(text, self.notify_methods, runner, write);
+            }
+            DisplayChange::Mouse(on) => self.screen.set_mouse(on),
+            DisplayChange::Theme(name) => self.set_theme(name),
+            DisplayChange::Reload => return Some(reload_settings(self.reload.as_ref())),
+        }
+        None
+    }
+}
+
+/// Detects the notification methods that are available on this machine.
+pub(crate) fn notify_methods() -> NotifyMethods {
+    let path = variable("PATH").unwrap_or_default();
+    let has_notifier = path.split(':').any(|dir| Path::new(dir).join(NOTIFIER).is_file());
+    NotifyMethods::of(variable, has_notifier)
+}
+
+/// Copies a text to the clipboards of both the terminal and the desktop. `write` sends an escape
+/// sequence to the terminal.
+pub(crate) fn copy(
+    text: String,
+    notify_methods: NotifyMethods,
+    runner: &EffectRunner,
+    write: impl FnOnce(&str),
+) -> Option<Msg> {
+    if !notify_methods.is_modern() && !programs::has_clipboard() {
+        let why = "Nothing was copied: neither this terminal nor the desktop has a clipboard";
+        return Some(Msg::EffectDone(Err(why.to_owned())));
+    }
+    write(&notify_methods.copy(&text));
+    runner.spawn(programs::copy(text));
+    None
+}
+
+pub(crate) fn reload_settings(reload: Option<&Reload>) -> Msg {
+    let none = || Err("This chat has no settings file to reload".to_owned());
+    Msg::Settings(Box::new(reload.map_or_else(none, |reload| reload())))
+}
+
+/// Shows a notification on the desktop of this machine. Errors are ignored: the terminal's title
+/// says what is unread, too.
+pub(crate) async fn show_on_desktop(notification: Notification) {
+    let mut command = Command::new(NOTIFIER);
+    let body = desktop_body(&notification.text);
+    command.args(["--app-name=rustchat", "--", &notification.title, &body]);
+    command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).kill_on_drop(true);
+    drop(tokio::time::timeout(NOTIFIER_TIMEOUT, command.status()).await);
+}
+
+/// Escapes the body of a notification for both of its readers: [`NOTIFIER`] decodes the escapes of
+/// C, and the desktop may interpret the result as HTML. Neither does so with the title.
+fn desktop_body(text: &str) -> String {
+    text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;").replace('\\', r"\\")
+}
+
+/// Converts a terminal event.
+fn to_msg(event: Event) -> Option<Msg> {
+    match event {
+        Event::Key(key) => Some(Msg::Key(key)),
+        Event::Paste(text) => Some(Msg::Paste(text)),
+        Event::Resize(columns, rows) => {
+            let (columns, rows) = usable((columns, rows));
+            Some(Msg::Resize(columns, rows))
+        }
+        Event::FocusGained => Some(Msg::Focus(true)),
+        Event::FocusLost => Some(Msg::Focus(false)),
+        Event::Mouse(event) => Some(Msg::Mouse(event)),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_desktop_gets_neither_markup_nor_escapes() {
+        assert_eq!(desktop_body(r"C:\new \074b\076 <b> &"), r"C:\\new \\074b\\076 &lt;b&gt; &amp;");
+    }
+}

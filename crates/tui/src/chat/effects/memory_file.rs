@@ -1,0 +1,144 @@
+//! Saves the state for the next start in one file of the user's state directory, which all windows
+//! share.
+
+use crate::chat::model::memory::Memory;
+use rustchat_os::files;
+use std::fs::{self, File, OpenOptions};
+use std::io;
+use std::path::{Path, PathBuf};
+
+/// The file of one user.
+#[derive(Debug)]
+pub(crate) struct MemoryFile {
+    path: PathBuf,
+    /// The content when this process last read or wrote it.
+    known: Memory,
+}
+
+impl MemoryFile {
+    /// Opens the file in a user's directory and reads it. A damaged file counts as empty.
+    #[must_use]
+    pub(crate) fn open(user_dir: &Path) -> (Self, Memory) {
+        let path = user_dir.join("screen.json");
+        let known = read(&path);
+        (Self { path, known: known.clone() }, known)
+    }
+
+    /// Writes this process's changes, and keeps those that other windows made in the meantime.
+    ///
+    /// # Errors
+    /// The file cannot be written.
+    pub(super) fn save(&mut self, mut memory: Memory) -> io::Result<()> {
+        memory.trim();
+        if memory == self.known {
+            return Ok(());
+        }
+        let lock = private(&self.path.with_extension("lock"))?;
+        lock.lock()?;
+        let mut all = read(&self.path);
+        let keys = self.known.conversations.keys().chain(memory.conversations.keys());
+        for key in keys {
+            let old = self.known.conversations.get(key);
+            let new = memory.conversations.get(key);
+            match new {
+                _ if old == new => {}
+                Some(new) => drop(all.conversations.insert(key.clone(), new.clone())),
+                None => drop(all.conversations.remove(key)),
+            }
+        }
+        if memory.hides_presence != self.known.hides_presence {
+            all.hides_presence = memory.hides_presence;
+        }
+        if memory.ignores_presence != self.known.ignores_presence {
+            all.ignores_presence = memory.ignores_presence;
+        }
+        files::replace(&self.path, &serde_json::to_vec(&all)?, files::PRIVATE)?;
+        self.known = memory;
+        Ok(())
+    }
+}
+
+fn read(path: &Path) -> Memory {
+    fs::read(path).ok().and_then(|bytes| serde_json::from_slice(&bytes).ok()).unwrap_or_default()
+}
+
+/// Creates an empty file that only this user can read.
+fn private(path: &Path) -> io::Result<File> {
+    let mut options = OpenOptions::new();
+    options.create(true).write(true).truncate(true);
+    #[cfg(unix)]
+    std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
+    options.open(path)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::chat::model::memory::{SENT_BYTES, SavedChat};
+
+    fn saved(draft: &str, latest_ms: u64, sent: &[&str]) -> SavedChat {
+        let sent = sent.iter().map(|text| (*text).to_owned()).collect();
+        SavedChat { draft: draft.into(), latest_ms, sent, ..SavedChat::default() }
+    }
+
+    fn memory(all: &[(&str, SavedChat)]) -> Memory {
+        let conversations = all.iter().map(|(key, saved)| ((*key).to_owned(), saved.clone()));
+        Memory { conversations: conversations.collect(), ..Memory::default() }
+    }
+
+    #[test]
+    fn windows_keep_each_others_drafts() {
+        let dir = tempfile::tempdir().unwrap();
+        let (mut one, none) = MemoryFile::open(dir.path());
+        assert_eq!(none, Memory::default());
+        let bob = ("bob", saved("to bob", 1, &["hi"]));
+        one.save(memory(std::slice::from_ref(&bob))).unwrap();
+        let (mut other, seen) = MemoryFile::open(dir.path());
+        assert_eq!(seen, memory(std::slice::from_ref(&bob)));
+        let carol = ("carol", saved("to carol", 2, &[]));
+        other.save(memory(&[bob.clone(), carol.clone()])).unwrap();
+        // The first window sends its draft, and does not know of carol.
+        let sent = ("bob", saved("", 3, &["hi", "to bob"]));
+        one.save(memory(std::slice::from_ref(&sent))).unwrap();
+        assert_eq!(MemoryFile::open(dir.path()).1, memory(&[sent, carol]));
+        #[cfg(unix)]
+        for entry in fs::read_dir(dir.path()).unwrap() {
+            use std::os::unix::fs::PermissionsExt;
+            let mode = entry.unwrap().metadata().unwrap().permissions().mode();
+            assert_eq!(mode & 0o777, 0o600);
+        }
+    }
+
+    #[test]
+    fn a_window_changes_only_its_own_choices() {
+        let dir = tempfile::tempdir().unwrap();
+        let (mut one, _) = MemoryFile::open(dir.path());
+        let (mut other, _) = MemoryFile::open(dir.path());
+        one.save(Memory { hides_presence: true, ..Memory::default() }).unwrap();
+        other.save(Memory { ignores_presence: true, ..Memory::default() }).unwrap();
+        let all = MemoryFile::open(dir.path()).1;
+        assert_eq!((all.hides_presence, all.ignores_presence), (true, true));
+    }
+
+    #[test]
+    fn a_damaged_file_is_no_reason_to_fail() {
+        let dir = tempfile::tempdir().unwrap();
+        fs::write(dir.path().join("screen.json"), "{\"conversations\": 7").unwrap();
+        let (mut file, memory) = MemoryFile::open(dir.path());
+        assert_eq!(memory, Memory::default());
+        file.save(super::tests::memory(&[("bob", saved("x", 1, &[]))])).unwrap();
+        assert_eq!(MemoryFile::open(dir.path()).1.conversations.len(), 1);
+    }
+
+    #[test]
+    fn old_texts_go_first_and_drafts_never() {
+        let long = "x".repeat(SENT_BYTES / 2);
+        let mut all = memory(&[
+            ("old", saved("draft", 1, &["gone"])),
+            ("new", saved("", 9, &["first", &long, &long])),
+        ]);
+        all.trim();
+        assert_eq!(all.conversations["old"].draft, "draft");
+        assert_eq!(all.conversations["new"].sent.len() + all.conversations["old"].sent.len(), 2);
+    }
+}

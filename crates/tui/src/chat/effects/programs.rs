@@ -1,0 +1,217 @@
+//! Other programs that the chat screen starts: the browser, the clipboard of the desktop, and the
+//! user's editor. None is run through a shell.
+
+use rustchat_chat::limits;
+use std::fs::{self, File, OpenOptions};
+use std::io::{self, ErrorKind, Read, Write};
+use std::path::{Path, PathBuf};
+use std::process::Stdio;
+use std::time::Duration;
+use tokio::io::AsyncWriteExt;
+use tokio::process::Command;
+use tokio::time::timeout;
+
+/// Timeout for a clipboard program.
+const CLIPBOARD_TIMEOUT: Duration = Duration::from_secs(2);
+/// Maximum size of a text that is read back from an editor, in bytes.
+const MAX_EDITED_BYTES: u64 = 8 * limits::BODY_BYTES as u64;
+/// The editor if the environment names none.
+const EDITOR: &str = "vi";
+/// Clipboard programs: the variable that indicates their desktop, their name and their arguments.
+const COPIERS: [(&str, &str, &[&str]); 3] = [
+    ("WAYLAND_DISPLAY", "wl-copy", &[]),
+    ("DISPLAY", "xclip", &["-selection", "clipboard"]),
+    ("DISPLAY", "xsel", &["--clipboard", "--input"]),
+];
+
+fn env(name: &str) -> Option<String> {
+    std::env::var(name).ok().filter(|value| !value.is_empty())
+}
+
+/// The program that opens links; `None` without a desktop, where the browser would take over the
+/// terminal.
+fn opener(env: impl Fn(&str) -> Option<String>) -> Option<&'static str> {
+    if cfg!(target_os = "macos") {
+        return Some("open");
+    }
+    let has_desktop = ["WAYLAND_DISPLAY", "DISPLAY"].iter().any(|name| env(name).is_some());
+    has_desktop.then_some("xdg-open")
+}
+
+/// Opens a link in the browser. Returns a status text, which may be empty.
+///
+/// # Errors
+/// Says why it was not opened, and what to do instead.
+pub(super) async fn open_link(link: String) -> Result<String, String> {
+    let Some(program) = opener(env) else {
+        return Err("There is no desktop to open links on: copy them instead".to_owned());
+    };
+    let mut command = Command::new(program);
+    command.arg(&link).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
+    // A separate process group keeps Ctrl+C in this terminal from killing the browser.
+    command.process_group(0);
+    match command.status().await {
+        Ok(status) if status.success() => Ok(String::new()),
+        Ok(_) => Err(format!("{program} could not open the link: copy it instead")),
+        Err(why) => Err(format!("{program} cannot be started ({why}): copy the link instead")),
+    }
+}
+
+/// The programs that may reach the clipboard of this desktop.
+fn copiers() -> Vec<(&'static str, &'static [&'static str])> {
+    if cfg!(target_os = "macos") {
+        let none: &[&str] = &[];
+        return vec![("pbcopy", none)];
+    }
+    let here = COPIERS.iter().filter(|(variable, ..)| env(variable).is_some());
+    here.map(|(_, program, arguments)| (*program, *arguments)).collect()
+}
+
+/// Whether this machine has a desktop with a clipboard.
+#[must_use]
+pub(super) fn has_clipboard() -> bool {
+    !copiers().is_empty()
+}
+
+/// Copies a text to the clipboard of the desktop, if there is one. Failures are ignored: most
+/// terminals copy it, too.
+pub(super) async fn copy(text: String) {
+    for (program, arguments) in copiers() {
+        let copied = timeout(CLIPBOARD_TIMEOUT, copy_by(program, arguments, &text)).await;
+        if copied.is_ok_and(|result| result.is_ok()) {
+            return;
+        }
+    }
+}
+
+async fn copy_by(program: &str, arguments: &[&str], text: &str) -> io::Result<()> {
+    let mut command = Command::new(program);
+    command.args(arguments).stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null());
+    let mut child = command.kill_on_drop(true).spawn()?;
+    if let Some(mut input) = child.stdin.take() {
+        input.write_all(text.as_bytes()).await?;
+    }
+    let status = child.wait().await?;
+    if status.success() { Ok(()) } else { Err(ErrorKind::Other.into()) }
+}
+
+/// Lets the user change a text in their editor, which uses the terminal meanwhile.
+///
+/// # Errors
+/// Says why the text did not change, and where the edited file is if it cannot be read back.
+pub(super) async fn edit(text: String) -> Result<String, String> {
+    let editor = env("VISUAL").or_else(|| env("EDITOR")).unwrap_or_else(|| EDITOR.to_owned());
+    edit_by(&editor, &text).await
+}
+
+async fn edit_by(editor: &str, text: &str) -> Result<String, String> {
+    let path = create(text).map_err(|why| format!("Cannot create a file for the editor: {why}"))?;
+    let mut words = editor.split_whitespace();
+    let program = words.next().unwrap_or(EDITOR);
+    let ended = Command::new(program).args(words).arg(&path).status().await;
+    let result = match ended {
+        Ok(status) if status.success() => match read(&path) {
+            Ok(Some(text)) => Ok(text),
+            // Keep the file, because it is the only copy of the text.
+            Ok(None) => {
+                return Err(format!("The text is too long. It stays in {}", path.display()));
+            }
+            Err(why) => return Err(format!("{} cannot be read: {why}", path.display())),
+        },
+        Ok(status) => match status.code() {
+            Some(code) => Err(format!("The text is unchanged: {program} exited with code {code}")),
+            // The editor was killed, not aborted by the user, so keep the saved text.
+            None => {
+                let path = path.display();
+                return Err(format!("{program} was killed. The saved text is in {path}"));
+            }
+        },
+        Err(why) => {
+            Err(format!("{program} cannot be started ({why}): set VISUAL or EDITOR to an editor"))
+        }
+    };
+    drop(fs::remove_file(&path));
+    result
+}
+
+/// Creates a file that only this user can read.
+fn create(text: &str) -> io::Result<PathBuf> {
+    let mut options = OpenOptions::new();
+    options.write(true).create_new(true);
+    #[cfg(unix)]
+    std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
+    let mut number = 0;
+    loop {
+        let name = format!("rustchat-{}-{number}.md", std::process::id());
+        let path = std::env::temp_dir().join(name);
+        match options.open(&path) {
+            Ok(mut file) => {
+                file.write_all(text.as_bytes())?;
+                return Ok(path);
+            }
+            // Another program has taken the name.
+            Err(why) if why.kind() == ErrorKind::AlreadyExists && number < 100 => number += 1,
+            Err(why) => return Err(why),
+        }
+    }
+}
+
+/// Reads the text of an editor; `None` if it is too long.
+fn read(path: &Path) -> io::Result<Option<String>> {
+    let mut bytes = Vec::new();
+    File::open(path)?.take(MAX_EDITED_BYTES + 1).read_to_end(&mut bytes)?;
+    let fits = bytes.len() as u64 <= MAX_EDITED_BYTES;
+    Ok(fits.then(|| String::from_utf8_lossy(&bytes).into_owned()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn links_are_opened_on_a_desktop_alone() {
+        let env = |set: &'static str| move |name: &str| (name == set).then(|| ":0".to_owned());
+        let here = opener(env("DISPLAY"));
+        assert_eq!(here, opener(env("WAYLAND_DISPLAY")));
+        assert!(here.is_some());
+        if !cfg!(target_os = "macos") {
+            assert_eq!(opener(env("SSH_TTY")), None);
+        }
+    }
+
+    #[test]
+    fn the_editor_gets_a_private_file_and_a_long_text_is_refused() {
+        let path = create("text\n").unwrap();
+        let other = create("another text").unwrap();
+        assert_ne!(path, other);
+        fs::remove_file(&other).unwrap();
+        #[cfg(unix)]
+        {
+            use std::os::unix::fs::PermissionsExt;
+            assert_eq!(fs::metadata(&path).unwrap().permissions().mode() & 0o777, 0o600);
+        }
+        assert_eq!(read(&path).unwrap().as_deref(), Some("text\n"));
+        fs::write(&path, vec![b'x'; MAX_EDITED_BYTES as usize + 1]).unwrap();
+        assert_eq!(read(&path).unwrap(), None);
+        fs::remove_file(&path).unwrap();
+    }
+
+    #[tokio::test]
+    async fn saved_text_survives_a_crash_of_the_editor() {
+        let dir = tempfile::tempdir().unwrap();
+        let script = dir.path().join("editor.sh");
+        let edited = async |then: &str| {
+            fs::write(&script, format!("printf saved > \"$1\"; {then}")).unwrap();
+            edit_by(&format!("sh {}", script.display()), "text").await
+        };
+        assert_eq!(edited("exit 0").await.as_deref(), Ok("saved"));
+        assert_eq!(
+            edited("exit 1").await,
+            Err("The text is unchanged: sh exited with code 1".into())
+        );
+        let why = edited("kill -KILL $$").await.unwrap_err();
+        let path = Path::new(why.rsplit(' ').next().unwrap());
+        assert_eq!(fs::read_to_string(path).unwrap(), "saved", "{why}");
+        fs::remove_file(path).unwrap();
+    }
+}

@@ -1,0 +1,62 @@
+//! Carries out the changes of a room that the user requests.
+
+use crate::chat::effect::{RoleChange, RoomOrder};
+use rustchat_chat::command::RoomAction;
+use rustchat_chat::ids::{ConversationId, UserId};
+use rustchat_chat::name::EVERYBODY;
+use rustchat_chat::write::RoomRole;
+use rustchat_client::Client;
+
+/// Carries out a change. Returns a status text, or why it failed.
+pub(super) async fn change_room(
+    client: &Client,
+    room: ConversationId,
+    order: RoomOrder,
+) -> Result<String, String> {
+    let (action, done) = match order {
+        RoomOrder::Action { action, done } => (action, done),
+        RoomOrder::Role { name, change } => {
+            let user = find(client, room, &name, change).await?;
+            (RoomAction::SetRole { user, role: change.role() }, String::new())
+        }
+    };
+    client.change_room(room, action).await.map_err(|error| error.to_string())?;
+    Ok(done)
+}
+
+/// Finds the user to whom the change applies. Removing a banned user would lift the ban, and
+/// unbanning a member would remove them, so the current role is checked.
+async fn find(
+    client: &Client,
+    room: ConversationId,
+    name: &str,
+    change: RoleChange,
+) -> Result<UserId, String> {
+    // `*@cluster` may have no role itself while users of that cluster are invited individually.
+    let is_everybody = change == RoleChange::Remove && name.starts_with(EVERYBODY);
+    if matches!(change, RoleChange::Invite | RoleChange::Ban) || is_everybody {
+        let found = client.lookup(name).await.map_err(|error| error.to_string())?;
+        return Ok(found.user);
+    }
+    let members = client.room_members(room).await.map_err(|error| error.to_string())?;
+    let role = members.iter().find(|member| member.name == name).map(|m| (m.user, m.role));
+    match (change, role) {
+        (RoleChange::Unban, Some((user, RoomRole::Banned))) => Ok(user),
+        (RoleChange::Unban, _) => {
+            Err("not banned here. /who shows moderators who is banned".to_owned())
+        }
+        (RoleChange::Remove, Some((user, role))) if role > RoomRole::None => Ok(user),
+        (RoleChange::Set(_), Some((user, role))) if role.is_present() => Ok(user),
+        _ => Err("not in this room. /who lists the members".to_owned()),
+    }
+}
+
+/// Says which kind of room was made.
+#[must_use]
+pub(super) fn created(name: &str, private: bool) -> String {
+    if private {
+        format!("Created the private room {name}: only those you /invite can join")
+    } else {
+        format!("Created the public room {name}: everybody can join and read it")
+    }
+}

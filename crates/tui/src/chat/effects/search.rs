@@ -1,0 +1,46 @@
+//! Runs searches and exports through the client.
+
+use crate::chat::msg::{Msg, SearchMsg};
+use rustchat_client::export::{ExportRequest, export_to};
+use rustchat_client::{Client, SearchQuery};
+use std::path::PathBuf;
+use tokio::sync::mpsc;
+
+/// Runs a search and passes on its results.
+pub(super) async fn search(
+    client: Client,
+    number: u32,
+    query: SearchQuery,
+    answers: mpsc::Sender<Msg>,
+) {
+    let answer = |part| answers.send(Msg::Search(SearchMsg::Part { number, part }));
+    let mut search = match client.search(query).await {
+        Ok(search) => search,
+        Err(error) => return drop(answer(Err(error.into())).await),
+    };
+    while let Some(part) = search.next().await {
+        if answer(part).await.is_err() {
+            return;
+        }
+    }
+}
+
+/// Writes a conversation to a new file. Expands a leading `~`, because no shell is involved.
+pub(super) async fn export(client: Client, order: ExportRequest, file: PathBuf) -> Msg {
+    let home = file.strip_prefix("~").ok().zip(std::env::var_os("HOME"));
+    let file = home.map_or_else(|| file.clone(), |(rest, home)| PathBuf::from(home).join(rest));
+    let written = export_to(&client, &order, &file).await;
+    Msg::Search(SearchMsg::Exported(match written {
+        Ok(done) => {
+            let missing = match &done.silent[..] {
+                [] => String::new(),
+                silent => format!("; without the events of {}", silent.join(", ")),
+            };
+            let messages = done.messages;
+            let events = done.events;
+            let file = file.display();
+            Ok(format!("{file}: {messages} messages, {events} events of the cluster{missing}"))
+        }
+        Err(error) => Err(error.to_string()),
+    }))
+}

@@ -1,0 +1,113 @@
+//! What the event loops of the screen and of plain mode share.
+
+use super::effect::Effect;
+use super::effects::display::Surface;
+use super::effects::runner::EffectRunner;
+use super::input::update::{settle, update};
+use super::model::Model;
+use super::msg::Msg;
+use rustchat_chat::ids::Seq;
+use rustchat_chat::limits;
+use rustchat_client::{Client, ClientError, ClientEvent, Connection, Presence};
+use std::collections::VecDeque;
+use std::time::Duration;
+use tokio::sync::{mpsc, watch};
+
+/// Interval for updates that depend on time alone.
+pub(super) const TICK: Duration = Duration::from_millis(250);
+
+/// Converts a client event, and those that have already arrived after it. `None` means that the
+/// client has stopped.
+pub(super) fn client_messages(
+    client: &Client,
+    first: Option<ClientEvent>,
+    events: &mut mpsc::Receiver<ClientEvent>,
+) -> Vec<Msg> {
+    let Some(first) = first else { return vec![Msg::Ended] };
+    let more = std::iter::from_fn(|| events.try_recv().ok()).take(limits::UI_BATCH);
+    let each = |event| committed(client, &event).into_iter().chain([Msg::Client(event)]);
+    let mut messages: Vec<Msg> = std::iter::once(first).chain(more).flat_map(each).collect();
+    messages.extend(client.take_warnings().into_iter().map(Msg::Warning));
+    messages
+}
+
+/// Own messages that get their sequence numbers from this event, with their local IDs.
+fn committed(client: &Client, event: &ClientEvent) -> Option<Msg> {
+    let (first, count, conversation, first_seq, at_ms) = match event {
+        // Messages for a room of another cluster get their seqs later, in a `Messages` event.
+        ClientEvent::Committed { first_seq: 0, .. } => return None,
+        ClientEvent::Committed { count, id, conversation, first_seq, at_ms, .. } => {
+            (*id, *count, *conversation, Seq(*first_seq), *at_ms)
+        }
+        ClientEvent::Messages(run)
+            if !run.sender_name.is_empty() && run.group == 0 && run.device == client.device() =>
+        {
+            (run.id(0), run.count(), run.conversation, run.first(), run.at_ms)
+        }
+        _ => return None,
+    };
+    let numbers = first.number..first.number.saturating_add(count);
+    let ids = numbers.map(|number| client.local_id(number)).collect();
+    Some(Msg::Committed { ids, first, conversation, first_seq, at_ms })
+}
+
+/// What the event loop does after a batch of messages.
+pub(crate) enum LoopStep {
+    Continue,
+    Suspend,
+    /// Lend the terminal to the user's editor, for this text.
+    Compose(String),
+    End(Option<ClientError>),
+}
+
+/// Handles a batch of messages and all that follows from them.
+pub(super) fn handle_batch(
+    model: &mut Model,
+    mut batch: VecDeque<Msg>,
+    runner: &EffectRunner,
+    surface: &mut impl Surface,
+) -> LoopStep {
+    let mut quits = false;
+    let mut suspends = false;
+    let mut composes = None;
+    while let Some(msg) = batch.pop_front() {
+        let mut effects = update(model, msg);
+        if batch.is_empty() {
+            effects.extend(settle(model));
+        }
+        for effect in effects {
+            match effect {
+                Effect::Quit => quits = true,
+                Effect::Suspend => suspends = true,
+                Effect::Compose(text) => composes = Some(text),
+                Effect::Redraw => surface.redraw(),
+                Effect::Display(change) => batch.extend(surface.apply(change, model, runner)),
+                effect => batch.extend(runner.apply(effect)),
+            }
+        }
+    }
+    match composes {
+        Some(text) => LoopStep::Compose(text),
+        None => next(model, quits, suspends),
+    }
+}
+
+/// The event loop's next step, given the model and whether the user quits or suspends the chat.
+pub(super) fn next(model: &Model, quits: bool, suspends: bool) -> LoopStep {
+    match &model.network.connection {
+        // Wait for the user's editor to exit first, so that its text is not lost.
+        _ if model.is_composing => LoopStep::Continue,
+        Connection::Failed(error) if quits || model.network.node_id.is_none() => {
+            LoopStep::End(Some(error.clone()))
+        }
+        _ if quits => LoopStep::End(None),
+        _ if suspends => LoopStep::Suspend,
+        _ => LoopStep::Continue,
+    }
+}
+
+/// Waits for the next change of presence.
+pub(super) async fn next_presence(changes: &mut watch::Receiver<Presence>) -> Option<Msg> {
+    changes.changed().await.ok()?;
+    Some(Msg::Presence(changes.borrow_and_update().clone()))
+}

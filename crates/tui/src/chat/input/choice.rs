@@ -1,0 +1,49 @@
+//! Keys in the list of completion candidates.
+
+use crate::chat::model::Model;
+use crate::chat::model::overlay::{Choice, Layer, Overlay, Word};
+use crate::keymap::Action;
+use crossterm::event::{KeyCode, KeyEvent};
+
+/// Opens the list for the word that follows `before` in the input.
+pub(super) fn open(model: &mut Model, before: &str, words: Vec<Word>) {
+    let typed = model.editor().text().get(before.len()..).unwrap_or_default().to_owned();
+    model.overlays.open(Overlay::Choice(Choice {
+        before: before.to_owned(),
+        typed,
+        words,
+        selected: None,
+    }));
+}
+
+/// Moves in the open list, or closes it. Returns false if the key has its usual meaning.
+pub(super) fn press(model: &mut Model, key: KeyEvent, action: Option<Action>) -> bool {
+    let Some(Overlay::Choice(mut choice)) = model.overlays.close(Layer::Choice) else {
+        return false;
+    };
+    let last = choice.words.len().saturating_sub(1);
+    choice.selected = match (action, choice.selected) {
+        (Some(Action::Send), Some(_)) => {
+            model.editor_mut().insert(' ');
+            return true;
+        }
+        (Some(Action::Escape), _) => {
+            model.editor_mut().complete(&format!("{}{}", choice.before, choice.typed));
+            return true;
+        }
+        (Some(Action::Complete | Action::Down | Action::Next), Some(at)) if at < last => {
+            Some(at + 1)
+        }
+        (Some(Action::Complete | Action::Down | Action::Next), _) => Some(0),
+        (Some(Action::Up | Action::Previous), Some(at)) if at > 0 => Some(at - 1),
+        (Some(Action::Up | Action::Previous), _) => Some(last),
+        (None, Some(at)) if key.code == KeyCode::BackTab && at > 0 => Some(at - 1),
+        (None, _) if key.code == KeyCode::BackTab => Some(last),
+        _ => return false,
+    };
+    if let Some(word) = choice.selected.and_then(|at| choice.words.get(at)) {
+        model.editor_mut().complete(&format!("{}{}", choice.before, word.text));
+    }
+    model.overlays.open(Overlay::Choice(choice));
+    true
+}

@@ -1,0 +1,88 @@
+//! Notification state on this machine: conversations that are muted, temporarily or permanently,
+//! and messages that are marked as unread.
+
+use crate::chat::effect::Effect;
+use crate::chat::input::navigation;
+use crate::chat::model::{Model, UnreadLine};
+use rustchat_chat::units;
+use std::time::Duration;
+
+/// How long `/mute` lasts if no time is given.
+const MUTED: Duration = Duration::from_secs(3600);
+/// The expiry time of a permanent mute.
+const NEVER_EXPIRES: u64 = u64::MAX;
+
+pub(super) fn mute(model: &mut Model, rest: &str, _: &mut Vec<Effect>) -> Result<(), String> {
+    let now_ms = model.now_ms;
+    let time = match rest {
+        "off" => return set_muted(model, 0, ""),
+        "" => MUTED,
+        text => mute_time(text).ok_or("/mute [TIME]: a time such as 30m, 1h or 2d, or off")?,
+    };
+    let until_ms = now_ms.saturating_add(u64::try_from(time.as_millis()).unwrap_or(u64::MAX));
+    set_muted(model, until_ms, &format!("is muted for {}", units::in_words(time)))
+}
+
+/// Runs `/notify` in a direct conversation. The servers store that setting only for rooms, so this
+/// mutes locally.
+pub(super) fn notify_direct(model: &mut Model, rest: &str) -> Result<(), String> {
+    match rest {
+        "all" => set_muted(model, 0, ""),
+        "none" => set_muted(model, NEVER_EXPIRES, "is muted from now on"),
+        _ => Err("In a direct conversation, use /notify all or /notify none".to_owned()),
+    }
+}
+
+fn set_muted(model: &mut Model, until_ms: u64, what: &str) -> Result<(), String> {
+    let chat = model.current_mut().ok_or("No conversation is open")?;
+    chat.muted_until_ms = until_ms;
+    let what = if until_ms == 0 { "is no longer muted" } else { what };
+    let text = format!("{} {what}, on this machine", chat.title);
+    model.mark_unsaved();
+    model.show_info(text);
+    Ok(())
+}
+
+/// Reads a time such as `30m`, `1h` or `2d`.
+fn mute_time(text: &str) -> Option<Duration> {
+    units::duration_with_unit(text).filter(|time| !time.is_zero())
+}
+
+/// Marks the last messages as unread, and closes the conversation.
+pub(super) fn mark_unread(
+    model: &mut Model,
+    rest: &str,
+    _: &mut Vec<Effect>,
+) -> Result<(), String> {
+    let count = match rest {
+        "" => 1,
+        text => {
+            let count = text.parse().ok().filter(|count: &usize| *count > 0);
+            count.ok_or("/markunread [COUNT]: COUNT must be a number, at least 1")?
+        }
+    };
+    let me = model.me;
+    let chat = model.current_mut().ok_or("No conversation is open")?;
+    let again = chat.last_read(me, count).ok_or("There are no read messages from others here")?;
+    chat.unread_again = again;
+    chat.unread_line = Some(UnreadLine { first: again.first, count: again.count });
+    let title = chat.title.clone();
+    navigation::close(model);
+    model.mark_unsaved();
+    model.show_info(format!("{title}: {} unread again, on this machine only", again.count));
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn times_have_a_unit() {
+        assert_eq!(mute_time("30m"), Some(MUTED / 2));
+        assert_eq!(mute_time("1w"), Some(7 * 24 * MUTED));
+        for bad in ["", "h", "0h", "1", "-1h", "1hé", "99999999999999999999d"] {
+            assert_eq!(mute_time(bad), None, "{bad}");
+        }
+    }
+}

@@ -1,0 +1,91 @@
+//! The commands `/reply`, `/edit`, `/delete` and `/react`.
+
+use crate::chat::effect::Effect;
+use crate::chat::input::intent;
+use crate::chat::input::sending::{self, write};
+use crate::chat::model::overlay::Layer;
+use crate::chat::model::targets::{self, Usual};
+use crate::chat::model::{At, Model};
+use crate::chat::view::hints;
+use rustchat_chat::ids::MessageId;
+use rustchat_client::LocalId;
+
+/// Runs `/reply [N] [TEXT]`.
+pub(super) fn reply(
+    model: &mut Model,
+    rest: &str,
+    effects: &mut Vec<Effect>,
+) -> Result<(), String> {
+    let (at, text) = targets::find(model, rest, Usual::OfOthers)?;
+    if text.is_empty() {
+        return intent::reply(model, at);
+    }
+    let (chat, message) = intent::committed_text(model, at)?;
+    let key = chat.key;
+    let id = message.id;
+    let bodies = intent::answers(sending::parts(model, text)?, Some(id));
+    model.overlays.close(Layer::Confirmation);
+    write(model, key, bodies, effects);
+    name_target(model, "Answered", id);
+    Ok(())
+}
+
+/// Runs `/edit [N]`. A message that still waits is withdrawn first.
+pub(super) fn edit(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> Result<(), String> {
+    let (at, text) = targets::find(model, rest, Usual::Own)?;
+    if !text.is_empty() {
+        return Err("/edit [N] takes no text: it puts the message into the input".to_owned());
+    }
+    match at {
+        At::Unsent(id) => withdraw(model, id, effects),
+        At::Committed(_) => intent::edit(model, at)?,
+    }
+    Ok(())
+}
+
+fn withdraw(model: &Model, id: LocalId, effects: &mut Vec<Effect>) {
+    effects.push(Effect::Withdraw { ids: vec![id], edit: model.open });
+}
+
+/// Runs `/delete [topic] [N]`.
+pub(super) fn delete(
+    model: &mut Model,
+    rest: &str,
+    effects: &mut Vec<Effect>,
+) -> Result<(), String> {
+    let (at, text) = targets::find(model, rest, Usual::OwnCommitted)?;
+    if !text.is_empty() {
+        return Err("/delete [N]: 1 is the last message, 2 the one before it".to_owned());
+    }
+    let again = if model.is_plain { "an empty line deletes it" } else { "Enter again deletes it" };
+    intent::delete(model, at, again, effects)
+}
+
+/// Runs `/react [N] [EMOJI]`.
+pub(super) fn react(
+    model: &mut Model,
+    rest: &str,
+    effects: &mut Vec<Effect>,
+) -> Result<(), String> {
+    let (at, text) = targets::find(model, rest, Usual::OfOthers)?;
+    if text.is_empty() {
+        let usage = "/react [N] EMOJI: the emoji is missing, such as :thumbsup:";
+        return if model.is_plain { Err(usage.to_owned()) } else { intent::react(model, at) };
+    }
+    let (chat, message) = intent::committed_text(model, at)?;
+    let key = chat.key;
+    let id = message.id;
+    intent::send_reaction(model, key, id, text, effects)?;
+    name_target(model, "Reacted to", id);
+    Ok(())
+}
+
+/// Plain mode cannot show the target while the command is typed, so it does afterwards.
+fn name_target(model: &mut Model, verb: &str, id: MessageId) {
+    if model.is_plain
+        && let Some(chat) = model.current()
+    {
+        let quoted = hints::fitted(model, &chat.quoted(model.me, &model.name, id), verb);
+        model.show_info(format!("{verb} {quoted}"));
+    }
+}

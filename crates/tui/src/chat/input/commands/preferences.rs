@@ -1,0 +1,67 @@
+//! Commands that change how the chat looks, and the reloading of settings.
+
+use crate::chat::effect::{DisplayChange, Effect};
+use crate::chat::model::Model;
+use crate::chat::model::memory::presence_settings;
+use crate::chat::settings::Settings;
+use crate::theme::Theme;
+
+/// Applies reloaded settings.
+pub(crate) fn on_settings(
+    model: &mut Model,
+    result: Result<Settings, String>,
+    effects: &mut Vec<Effect>,
+) {
+    match result {
+        Ok(settings) => {
+            let changes = [
+                DisplayChange::Theme(settings.theme.clone()),
+                DisplayChange::Mouse(settings.mouse),
+            ];
+            effects.extend(changes.map(Effect::Display));
+            settings.presence.apply(&mut model.memory);
+            effects.push(Effect::SetPresence(presence_settings(&model.memory)));
+            model.use_settings(settings);
+            if model.flash.is_none() {
+                model.show_info("Settings reloaded");
+            }
+        }
+        Err(why) => model.show_error(why),
+    }
+}
+
+pub(super) fn reload(_: &mut Model, _: &str, effects: &mut Vec<Effect>) -> Result<(), String> {
+    effects.push(Effect::Display(DisplayChange::Reload));
+    Ok(())
+}
+
+pub(super) fn theme(
+    model: &mut Model,
+    name: &str,
+    effects: &mut Vec<Effect>,
+) -> Result<(), String> {
+    Theme::choose(Some(name), |_| None).map_err(|why| why.to_string())?;
+    model.settings.theme = Some(name.to_owned());
+    effects.push(Effect::Display(DisplayChange::Theme(Some(name.to_owned()))));
+    Ok(())
+}
+
+pub(super) fn mouse(
+    model: &mut Model,
+    rest: &str,
+    effects: &mut Vec<Effect>,
+) -> Result<(), String> {
+    let on = match rest {
+        "" => !model.settings.mouse,
+        "on" => true,
+        "off" => false,
+        _ => return Err("/mouse on or off".to_owned()),
+    };
+    model.settings.mouse = on;
+    model.show_info(match on {
+        true => "The mouse scrolls and opens conversations. With Shift it selects text",
+        false => "The mouse selects text",
+    });
+    effects.push(Effect::Display(DisplayChange::Mouse(on)));
+    Ok(())
+}

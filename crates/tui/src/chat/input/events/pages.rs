@@ -1,0 +1,137 @@
+//! Loads what the view needs: missing messages, quoted ones, and the changes of both.
+
+use crate::chat::effect::Effect;
+use crate::chat::model::runs::messages_of;
+use crate::chat::model::{Change, Chat, ChatKey, Content, Model, PageRequest, QuoteRequest};
+use crate::chat::view::timeline::{Gap, Window};
+use rustchat_chat::ids::{MessageId, Seq};
+use rustchat_chat::message::Run;
+use rustchat_chat::refusal::Refusal;
+use rustchat_client::ClientError;
+use std::collections::BTreeSet;
+
+/// Messages per page of history.
+pub(crate) const PAGE: u64 = 100;
+/// A failed page or quote is requested again after this time, in milliseconds.
+const FETCH_AGAIN_MS: u64 = 1_000;
+
+impl Chat {
+    pub(crate) fn request_page(&mut self, from: Seq, to: Seq, current: bool) -> Option<Effect> {
+        let conversation = self.id?;
+        self.fetching = Some(PageRequest { to, as_of: self.last_seq });
+        Some(Effect::History { chat: self.key, conversation, from, to, current })
+    }
+}
+
+/// Requests what is missing in the window or near it, or else what is outdated there, and the
+/// messages that are quoted there. The last `newest` messages count as part of the window.
+pub(crate) fn request(
+    chat: &mut Chat,
+    window: &Window,
+    gap: Option<Gap>,
+    newest: usize,
+    now_ms: u64,
+) -> Vec<Effect> {
+    let in_window =
+        chat.messages.range(window.top.seq..).take_while(|(seq, _)| **seq <= window.last);
+    let shown = in_window.chain(chat.messages.iter().rev().take(newest));
+    let shown = shown.filter(|(_, message)| newest > 0 || !message.is_change());
+    let shown: Vec<Seq> = shown.map(|(seq, _)| *seq).collect();
+    let outdated = chat.outdated(&shown);
+    let mut effects = request_quotes(chat, &shown, &outdated, now_ms);
+    if !chat.may_fetch(now_ms) {
+        return effects;
+    }
+    let mut outdated = outdated.into_iter().filter(|seq| chat.messages.contains_key(seq));
+    let (from, to) = match (gap, outdated.next()) {
+        (Some(gap), _) if gap.from_above => (gap.first, gap.last.min(gap.first + PAGE - 1)),
+        (Some(gap), _) => (gap.first.max((gap.last + 1).saturating_sub(PAGE)), gap.last),
+        (None, Some(from)) => (from, outdated.rfind(|seq| *seq < from + PAGE).unwrap_or(from)),
+        (None, None) => return effects,
+    };
+    // The newest page is read through a quorum. After a failure, every second attempt asks the
+    // server alone, which is safe because later changes arrive like any message.
+    let current = to == chat.last_seq && chat.fetch_failures.is_multiple_of(2);
+    effects.extend(chat.request_page(from, to, current));
+    effects
+}
+
+fn request_quotes(
+    chat: &mut Chat,
+    shown: &[Seq],
+    outdated: &BTreeSet<Seq>,
+    now_ms: u64,
+) -> Vec<Effect> {
+    let Some(conversation) = chat.id else { return Vec::new() };
+    let is_needed = |id: &MessageId| {
+        let may_ask = chat.quote_requests.get(id).is_none_or(|request| match request {
+            QuoteRequest::Open(_) => false,
+            QuoteRequest::Failed(until_ms) => *until_ms <= now_ms,
+        });
+        let is_old = |seq| chat.detached.contains_key(&seq) && outdated.contains(&seq);
+        may_ask && chat.seq_of(*id).is_none_or(is_old)
+    };
+    let messages = shown.iter().filter_map(|seq| chat.messages.get(seq));
+    let quoting = messages.filter(|message| {
+        matches!(
+            message.content,
+            Content::Text(_) | Content::Mention(_) | Content::Change(Change::Reaction(_))
+        )
+    });
+    let needed: BTreeSet<_> =
+        quoting.filter_map(|message| message.about).filter(is_needed).collect();
+    let request = |message| {
+        chat.quote_requests.insert(message, QuoteRequest::Open(chat.last_seq));
+        Effect::Quote { chat: chat.key, conversation, message }
+    };
+    needed.into_iter().map(request).collect()
+}
+
+/// Handles the answer to [`Effect::History`].
+pub(crate) fn on_page(model: &mut Model, key: ChatKey, result: Result<Vec<Run>, ClientError>) {
+    let me = model.me;
+    let now_ms = model.now_ms;
+    let (removed, runs): (Vec<_>, Vec<_>) =
+        result.iter().flatten().partition(|run| run.is_placeholder());
+    let messages = runs.into_iter().flat_map(|run| messages_of(model, key, run)).collect();
+    let Some(chat) = model.chat_mut(key) else { return };
+    for run in &removed {
+        chat.remove_upto(me, run.last());
+    }
+    // Without a request, the conversation was reset meanwhile.
+    let Some(request) = chat.fetching.take() else { return };
+    if chat.put_answer(me, messages, request) || !removed.is_empty() {
+        chat.fetch_failures = 0;
+        return;
+    }
+    // No messages: the server may be behind, or the connection lost.
+    chat.fetch_failures = chat.fetch_failures.saturating_add(1);
+    chat.fetch_after_ms = now_ms + FETCH_AGAIN_MS;
+    if let Err(ClientError::Refused(why @ Refusal::HistoryUnavailable)) = result
+        && chat.fetch_failures == 1
+    {
+        model.show_error(why.to_string());
+    }
+}
+
+/// Handles the answer to [`Effect::Quote`].
+pub(crate) fn on_quote(
+    model: &mut Model,
+    key: ChatKey,
+    id: MessageId,
+    result: &Result<Vec<Run>, ClientError>,
+) {
+    let me = model.me;
+    let now_ms = model.now_ms;
+    let runs = result.iter().flatten().filter(|run| !run.is_placeholder());
+    let messages = runs.flat_map(|run| messages_of(model, key, run)).collect();
+    let Some(chat) = model.chat_mut(key) else { return };
+    let Some(QuoteRequest::Open(as_of)) = chat.quote_requests.remove(&id) else { return };
+    chat.put_answer(me, messages, PageRequest { to: Seq::ZERO, as_of });
+    let until_ms = match result {
+        Ok(_) if chat.seq_of(id).is_some() => return,
+        Ok(_) | Err(ClientError::Refused(Refusal::NoSuchMessage)) => u64::MAX,
+        Err(_) => now_ms + FETCH_AGAIN_MS,
+    };
+    chat.quote_requests.insert(id, QuoteRequest::Failed(until_ms));
+}

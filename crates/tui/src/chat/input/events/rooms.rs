@@ -1,0 +1,121 @@
+//! Applies what a server reports about a room and the user's role in it.
+
+use super::members::find_user;
+use crate::chat::input::navigation;
+use crate::chat::model::notices::notice;
+use crate::chat::model::room::{self, Room};
+use crate::chat::model::unread::update_unread_line;
+use crate::chat::model::{Chat, ChatKey, Model};
+use rustchat_chat::ids::UserId;
+use rustchat_chat::write::RoomRole;
+use rustchat_client::Connection;
+use rustchat_wire::message::{ConversationInfo, RoomInfo};
+
+impl Chat {
+    /// Applies the server's description of the room.
+    fn describe(&mut self, me: Option<UserId>, info: ConversationInfo, room: RoomInfo) {
+        let last_seq = info.newest_seq();
+        let before = self.room.take();
+        let mut room = Room::new(room, last_seq);
+        room.asked = before.is_some_and(|b| b.asked && b.info.members == room.info.members);
+        if !info.members.is_empty() || room.shares_markers() {
+            self.set_members(info.members);
+        }
+        let read = room::read_to(&room.info);
+        let ahead = self.read;
+        self.room = Some(room);
+        let first = self.first();
+        if self.messages.first_key_value().is_some_and(|(seq, _)| *seq < first) {
+            // After joining again, earlier messages are hidden.
+            self.unload(first);
+        }
+        self.last_seq = self.last_seq.max(last_seq);
+        self.read = read;
+        self.recount(me);
+        self.set_read(me, ahead);
+    }
+}
+
+/// Handles what a server says about a room: at login, and when it or the user's role changes.
+pub(super) fn on_room(model: &mut Model, mut info: ConversationInfo) {
+    find_user(model, &info.members);
+    let room = info.room.take().unwrap_or_default();
+    let name = format!("#{}", info.title);
+    let known = model.by_id(info.id).map(|chat| chat.key);
+    let role = room.role;
+    if role <= RoomRole::None {
+        if let Some(key) = known {
+            on_left(model, key, role);
+        }
+        return;
+    }
+    let named = |c: &&Chat| c.id.is_none() && c.unresolved.as_ref().is_some_and(|w| w.name == name);
+    let unresolved = model.chats.iter().find(named).map(|chat| chat.key);
+    let key = known.or(unresolved).unwrap_or_else(|| model.add(name.clone()));
+    let me = model.me;
+    let now_ms = model.now_ms;
+    let is_ready = model.ready();
+    let Some(chat) = model.chat_mut(key) else { return };
+    let before = chat.room.as_ref().map_or(RoomRole::None, |room| room.info.role);
+    chat.id = Some(info.id);
+    chat.unresolved = None;
+    chat.untitled = false;
+    chat.title.clone_from(&name);
+    chat.latest_ms = chat.latest_ms.max(info.last_at_ms);
+    if is_ready && (before <= RoomRole::None || before.is_present() != role.is_present()) {
+        chat.latest_ms = now_ms;
+    }
+    chat.describe(me, info, room);
+    if is_ready && role == RoomRole::Invited && before != role {
+        model.show_info(format!("You are invited to {name}: /join {name} accepts"));
+    }
+    if let Some(unresolved) = unresolved {
+        model.merge(unresolved, key);
+    }
+    model.recall(key);
+    update_unread_line(model, key);
+}
+
+/// The user has left a room or was removed from it, or an invitation has ended. An open room stays
+/// until another conversation is opened.
+fn on_left(model: &mut Model, key: ChatKey, role: RoomRole) {
+    let me = model.me;
+    let now_ms = model.now_ms;
+    let Some(chat) = model.chat_mut(key) else { return };
+    let last_seq = chat.last_seq;
+    let room = chat.room.get_or_insert_default();
+    let before = std::mem::replace(&mut room.info.role, role);
+    room.listed = true;
+    chat.set_read(me, last_seq);
+    chat.unread_line = None;
+    if before != role {
+        let name = &chat.title;
+        let text = if role == RoomRole::Banned {
+            format!("you are banned from {name}")
+        } else if before == RoomRole::Invited {
+            format!("the invitation to {name} has ended")
+        } else {
+            format!("you are no longer in {name}; /join rejoins it")
+        };
+        notice(chat, now_ms, &text, false);
+    }
+    if model.open != Some(key) {
+        navigation::forget_blank(model, key);
+    }
+}
+
+/// A server lists all rooms of the user before it is ready. The user has left any unlisted room on
+/// another device.
+pub(super) fn on_connection(model: &mut Model, connection: &Connection) {
+    let is_ready = matches!(connection, Connection::Ready { .. });
+    let mut gone = Vec::new();
+    for chat in &mut model.chats {
+        let Some(room) = &mut chat.room else { continue };
+        if !is_ready {
+            room.listed = false;
+        } else if !room.listed && room.info.role > RoomRole::None {
+            gone.push(chat.key);
+        }
+    }
+    gone.into_iter().for_each(|key| on_left(model, key, RoomRole::None));
+}

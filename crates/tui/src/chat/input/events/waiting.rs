@@ -1,0 +1,180 @@
+//! Own messages until they are committed, failed or withdrawn.
+
+use crate::chat::effect::Effect;
+use crate::chat::input::intent;
+use crate::chat::input::lookups::{self, no_room};
+use crate::chat::model::intent::above;
+use crate::chat::model::runs::body_text;
+use crate::chat::model::{ChatKey, Content, Message, Model, Pending};
+use rustchat_chat::ids::{ConversationId, MessageId, Seq};
+use rustchat_chat::message::Body;
+use rustchat_chat::refusal::Refusal;
+use rustchat_client::{ClientError, LocalId, Recipient, WaitingMessage, WaitingState};
+use std::collections::BTreeSet;
+
+/// The event with a message's outcome arrives within this time after the message left the outbox.
+const OUTCOME_DELAY_MS: u64 = 2_000;
+
+/// Applies the client's list of unsent messages.
+pub(crate) fn on_waiting(model: &mut Model, all: Vec<WaitingMessage>, effects: &mut Vec<Effect>) {
+    let now_ms = model.now_ms;
+    let ids: BTreeSet<LocalId> = all.iter().map(|message| message.id).collect();
+    for chat in &mut model.chats {
+        for (id, pending) in &mut chat.pending {
+            if !ids.contains(id) {
+                pending.gone_ms.get_or_insert(now_ms);
+            }
+        }
+    }
+    for message in all {
+        let key = model.chat_for(&message.to);
+        if matches!(message.to, Recipient::Named(_)) {
+            // The name may have passed to another conversation while the message waited.
+            let others = model.chats.iter_mut().filter(|chat| chat.key != key);
+            others.for_each(|chat| drop(chat.pending.remove(&message.id)));
+        }
+        let refusal = match message.state {
+            WaitingState::Failed(refusal) => Some(refusal),
+            _ => None,
+        };
+        let Some(chat) = model.chat_mut(key) else { continue };
+        let at_ms = if message.written_ms == 0 { now_ms } else { message.written_ms };
+        let pending = Pending {
+            at_ms,
+            text: body_text(&message.body),
+            about: message.body.refers_to,
+            is_change: message.body.is_change(),
+            sent: matches!(
+                message.state,
+                WaitingState::Sent { .. } | WaitingState::Accepted { .. }
+            ),
+            accepted: matches!(message.state, WaitingState::Accepted { .. }),
+            refused: refusal.map(|refusal| refusal.to_string()),
+            gone_ms: None,
+        };
+        if !pending.is_change {
+            chat.latest_ms = chat.latest_ms.max(at_ms);
+        }
+        let before = chat.pending.insert(message.id, pending);
+        let is_new = before.is_some_and(|before| before.refused.is_none());
+        if !is_new {
+            continue;
+        }
+        let unresolved = chat.unresolved.as_ref().map(|unresolved| unresolved.name.clone());
+        match (refusal, unresolved) {
+            (Some(Refusal::NoSuchUser), Some(name)) => {
+                lookups::missing(model, key, &format!("No user {name}"), effects);
+            }
+            (Some(Refusal::NoSuchConversation), Some(name)) => {
+                lookups::missing(model, key, &no_room(&name), effects);
+            }
+            (Some(refusal), _) => {
+                model.show_error(format!("A message was not sent: {refusal}; /retry or /discard"));
+            }
+            (None, _) => {}
+        }
+    }
+}
+
+/// Drops messages that left the outbox and whose outcome did not arrive in time. If committed, they
+/// arrive like any other message.
+pub(crate) fn expire(model: &mut Model) {
+    let now_ms = model.now_ms;
+    let waits = |pending: &Pending| {
+        pending.gone_ms.is_none_or(|since| now_ms.saturating_sub(since) < OUTCOME_DELAY_MS)
+    };
+    for chat in &mut model.chats {
+        if !chat.pending.values().all(waits) {
+            chat.pending.retain(|_, pending| waits(pending));
+        }
+    }
+}
+
+/// Moves committed own messages into their conversation.
+pub(crate) fn on_committed(
+    model: &mut Model,
+    ids: &[LocalId],
+    first: MessageId,
+    conversation: ConversationId,
+    first_seq: Seq,
+    at_ms: u64,
+) {
+    let Some(me) = model.me else { return };
+    for ((id, seq), number) in ids.iter().zip(first_seq.through(Seq::MAX)).zip(first.number..) {
+        let Some(chat) = model.chats.iter_mut().find(|c| c.pending.contains_key(id)) else {
+            continue;
+        };
+        chat.id = chat.id.or(Some(conversation));
+        let Some(pending) = chat.pending.remove(id) else { continue };
+        // If its name led elsewhere, the message arrives there like any other.
+        if chat.id != Some(conversation) {
+            continue;
+        }
+        chat.note_written(seq, pending.at_ms);
+        // A change is added by the event that follows, which has its content.
+        if !pending.is_change {
+            chat.latest_ms = chat.latest_ms.max(at_ms);
+            let id = MessageId { number, ..first };
+            let content = Content::Text(pending.text);
+            let about = pending.about;
+            chat.put(Some(me), seq, Message { id, at_ms, sender: me, about, content });
+        }
+        // Notices below the message stay below it.
+        let below = chat.notices.iter_mut().filter(|n| n.below.is_some_and(|below| below >= *id));
+        below.for_each(|notice| notice.after = notice.after.max(seq));
+    }
+}
+
+/// Returns texts that could not be stored to the input.
+pub(crate) fn not_sent(model: &mut Model, key: ChatKey, texts: &[String], why: &ClientError) {
+    let text = texts.join("\n");
+    restore_text(model, key, &text);
+    model.show_error(format!("Not sent, the text is kept here: {why}"));
+}
+
+/// Puts a text into the input, before what is already there.
+fn restore_text(model: &mut Model, key: ChatKey, text: &str) {
+    match model.chat_mut(key) {
+        Some(chat) => chat.prepend_to_draft(text),
+        None => model.home.set_pasted(&above(text, model.home.text())),
+    }
+    model.mark_unsaved();
+}
+
+pub(crate) fn on_withdrawn(
+    model: &mut Model,
+    taken: &[LocalId],
+    late: usize,
+    edit: Option<(ChatKey, Body)>,
+) {
+    let refused = |id: &LocalId| {
+        let mut all = model.chats.iter().filter_map(|chat| chat.pending.get(id));
+        all.any(|pending| pending.refused.is_some())
+    };
+    let failed = if taken.iter().all(refused) { "failed " } else { "" };
+    for chat in &mut model.chats {
+        chat.pending.retain(|id, _| !taken.contains(id));
+    }
+    let count =
+        |n: usize, kind: &str| format!("{n} {kind}message{}", if n == 1 { "" } else { "s" });
+    let messages = |n: usize| count(n, "");
+    let complains = model.flash.as_ref().is_some_and(|flash| flash.error);
+    match (taken.len(), late, edit) {
+        (_, _, Some((key, body))) => {
+            if intent::restore(model, key, &body) {
+                model.mark_unsaved();
+            } else {
+                restore_text(model, key, &body_text(&body));
+            }
+        }
+        (_, 0, None) if complains => {}
+        (0, late, None) => {
+            model.show_error(format!("Too late: {} may have arrived", messages(late)))
+        }
+        (n, 0, None) => model.show_info(format!("{} removed", count(n, failed))),
+        (n, late, None) => {
+            let removed = count(n, failed);
+            model.show_info(format!("{removed} removed; {} may have arrived", messages(late)));
+        }
+    }
+}

@@ -1,0 +1,202 @@
+//! Answering, editing and deleting messages, and reacting to them. An answer, an edit or a reaction
+//! is written in the input, like any message.
+
+use super::sending::write;
+use crate::chat::effect::Effect;
+use crate::chat::model::overlay::{Confirmation, Layer, Overlay};
+use crate::chat::model::selection::end_selection;
+use crate::chat::model::{At, Chat, ChatKey, Intent, IntentKind, Message, Model};
+use crate::chat::text::{emoji, long};
+use crate::chat::view::hints::{self, intent_summary};
+use rustchat_chat::ids::MessageId;
+use rustchat_chat::limits;
+use rustchat_chat::message::{Body, KIND_DELETION, KIND_EDIT, KIND_REACTION};
+use rustchat_chat::write::RoomRole;
+
+/// Shown after an edit, because the screen itself shows only the last version.
+const EDITED: &str = "Edited. Earlier versions stay in exports; only /delete removes a text";
+
+/// The open conversation and its message or topic at `at`, if that is committed and not deleted.
+fn committed(model: &Model, at: At) -> Result<(&Chat, &Message), String> {
+    let chat = model.current().ok_or("No conversation is open")?;
+    let At::Committed(seq) = at else {
+        return Err("That message has not been sent yet".to_owned());
+    };
+    let message = chat.messages.get(&seq).filter(|message| !chat.is_deleted(message));
+    Ok((chat, message.ok_or("That message was deleted")?))
+}
+
+/// Like [`committed`], but refuses a topic.
+pub(super) fn committed_text(model: &Model, at: At) -> Result<(&Chat, &Message), String> {
+    let found = committed(model, at)?;
+    if found.1.is_note() {
+        return Err("A topic can only be copied or deleted. /topic sets a new one".to_owned());
+    }
+    Ok(found)
+}
+
+fn begin(model: &mut Model, kind: IntentKind, message: MessageId, text: &str) {
+    end_selection(model);
+    if let Some(chat) = model.current_mut() {
+        chat.intend(kind, message, text);
+    }
+    if model.is_plain && kind == IntentKind::Reply {
+        let text = intent_summary(model).unwrap_or_default();
+        model.show_info(text);
+    }
+}
+
+/// Makes the next text that is sent a reply to this message.
+pub(super) fn reply(model: &mut Model, at: At) -> Result<(), String> {
+    let id = committed_text(model, at)?.1.id;
+    begin(model, IntentKind::Reply, id, "");
+    Ok(())
+}
+
+/// Puts a message of the user into the input. What is sent then replaces it.
+pub(super) fn edit(model: &mut Model, at: At) -> Result<(), String> {
+    let (chat, message) = committed_text(model, at)?;
+    if Some(message.sender) != model.me {
+        return Err("Only the author can edit a message".to_owned());
+    }
+    let id = message.id;
+    let text = chat.text_of(message).unwrap_or_default().to_owned();
+    begin(model, IntentKind::Edit, id, &text);
+    Ok(())
+}
+
+/// Lets the user type a reaction.
+pub(super) fn react(model: &mut Model, at: At) -> Result<(), String> {
+    let id = committed_text(model, at)?.1.id;
+    // Tab completes the name of an emoji.
+    begin(model, IntentKind::React, id, ":");
+    Ok(())
+}
+
+/// Deletes a message once the user has confirmed it. `again` is the hint on how to confirm.
+pub(super) fn delete(
+    model: &mut Model,
+    at: At,
+    again: &str,
+    effects: &mut Vec<Effect>,
+) -> Result<(), String> {
+    let (chat, message) = committed(model, at)?;
+    let is_moderator = chat.role().is_some_and(|role| role >= RoomRole::Moderator);
+    if message.is_note() && !is_moderator {
+        return Err("Only moderators and owners can delete a topic".to_owned());
+    }
+    if Some(message.sender) != model.me && !is_moderator {
+        let moderators = if chat.room.is_some() { " and moderators" } else { "" };
+        return Err(format!("Only the author{moderators} can delete a message"));
+    }
+    let key = chat.key;
+    let id = message.id;
+    let confirmation = Confirmation::Delete(id);
+    if model.overlays.confirmation() != Some(&confirmation) {
+        let question = |text: &str| format!("Deletes \"{text}\" for everybody: {again}");
+        let text = hints::fitted(model, &chat.quoted(model.me, &model.name, id), &question(""));
+        model.overlays.open(Overlay::Confirmation(confirmation));
+        return Err(question(&text));
+    }
+    let texts = chat.own_texts(model.me, id);
+    model.forget_sent(&texts);
+    model.overlays.close(Layer::Confirmation);
+    write(model, key, vec![Body::deletion(id)], effects);
+    Ok(())
+}
+
+/// Sends a reaction, or deletes it if the user has already sent the same one.
+pub(super) fn send_reaction(
+    model: &mut Model,
+    key: ChatKey,
+    message: MessageId,
+    text: &str,
+    effects: &mut Vec<Effect>,
+) -> Result<(), String> {
+    let text = text.trim();
+    // The input begins with a colon, and many people type another one.
+    let text = text.strip_prefix(':').filter(|rest| rest.starts_with(':')).unwrap_or(text);
+    let text = emoji::reaction(text)?;
+    if text.len() > limits::REACTION_BYTES || text.contains('\n') {
+        return Err("A reaction is an emoji or a word".to_owned());
+    }
+    let me = model.me;
+    let chat = model.chat_mut(key).ok_or("This conversation is gone")?;
+    let body = match chat.own_reaction(me, message, text) {
+        Some(reaction) => Body::deletion(reaction),
+        None => Body::reaction(text, message),
+    };
+    write(model, key, vec![body], effects);
+    Ok(())
+}
+
+/// Sends an edit or a reaction from the input. Returns false if the input holds neither.
+pub(super) fn enter(model: &mut Model, text: &str, effects: &mut Vec<Effect>) -> bool {
+    let Some((key, intent)) = model.current().and_then(|c| Some((c.key, c.intent.clone()?))) else {
+        return false;
+    };
+    let done = match intent.kind {
+        IntentKind::Reply => return false,
+        IntentKind::React => send_reaction(model, key, intent.message, text, effects),
+        IntentKind::Edit if long::fits(text) => {
+            let chat = model.current();
+            let before =
+                chat.and_then(|chat| chat.text_of(chat.known(chat.seq_of(intent.message)?)?));
+            if before != Some(text) {
+                write(model, key, vec![Body::edit(text, intent.message)], effects);
+                model.show_info(EDITED);
+            }
+            Ok(())
+        }
+        IntentKind::Edit => Err(format!(
+            "Too long: an edit must fit into one message of {}",
+            long::size(limits::BODY_BYTES)
+        )),
+    };
+    match done {
+        Ok(()) => {
+            if let Some(chat) = model.chat_mut(key) {
+                chat.forget_intent();
+            }
+        }
+        Err(why) => model.show_error(why),
+    }
+    true
+}
+
+/// Converts texts from the input to bodies. If a reply is in progress, the first body is that
+/// reply.
+pub(super) fn messages(model: &mut Model, key: ChatKey, texts: Vec<String>) -> Vec<Body> {
+    let is_answer = |intent: &mut Intent| intent.kind == IntentKind::Reply;
+    let intent = model.chat_mut(key).and_then(|chat| chat.intent.take_if(is_answer));
+    answers(texts, intent.map(|intent| intent.message))
+}
+
+/// Converts texts to bodies, of which the first one replies to `message`.
+pub(super) fn answers(texts: Vec<String>, mut message: Option<MessageId>) -> Vec<Body> {
+    let body = |text: String| match message.take() {
+        Some(message) => Body::reply(text, message),
+        None => Body::text(text),
+    };
+    texts.into_iter().map(body).collect()
+}
+
+/// Restores the intent of a withdrawn message. Returns false if the caller still has to restore its
+/// text, as for ordinary messages and replies.
+pub(super) fn restore(model: &mut Model, key: ChatKey, body: &Body) -> bool {
+    let Some(chat) = model.chat_mut(key) else { return false };
+    chat.cancel_change();
+    let Some(message) = body.refers_to else { return false };
+    let text = String::from_utf8_lossy(&body.data);
+    match body.kind {
+        KIND_EDIT => chat.intend(IntentKind::Edit, message, &text),
+        KIND_REACTION => chat.intend(IntentKind::React, message, &text),
+        KIND_DELETION => {}
+        _ => {
+            chat.intend(IntentKind::Reply, message, "");
+            // The caller restores the text, as for any message.
+            return false;
+        }
+    }
+    true
+}

@@ -1,0 +1,285 @@
+//! Key handling of the chat screen.
+
+use super::sending::{self, is_bundle_offered, write};
+use super::{
+    choice, commands, completion, intent, list, lookups, message_keys, navigation, rooms, search,
+    selection, switcher, targets,
+};
+use crate::chat::effect::Effect;
+use crate::chat::model::overlay::{Confirmation, Layer, Overlay};
+use crate::chat::model::selection::end_selection;
+use crate::chat::model::{Chat, Model, Scroll};
+use crate::chat::text::{bundle, emoji};
+use crate::chat::view::help;
+use crate::chat::view::layout::input_width;
+use crate::editor::{Edit, is_command, unescaped};
+use crate::keymap::{self, Action};
+use crossterm::event::{KeyCode, KeyEvent};
+use rustchat_chat::ids::Seq;
+use rustchat_chat::write::RoomRole;
+
+/// A second Ctrl+C within this time quits, in milliseconds.
+const QUIT_MS: u64 = 2_000;
+
+pub(super) fn press(model: &mut Model, key: KeyEvent, effects: &mut Vec<Effect>) {
+    model.jump = None;
+    let action = model.settings.keymap.action(key);
+    if !matches!(action, Some(Action::Interrupt | Action::DeleteOrQuit)) {
+        model.activity.quit_until_ms = 0;
+    }
+    let passes = match model.overlays.front() {
+        Some(&Overlay::Help { first_line }) => in_help(model, first_line, key, action),
+        Some(Overlay::List(_)) => list::press(model, key, action, effects),
+        _ => true,
+    };
+    if !passes || model.overlays.has(Layer::Search) && !search::press(model, action, effects) {
+        return;
+    }
+    if choice::press(model, key, action) || message_keys::press(model, key, action, effects) {
+        return;
+    }
+    match (action, keymap::typed(key)) {
+        (Some(action), _) => act(model, action, effects),
+        (None, Some(c)) => insert(model, c),
+        (None, None) => {}
+    }
+}
+
+/// Types a character. The colon after the name of an emoji inserts the emoji; undo restores the
+/// name.
+fn insert(model: &mut Model, c: char) {
+    let editor = model.editor_mut();
+    editor.insert(c);
+    let before = editor.text().get(..editor.cursor());
+    if c == ':'
+        && let Some((length, emoji)) = before.and_then(emoji::ending)
+    {
+        editor.replace_before(length, emoji);
+    }
+}
+
+/// Scrolls or closes the help. Returns true if the key types a character, which then goes to the
+/// input.
+fn in_help(model: &mut Model, at: u16, key: KeyEvent, action: Option<Action>) -> bool {
+    let page = model.size.1.saturating_sub(4).max(1);
+    let to = match action {
+        Some(Action::Up | Action::LineUp) => Some(at.saturating_sub(1)),
+        Some(Action::Down | Action::LineDown) => Some(at.saturating_add(1)),
+        Some(Action::PageUp) => Some(at.saturating_sub(page)),
+        Some(Action::PageDown) => Some(at.saturating_add(page)),
+        Some(Action::Redraw | Action::Suspend) => Some(at),
+        _ if key.code == KeyCode::Char(' ') => Some(at.saturating_add(page)),
+        _ => None,
+    };
+    let last = help::last_page(&model.settings.keymap, model.size.1);
+    match to {
+        Some(to) => model.overlays.open(Overlay::Help { first_line: to.min(last) }),
+        None => drop(model.overlays.close(Layer::FullScreen)),
+    }
+    let goes_on = matches!(action, Some(Action::Redraw | Action::Suspend));
+    goes_on || to.is_none() && action.is_none() && keymap::typed(key).is_some()
+}
+
+fn act(model: &mut Model, action: Action, effects: &mut Vec<Effect>) {
+    match action {
+        Action::Send => enter(model, effects),
+        Action::Edit(edit) => change(model, edit),
+        Action::Up => {
+            let width = input_width(model);
+            model.editor_mut().up(width);
+        }
+        Action::Down => {
+            let width = input_width(model);
+            model.editor_mut().down(width);
+        }
+        Action::Complete if model.editor().is_empty() => navigation::next_unread(model),
+        Action::Complete if is_bundle_offered(model, body(&model.editor().as_typed())) => {
+            send_folded(model, effects);
+        }
+        Action::Complete => completion::complete(model, effects),
+        Action::Next => navigation::step(model, 1),
+        Action::Previous => navigation::step(model, -1),
+        Action::Nth(n) => match model.chats.iter().find(|chat| chat.number == u32::from(n)) {
+            Some(chat) => navigation::open(model, chat.key),
+            None => model.show_info(format!("No conversation {n}")),
+        },
+        Action::Last => match model.last {
+            Some(key) => navigation::open(model, key),
+            None => model.show_info("No other conversation was open"),
+        },
+        Action::NextUnread => navigation::next_unread(model),
+        Action::FirstUnread => navigation::first_unread(model),
+        Action::PageUp => navigation::scroll_page_up(model),
+        Action::PageDown => navigation::scroll(model, navigation::page(model)),
+        Action::LineUp => navigation::scroll(model, -1),
+        Action::LineDown => navigation::scroll(model, 1),
+        Action::Top => navigation::scroll_to(model, Scroll::At { seq: Seq::ZERO, line: 0 }),
+        Action::Bottom => navigation::scroll_to(model, Scroll::Bottom),
+        Action::End if !model.editor().at_line_end() => change(model, Edit::LineEnd),
+        Action::End => navigation::scroll_to(model, Scroll::Bottom),
+        Action::Interrupt if forget_intent(model) => {}
+        Action::DeleteOrQuit if model.editor().is_empty() => ask_quit(model, effects),
+        Action::DeleteOrQuit => change(model, Edit::DeleteForward),
+        Action::Interrupt if model.editor().is_empty() => ask_quit(model, effects),
+        Action::Interrupt => {
+            model.editor_mut().clear();
+            model.overlays.close(Layer::Confirmation);
+            model.activity.quit_until_ms = 0;
+        }
+        Action::Escape if model.flash.take().is_some() => {}
+        Action::Escape if forget_intent(model) => {}
+        Action::Escape => navigation::scroll_to(model, Scroll::Bottom),
+        Action::Help => model.overlays.open(Overlay::Help { first_line: 0 }),
+        Action::Switcher => switcher::open(model),
+        Action::Rooms => list::open_rooms(model, "", effects),
+        Action::Search => search::open(model),
+        Action::Select => selection::start(model),
+        Action::Bare => navigation::toggle_bare(model),
+        Action::Sidebar => {
+            let panes = &mut model.settings.panes;
+            panes.no_list = !panes.no_list;
+        }
+        Action::Compose => sending::compose(model, effects),
+        Action::Redraw => effects.push(Effect::Redraw),
+        Action::Suspend => effects.push(Effect::Suspend),
+    }
+}
+
+/// Returns the input to writing an ordinary message. Returns false if there was no intent.
+fn forget_intent(model: &mut Model) -> bool {
+    !model.overlays.has(Layer::Search) && model.current_mut().is_some_and(Chat::forget_intent)
+}
+
+fn change(model: &mut Model, edit: Edit) {
+    let mut cut = std::mem::take(&mut model.cut);
+    model.editor_mut().edit(edit, &mut cut);
+    model.cut = cut;
+}
+
+fn ask_quit(model: &mut Model, effects: &mut Vec<Effect>) {
+    if model.now_ms < model.activity.quit_until_ms {
+        effects.push(Effect::Quit);
+        return;
+    }
+    model.activity.quit_until_ms = model.now_ms + QUIT_MS;
+    let waiting = match model.unsent().waiting {
+        0 => String::new(),
+        1 => ". 1 message waits here and goes out next time".to_owned(),
+        n => format!(". {n} messages wait here and go out next time"),
+    };
+    model.show(format!("Press Ctrl+C again to quit{waiting}"), false, QUIT_MS);
+}
+
+/// Handles a line typed in plain mode. It replaces the text in the input, but continues one that
+/// ends with a line break. An empty line sends the input. After a command, the draft is restored.
+/// `previous_ms` is the time of the line before.
+pub(super) fn line(model: &mut Model, text: &str, previous_ms: u64, effects: &mut Vec<Effect>) {
+    model.overlays.close(Layer::FullScreen);
+    model.jump = None;
+    end_selection(model);
+    let goes_on = model.editor().text().ends_with('\n');
+    if is_command(text) && !goes_on {
+        sending::set_aside(model);
+    }
+    if !text.is_empty() && !goes_on {
+        model.editor_mut().clear();
+        targets::fix(model);
+    }
+    let editor = model.editor_mut();
+    if let Some(begin) = text.strip_suffix('\\') {
+        return editor.insert_text(&format!("{begin}\n"));
+    }
+    editor.insert_text(text);
+    if !text.is_empty()
+        && let Err(question) = targets::confirm_line(model, previous_ms)
+    {
+        return model.show_info(question);
+    }
+    enter(model, effects);
+    sending::restore_draft(model);
+}
+
+/// Handles Enter: runs a command or sends the text. On an error, the text stays.
+fn enter(model: &mut Model, effects: &mut Vec<Effect>) {
+    let text = model.editor().as_typed();
+    if text.trim().is_empty() {
+        if model.is_plain && forget_intent(model) {
+            return model.show_info("Cancelled. Your next line is an ordinary message");
+        }
+        let invited = |chat: &&Chat| chat.role() == Some(RoomRole::Invited);
+        if let Some(name) = model.current().filter(invited).map(|chat| chat.title.clone()) {
+            rooms::join(model, &name, effects);
+        }
+        return;
+    }
+    if is_command(&text) {
+        commands::run(model, &text, effects);
+        return;
+    }
+    if text.trim_start().starts_with('/')
+        && !text.starts_with('/')
+        && !model.editor().begins_pasted()
+        && !is_confirmed(model, &text)
+    {
+        model.show_error("Space before the slash: Enter again sends it as text");
+        model.overlays.open(Overlay::Confirmation(Confirmation::Command(text)));
+        return;
+    }
+    let Some(key) = model.open else {
+        model.show_error("No conversation is open. /msg NAME starts one");
+        return;
+    };
+    let missing =
+        |chat: &Chat| chat.unresolved.as_ref().is_some_and(|unresolved| unresolved.missing);
+    if let Some(chat) = model.current().filter(|chat| missing(chat)) {
+        let title = chat.title.clone();
+        model.show_error(if title.starts_with('#') {
+            lookups::no_room(&title)
+        } else {
+            format!("No user {title}. /msg NAME writes to somebody else")
+        });
+        return;
+    }
+    if let Some(why) = model.current().and_then(rooms::why_closed) {
+        model.show_error(why);
+        return;
+    }
+    if intent::enter(model, body(&text), effects) {
+        return;
+    }
+    let texts = match sending::parts(model, body(&text)) {
+        Ok(texts) => texts,
+        Err(why) => {
+            // The offer needs Tab, which plain mode does not handle.
+            model.show_error(if model.is_plain { why } else { bundle::offer(body(&text)) });
+            return;
+        }
+    };
+    model.overlays.close(Layer::Confirmation);
+    model.flash = None;
+    drop(model.editor_mut().take());
+    let bodies = intent::messages(model, key, texts);
+    write(model, key, bodies, effects);
+}
+
+/// Whether the user was already asked about this text.
+fn is_confirmed(model: &Model, text: &str) -> bool {
+    matches!(model.overlays.confirmation(), Some(Confirmation::Command(asked) | Confirmation::Long(asked)) if asked == text)
+}
+
+/// The text to send. Two slashes at the start become one, and trailing line ends, as in pasted
+/// text, are dropped.
+fn body(text: &str) -> &str {
+    unescaped(text).trim_end_matches('\n')
+}
+
+/// Sends a text that is too long for one message as a [`bundle`] of parts.
+fn send_folded(model: &mut Model, effects: &mut Vec<Effect>) {
+    let Some(key) = model.open else { return };
+    let texts = bundle::split(body(&model.editor().as_typed()));
+    model.overlays.close(Layer::Confirmation);
+    model.flash = None;
+    drop(model.editor_mut().take());
+    let bodies = intent::messages(model, key, texts);
+    write(model, key, bodies, effects);
+}

@@ -1,0 +1,98 @@
+//! Finds the users and rooms that are known only by name.
+
+use super::navigation;
+use crate::chat::effect::Effect;
+use crate::chat::model::{Chat, ChatKey, Model};
+use rustchat_chat::refusal::Refusal;
+use rustchat_client::{ClientError, FoundUser};
+
+/// Says that there is no such room, and what to do.
+#[must_use]
+pub(super) fn no_room(name: &str) -> String {
+    if name.contains('@') {
+        // Rooms of other clusters cannot be created from here.
+        return format!("No room {name}. /rooms lists all");
+    }
+    format!("No room {name}. /create {name} makes one, /rooms lists all")
+}
+
+/// Looks up the users and joins the rooms that are known only by name.
+pub(super) fn look_up(model: &mut Model) -> Vec<Effect> {
+    if !model.ready() {
+        // A lookup is lost with the connection, and repeated on the next one.
+        model.chats.iter_mut().filter_map(|c| c.unresolved.as_mut()).for_each(|w| w.asked = false);
+        return Vec::new();
+    }
+    let unasked = model.chats.iter_mut().filter_map(|chat| {
+        let unresolved = chat
+            .unresolved
+            .as_mut()
+            .filter(|unresolved| !unresolved.asked && !unresolved.missing)?;
+        unresolved.asked = true;
+        let chat = chat.key;
+        let name = unresolved.name.clone();
+        let is_room = name.starts_with('#');
+        Some(if is_room { Effect::Join { chat, name } } else { Effect::Lookup { chat, name } })
+    });
+    unasked.collect()
+}
+
+/// Handles the answer to a lookup.
+pub(super) fn found(
+    model: &mut Model,
+    key: ChatKey,
+    result: Result<FoundUser, ClientError>,
+    effects: &mut Vec<Effect>,
+) {
+    let unresolved = model.chat_mut(key).and_then(|chat| chat.unresolved.as_ref());
+    // No pending lookup: the conversation arrived before the answer.
+    let Some(name) = unresolved.map(|unresolved| unresolved.name.clone()) else { return };
+    let user = match result {
+        Ok(user) => user,
+        Err(ClientError::Refused(Refusal::NoSuchUser)) => {
+            return missing(model, key, &format!("No user {name}"), effects);
+        }
+        // No error to show: the lookup is repeated on the next connection.
+        Err(ClientError::Closed | ClientError::Timeout) => return,
+        Err(error) => return model.show_error(error.to_string()),
+    };
+    let same = |c: &&Chat| {
+        c.key != key && (c.peer == Some(user.user) || c.id.is_some() && c.id == user.conversation)
+    };
+    if let Some(other) = model.chats.iter().find(same).map(|chat| chat.key) {
+        model.merge(key, other);
+        return;
+    }
+    if let Some(chat) = model.chat_mut(key) {
+        chat.peer = Some(user.user);
+        chat.id = chat.id.or(user.conversation);
+        chat.title = user.name;
+        chat.unresolved = None;
+    }
+    model.recall(key);
+}
+
+/// Handles an unknown recipient, or a room that cannot be joined. Returns the text to the input,
+/// where the name can be corrected.
+pub(super) fn missing(model: &mut Model, key: ChatKey, why: &str, effects: &mut Vec<Effect>) {
+    let open = model.open;
+    let Some(chat) = model.chat_mut(key) else { return };
+    let Some(unresolved) = &mut chat.unresolved else { return model.show_error(why) };
+    if std::mem::replace(&mut unresolved.missing, true) {
+        return;
+    }
+    let name = unresolved.name.clone();
+    let texts: Vec<_> = chat.pending.values().map(|pending| pending.text.to_string()).collect();
+    if open == Some(key) && chat.editor.is_empty() && texts.len() < 2 {
+        chat.editor.set(&match texts.first() {
+            None if name.starts_with('#') => format!("/join {name}"),
+            text => format!("/msg {name} {}", text.map_or("", String::as_str)),
+        });
+        let ids: Vec<_> = std::mem::take(&mut chat.pending).into_keys().collect();
+        effects.extend((!ids.is_empty()).then_some(Effect::Withdraw { ids, edit: None }));
+    }
+    model.show_error(why);
+    if open != Some(key) {
+        navigation::forget_blank(model, key);
+    }
+}

@@ -1,0 +1,135 @@
+//! Opens and closes conversations, and scrolls the timeline.
+
+use crate::chat::model::overlay::Layer;
+use crate::chat::model::selection::end_selection;
+use crate::chat::model::{Chat, ChatKey, Model, Scroll, UnreadLine};
+use crate::chat::view::layout::Layout;
+use crate::chat::view::timeline::Frame;
+use rustchat_chat::write::RoomRole;
+
+/// Rows that stay visible when scrolling by one screen.
+const OVERLAP: i64 = 2;
+
+/// Toggles the bare view, which hides everything beside the messages.
+pub(super) fn toggle_bare(model: &mut Model) {
+    let panes = &mut model.settings.panes;
+    panes.bare = !panes.bare;
+    if panes.bare {
+        model.show_info("The mouse now selects text alone. F5 brings the rest back");
+    }
+}
+
+/// Opens a conversation. If more is unread than fits, it starts at the first unread message.
+pub(super) fn open(model: &mut Model, key: ChatKey) {
+    if model.open == Some(key) {
+        return;
+    }
+    let left = model.open;
+    if let Some(left) = model.current_mut() {
+        // Keep the unread line until everything below it is read.
+        if left.unread() == 0 {
+            left.unread_line = None;
+        }
+        left.selection = None;
+    }
+    model.overlays.close(Layer::Choice);
+    model.last = left;
+    model.open = Some(key);
+    if let Some(left) = left {
+        forget_blank(model, left);
+    }
+    model.overlays.close(Layer::Confirmation);
+    if let Some(chat) = model.chat_mut(key) {
+        if chat.unread() == 0 {
+            chat.unread_line = None;
+        }
+        chat.scroll = match chat.unread_line {
+            Some(UnreadLine { first: seq, .. }) => Scroll::At { seq, line: -OVERLAP },
+            None => Scroll::Bottom,
+        };
+    }
+}
+
+/// Closes the open conversation.
+pub(super) fn close(model: &mut Model) {
+    end_selection(model);
+    model.last = model.open.take();
+    model.activity.viewing = None;
+}
+
+/// Removes an empty conversation that was started with an unknown name, or a room that the user has
+/// left. Text that was written there stays.
+pub(super) fn forget_blank(model: &mut Model, key: ChatKey) {
+    let gone = |c: &Chat| {
+        let missing =
+            c.is_empty() && c.unresolved.as_ref().is_some_and(|unresolved| unresolved.missing);
+        let left = c.role().is_some_and(|role| role <= RoomRole::None);
+        c.key == key && c.editor.is_empty() && c.pending.is_empty() && (missing || left)
+    };
+    model.chats.retain(|chat| !gone(chat));
+    let there = |key: &ChatKey| model.chats.iter().any(|chat| chat.key == *key);
+    model.last = model.last.filter(there);
+}
+
+pub(super) fn step(model: &mut Model, by: isize) {
+    let count = isize::try_from(model.chats.len()).unwrap_or(0);
+    if count == 0 {
+        return;
+    }
+    let at = model.chats.iter().position(|c| Some(c.key) == model.open);
+    let to = match at.and_then(|at| isize::try_from(at).ok()) {
+        Some(at) => (at + by).rem_euclid(count),
+        None if by > 0 => 0,
+        None => count - 1,
+    };
+    if let Some(chat) = usize::try_from(to).ok().and_then(|to| model.chats.get(to)) {
+        open(model, chat.key);
+    }
+}
+
+/// Opens the conversation with the oldest unread message. Rooms without alerts come last, and muted
+/// ones are skipped.
+pub(super) fn next_unread(model: &mut Model) {
+    let me = model.me;
+    let oldest = |chat: &&Chat| {
+        let mut above = chat.messages.range(chat.read + 1..);
+        let first = above.find(|(_, m)| m.can_be_unread(me)).map_or(u64::MAX, |(_, m)| m.at_ms);
+        (chat.alerts() == 0, first)
+    };
+    let is_open = |chat: &Chat| Some(chat.key) == model.open;
+    let others = model.chats.iter().filter(|c| c.unread() > 0 && !c.is_muted() && !is_open(c));
+    match others.min_by_key(oldest).map(|chat| chat.key) {
+        Some(key) => open(model, key),
+        None if model.current().is_some_and(|c| c.unread() > 0) => first_unread(model),
+        None => model.show_info("No unread messages"),
+    }
+}
+
+pub(super) fn first_unread(model: &mut Model) {
+    match model.current().and_then(|chat| chat.unread_line) {
+        Some(UnreadLine { first: seq, .. }) => scroll_to(model, Scroll::At { seq, line: -OVERLAP }),
+        None => model.show_info("No unread messages here"),
+    }
+}
+
+pub(super) fn page(model: &Model) -> i64 {
+    let rows = Layout::of(model).map_or(1, |layout| i64::from(layout.timeline.height));
+    (rows - OVERLAP).max(1)
+}
+
+pub(super) fn scroll_page_up(model: &mut Model) {
+    scroll(model, -page(model));
+}
+
+pub(super) fn scroll(model: &mut Model, lines: i64) {
+    let Some(layout) = Layout::of(model) else { return };
+    let Some(chat) = model.current() else { return };
+    let to = Frame::new(model, layout.timeline).scrolled(chat, lines);
+    scroll_to(model, to);
+}
+
+pub(super) fn scroll_to(model: &mut Model, to: Scroll) {
+    if let Some(chat) = model.current_mut() {
+        chat.scroll = to;
+    }
+}

@@ -1,0 +1,120 @@
+//! The command `/queue`: lists the uncommitted own messages of all conversations, and edits or
+//! withdraws them.
+
+use super::navigation;
+use crate::chat::effect::Effect;
+use crate::chat::model::list::{Entry, List, ListKind, QueuedMessage};
+use crate::chat::model::overlay::{Layer, Overlay};
+use crate::chat::model::{Chat, Model, Pending};
+use crate::editor::Edit;
+use crate::keymap::Action;
+
+/// Lists the waiting messages. With `edit N` or `drop N`, changes or withdraws one of them.
+pub(super) fn queue(
+    model: &mut Model,
+    rest: &str,
+    effects: &mut Vec<Effect>,
+) -> Result<(), String> {
+    let all = waiting(model);
+    if all.is_empty() {
+        model.show_info("No queued messages: the servers have everything that you wrote");
+        return Ok(());
+    }
+    if rest.is_empty() {
+        let entries = all.iter().filter_map(|id| entry(model, *id)).collect();
+        let title = "your queued messages".to_owned();
+        model.queue_listed.clone_from(&all);
+        let kind = ListKind::Waiting(all);
+        model.overlays.open(Overlay::List(List {
+            kind,
+            title,
+            entries: Some(entries),
+            selected: 0,
+        }));
+        return Ok(());
+    }
+    let usage = "/queue, /queue edit NUMBER or /queue drop NUMBER";
+    let (word, number) = rest.split_once(char::is_whitespace).ok_or(usage)?;
+    let number: usize = number.trim().parse().map_err(|_| usage)?;
+    let listed = if model.queue_listed.is_empty() { &all } else { &model.queue_listed };
+    let chosen = number.checked_sub(1).and_then(|at| listed.get(at)).copied();
+    let chosen = chosen.ok_or_else(|| {
+        format!("No message {number}: the list had {}. /queue lists them again", listed.len())
+    })?;
+    if !all.contains(&chosen) {
+        return Err(format!("Message {number} no longer waits. /queue lists those that do"));
+    }
+    match word {
+        "edit" => withdraw(model, chosen, true, effects),
+        "drop" => withdraw(model, chosen, false, effects),
+        _ => return Err(usage.to_owned()),
+    }
+    Ok(())
+}
+
+/// Handles a key in the list. Returns false if the key is not for a waiting message.
+pub(super) fn press(model: &mut Model, action: Option<Action>, effects: &mut Vec<Effect>) -> bool {
+    let Some(List { kind: ListKind::Waiting(all), selected, .. }) = model.overlays.list() else {
+        return false;
+    };
+    let edits = match action {
+        Some(Action::Send) => true,
+        Some(Action::Edit(Edit::DeleteForward) | Action::DeleteOrQuit) => false,
+        _ => return false,
+    };
+    if let Some(chosen) = all.get(*selected).copied() {
+        withdraw(model, chosen, edits, effects);
+    }
+    model.overlays.close(Layer::FullScreen);
+    true
+}
+
+/// Withdraws a message. Its text goes into the input if the user wants to change it.
+fn withdraw(
+    model: &mut Model,
+    QueuedMessage { chat, id }: QueuedMessage,
+    edits: bool,
+    effects: &mut Vec<Effect>,
+) {
+    if edits {
+        navigation::open(model, chat);
+    }
+    effects.push(Effect::Withdraw { ids: vec![id], edit: edits.then_some(chat) });
+}
+
+/// All queued messages, in the order in which they were written.
+fn waiting(model: &Model) -> Vec<QueuedMessage> {
+    let ids = |chat: &Chat| {
+        let waits = chat.pending.iter().filter(|(_, pending)| !pending.accepted);
+        waits.map(|(id, _)| QueuedMessage { chat: chat.key, id: *id }).collect::<Vec<_>>()
+    };
+    let mut all: Vec<_> = model.chats.iter().flat_map(ids).collect();
+    all.sort_by_key(|message| message.id);
+    all
+}
+
+fn entry(model: &Model, QueuedMessage { chat: key, id }: QueuedMessage) -> Option<Entry> {
+    let chat = model.chats.iter().find(|chat| chat.key == key)?;
+    let pending = chat.pending.get(&id)?;
+    let written = written(model, pending.at_ms);
+    let text = pending.text.split_whitespace().take(100).collect::<Vec<_>>().join(" ");
+    let detail = format!("written {written} · {} · {text}", state(pending));
+    Some(Entry { name: chat.title.clone(), detail, user: None })
+}
+
+/// The state of a waiting message in words.
+fn state(pending: &Pending) -> String {
+    match (&pending.refused, pending.sent) {
+        (Some(why), _) => format!("refused: {why}"),
+        (None, true) => "on its way".to_owned(),
+        (None, false) => "waits here".to_owned(),
+    }
+}
+
+/// The time of the day, and the date if it was not today.
+fn written(model: &Model, at_ms: u64) -> String {
+    let at = model.local(at_ms);
+    let now = model.local(model.now_ms);
+    let time = model.settings.clock.text(&at);
+    if at.date() == now.date() { time } else { format!("{} {time}", at.strftime("%a %-d %b")) }
+}

@@ -1,0 +1,83 @@
+//! Joins rooms.
+
+use super::lookups::{self, missing};
+use super::navigation;
+use crate::chat::effect::Effect;
+use crate::chat::model::{Chat, ChatKey, Model};
+use rustchat_chat::ids::ConversationId;
+use rustchat_chat::refusal::Refusal;
+use rustchat_chat::write::RoomRole;
+use rustchat_client::ClientError;
+
+/// Opens a room, and joins it if the user is not in it.
+pub(super) fn join(model: &mut Model, name: &str, effects: &mut Vec<Effect>) {
+    let key = model.chat_named(name);
+    navigation::open(model, key);
+    let is_ready = model.ready();
+    let Some(chat) = model.chat_mut(key) else { return };
+    if chat.room.is_some() && chat.is_joined() {
+        return;
+    }
+    if let Some(unresolved) = &mut chat.unresolved {
+        unresolved.missing = false;
+        unresolved.asked = is_ready;
+        if !is_ready {
+            // The join is requested on the next connection.
+            return;
+        }
+    }
+    effects.push(Effect::Join { chat: key, name: name.to_owned() });
+}
+
+/// Handles the answer to [`Effect::Join`] or [`Effect::Create`]. The room itself follows as an
+/// event.
+pub(super) fn on_joined(
+    model: &mut Model,
+    key: ChatKey,
+    result: Result<ConversationId, ClientError>,
+    effects: &mut Vec<Effect>,
+) {
+    let Some(chat) = model.chat_mut(key) else { return };
+    let name = chat.title.clone();
+    let is_unresolved = chat.unresolved.is_some();
+    let why = match result {
+        Ok(id) => {
+            let known = model.by_id(id).map(|chat| chat.key);
+            if let Some(other) = known.filter(|other| *other != key) {
+                model.merge(key, other);
+            } else if let Some(chat) = model.chat_mut(key) {
+                chat.id = Some(id);
+                chat.unresolved = None;
+            }
+            return;
+        }
+        // Repeated on the next connection.
+        Err(ClientError::Closed | ClientError::Timeout) if is_unresolved => return,
+        Err(error @ ClientError::Refused(Refusal::NotUpgraded)) => {
+            return model.show_error(format!("{name}: {error}"));
+        }
+        Err(ClientError::Refused(Refusal::NoSuchConversation)) => lookups::no_room(&name),
+        Err(ClientError::Refused(Refusal::RoomNameTaken)) => {
+            format!("{name} exists already: /join {name}")
+        }
+        Err(error) => format!("{name}: {error}"),
+    };
+    missing(model, key, &why, effects);
+}
+
+/// Why the user cannot write here; `None` if they can.
+#[must_use]
+pub(super) fn why_closed(chat: &Chat) -> Option<String> {
+    let room = &chat.room.as_ref()?.info;
+    let name = &chat.title;
+    let is_archived = || format!("{name} is archived: it can only be read");
+    match room.role {
+        RoomRole::Invited => Some(format!("You are only invited to {name}: /join accepts")),
+        RoomRole::Banned => Some(format!("You are banned from {name}: ask one of its moderators")),
+        RoomRole::None => Some(format!("You are not in {name}: /join rejoins it")),
+        RoomRole::Member if room.moderated && !room.archived => {
+            Some(format!("Only moderators write in {name}: /who lists them"))
+        }
+        RoomRole::Member | RoomRole::Moderator | RoomRole::Owner => room.archived.then(is_archived),
+    }
+}

@@ -1,0 +1,193 @@
+//! The search overlay: results arrive while the server is still searching, and the user can jump to
+//! each in its conversation. While the search is open, the input holds the query.
+
+use super::jump;
+use crate::chat::effect::{Effect, SearchEffect};
+use crate::chat::model::Model;
+use crate::chat::model::overlay::{Layer, Overlay};
+use crate::chat::model::search::{Hit, Progress};
+use crate::chat::model::selection::end_selection;
+use crate::chat::msg::SearchMsg;
+use crate::chat::view::layout::Layout;
+use crate::chat::view::search;
+use crate::keymap::Action;
+use rustchat_chat::message::Run;
+use rustchat_chat::search::Pattern;
+use rustchat_client::export::ExportRequest;
+use rustchat_client::{QueryError, SearchPart, SearchQuery};
+use rustchat_report::transcript::Format;
+use std::path::{Path, PathBuf};
+
+/// Results that are printed in plain mode.
+const PLAIN_HITS: u32 = 20;
+
+/// Opens the search with the last results.
+pub(super) fn open(model: &mut Model) {
+    end_selection(model);
+    model.overlays.close(Layer::Choice);
+    model.overlays.open(Overlay::Search);
+}
+
+/// Runs `/search [WORDS]`.
+pub(super) fn run(model: &mut Model, text: &str, effects: &mut Vec<Effect>) -> Result<(), String> {
+    if !text.is_empty() {
+        start(model, text, effects).map_err(|error| error.to_string())?;
+        model.search.query.set(text);
+    }
+    match (model.is_plain, text.is_empty()) {
+        // The results are written as they come.
+        (true, false) => {}
+        (true, true) => return Err("/search WORDS: the words are missing".to_owned()),
+        (false, _) => open(model),
+    }
+    Ok(())
+}
+
+fn start(model: &mut Model, text: &str, effects: &mut Vec<Effect>) -> Result<(), QueryError> {
+    let query = SearchQuery::parse(text, model.now_ms, &model.zone)?;
+    let query = if model.is_plain { SearchQuery { limit: PLAIN_HITS, ..query } } else { query };
+    let search = &mut model.search;
+    search.number = search.number.wrapping_add(1).max(1);
+    text.clone_into(&mut search.asked);
+    search.pattern = Pattern::new(&query.words).unwrap_or_default();
+    search.hits.clear();
+    search.selected = 0;
+    search.progress = Progress::Looking(0);
+    let number = search.number;
+    effects.push(Effect::Search(SearchEffect::Start { number, query }));
+    Ok(())
+}
+
+/// Handles a key while the search is open. Returns true if the key is passed on to the input or to
+/// another action.
+pub(super) fn press(model: &mut Model, action: Option<Action>, effects: &mut Vec<Effect>) -> bool {
+    let page = Layout::of(model).map_or(1, |layout| search::rows(layout.timeline.height));
+    let is_empty = model.editor().is_empty();
+    let at_end = model.editor().at_line_end();
+    let at = model.search.selected;
+    let last = model.search.hits.len().saturating_sub(1);
+    let to = match action {
+        Some(Action::Up | Action::LineUp | Action::Previous) => at.saturating_sub(1),
+        Some(Action::Down | Action::LineDown | Action::Next | Action::Complete) => at + 1,
+        Some(Action::PageUp) => at.saturating_sub(page),
+        Some(Action::PageDown) => at + page,
+        Some(Action::Top) => 0,
+        Some(Action::Bottom) => last,
+        Some(Action::End) if at_end => last,
+        Some(Action::Send) => {
+            enter(model, effects);
+            return false;
+        }
+        Some(Action::Escape | Action::Search) => {
+            close(model, effects);
+            return false;
+        }
+        Some(Action::Interrupt | Action::DeleteOrQuit) if is_empty => {
+            close(model, effects);
+            return false;
+        }
+        // These keys edit the query, or return to the search afterwards.
+        None
+        | Some(
+            Action::Edit(_)
+            | Action::End
+            | Action::Interrupt
+            | Action::DeleteOrQuit
+            | Action::Help
+            | Action::Redraw
+            | Action::Suspend,
+        ) => return true,
+        // All other keys leave the search.
+        Some(_) => {
+            model.overlays.close(Layer::Search);
+            return true;
+        }
+    };
+    model.search.selected = to.min(last);
+    false
+}
+
+/// Closes the search. The results stay for the next time.
+fn close(model: &mut Model, effects: &mut Vec<Effect>) {
+    model.overlays.close(Layer::Search);
+    let search = &mut model.search;
+    if matches!(search.progress, Progress::Looking(_)) {
+        search.progress = Progress::Done { more: true };
+        effects.push(Effect::Search(SearchEffect::Stop));
+    }
+}
+
+/// Runs the typed query or, if its results are shown already, jumps to the selected one.
+fn enter(model: &mut Model, effects: &mut Vec<Effect>) {
+    let typed = model.search.query.text().trim().to_owned();
+    if typed != model.search.asked || typed.is_empty() {
+        if let Err(error) = start(model, &typed, effects) {
+            model.show_error(error.to_string());
+        }
+        return;
+    }
+    let Some(hit) = model.search.hits.get(model.search.selected).cloned() else { return };
+    match jump::to_message(model, hit.conversation, hit.seq) {
+        Ok(()) => drop(model.overlays.close(Layer::Search)),
+        Err(why) => model.show_error(why),
+    }
+}
+
+pub(super) fn on_msg(model: &mut Model, msg: SearchMsg) {
+    let (number, part) = match msg {
+        SearchMsg::Part { number, part } => (number, part),
+        SearchMsg::Exported(Ok(done)) => return model.show_info(done),
+        SearchMsg::Exported(Err(why)) => return model.show_error(format!("/export: {why}")),
+    };
+    let search = &mut model.search;
+    if number != search.number || !matches!(search.progress, Progress::Looking(_)) {
+        return;
+    }
+    search.progress = match part {
+        Ok(SearchPart::Found { runs, back_to_ms, .. }) => {
+            search.hits.extend(runs.iter().filter_map(hit));
+            Progress::Looking(back_to_ms)
+        }
+        Ok(SearchPart::End { more, .. }) => Progress::Done { more },
+        Err(error) => Progress::Failed(error.to_string()),
+    };
+}
+
+fn hit(run: &Run) -> Option<Hit> {
+    let body = run.bodies.first()?;
+    Some(Hit {
+        conversation: run.conversation,
+        seq: run.first(),
+        at_ms: run.at_ms,
+        sender: run.sender,
+        sender_name: run.sender_name.clone(),
+        text: String::from_utf8_lossy(&body.data).into_owned(),
+    })
+}
+
+/// Runs `/export FILE`: writes the open conversation. The file's extension selects the format.
+pub(super) fn export(
+    model: &mut Model,
+    file: &str,
+    effects: &mut Vec<Effect>,
+) -> Result<(), String> {
+    if file.is_empty() {
+        return Err(
+            "/export FILE: the file is missing, such as outage.md, .txt or .json".to_owned()
+        );
+    }
+    let chat = model.current().filter(|chat| chat.id.is_some());
+    let chat = chat.ok_or("Open a conversation with messages first")?;
+    let conversation = match chat.peer {
+        Some(peer) => chat.name_of(peer),
+        None => chat.title.clone(),
+    };
+    let format = Format::of_file(Path::new(file));
+    let own_name = model.name.clone();
+    let from_ms = 0;
+    let to_ms = u64::MAX;
+    let order = ExportRequest { conversation, own_name, from_ms, to_ms, format };
+    effects.push(Effect::Search(SearchEffect::Export { order, file: PathBuf::from(file) }));
+    model.show_info(format!("Writing {file} …"));
+    Ok(())
+}

@@ -1,0 +1,217 @@
+//! Updates the chat screen: takes a message, changes the model and returns effects. Pure: even the
+//! time arrives as a message.
+
+use super::commands::preferences;
+use super::events::{self, members, pages, waiting};
+use super::{inspect, jump, keys, list, lookups, mouse, notify, presence, rooms, search, targets};
+use crate::chat::effect::Effect;
+use crate::chat::model::activity::Viewing;
+use crate::chat::model::overlay::Layer;
+use crate::chat::model::selection::end_selection;
+use crate::chat::model::unread::{UNREAD_SHOWN, expire_mutes_and_marks};
+use crate::chat::model::{Model, Scroll, outage};
+use crate::chat::msg::Msg;
+use crate::chat::text::{clipboard, long};
+use crate::chat::view::layout::Layout;
+use crate::chat::view::timeline::Frame;
+use crossterm::event::KeyEventKind;
+use rustchat_chat::limits;
+use rustchat_client::{ClientError, Connection};
+
+/// Maximum size of the text in the input, in bytes.
+pub(crate) const PASTE_BYTES: usize = 8 * limits::BODY_BYTES;
+/// In plain mode, a question can be answered for this long, in milliseconds.
+const PLAIN_QUESTION_MS: u64 = 60_000;
+
+/// Changes the model and returns the effects. Call [`settle`] after each batch of messages.
+pub(crate) fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
+    let mut effects = Vec::new();
+    match msg {
+        Msg::Now(now_ms) => model.now_ms = model.now_ms.max(now_ms),
+        Msg::Key(key) if key.kind == KeyEventKind::Release => {}
+        Msg::Key(key) => {
+            let open = model.open;
+            let length = presence::draft_length(model);
+            on_input(model, |model| keys::press(model, key, &mut effects));
+            model.activity.touched |= open.is_some() && open == model.open;
+            effects.extend(presence::on_key(model, open, length));
+        }
+        Msg::Line(text) => {
+            let open = model.open;
+            let previous_ms = model.activity.key_at_ms;
+            on_input(model, |model| keys::line(model, &text, previous_ms, &mut effects));
+            model.activity.touched |= open.is_some() && open == model.open;
+        }
+        Msg::Mouse(event) => {
+            touch(model);
+            mouse::on_mouse(model, event);
+        }
+        Msg::Paste(text) => {
+            model.activity.touched = true;
+            on_input(model, |model| paste(model, &text));
+        }
+        Msg::Resize(columns, rows) => model.size = (columns, rows),
+        Msg::Focus(focused) => model.activity.focus = Some(focused),
+        Msg::Client(event) => events::on_event(model, event),
+        Msg::Ended => model.network.connection = Connection::Failed(ClientError::Closed),
+        Msg::Waiting(all) => waiting::on_waiting(model, all, &mut effects),
+        Msg::Committed { ids, first, conversation, first_seq, at_ms } => {
+            waiting::on_committed(model, &ids, first, conversation, first_seq, at_ms);
+        }
+        Msg::NotSent { chat, texts, why } => waiting::not_sent(model, chat, &texts, &why),
+        Msg::Withdrawn { taken, late, edit } => waiting::on_withdrawn(model, &taken, late, edit),
+        Msg::Found { chat, result } => lookups::found(model, chat, result, &mut effects),
+        Msg::Page { chat, result } => pages::on_page(model, chat, result),
+        Msg::Quote { chat, message, result } => pages::on_quote(model, chat, message, &result),
+        Msg::Joined { chat, result } => rooms::on_joined(model, chat, result, &mut effects),
+        Msg::RoomChanged { command, result } => match result {
+            Ok(done) if done.is_empty() => {}
+            Ok(done) => model.show_info(done),
+            Err(why) => model.show_error(format!("{command}: {why}")),
+        },
+        Msg::Rooms { search, purpose, result } => list::on_rooms(model, &search, &purpose, result),
+        Msg::Members { room, result } => list::on_members(model, room, result),
+        Msg::Search(msg) => search::on_msg(model, msg),
+        Msg::Warning(text) => events::on_warning(model, text),
+        Msg::Presence(presence) => model.presence = presence,
+        Msg::SaveFailed(why) => model.show_error(format!("Drafts cannot be saved: {why}")),
+        Msg::Settings(result) => preferences::on_settings(model, *result, &mut effects),
+        Msg::EffectDone(Ok(done)) if done.is_empty() => {}
+        Msg::EffectDone(Ok(done)) => model.show_info(done),
+        Msg::EffectDone(Err(why)) => model.show_error(why),
+        Msg::Inspected { chat, seq, saved } => inspect::on_answer(model, chat, seq, &saved),
+        Msg::Composed(result) => composed(model, result),
+    }
+    effects
+}
+
+/// Handles a key, a line or a paste. A question can be answered only by the next one of these, and
+/// only while it is shown: a later Enter was meant for something else.
+fn on_input(model: &mut Model, handle: impl FnOnce(&mut Model)) {
+    let is_shown = if model.is_plain {
+        model.now_ms.saturating_sub(model.activity.key_at_ms) < PLAIN_QUESTION_MS
+    } else {
+        model.flash.is_some()
+    };
+    if !is_shown {
+        model.overlays.close(Layer::Confirmation);
+    }
+    let asked = model.overlays.confirmation().cloned();
+    if asked.is_some() {
+        model.flash = None;
+    }
+    touch(model);
+    targets::fix(model);
+    handle(model);
+    if model.overlays.confirmation() == asked.as_ref() {
+        model.overlays.close(Layer::Confirmation);
+    }
+    targets::fix(model);
+}
+
+/// Records user activity. Any key removes a hint; an error stays for a while.
+fn touch(model: &mut Model) {
+    model.activity.key_at_ms = model.now_ms;
+    model.flash = model.flash.take().filter(|flash| flash.error);
+    model.mark_unsaved();
+}
+
+/// Puts the text from the user's editor into the input.
+fn composed(model: &mut Model, result: Result<String, String>) {
+    model.is_composing = false;
+    match result {
+        Ok(text) if model.editor().is_command() => {
+            model.editor_mut().set(&clipboard::clean(&text));
+        }
+        Ok(text) => model.editor_mut().set_pasted(&clipboard::clean(&text)),
+        Err(why) => model.show_error(why),
+    }
+    touch(model);
+}
+
+/// Text that is far too long is rejected: editing it would be slow.
+fn paste(model: &mut Model, text: &str) {
+    let bytes = text.len().saturating_add(model.editor().text().len());
+    if bytes > PASTE_BYTES {
+        let size = long::size(bytes);
+        let most = long::size(PASTE_BYTES);
+        model.show_error(format!("Not pasted: the message would have {size}, the limit is {most}"));
+        return;
+    }
+    end_selection(model);
+    model.overlays.close(Layer::Choice);
+    model.editor_mut().paste(text);
+    let text = model.editor().text();
+    if !long::fits(text) {
+        let size = long::size(text.len());
+        let most = long::size(limits::BODY_BYTES);
+        let parts = long::split(text).len();
+        model.show_error(format!(
+            "Too long: {size}, the limit is {most}. It can be sent as {parts} messages"
+        ));
+    }
+}
+
+/// Runs the housekeeping after updates: removes expired hints, follows the end of the timeline,
+/// requests pages, and reports what was read. Messages may arrive in floods, so this runs once per
+/// batch.
+pub(crate) fn settle(model: &mut Model) -> Vec<Effect> {
+    if model.flash.as_ref().is_some_and(|flash| flash.until_ms <= model.now_ms) {
+        model.flash = None;
+    }
+    outage::watch(model);
+    waiting::expire(model);
+    model.arrange();
+    let mut effects = lookups::look_up(model);
+    effects.extend(jump::settle(model));
+    effects.extend(list::request_offers(model).or_else(|| members::request(model)));
+    expire_mutes_and_marks(model);
+    effects.extend(notify::watch(model));
+    effects.extend(model.memory_to_save().map(Effect::Remember));
+    let touched = std::mem::take(&mut model.activity.touched);
+    let Some(layout) = Layout::of(model) else {
+        model.activity.viewing = None;
+        return effects;
+    };
+    let is_covered = model.overlays.has(Layer::FullScreen)
+        || model.overlays.has(Layer::Search)
+        || model.is_composing;
+    let watched = model.watched() && !is_covered;
+    let me = model.me;
+    let now_ms = model.now_ms;
+    let ready = model.ready();
+    let Some(chat) = model.current() else { return effects };
+    let key = chat.key;
+    let frame = Frame::new(model, layout.timeline);
+    let bottom = chat.scroll == Scroll::Bottom || frame.window(chat).at_bottom;
+    let lacks = ready && !chat.is_fully_loaded();
+    let view = lacks.then(|| (frame.window(chat), chat.may_fetch(now_ms).then(|| frame.gap(chat))));
+    let newest = if model.is_plain { UNREAD_SHOWN } else { 0 };
+    // Passing through a conversation does not count as reading it: the user must stay, or press a
+    // key.
+    model.activity.viewing = match model.activity.viewing.filter(|viewing| viewing.chat == key) {
+        _ if !(watched && bottom) => None,
+        _ if touched => Some(Viewing { chat: key, since_ms: 0 }),
+        viewing => viewing.or(Some(Viewing { chat: key, since_ms: now_ms })),
+    };
+    let seen = model.has_seen(key);
+    let Some(chat) = model.current_mut() else { return effects };
+    if bottom {
+        chat.scroll = Scroll::Bottom;
+        let last = chat.last_seq;
+        // Notes are never unread. Reporting each as read would cost a log entry per viewer.
+        let can_be_unread = || chat.messages.range(chat.read + 1..).any(|(_, m)| !m.is_quiet());
+        if seen
+            && chat.read < last
+            && chat.messages.contains_key(&last)
+            && (chat.unread() > 0 || can_be_unread())
+        {
+            chat.set_read(me, last);
+            effects.extend(chat.id.map(|conversation| Effect::Mark { conversation, read: last }));
+        }
+    }
+    if let Some((window, gap)) = view {
+        effects.extend(pages::request(chat, &window, gap.flatten(), newest, now_ms));
+    }
+    effects
+}

@@ -1,0 +1,531 @@
+//! One conversation of the chat screen: its messages, unsent messages and draft.
+
+use super::message::{At, Change, Content, Message, MessageState, Pending, Reach};
+use super::room::Room;
+use crate::editor::Editor;
+use rustchat_chat::command::Target;
+use rustchat_chat::ids::{ConversationId, MessageId, Seq, UserId};
+use rustchat_chat::write::{Notify, RoomRole};
+use rustchat_client::{LocalId, Recipient};
+use rustchat_wire::message::Member;
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// A message that waited longer than this for the servers shows when it was written, in
+/// milliseconds.
+const WAITED_MS: u64 = 60_000;
+/// Maximum number of committed own messages per conversation whose time of writing is kept.
+const WRITTEN: usize = 1_000;
+/// Messages kept per conversation. Beyond this, the oldest are unloaded and fetched again when
+/// needed.
+const LOADED: usize = 20_000;
+/// Messages unloaded at once.
+const UNLOADED: usize = 5_000;
+
+/// Messages that count as unread again. Read markers on the servers never move back, so this state
+/// is local to this machine.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct UnreadAgain {
+    /// Sequence number of the first one.
+    pub first: Seq,
+    pub count: u64,
+}
+
+/// How the text in the input is sent.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum IntentKind {
+    Reply,
+    Edit,
+    React,
+}
+
+/// A reply, an edit or a reaction that is being written.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Intent {
+    pub kind: IntentKind,
+    pub message: MessageId,
+    /// The draft that an edit or a reaction has replaced in the input.
+    pub draft: String,
+}
+
+/// A page that was requested.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct PageRequest {
+    /// Its last sequence number. Later messages in the answer are changes.
+    pub to: Seq,
+    /// The conversation's last sequence number at that time. The answer has all changes up to it.
+    pub as_of: Seq,
+}
+
+/// The request for a quoted message.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum QuoteRequest {
+    /// Waits for its answer; the conversation's last sequence number at the time of the request.
+    Open(Seq),
+    /// It has failed, and is not repeated before this Unix time in milliseconds.
+    Failed(u64),
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Selection {
+    pub at: At,
+    /// Which of its links was copied last, from 1; 0 before the first.
+    pub link: usize,
+    /// The message's details, once the user has asked for them.
+    pub details: Vec<String>,
+    /// The message was selected by a search or a command, so typed characters still go to the
+    /// input.
+    pub is_found: bool,
+    /// A letter was pressed since the message was selected. It may have begun a word, so the next
+    /// letter cannot ask for a deletion.
+    pub has_typed: bool,
+}
+
+/// Identifies a conversation on this screen, even before it has a conversation ID.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct ChatKey(pub u32);
+
+/// A user or room known only by name.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct UnresolvedName {
+    /// In lower case; a room's begins with `#`.
+    pub name: String,
+    /// A lookup of the name is in progress.
+    pub asked: bool,
+    /// No user or room has this name.
+    pub missing: bool,
+}
+
+/// A line from the program in a conversation, such as a failover or the answer to a command.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Notice {
+    /// Sequence number of the message it follows.
+    pub after: Seq,
+    /// The newest unsent own message at that time; the notice stays below it, too.
+    pub below: Option<LocalId>,
+    /// When the last part was added. Unix time in milliseconds.
+    pub at_ms: u64,
+    /// Later related events are appended here.
+    pub parts: Vec<String>,
+    /// Whether later events may be appended.
+    pub folds: bool,
+}
+
+/// The line `── n new ──`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct UnreadLine {
+    /// The message below it.
+    pub first: Seq,
+    pub count: u64,
+}
+
+/// The state of a conversation when the user was last notified of it, or saw it.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Notified {
+    pub alerts: u64,
+    pub last_seq: Seq,
+}
+
+/// Counts of own messages that are not committed.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct UnsentCounts {
+    pub waiting: usize,
+    pub failed: usize,
+}
+
+/// Scroll position of the timeline.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Scroll {
+    /// Follows the last message.
+    Bottom,
+    /// The first visible line is `line` lines below the first line of message `seq`; negative means
+    /// above.
+    At {
+        /// Sequence number of a message, or `Seq::MAX` for the rows after the last one.
+        seq: Seq,
+        line: i64,
+    },
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct Chat {
+    pub key: ChatKey,
+    /// `None` until the first message is committed.
+    pub id: Option<ConversationId>,
+    /// The other member of a direct conversation.
+    pub peer: Option<UserId>,
+    /// `None` for a direct conversation.
+    pub room: Option<Room>,
+    /// The name of the other member or the room, while nothing else is known.
+    pub unresolved: Option<UnresolvedName>,
+    /// Number in the list, for Alt+1 to Alt+9 and `/switch`; 0 while it has none.
+    pub number: u32,
+    /// When the newest message arrived or was written. Unix time in milliseconds.
+    pub latest_ms: u64,
+    /// Untrusted text: make it printable before it is shown.
+    pub title: String,
+    /// Whether the title is a placeholder, because only the ID is known.
+    pub untitled: bool,
+    /// The members, with their markers. Those of a large room are loaded when it is opened.
+    pub members: Vec<Member>,
+    /// Names of senders in a room, who may have left it.
+    pub names: BTreeMap<UserId, String>,
+    /// Sequence number of the last message.
+    pub last_seq: Seq,
+    /// The user has read up to this sequence number.
+    pub read: Seq,
+    /// Loaded messages by sequence number. There may be gaps.
+    pub messages: BTreeMap<Seq, Message>,
+    /// Quoted messages and changes of messages whose own part of the timeline is not loaded.
+    pub detached: BTreeMap<Seq, Message>,
+    /// For messages that came in an answer: the sequence number up to which their changes are known.
+    pub current_to: BTreeMap<Seq, Seq>,
+    /// The sequence number of each loaded or detached message by its ID, and those of its changes.
+    pub seqs_by_id: BTreeSet<(MessageId, Seq)>,
+    /// Messages above `read` that do not count as unread: own ones, notes and changes.
+    pub quiet: u64,
+    /// Messages above `read` that mention the user.
+    pub mentions: u64,
+    /// Sequence number of the last own message among the loaded ones.
+    pub last_own: Seq,
+    /// Own messages that are not committed yet, in the order they were written.
+    pub pending: BTreeMap<LocalId, Pending>,
+    /// Oldest first.
+    pub notices: Vec<Notice>,
+    pub unread_line: Option<UnreadLine>,
+    pub scroll: Scroll,
+    /// The selected message. Typed characters are commands for it.
+    pub selection: Option<Selection>,
+    /// Long messages that the user has unfolded.
+    pub unfolded: BTreeSet<At>,
+    pub editor: Editor,
+    /// Set while the input holds a reply, an edit or a reaction.
+    pub intent: Option<Intent>,
+    /// While the input holds a command: the last message when it was begun. Later messages of others
+    /// are not its targets.
+    pub targets_upto: Option<Seq>,
+    /// When a message last arrived from another user. Unix time in milliseconds.
+    pub arrived_ms: u64,
+    /// Retention has removed the messages up to this sequence number, as far as pages have shown.
+    pub removed_upto: Seq,
+    pub fetching: Option<PageRequest>,
+    pub quote_requests: BTreeMap<MessageId, QuoteRequest>,
+    /// No page is requested before this time. Unix time in milliseconds.
+    pub fetch_after_ms: u64,
+    /// Consecutive page requests that failed.
+    pub fetch_failures: u32,
+    /// Unix time in milliseconds; 0 if not muted.
+    pub muted_until_ms: u64,
+    pub unread_again: UnreadAgain,
+    pub notified: Notified,
+    /// The time at which each committed own message was written, by sequence number.
+    pub written: BTreeMap<Seq, u64>,
+}
+
+impl Chat {
+    pub(crate) fn new(key: ChatKey, title: String) -> Self {
+        Self {
+            key,
+            id: None,
+            peer: None,
+            room: None,
+            unresolved: None,
+            number: 0,
+            latest_ms: 0,
+            title,
+            untitled: false,
+            members: Vec::new(),
+            names: BTreeMap::new(),
+            last_seq: Seq::ZERO,
+            read: Seq::ZERO,
+            messages: BTreeMap::new(),
+            detached: BTreeMap::new(),
+            current_to: BTreeMap::new(),
+            seqs_by_id: BTreeSet::new(),
+            quiet: 0,
+            mentions: 0,
+            last_own: Seq::ZERO,
+            pending: BTreeMap::new(),
+            notices: Vec::new(),
+            unread_line: None,
+            scroll: Scroll::Bottom,
+            selection: None,
+            unfolded: BTreeSet::new(),
+            editor: Editor::default(),
+            intent: None,
+            targets_upto: None,
+            arrived_ms: 0,
+            removed_upto: Seq::ZERO,
+            fetching: None,
+            quote_requests: BTreeMap::new(),
+            fetch_after_ms: 0,
+            fetch_failures: 0,
+            muted_until_ms: 0,
+            unread_again: UnreadAgain::default(),
+            notified: Notified::default(),
+            written: BTreeMap::new(),
+        }
+    }
+
+    /// Drops the messages. The draft and unsent messages stay.
+    pub(crate) fn forget(&mut self) {
+        // A direct conversation is found again by its peer. Its ID may now belong to another
+        // conversation.
+        if self.peer.is_some() {
+            self.id = None;
+        }
+        if let Some(room) = &mut self.room {
+            room.forget_counts();
+        }
+        self.last_seq = Seq::ZERO;
+        self.read = Seq::ZERO;
+        self.last_own = Seq::ZERO;
+        self.quiet = 0;
+        self.mentions = 0;
+        self.removed_upto = Seq::ZERO;
+        self.unread_again = UnreadAgain::default();
+        self.notified = Notified::default();
+        self.written.clear();
+        self.unload(Seq::MAX);
+        self.notices.clear();
+        self.unread_line = None;
+        self.scroll = Scroll::Bottom;
+        self.selection = None;
+        self.forget_intent();
+        self.unfolded.clear();
+        self.fetching = None;
+        self.targets_upto = None;
+    }
+
+    /// Messages from others that the user has not read.
+    #[must_use]
+    pub(crate) const fn unread(&self) -> u64 {
+        let above = self.last_seq.since(self.read).saturating_sub(self.quiet);
+        above.saturating_add(self.unread_again.count)
+    }
+
+    /// Unread messages that match the user's notification settings.
+    #[must_use]
+    pub(crate) fn alerts(&self) -> u64 {
+        match self.room.as_ref().map(|room| room.info.notify) {
+            _ if self.muted_until_ms > 0 => 0,
+            None | Some(Notify::All) => self.unread(),
+            Some(Notify::Mentions) => self.mentions.saturating_add(self.unread_again.count),
+            Some(Notify::Nothing) => 0,
+        }
+    }
+
+    /// Sequence number of the first message that the user may see.
+    #[must_use]
+    pub(crate) fn first(&self) -> Seq {
+        let visible = self.room.as_ref().map_or(Seq::FIRST, |room| Seq(room.info.visible_from));
+        visible.max(self.removed_upto.saturating_add(1))
+    }
+
+    /// Drops the messages that retention has removed.
+    pub(crate) fn remove_upto(&mut self, me: Option<UserId>, seq: Seq) {
+        self.removed_upto = self.removed_upto.max(seq.min(self.last_seq));
+        self.unload(self.first());
+        self.set_read(me, self.removed_upto);
+    }
+
+    /// Whether the user may read and write here: always, except in rooms that they have left or are
+    /// only invited to.
+    #[must_use]
+    pub(crate) fn is_joined(&self) -> bool {
+        self.role().is_none_or(RoomRole::is_present)
+    }
+
+    /// The user's role in a room.
+    #[must_use]
+    pub(crate) fn role(&self) -> Option<RoomRole> {
+        self.room.as_ref().map(|room| room.info.role)
+    }
+
+    #[must_use]
+    pub(crate) fn is_muted(&self) -> bool {
+        let is_quiet = self.room.as_ref().is_some_and(|room| room.info.notify == Notify::Nothing);
+        is_quiet || self.muted_until_ms > 0
+    }
+
+    /// Whether every message that the user may see is loaded.
+    #[must_use]
+    pub(crate) fn is_fully_loaded(&self) -> bool {
+        let visible = (self.last_seq + 1).since(self.first());
+        !self.is_joined() || u64::try_from(self.messages.len()).is_ok_and(|n| n >= visible)
+    }
+
+    #[must_use]
+    pub(crate) fn recipient(&self) -> Option<Recipient> {
+        if !self.is_joined() {
+            // The client joins a room that it knows by name.
+            return Some(Recipient::Named(self.title.clone()));
+        }
+        let known = self.id.map(Target::Conversation).or(self.peer.map(Target::User));
+        let named =
+            || self.unresolved.as_ref().map(|unresolved| Recipient::Named(unresolved.name.clone()));
+        known.map(Recipient::Known).or_else(named)
+    }
+
+    /// Whether it has neither committed nor unsent messages.
+    #[must_use]
+    pub(crate) fn is_empty(&self) -> bool {
+        self.last_seq == Seq::ZERO && self.pending.is_empty()
+    }
+
+    /// Delivery state of own message `seq`.
+    #[must_use]
+    pub(crate) fn state(&self, me: Option<UserId>, seq: Seq) -> MessageState {
+        match self.reach(me, seq) {
+            Some(reach) if reach.read == reach.others => MessageState::Read,
+            Some(reach) if reach.delivered == reach.others => MessageState::Delivered,
+            _ => MessageState::Committed,
+        }
+    }
+
+    /// How many of the others have own message `seq`; `None` if unknown, as in large rooms.
+    #[must_use]
+    pub(crate) fn reach(&self, me: Option<UserId>, seq: Seq) -> Option<Reach> {
+        if self.room.as_ref().is_some_and(|room| !room.shares_markers()) {
+            return None;
+        }
+        // A conversation with oneself has no markers but one's own.
+        let alone = !self.members.iter().any(|m| Some(m.user) != me);
+        // In rooms, read markers of users of other clusters are not available.
+        let tells = |m: &&Member| self.room.is_none() || !m.name.contains('@');
+        let marks = || self.members.iter().filter(tells).filter(|m| alone || Some(m.user) != me);
+        let reach = Reach {
+            delivered: marks().filter(|m| m.delivered_seq().max(m.read_seq()) >= seq).count(),
+            read: marks().filter(|m| m.read_seq() >= seq).count(),
+            others: marks().count(),
+        };
+        (reach.others > 0).then_some(reach)
+    }
+
+    /// Name of a member, or `user N` if unknown.
+    #[must_use]
+    pub(crate) fn name_of(&self, user: UserId) -> String {
+        let member = self.members.iter().find(|m| m.user == user).map(|m| &m.name);
+        let name = member.or_else(|| self.names.get(&user));
+        name.map_or_else(|| format!("user {}", user.number), String::clone)
+    }
+
+    pub(crate) fn unsent(&self) -> UnsentCounts {
+        let failed = self.pending.values().filter(|p| p.refused.is_some()).count();
+        let waits = self.pending.values().filter(|p| p.refused.is_none() && !p.accepted);
+        UnsentCounts { waiting: waits.count(), failed }
+    }
+
+    /// A loaded or detached message.
+    #[must_use]
+    pub(crate) fn known(&self, seq: Seq) -> Option<&Message> {
+        self.messages.get(&seq).or_else(|| self.detached.get(&seq))
+    }
+
+    /// Adds a message, or replaces it with its tombstone. Returns false if it was loaded already.
+    pub(crate) fn put(&mut self, me: Option<UserId>, seq: Seq, message: Message) -> bool {
+        if let Some(known) = self.messages.get_mut(&seq) {
+            if message.is_tombstone() && !known.is_tombstone() {
+                *known = message;
+                self.recount(me);
+            }
+            return false;
+        }
+        if seq < self.first() {
+            return false;
+        }
+        self.detached.remove(&seq);
+        if let (Content::Change(Change::Deletion), Some(id)) = (&message.content, message.about) {
+            self.on_deletion(id);
+        }
+        if Some(message.sender) == me && !message.is_quiet() {
+            self.last_own = self.last_own.max(seq);
+        }
+        if seq > self.read {
+            self.count(me, seq, &message);
+        }
+        self.seqs_by_id.insert((message.displayed_id(), seq));
+        self.messages.insert(seq, message);
+        self.last_seq = self.last_seq.max(seq);
+        true
+    }
+
+    /// Counts a message above `read`. In a room, notes and mentions up to `counted_to` are skipped,
+    /// because the server has counted them.
+    fn count(&mut self, me: Option<UserId>, seq: Seq, message: &Message) {
+        let is_new = self.room.as_ref().is_none_or(|room| seq > room.counted_to);
+        let is_own = Some(message.sender) == me;
+        let (quiet, mention) = match message.content {
+            Content::Note(_) | Content::Change(_) => (is_new, false),
+            Content::Text(_) | Content::Deleted => (is_own, false),
+            Content::Mention(_) => (is_own, is_new && !is_own),
+        };
+        self.quiet += u64::from(quiet);
+        self.mentions += u64::from(mention);
+    }
+
+    pub(crate) fn set_read(&mut self, me: Option<UserId>, read: Seq) {
+        if read <= self.read {
+            return;
+        }
+        if let Some(room) = &mut self.room {
+            room.subtract_read(self.messages.range(self.read + 1..=read), read);
+        }
+        self.read = read;
+        self.recount(me);
+    }
+
+    /// Recomputes what depends on the user's ID.
+    pub(crate) fn identify(&mut self, me: UserId) {
+        let own = |(_, m): &(&Seq, &Message)| m.sender == me && !m.is_quiet();
+        self.last_own = self.messages.iter().rev().find(own).map_or(Seq::ZERO, |(&seq, _)| seq);
+        self.recount(Some(me));
+    }
+
+    /// Recomputes `quiet` and `mentions`.
+    pub(crate) fn recount(&mut self, me: Option<UserId>) {
+        let counted = self.room.as_ref().map(|room| (room.notes, room.mentions));
+        (self.quiet, self.mentions) = counted.unwrap_or_default();
+        let messages = std::mem::take(&mut self.messages);
+        for (&seq, message) in messages.range(self.read + 1..) {
+            self.count(me, seq, message);
+        }
+        self.messages = messages;
+    }
+
+    /// Unloads the oldest messages above the limit, unless the user has scrolled up.
+    pub(crate) fn trim(&mut self, me: Option<UserId>) {
+        if self.messages.len() > LOADED
+            && self.scroll == Scroll::Bottom
+            && let Some(&keep) = self.messages.keys().nth(UNLOADED)
+        {
+            self.unload(keep);
+            self.recount(me);
+        }
+    }
+
+    /// Drops the messages before a sequence number.
+    pub(crate) fn unload(&mut self, first: Seq) {
+        self.messages = self.messages.split_off(&first);
+        self.detached = self.detached.split_off(&first);
+        self.current_to = self.current_to.split_off(&first);
+        self.quote_requests.clear();
+        self.seqs_by_id.retain(|(_, seq)| *seq >= first);
+    }
+
+    /// Records the time of writing of an own message that was just committed.
+    pub(crate) fn note_written(&mut self, seq: Seq, written_ms: u64) {
+        self.written.insert(seq, written_ms);
+        if self.written.len() > WRITTEN {
+            self.written.pop_first();
+        }
+    }
+
+    /// When own message `seq` was written, if it was queued for at least [`WAITED_MS`].
+    #[must_use]
+    pub(crate) fn waited_since(&self, seq: Seq) -> Option<u64> {
+        let written_ms = *self.written.get(&seq)?;
+        let message = self.messages.get(&seq)?;
+        (message.at_ms.saturating_sub(written_ms) >= WAITED_MS).then_some(written_ms)
+    }
+}

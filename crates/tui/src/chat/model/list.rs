@@ -1,0 +1,81 @@
+//! A list to choose from: rooms to join, members to write to, conversations, or queued messages.
+
+use super::conversation::ChatKey;
+use rustchat_chat::ids::{ConversationId, Seq, UserId};
+use rustchat_chat::note::role_word;
+use rustchat_chat::write::RoomRole;
+use rustchat_client::LocalId;
+use rustchat_wire::message::{ConversationInfo, Member};
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Entry {
+    /// Name of a room, with the `#`, or of a user.
+    pub name: String,
+    pub detail: String,
+    /// `None` for a room.
+    pub user: Option<UserId>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum ListKind {
+    /// Rooms whose names contain this text.
+    Rooms(String),
+    /// The members of a room.
+    Members(ConversationId),
+    /// Conversations whose names match a search, and matching users without a conversation.
+    Switcher { search: String, keys: Vec<Option<ChatKey>> },
+    /// Own messages that wait.
+    Waiting(Vec<QueuedMessage>),
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct List {
+    pub kind: ListKind,
+    pub title: String,
+    /// `None` until the server has answered.
+    pub entries: Option<Vec<Entry>>,
+    pub selected: usize,
+}
+
+impl Entry {
+    pub(crate) fn of_room(info: &ConversationInfo) -> Self {
+        let room = info.room.clone().unwrap_or_default();
+        let role = match room.role {
+            RoomRole::Member | RoomRole::Moderator | RoomRole::Owner => "joined",
+            RoomRole::Invited => "invited",
+            RoomRole::Banned => "banned",
+            RoomRole::None => "",
+        };
+        let members = members_text(room.members);
+        let parts =
+            [members.as_str(), role, room.topic.as_str()].into_iter().filter(|p| !p.is_empty());
+        let detail = parts.collect::<Vec<_>>().join(" · ");
+        Self { name: format!("#{}", info.title), detail, user: None }
+    }
+
+    /// `last` is the user's last message in the room.
+    pub(crate) fn of_member(member: &Member, last: Option<Seq>) -> Self {
+        let state = match last {
+            Some(seq) if member.read_seq() >= seq => " · has read your last message",
+            Some(seq) if member.delivered_seq() >= seq => " · has received your last message",
+            _ => "",
+        };
+        let role = role_word(member.role);
+        let name = member.name.clone();
+        let detail = format!("{role}{state}");
+        Self { name, detail, user: Some(member.user) }
+    }
+}
+
+/// The number of members in words.
+#[must_use]
+pub(crate) fn members_text(count: u32) -> String {
+    if count == 1 { "1 member".to_owned() } else { format!("{count} members") }
+}
+
+/// An own message that is not committed yet.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct QueuedMessage {
+    pub chat: ChatKey,
+    pub id: LocalId,
+}

@@ -1,0 +1,182 @@
+//! One message of a conversation, committed or unsent.
+
+use rustchat_chat::ids::{MessageId, Seq, UserId};
+use rustchat_chat::message::{Body, KIND_DELETION, KIND_EDIT, KIND_REACTION};
+use rustchat_chat::note::Note;
+use rustchat_client::LocalId;
+
+/// A committed message.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Message {
+    pub id: MessageId,
+    /// Unix time in milliseconds.
+    pub at_ms: u64,
+    pub sender: UserId,
+    /// The message that this one answers or changes.
+    pub about: Option<MessageId>,
+    pub content: Content,
+}
+
+/// The content of a message. All of it is untrusted: make it printable before it is shown.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Content {
+    Text(Box<str>),
+    /// A text in a room that mentions the user.
+    Mention(Box<str>),
+    /// A change of the room; `None` if this version does not know it.
+    Note(Option<Note>),
+    /// A message that was deleted before it was loaded.
+    Deleted,
+    /// A change of another message, displayed with that message.
+    Change(Change),
+}
+
+impl Message {
+    #[must_use]
+    pub(crate) const fn is_note(&self) -> bool {
+        matches!(self.content, Content::Note(_))
+    }
+
+    #[must_use]
+    pub(crate) const fn is_change(&self) -> bool {
+        matches!(self.content, Content::Change(_))
+    }
+
+    /// Whether a server has removed its content.
+    #[must_use]
+    pub(super) const fn is_tombstone(&self) -> bool {
+        matches!(self.content, Content::Deleted | Content::Change(Change::Nothing))
+    }
+
+    /// The topic that this note has set, unless it is empty.
+    #[must_use]
+    pub(crate) fn topic(&self) -> Option<&str> {
+        match &self.content {
+            Content::Note(Some(Note::Topic(topic))) if !topic.is_empty() => Some(topic),
+            _ => None,
+        }
+    }
+
+    /// Whether the message never counts as unread, regardless of its sender.
+    #[must_use]
+    pub(crate) const fn is_quiet(&self) -> bool {
+        self.is_note() || self.is_change()
+    }
+
+    /// True for ordinary messages from other users.
+    #[must_use]
+    pub(crate) fn can_be_unread(&self, me: Option<UserId>) -> bool {
+        Some(self.sender) != me && !self.is_quiet()
+    }
+
+    /// The ID under which it is displayed: its target's for a change, else its own.
+    pub(super) fn displayed_id(&self) -> MessageId {
+        if self.is_change() { self.about.unwrap_or(self.id) } else { self.id }
+    }
+}
+
+/// An own message that is not committed yet.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Pending {
+    /// When it was written, by the local clock. Unix time in milliseconds.
+    pub at_ms: u64,
+    pub text: Box<str>,
+    /// The message that this one answers or changes.
+    pub about: Option<MessageId>,
+    /// The message is an edit, deletion or reaction, so `text` only describes it.
+    pub is_change: bool,
+    /// A server may have received it, so it can no longer be withdrawn.
+    pub sent: bool,
+    /// The local cluster has committed it, and the cluster that owns the room has yet to order it.
+    pub accepted: bool,
+    /// Why it was refused.
+    pub refused: Option<String>,
+    /// When it left the outbox, while the event with its outcome is still to come.
+    pub gone_ms: Option<u64>,
+}
+
+/// Delivery state of an own message.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum MessageState {
+    /// Refused; it will not be delivered.
+    Failed,
+    /// In the outbox, on the local disk.
+    Queued,
+    /// On disk at a majority of servers.
+    Committed,
+    /// On a device of every other member.
+    Delivered,
+    /// Read by every other member.
+    Read,
+}
+
+/// How many of the other members have a message.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Reach {
+    pub delivered: usize,
+    pub read: usize,
+    /// Number of the other members.
+    pub others: usize,
+}
+
+impl Reach {
+    /// The counts as text; `None` if only the servers have the message.
+    #[must_use]
+    pub(crate) fn words(self) -> Option<String> {
+        let Self { delivered, read, others } = self;
+        match (read, delivered) {
+            (0, 0) => None,
+            (0, _) => Some(format!("delivered to {delivered} of {others}")),
+            _ if read == others => Some("read by all".to_owned()),
+            _ => Some(format!("read by {read} of {others}")),
+        }
+    }
+}
+
+/// A change of another message.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Change {
+    /// Its new text.
+    Edit(Box<str>),
+    Deletion,
+    Reaction(Box<str>),
+    /// The change was itself deleted.
+    Nothing,
+}
+
+impl Change {
+    /// `None` if the body is a message.
+    #[must_use]
+    pub(crate) fn of(body: &Body) -> Option<Self> {
+        let text = || String::from_utf8_lossy(&body.data).into();
+        body.is_change().then(|| match body.kind {
+            KIND_EDIT => Self::Edit(text()),
+            KIND_DELETION => Self::Deletion,
+            KIND_REACTION => Self::Reaction(text()),
+            _ => Self::Nothing,
+        })
+    }
+}
+
+/// A message of a conversation.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum At {
+    /// By its sequence number.
+    Committed(Seq),
+    /// An own message that is queued or has failed.
+    Unsent(LocalId),
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn reach_reads_as_part_of_a_sentence() {
+        let words = |delivered, read| Reach { delivered, read, others: 3 }.words();
+        assert_eq!(words(0, 0), None);
+        assert_eq!(words(3, 0).as_deref(), Some("delivered to 3 of 3"));
+        assert_eq!(words(3, 2).as_deref(), Some("read by 2 of 3"));
+        assert_eq!(words(3, 3).as_deref(), Some("read by all"));
+    }
+}

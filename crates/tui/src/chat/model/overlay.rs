@@ -1,0 +1,122 @@
+//! What is open in front of the conversation and gets the keys first.
+
+use super::list::List;
+use rustchat_chat::ids::MessageId;
+use rustchat_client::LocalId;
+use std::collections::BTreeMap;
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Overlay {
+    Help {
+        first_line: u16,
+    },
+    /// Rooms, members, conversations or queued messages.
+    List(List),
+    /// The input holds the query. The results outlast the overlay, so they are in the model.
+    Search,
+    /// Words to complete the input with.
+    Choice(Choice),
+    /// A question that only the next key or line can answer.
+    Confirmation(Confirmation),
+}
+
+/// The order of overlays, from back to front.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Layer {
+    Confirmation,
+    Choice,
+    Search,
+    /// The help or a list, which hide everything else.
+    FullScreen,
+}
+
+impl Overlay {
+    const fn layer(&self) -> Layer {
+        match self {
+            Self::Help { .. } | Self::List(_) => Layer::FullScreen,
+            Self::Search => Layer::Search,
+            Self::Choice(_) => Layer::Choice,
+            Self::Confirmation(_) => Layer::Confirmation,
+        }
+    }
+}
+
+/// The open overlays. Usually there is one at most. But the help opens in front of the search, and
+/// a choice of rooms opens when the server answers, whatever the user has opened meanwhile.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Overlays(BTreeMap<Layer, Overlay>);
+
+impl Overlays {
+    /// Replaces the overlay of the same layer.
+    pub(crate) fn open(&mut self, overlay: Overlay) {
+        self.0.insert(overlay.layer(), overlay);
+    }
+
+    pub(crate) fn close(&mut self, layer: Layer) -> Option<Overlay> {
+        self.0.remove(&layer)
+    }
+
+    pub(crate) fn has(&self, layer: Layer) -> bool {
+        self.0.contains_key(&layer)
+    }
+
+    pub(crate) fn front(&self) -> Option<&Overlay> {
+        self.0.values().next_back()
+    }
+
+    pub(crate) fn front_mut(&mut self) -> Option<&mut Overlay> {
+        self.0.values_mut().next_back()
+    }
+
+    pub(crate) fn list(&self) -> Option<&List> {
+        let Some(Overlay::List(list)) = self.front() else { return None };
+        Some(list)
+    }
+
+    pub(crate) fn choice(&self) -> Option<&Choice> {
+        let Some(Overlay::Choice(choice)) = self.0.get(&Layer::Choice) else { return None };
+        Some(choice)
+    }
+
+    pub(crate) fn confirmation(&self) -> Option<&Confirmation> {
+        let Some(Overlay::Confirmation(asked)) = self.0.get(&Layer::Confirmation) else {
+            return None;
+        };
+        Some(asked)
+    }
+}
+
+/// Why a text needs a second Enter, and what the question is about.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Confirmation {
+    /// This text may be a mistyped command.
+    Command(String),
+    /// This text is too long for one message.
+    Long(String),
+    /// The user would need an invitation to come back to the room of this name.
+    Leave(String),
+    /// Deletes a message for everybody.
+    Delete(MessageId),
+    /// Discards an unsent message.
+    Discard(LocalId),
+}
+
+/// A completion candidate.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Word {
+    /// The text to insert.
+    pub text: String,
+    /// The label in the list.
+    pub shown: String,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Choice {
+    /// The text before the word.
+    pub before: String,
+    /// The beginning of the word, as it was typed.
+    pub typed: String,
+    pub words: Vec<Word>,
+    /// Index of the candidate that is in the input; `None` while the input is still as typed.
+    pub selected: Option<usize>,
+}

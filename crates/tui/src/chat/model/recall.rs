@@ -1,0 +1,195 @@
+//! Converts between the model and the state that is saved for the next start.
+
+use super::conversation::{Chat, ChatKey, UnresolvedName};
+use super::memory::{HOME, Memory, SavedChat};
+use super::{Model, Unsaved};
+use crate::chat::text::{bundle, long};
+use crate::editor::{Editor, is_command, unescaped};
+use rustchat_chat::command::Target;
+use rustchat_chat::ids::{ClusterId, ConversationId, MessageId, UserId};
+use rustchat_client::Recipient;
+
+/// Saves once typing has paused for this long.
+const PAUSE_MS: u64 = 400;
+/// Saves at least this often while typing goes on.
+const TYPING_MS: u64 = 1_500;
+
+/// A key for the conversation that stays the same after a restart.
+fn key_of(chat: &Chat, me: Option<UserId>) -> Option<String> {
+    match (chat.peer, &chat.unresolved, chat.id) {
+        (Some(peer), _, _) => Some(format!("user {peer}")),
+        (None, Some(unresolved), _) => Some(format!("name {}", unresolved.name)),
+        (None, None, Some(id)) => Some(format!("room {}/{id}", me?.cluster)),
+        (None, None, None) => None,
+    }
+}
+
+impl Model {
+    /// Loads what earlier processes saved. Conversations with a draft are shown at once.
+    pub(crate) fn restore(&mut self, memory: Memory) {
+        self.memory = memory;
+        if let Some(home) = self.memory.conversations.remove(HOME) {
+            self.home = Editor::restored(&home.draft, home.sent);
+        }
+        let drafts = self.memory.conversations.iter().filter(|(_, saved)| !saved.draft.is_empty());
+        let drafts: Vec<_> = drafts.map(|(key, _)| key.clone()).collect();
+        for key in &drafts {
+            self.revive(key);
+        }
+    }
+
+    /// Shows the saved conversation with this recipient again, if there is one.
+    pub(super) fn remembered(&mut self, to: &Recipient) -> Option<ChatKey> {
+        let mut all = self.memory.conversations.iter();
+        let found = match to {
+            Recipient::Known(Target::Conversation(id)) => {
+                let id = id.to_string();
+                all.find(|(_, saved)| saved.id == id)
+            }
+            Recipient::Known(Target::User(user)) => {
+                let name = format!("user {user}");
+                all.find(|(key, _)| **key == name)
+            }
+            Recipient::Named(name) => all.find(|(_, saved)| saved.title == *name),
+        };
+        let key = found.map(|(key, _)| key.clone())?;
+        self.revive(&key)
+    }
+
+    fn revive(&mut self, name: &str) -> Option<ChatKey> {
+        let saved = self.memory.conversations.get(name)?;
+        let id = u64::from_str_radix(&saved.id, 16).ok().map(ConversationId);
+        let mut peer = None;
+        let mut unresolved = None;
+        match name.split_once(' ')? {
+            ("user", user) => peer = Some(parse_user(user)?),
+            ("name", name) => {
+                unresolved =
+                    Some(UnresolvedName { name: name.to_owned(), asked: false, missing: false });
+            }
+            _ if id.is_some() => {}
+            _ => return None,
+        }
+        let title = saved.title.clone();
+        let key = self.add(title);
+        if let Some(chat) = self.chat_mut(key) {
+            chat.id = id;
+            chat.peer = peer;
+            chat.unresolved = unresolved;
+        }
+        self.recall_from(key, name);
+        Some(key)
+    }
+
+    /// Restores the saved state of a conversation.
+    pub(crate) fn recall(&mut self, key: ChatKey) {
+        let me = self.me;
+        let name = self.chats.iter().find(|c| c.key == key).and_then(|chat| key_of(chat, me));
+        if let Some(name) = name {
+            self.recall_from(key, &name);
+        }
+    }
+
+    fn recall_from(&mut self, key: ChatKey, name: &str) {
+        let Some(saved) = self.memory.conversations.remove(name) else { return };
+        let free = !self.chats.iter().any(|c| c.number == saved.number);
+        let Some(chat) = self.chat_mut(key) else { return };
+        if chat.number == 0 && free {
+            chat.number = saved.number;
+        }
+        chat.latest_ms = chat.latest_ms.max(saved.latest_ms);
+        chat.muted_until_ms = saved.muted_until_ms;
+        chat.unread_again = saved.unread_again;
+        if chat.editor.is_empty() && chat.editor.history().is_empty() {
+            chat.editor = Editor::restored(&saved.draft, saved.sent);
+            chat.restore_reply(MessageId::parse(&saved.answers));
+        }
+    }
+
+    /// Everything to be saved.
+    #[must_use]
+    pub(crate) fn memory(&self) -> Memory {
+        let mut memory = self.memory.clone();
+        let chats = self.chats.iter().filter(|c| !c.unresolved.as_ref().is_some_and(|w| w.missing));
+        let each = chats.filter_map(|chat| Some((key_of(chat, self.me)?, chat.saved())));
+        memory.conversations.extend(each);
+        let draft = self.home.draft();
+        let sent = self.home.history().to_vec();
+        if !draft.is_empty() || !sent.is_empty() {
+            memory
+                .conversations
+                .insert(HOME.to_owned(), SavedChat { draft, sent, ..SavedChat::default() });
+        }
+        memory
+    }
+
+    /// Removes the texts of a deleted message from the history of every input, and from the file.
+    pub(crate) fn forget_sent(&mut self, texts: &[String]) {
+        if texts.is_empty() {
+            return;
+        }
+        let is_meant = |typed: &str| texts.iter().any(|text| has_sent(typed, text));
+        let editors = self.chats.iter_mut().map(|chat| &mut chat.editor);
+        editors.chain([&mut self.home]).for_each(|editor| editor.forget(is_meant));
+        for saved in self.memory.conversations.values_mut() {
+            saved.sent.retain(|typed| !is_meant(typed));
+        }
+        self.mark_unsaved();
+    }
+
+    /// Marks the state as unsaved.
+    pub(crate) fn mark_unsaved(&mut self) {
+        let first_ms = self.unsaved.map_or(self.now_ms, |unsaved| unsaved.first_ms);
+        self.unsaved = Some(Unsaved { first_ms, last_ms: self.now_ms });
+    }
+
+    /// Returns the state to save once typing has paused, and regularly while it goes on.
+    pub(crate) fn memory_to_save(&mut self) -> Option<Memory> {
+        let Unsaved { first_ms, last_ms } = self.unsaved?;
+        let now = self.now_ms;
+        if now.saturating_sub(last_ms) < PAUSE_MS && now.saturating_sub(first_ms) < TYPING_MS {
+            return None;
+        }
+        self.unsaved = None;
+        Some(self.memory())
+    }
+}
+
+/// Whether an entry of the input history has sent this text: alone, after a command such as `/msg`,
+/// or as one of several parts.
+fn has_sent(typed: &str, text: &str) -> bool {
+    if !long::fits(typed) {
+        let part = bundle::part(text).and_then(|_| text.split_once('\n'));
+        return typed.contains(part.map_or(text, |(_, part)| part));
+    }
+    match unescaped(typed).trim().strip_suffix(text.trim()) {
+        Some(before) => {
+            before.is_empty() || is_command(typed) && before.ends_with(char::is_whitespace)
+        }
+        None => false,
+    }
+}
+
+fn parse_user(text: &str) -> Option<UserId> {
+    let (cluster, number) = text.split_once('/')?;
+    Some(UserId { cluster: ClusterId::parse(cluster)?, number: number.parse().ok()? })
+}
+
+impl Chat {
+    /// The state to save for the next start.
+    #[must_use]
+    fn saved(&self) -> SavedChat {
+        let (draft, answers) = self.draft();
+        SavedChat {
+            title: self.title.clone(),
+            id: self.id.map(|id| id.to_string()).unwrap_or_default(),
+            number: self.number,
+            latest_ms: self.latest_ms,
+            draft,
+            answers: answers.map(|id| id.to_string()).unwrap_or_default(),
+            sent: self.editor.history().to_vec(),
+            muted_until_ms: self.muted_until_ms,
+            unread_again: self.unread_again,
+        }
+    }
+}

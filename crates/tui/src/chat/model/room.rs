@@ -1,0 +1,68 @@
+//! A room as the server describes it.
+
+use super::message::{Content, Message};
+use rustchat_chat::ids::Seq;
+use rustchat_chat::limits;
+use rustchat_wire::message::RoomInfo;
+
+/// A room as the server described it last. Its notes keep the number of members up to date.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Room {
+    pub info: RoomInfo,
+    /// The server has counted notes and mentions up to this sequence number.
+    pub counted_to: Seq,
+    /// Notes and changes of messages between the user's read marker and `counted_to`.
+    pub notes: u64,
+    /// Mentions in the same range.
+    pub mentions: u64,
+    /// A server has listed the room since the connection was last lost.
+    pub listed: bool,
+    /// The members were requested.
+    pub asked: bool,
+}
+
+impl Room {
+    pub(crate) fn new(info: RoomInfo, last_seq: Seq) -> Self {
+        let notes = last_seq.since(read_to(&info)).saturating_sub(info.unread);
+        let mentions = u64::from(info.mentions);
+        Self { info, counted_to: last_seq, notes, mentions, listed: true, asked: false }
+    }
+
+    /// Whether the room is small enough for members to see each other's read markers.
+    #[must_use]
+    pub(crate) fn shares_markers(&self) -> bool {
+        usize::try_from(self.info.members).is_ok_and(|n| n <= limits::ROOM_SHARED_MARKERS)
+    }
+
+    pub(super) const fn forget_counts(&mut self) {
+        self.counted_to = Seq::ZERO;
+        self.notes = 0;
+        self.mentions = 0;
+    }
+
+    /// Subtracts the messages that were read, up to `read`, from the counts.
+    pub(super) fn subtract_read<'a>(
+        &mut self,
+        passed: impl Iterator<Item = (&'a Seq, &'a Message)>,
+        read: Seq,
+    ) {
+        let counted_to = self.counted_to;
+        for (_, message) in passed.take_while(|(seq, _)| **seq <= counted_to) {
+            match message.content {
+                Content::Note(_) | Content::Change(_) => {
+                    self.notes = self.notes.saturating_sub(1);
+                }
+                Content::Mention(_) => self.mentions = self.mentions.saturating_sub(1),
+                Content::Text(_) | Content::Deleted => {}
+            }
+        }
+        let left = counted_to.since(read);
+        self.notes = self.notes.min(left);
+        self.mentions = self.mentions.min(left);
+    }
+}
+
+/// The user's read marker, raised to cover the messages that they may not see.
+pub(crate) fn read_to(info: &RoomInfo) -> Seq {
+    Seq(info.read).max(Seq(info.visible_from).previous())
+}

@@ -1,0 +1,108 @@
+//! Turns the runs that a server sends into the messages of a conversation.
+
+use super::Model;
+use super::conversation::{Chat, ChatKey};
+use super::message::{Change, Content, Message};
+use super::room::Room;
+use rustchat_chat::ids::{Seq, UserId};
+use rustchat_chat::mentions::Mentions;
+use rustchat_chat::message::{Body, KIND_DELETION, KIND_NOTE, KIND_TEXT, Run};
+use rustchat_chat::name::UserName;
+use rustchat_chat::note::Note;
+use rustchat_chat::write::RoomRole;
+
+/// Adds a run of messages to its conversation.
+pub(crate) fn put_run(model: &mut Model, key: ChatKey, run: &Run) {
+    let me = model.me;
+    let messages = messages_of(model, key, run);
+    let Some(chat) = model.chat_mut(key) else { return };
+    for (seq, message) in messages {
+        chat.put(me, seq, message);
+    }
+}
+
+/// The messages of a run, with their sequence numbers. Notes the sender's name, and removes what
+/// the run shows as deleted from the input history.
+pub(crate) fn messages_of(model: &mut Model, key: ChatKey, run: &Run) -> Vec<(Seq, Message)> {
+    let me = model.me;
+    let own = model.name.clone();
+    let cluster = model.network.cluster_name.clone();
+    let Some(chat) = model.chat_mut(key) else { return Vec::new() };
+    if !run.sender_name.is_empty() && !chat.names.contains_key(&run.sender) {
+        chat.names.insert(run.sender, run.sender_name.clone());
+    }
+    // Users from before and after a restore have different cluster IDs, but names without an `@`.
+    let is_same_cluster = me.is_none_or(|me| me.cluster == run.sender.cluster)
+        || UserName::exact(&chat.name_of(run.sender)).is_ok();
+    let is_named = |found: &Mentions| {
+        found.names_in(&cluster, is_same_cluster).any(|name| name.as_str() == own)
+    };
+    let mut messages = Vec::new();
+    let mut deleted = Vec::new();
+    for (seq, body) in run.messages() {
+        let content = chat.content(is_named, run.sender, body);
+        let id = run.id(seq.since(run.first()));
+        let at_ms = run.at_ms;
+        let sender = run.sender;
+        let message = Message { id, at_ms, sender, about: body.refers_to, content };
+        if body.kind == KIND_DELETION
+            && let Some(target) = body.refers_to
+        {
+            deleted.append(&mut chat.own_texts(me, target));
+        } else if body.is_deleted() {
+            deleted.append(&mut chat.own_texts(me, id));
+        }
+        messages.push((seq, message));
+    }
+    model.forget_sent(&deleted);
+    messages
+}
+
+/// The text of a message, or a placeholder for a kind that this version does not know.
+pub(crate) fn body_text(body: &Body) -> Box<str> {
+    if body.kind == KIND_TEXT {
+        String::from_utf8_lossy(&body.data).into()
+    } else if let Some(words) = body.in_words() {
+        words.into()
+    } else {
+        format!("(message of kind {}: update rustchat to read it)", body.kind).into()
+    }
+}
+
+impl Chat {
+    /// The content of a message from `sender`; `is_named` says whether mentions name the user.
+    pub(crate) fn content(
+        &self,
+        is_named: impl Fn(&Mentions) -> bool,
+        sender: UserId,
+        body: &Body,
+    ) -> Content {
+        if let Some(change) = Change::of(body) {
+            return Content::Change(change);
+        }
+        if body.is_deleted() {
+            return Content::Deleted;
+        }
+        if self.room.is_none() {
+            return Content::Text(body_text(body));
+        }
+        if body.kind == KIND_NOTE {
+            return Content::Note(Note::of(body));
+        }
+        let found = Mentions::in_body(body);
+        let mentions_user = is_named(&found) || found.all && self.may_mention_all(sender);
+        if mentions_user {
+            Content::Mention(body_text(body))
+        } else {
+            Content::Text(body_text(body))
+        }
+    }
+
+    /// Whether `@all` of this sender mentions everybody. In a large room whose members are not
+    /// known yet, errs on the side of highlighting.
+    fn may_mention_all(&self, sender: UserId) -> bool {
+        let member = self.members.iter().find(|member| member.user == sender);
+        self.room.as_ref().is_some_and(Room::shares_markers)
+            || member.is_none_or(|member| member.role >= RoomRole::Moderator)
+    }
+}

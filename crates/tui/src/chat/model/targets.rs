@@ -1,0 +1,94 @@
+//! Finds the message or link that a command such as `/react` acts on.
+
+use super::Model;
+use super::commands::words;
+use super::conversation::Chat;
+use super::message::At;
+use crate::chat::text::links;
+use rustchat_chat::ids::Seq;
+
+/// The message that a command acts on if it has no number.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Usual {
+    Last,
+    /// The last message of somebody else, or else of the user.
+    OfOthers,
+    Own,
+    /// The last own message that is committed.
+    OwnCommitted,
+}
+
+impl Chat {
+    /// Whether the message was there when the command was begun, possibly as an unsent one.
+    fn may_be_target(&self, seq: Seq) -> bool {
+        self.targets_upto.is_none_or(|upto| seq <= upto) || self.written.contains_key(&seq)
+    }
+
+    /// The messages, or else the topics, that a command counts; the newest first.
+    pub(crate) fn targets(&self, topics: bool) -> impl Iterator<Item = At> {
+        self.selectable().filter(move |at| match at {
+            At::Committed(seq) => {
+                let is_topic = self.messages.get(seq).is_some_and(|message| message.is_note());
+                is_topic == topics && self.may_be_target(*seq)
+            }
+            At::Unsent(id) => !topics && self.pending.get(id).is_some_and(|own| !own.is_change),
+        })
+    }
+}
+
+/// Splits `[N] [TEXT]` into the N-th last message and the text.
+pub(crate) fn find<'a>(
+    model: &Model,
+    rest: &'a str,
+    usual: Usual,
+) -> Result<(At, &'a str), String> {
+    let chat = model.current().ok_or("No conversation is open")?;
+    let (word, after) = words(rest);
+    if usual == Usual::OwnCommitted && word == "topic" {
+        let at = chat.targets(true).nth(number(after)? - 1);
+        return Ok((at.ok_or("There is no such topic among the loaded messages")?, ""));
+    }
+    // `+1` is a reaction.
+    let number: Option<usize> = if word.starts_with('+') { None } else { word.parse().ok() };
+    let mut all = chat.targets(false);
+    let is_own = |at: &At| chat.is_by(model.me, *at);
+    let at = match (number, usual) {
+        (Some(number), _) => number.checked_sub(1).and_then(|before| all.nth(before)),
+        (None, Usual::Last) => all.next(),
+        (None, Usual::OfOthers) => {
+            all.find(|at| !is_own(at)).or_else(|| chat.targets(false).next())
+        }
+        (None, Usual::Own) => all.find(is_own),
+        (None, Usual::OwnCommitted) => all.find(|at| matches!(at, At::Committed(_)) && is_own(at)),
+    };
+    let text = if number.is_some() { after } else { rest };
+    Ok((at.ok_or("There is no such message here")?, text))
+}
+
+/// The `n`-th link of a conversation, counted from 1 and from the end.
+#[must_use]
+fn nth_last_link(chat: &Chat, n: usize) -> Option<&str> {
+    let messages = chat.messages.iter().rev().filter(|(seq, _)| chat.may_be_target(**seq));
+    let texts = messages.filter_map(|(_, message)| chat.text_of(message));
+    let mut links = texts.flat_map(|text| {
+        let found = links::find(text).into_iter().rev();
+        found.filter_map(move |range| text.get(range))
+    });
+    links.nth(n.checked_sub(1)?)
+}
+
+/// The number after a command, which counts from the end; without one, 1.
+pub(crate) fn number(rest: &str) -> Result<usize, String> {
+    match rest.parse() {
+        _ if rest.is_empty() => Ok(1),
+        Ok(number @ 1..) => Ok(number),
+        _ => Err(format!("{rest:?} is not a number: 1 is the last, 2 the one before it")),
+    }
+}
+
+/// The link that a command's argument selects.
+pub(crate) fn link(model: &Model, rest: &str) -> Result<String, String> {
+    let number = number(rest)?;
+    let link = model.current().and_then(|chat| nth_last_link(chat, number));
+    Ok(link.ok_or("There is no such link among the loaded messages")?.to_owned())
+}

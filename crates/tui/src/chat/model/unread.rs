@@ -1,0 +1,56 @@
+//! Which messages count as unread, and the line above them.
+
+use super::Model;
+use super::conversation::{Chat, ChatKey, UnreadAgain, UnreadLine};
+use rustchat_chat::ids::{Seq, UserId};
+
+/// Unread messages shown when a conversation is opened. `/older` shows the others.
+pub(crate) const UNREAD_SHOWN: usize = 50;
+
+/// Ends expired mutes, and clears a conversation's unread mark once the user has seen it.
+pub(crate) fn expire_mutes_and_marks(model: &mut Model) {
+    let now_ms = model.now_ms;
+    let is_over = |chat: &&mut Chat| (1..=now_ms).contains(&chat.muted_until_ms);
+    model.chats.iter_mut().filter(is_over).for_each(|chat| chat.muted_until_ms = 0);
+    if let Some(open) = model.open
+        && model.has_seen(open)
+        && let Some(chat) = model.chat_mut(open)
+        && chat.unread_again.count > 0
+    {
+        chat.unread_again = UnreadAgain::default();
+        model.mark_unsaved();
+    }
+}
+
+impl Chat {
+    /// The newest messages from others that the user has read, at most `limit`.
+    pub(crate) fn last_read(&self, me: Option<UserId>, limit: usize) -> Option<UnreadAgain> {
+        let read = self.messages.range(..=self.read).rev().filter(|(_, m)| m.can_be_unread(me));
+        let seqs: Vec<Seq> = read.take(limit).map(|(seq, _)| *seq).collect();
+        let count = u64::try_from(seqs.len()).unwrap_or(u64::MAX);
+        seqs.last().map(|first| UnreadAgain { first: *first, count })
+    }
+}
+
+/// Sets the line `── n new ──` above unread messages that arrived unseen.
+pub(crate) fn update_unread_line(model: &mut Model, key: ChatKey) {
+    if model.has_seen(key) {
+        return;
+    }
+    let me = model.me;
+    let Some(chat) = model.chat_mut(key) else { return };
+    let unread = chat.unread();
+    if unread == 0 {
+        return;
+    }
+    let known = chat.unread_line.map(|line| line.first).filter(|first| *first > chat.read);
+    let mut first = known.unwrap_or(chat.read + 1);
+    if chat.messages.contains_key(&first) {
+        let mut unread_messages = chat.messages.range(first..).filter(|(_, m)| m.can_be_unread(me));
+        first = unread_messages.next().map_or(first, |(&seq, _)| seq);
+    }
+    if chat.unread_again.count > 0 {
+        first = chat.unread_again.first;
+    }
+    chat.unread_line = Some(UnreadLine { first, count: unread });
+}

@@ -1,0 +1,129 @@
+//! Everything that can happen to the chat: keys, client events, time, and the answers to effects.
+
+use super::effect::RoomsFor;
+use super::model::ChatKey;
+use super::settings::Settings;
+use crossterm::event::{KeyEvent, MouseEvent};
+use rustchat_chat::ids::{ConversationId, MessageId, Seq};
+use rustchat_chat::message::{Body, Run};
+use rustchat_client::{
+    ClientError, ClientEvent, FoundUser, LocalId, Presence, Saved, SearchError, SearchPart,
+    WaitingMessage,
+};
+use rustchat_wire::message::{ConversationInfo, Member};
+
+/// Input of `update`.
+#[derive(Clone, Debug)]
+pub(crate) enum Msg {
+    /// The current Unix time in milliseconds.
+    Now(u64),
+    Key(KeyEvent),
+    /// A whole line, typed in plain mode.
+    Line(String),
+    Mouse(MouseEvent),
+    Paste(String),
+    /// The terminal's new columns and rows.
+    Resize(u16, u16),
+    /// Whether the terminal has focus.
+    Focus(bool),
+    Client(ClientEvent),
+    /// The client stopped.
+    Ended,
+    /// All own messages that are queued or have failed.
+    Waiting(Vec<WaitingMessage>),
+    /// Own messages were committed, with consecutive sequence numbers.
+    Committed {
+        ids: Vec<LocalId>,
+        /// ID of the first message; the numbers of the others follow on.
+        first: MessageId,
+        conversation: ConversationId,
+        /// Sequence number of the first message.
+        first_seq: Seq,
+        /// Unix time in milliseconds.
+        at_ms: u64,
+    },
+    /// Texts could not be stored in the outbox, and are not sent.
+    NotSent {
+        chat: ChatKey,
+        texts: Vec<String>,
+        why: ClientError,
+    },
+    /// Waiting messages were withdrawn, except those that a server may already have.
+    Withdrawn {
+        taken: Vec<LocalId>,
+        /// How many could not be withdrawn.
+        late: usize,
+        /// The last one, for the input of this conversation.
+        edit: Option<(ChatKey, Body)>,
+    },
+    /// The server's warning about a message of the user.
+    Warning(String),
+    /// The answer to `Effect::Lookup`.
+    Found {
+        chat: ChatKey,
+        result: Result<FoundUser, ClientError>,
+    },
+    /// The answer to `Effect::History`.
+    Page {
+        chat: ChatKey,
+        result: Result<Vec<Run>, ClientError>,
+    },
+    /// The answer to `Effect::Quote`.
+    Quote {
+        chat: ChatKey,
+        message: MessageId,
+        result: Result<Vec<Run>, ClientError>,
+    },
+    /// The answer to `Effect::Join`, or why `Effect::Create` failed.
+    Joined {
+        chat: ChatKey,
+        result: Result<ConversationId, ClientError>,
+    },
+    /// The answer to `Effect::ChangeRoom`.
+    RoomChanged {
+        command: String,
+        /// A status text, which may be empty, or why the change failed.
+        result: Result<String, String>,
+    },
+    /// The answer to `Effect::Rooms`.
+    Rooms {
+        search: String,
+        purpose: RoomsFor,
+        result: Result<Vec<ConversationInfo>, ClientError>,
+    },
+    /// The answer to `Effect::Members`.
+    Members {
+        room: ConversationId,
+        result: Result<Vec<Member>, ClientError>,
+    },
+    /// The answer to `Effect::Search`.
+    Search(SearchMsg),
+    /// Who is online and who is writing now.
+    Presence(Presence),
+    /// Drafts cannot be saved, for this reason.
+    SaveFailed(String),
+    /// The user's settings were read again.
+    Settings(Box<Result<Settings, String>>),
+    /// The status text of an effect, which may be empty, or why it failed.
+    EffectDone(Result<String, String>),
+    /// The answer to `Effect::Inspect`.
+    Inspected {
+        chat: ChatKey,
+        /// Sequence number of the message.
+        seq: Seq,
+        saved: Saved,
+    },
+    /// The answer to `Effect::Compose`: the new text, or why there is none.
+    Composed(Result<String, String>),
+}
+
+/// The answers to `SearchEffect`.
+#[derive(Clone, Debug)]
+pub(crate) enum SearchMsg {
+    Part {
+        number: u32,
+        part: Result<SearchPart, SearchError>,
+    },
+    /// The status text of an export, or why it failed.
+    Exported(Result<String, String>),
+}

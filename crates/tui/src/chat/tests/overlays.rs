@@ -1,0 +1,46 @@
+//! States in which more than one overlay is open.
+
+use super::*;
+use crate::chat::effect::RoomsFor;
+
+/// Answers the completion of the room's name in the input.
+fn offer_rooms(b: &mut Bench) {
+    let purpose = RoomsFor::Completion(b.text().to_owned());
+    let result = Ok(vec![room(5, "oak", &[], 1, 1), room(6, "ops", &[], 1, 1)]);
+    b.msg(Msg::Rooms { search: "o".into(), purpose, result });
+}
+
+#[test]
+fn closing_the_help_returns_to_the_search() {
+    let mut b = Bench::new(80, 24, 0);
+    b.keys("f3 disk f1");
+    assert!(b.screen().contains("saved by most servers"), "{}", b.screen());
+    b.keys("esc");
+    assert!(b.screen().contains("Enter searches"), "{}", b.screen());
+    assert_eq!(b.text(), "disk");
+}
+
+#[test]
+fn late_completions_wait_behind_the_help_or_a_list() {
+    for key in ["f1", "f2"] {
+        let mut b = Bench::new(80, 24, 0);
+        b.keys("/join_#o tab");
+        b.keys(key);
+        let screen = b.screen();
+        offer_rooms(&mut b);
+        assert_eq!(b.screen(), screen, "{key}");
+        b.keys("esc");
+        assert_eq!(words(&b), ["#oak", "#ops"], "{key}");
+        assert!(b.screen().contains("#oak"), "{}", b.screen());
+    }
+}
+
+#[test]
+fn late_completions_leave_a_question_open() {
+    let mut b = Bench::new(80, 24, 0);
+    b.keys("ctrl+n _/join_#o tab enter");
+    offer_rooms(&mut b);
+    assert_eq!(words(&b), ["#oak", "#ops"]);
+    b.keys("enter");
+    assert_eq!(b.sent(), [" /join #o"]);
+}

@@ -1,0 +1,10 @@
+//! Functions of message texts alone, without the model.
+
+pub(super) mod bundle;
+pub(super) mod clipboard;
+pub mod emoji;
+pub(super) mod lines;
+pub(super) mod links;
+pub(super) mod long;
+pub(super) mod markdown;
+pub(super) mod notes;

@@ -1,0 +1,113 @@
+//! Describes messages and what a key or command would do to them, for the line below the timeline.
+
+use crate::cells;
+use crate::chat::model::commands::words;
+use crate::chat::model::targets::{self, Usual};
+use crate::chat::model::{At, Chat, IntentKind, MessageState, Model};
+use crate::editor::is_command;
+
+/// Maximum width of the quoted message in the line above the input, in cells.
+const QUOTE: usize = 40;
+/// Cells of that line that are not available for text.
+const HINT_MARGIN: usize = 6;
+
+/// Clips a quoted message, so that it fits into the line above the input beside the text `rest`.
+pub(crate) fn fitted(model: &Model, quoted: &str, rest: &str) -> String {
+    let left = usize::from(model.size.0).saturating_sub(cells::width(rest) + HINT_MARGIN);
+    cells::clip(quoted, if model.is_plain { QUOTE } else { left.clamp(QUOTE / 2, QUOTE) })
+}
+
+/// Describes the reply, edit or reaction in progress.
+#[must_use]
+pub(crate) fn intent_summary(model: &Model) -> Option<String> {
+    let chat = model.current()?;
+    let intent = chat.intent.as_ref()?;
+    let what = match intent.kind {
+        IntentKind::Reply => "Answering",
+        IntentKind::Edit => "Editing",
+        IntentKind::React => "Reacting to",
+    };
+    let quoted = cells::clip(&chat.quoted(model.me, &model.name, intent.message), QUOTE);
+    let back = if model.is_plain { ", an empty line" } else { " · Esc" };
+    Some(format!("{what} {quoted}{back} cancels"))
+}
+
+/// The selected message in words, for the line below the messages.
+#[must_use]
+pub(super) fn selection_summary(model: &Model) -> Option<String> {
+    let chat = model.current()?;
+    let selection = chat.selected()?;
+    let at = selection.at;
+    let (who, at_ms) = match at {
+        At::Committed(seq) => {
+            let message = chat.messages.get(&seq)?;
+            let is_own = Some(message.sender) == model.me;
+            let name = if is_own { model.name.clone() } else { chat.name_of(message.sender) };
+            (name, message.at_ms)
+        }
+        At::Unsent(id) => (model.name.clone(), chat.pending.get(&id)?.at_ms),
+    };
+    let time = model.settings.clock.text(&model.local(at_ms));
+    let state = message_state(model, chat, at);
+    let keys = if selection.is_found { "" } else { " · y copies · ? all keys" };
+    Some(format!("{who} {}: {state}{keys}", time.trim_start()))
+}
+
+/// The state of a message in words.
+#[must_use]
+pub(crate) fn message_state(model: &Model, chat: &Chat, at: At) -> String {
+    let seq = match at {
+        At::Committed(seq) => seq,
+        At::Unsent(id) => {
+            let pending = chat.pending.get(&id);
+            return match pending.map(|p| (&p.refused, p.accepted, p.sent)) {
+                Some((Some(why), ..)) => format!("not sent: {why}"),
+                Some((None, true, _)) => {
+                    "saved by most servers, waits for the room's cluster".to_owned()
+                }
+                Some((None, false, true)) => "sent, not saved by most servers yet".to_owned(),
+                _ => "waits on this machine".to_owned(),
+            };
+        }
+    };
+    let is_own = chat.messages.get(&seq).is_some_and(|message| Some(message.sender) == model.me);
+    if !is_own {
+        return if seq > chat.read { "unread".to_owned() } else { "read".to_owned() };
+    }
+    let in_room = chat.room.as_ref().and_then(|_| chat.reach(model.me, seq)?.words());
+    in_room.unwrap_or_else(|| {
+        let words = match chat.state(model.me, seq) {
+            MessageState::Read => "read",
+            MessageState::Delivered => "delivered",
+            _ => "saved by most servers",
+        };
+        words.to_owned()
+    })
+}
+
+/// What a typed command would do, such as `Reacts to bob: shall I restart?`. `None` if it has no
+/// target.
+#[must_use]
+pub(crate) fn command_summary(model: &Model, typed: &str) -> Option<String> {
+    if !is_command(typed) {
+        return None;
+    }
+    let (name, rest) = words(typed.strip_prefix('/')?);
+    let (verb, usual) = match name.to_ascii_lowercase().as_str() {
+        "reply" => ("Answers", Usual::OfOthers),
+        "react" => ("Reacts to", Usual::OfOthers),
+        "edit" => ("Edits", Usual::Own),
+        "delete" => ("Deletes", Usual::OwnCommitted),
+        "copy" => ("Copies", Usual::Last),
+        "inspect" => ("Inspects", Usual::Last),
+        "url" => return Some(format!("Copies {}", targets::link(model, rest).ok()?)),
+        "open" => return Some(format!("Opens {}", targets::link(model, rest).ok()?)),
+        _ => return None,
+    };
+    let chat = model.current()?;
+    let quoted = match targets::find(model, rest, usual).ok()?.0 {
+        At::Committed(seq) => chat.quoted(model.me, &model.name, chat.messages.get(&seq)?.id),
+        at @ At::Unsent(_) => format!("{}: {}", model.name, chat.text_at(at)?.lines().next()?),
+    };
+    Some(format!("{verb} {}", fitted(model, &quoted, verb)))
+}

@@ -1,0 +1,133 @@
+//! The status line: the server, the leader, and whether messages get through.
+
+use super::presence;
+use crate::cells;
+use crate::chat::model::network::{Outage, quorum};
+use crate::chat::model::{Model, UnsentCounts};
+use crate::chat::text::long;
+use crate::theme::Role;
+use rustchat_client::Connection;
+
+/// Cells between two items.
+const SEPARATOR: usize = 3;
+/// The connection's text is clipped to this width before other items are dropped.
+const REASON: usize = 36;
+
+/// The state of the connection in words, and the role that sets its colour.
+#[must_use]
+pub(crate) fn connection(model: &Model) -> (String, Role) {
+    match (&model.network.connection, model.network.outage) {
+        (Connection::Failed(error), _) => (format!("stopped: {error}"), Role::Error),
+        (Connection::Away { home, via, .. }, _) => (away(model, home, via), Role::Warning),
+        (_, None) => served(model),
+        (_, Some(Outage::Looking)) if model.network.node_id.is_none() => {
+            ("Looking for a server".to_owned(), Role::Warning)
+        }
+        (_, Some(Outage::Looking)) => {
+            ("Connection lost. Looking for another server".to_owned(), Role::Warning)
+        }
+        (_, Some(Outage::NoMajority { live, voters })) => (no_majority(live, voters), Role::Error),
+        (_, Some(Outage::NoLeader)) => {
+            ("The servers are electing a leader. New messages wait here".to_owned(), Role::Warning)
+        }
+        (_, Some(Outage::Silence)) => {
+            ("Offline: no connection to a server. New messages wait here".to_owned(), Role::Error)
+        }
+    }
+}
+
+/// The text is the same with and without a connection, because that makes no difference to the
+/// user.
+fn no_majority(live: u32, voters: u32) -> String {
+    format!("No majority ({live} of {voters} servers up). New messages wait here")
+}
+
+/// For a guest whose own cluster is unreachable. This takes the whole line, because it already says
+/// what is queued.
+fn away(model: &Model, home: &str, via: &str) -> String {
+    match model.unsent().waiting {
+        0 => format!("{home} cannot be reached through {via}; new messages wait here"),
+        n => {
+            let them = if n == 1 { "it is" } else { "they are" };
+            format!(
+                "{home} cannot be reached through {via}: {n} queued; {them} sent when it answers"
+            )
+        }
+    }
+}
+
+/// The text for a working connection: the user's server, and the leader.
+fn served(model: &Model) -> (String, Role) {
+    let name = &model.name;
+    let at = match (&model.network.via, model.network.node_id) {
+        (Some(via), _) => {
+            format!("{name}@{} via {} n{}", model.network.cluster_name, via.cluster, via.node_id())
+        }
+        (None, Some(node_id)) => format!("{name}@n{node_id}"),
+        (None, None) => name.clone(),
+    };
+    let Some(state) = model.network.cluster else { return (at, Role::Good) };
+    let term = state.term;
+    match state.leader {
+        _ if !quorum(state) => {
+            let live = state.live;
+            let voters = state.voters;
+            let text = no_majority(live, voters);
+            (text, Role::Error)
+        }
+        None => (format!("{at} ▸ no leader t{term}"), Role::Warning),
+        Some(leader) => (format!("{at} ▸ n{leader} t{term}"), Role::Good),
+    }
+}
+
+/// Fits the connection and the other items into `width` cells. A narrow screen drops the last items
+/// first, but clips a long reason before it drops the queued count. The connection and the unread
+/// count always stay.
+#[must_use]
+pub(super) fn fit(model: &Model, width: usize) -> (String, Vec<(String, Role)>) {
+    let text = connection(model).0;
+    let mut items = items(model);
+    let available = |items: &[(String, Role)]| {
+        let others: usize = items.iter().map(|(text, _)| cells::width(text) + SEPARATOR).sum();
+        width.saturating_sub(others)
+    };
+    let fixed = usize::from(items.first().is_some_and(|(_, role)| *role == Role::Unread));
+    while items.len() > fixed {
+        let last = items.last().is_some_and(|(_, role)| *role == Role::Dim);
+        let least = if last { cells::width(&text) } else { cells::width(&text).min(REASON) };
+        if available(&items) >= least {
+            break;
+        }
+        items.pop();
+    }
+    (cells::clip(&text, available(&items)), items)
+}
+
+/// The other items, most important first.
+fn items(model: &Model) -> Vec<(String, Role)> {
+    let mut out = Vec::new();
+    let unread = model.unread();
+    if unread > 0 {
+        out.push((format!("unread {unread}"), Role::Unread));
+    }
+    let length = model.editor().text().len();
+    if length > long::WARNING {
+        let role = if long::fits(model.editor().text()) { Role::Warning } else { Role::Error };
+        out.push((long::counter(length), role));
+    }
+    let UnsentCounts { waiting, failed } = model.unsent();
+    if failed > 0 {
+        out.push((format!("{failed} failed"), Role::Error));
+    }
+    if matches!(model.network.connection, Connection::Away { .. }) {
+        return out;
+    }
+    if waiting > 0 {
+        out.push((format!("{waiting} queued"), Role::Queued));
+    }
+    out.extend(presence::writing(model).map(|text| (text, Role::Dim)));
+    if !model.network.cluster_name.is_empty() {
+        out.push((model.network.cluster_name.clone(), Role::Dim));
+    }
+    out
+}

@@ -1,0 +1,90 @@
+//! Prints what a backup contains.
+
+use crate::cli::outcome::{End, Outcome};
+use crate::cli::output::{output, warn};
+use rustchat_chat::shards::SLOTS;
+use rustchat_chat::text::{printable, printable_json};
+use rustchat_chat::time::rfc3339;
+use rustchat_server::backup::Checked;
+use serde_json::json;
+use std::io::Write;
+use std::path::Path;
+
+pub(super) fn print_line(line: &str) -> Outcome {
+    writeln!(output(), "{}", printable(line))?;
+    Ok(End::Done)
+}
+
+/// Prints the summary of an undamaged backup. The verdict is `whole`, or "partial" for a partial
+/// backup.
+pub(super) fn print_verdict(file: &Path, whole: &str, checked: &Checked) -> Outcome {
+    let verdict = if checked.head.is_partial() { "partial" } else { whole };
+    print_line(&format!("{}: {verdict}, {}", file.display(), summary(checked)))?;
+    if let Some(part) = part(checked) {
+        warn(&format!("this backup has {part}"));
+    }
+    Ok(End::Done)
+}
+
+/// How much of the history a backup has; `None` if it has all.
+fn part(Checked { head, .. }: &Checked) -> Option<String> {
+    let slots = format!("{} of {SLOTS} slots", head.slots().len());
+    let others = if head.is_partial() { "; other servers held the rest" } else { "" };
+    match head.incomplete_slots.len() {
+        0 => head.is_partial().then(|| format!("{slots}{others}")),
+        lost => Some(format!("{slots}{others}; the cluster once lost all copies of {lost} slots")),
+    }
+}
+
+pub(super) fn summary(checked: &Checked) -> String {
+    let Checked { head, counts } = checked;
+    format!(
+        "cluster {} at entry {}: {} users, {} conversations, {} messages",
+        head.cluster, head.applied.index, counts.users, counts.conversations, counts.messages
+    )
+}
+
+pub(super) fn print(checked: &Checked, as_json: bool) -> Outcome {
+    let Checked { head, counts } = checked;
+    let at = rfc3339(head.at_ms);
+    if as_json {
+        let document = json!({
+            "applied": head.applied, "at": at,
+            "cluster": { "generation": head.generation, "id": head.cluster,
+                "name": head.cluster_name },
+            "counts": counts, "format": head.format, "hash": head.hash,
+            "members": head.members, "offline": head.offline, "schema": 1,
+            "seat": head.node_id.to_string(), "stale": head.stale, "store": head.store,
+            "version": head.version, "partial": head.is_partial(),
+            "missing_slots": head.missing_slots, "incomplete_slots": head.incomplete_slots,
+        });
+        return print_line(&printable_json(&document.to_string()));
+    }
+    let mut out = output();
+    let yes = |yes: bool, text: &'static str| if yes { text } else { "no" };
+    writeln!(
+        out,
+        "cluster        {} ({})",
+        printable(&head.cluster),
+        printable(&head.cluster_name)
+    )?;
+    writeln!(out, "generation     {}", head.generation)?;
+    writeln!(out, "made           {at} by rustchat {}", printable(&head.version))?;
+    writeln!(out, "from           server {}, store {}", head.node_id, printable(&head.store))?;
+    writeln!(out, "entry          {} of term {}", head.applied.index, head.applied.term)?;
+    writeln!(out, "stopped server {}", yes(head.offline, "yes"))?;
+    writeln!(out, "stale          {}", yes(head.stale, "perhaps: no majority was asked"))?;
+    writeln!(out, "users          {}", counts.users)?;
+    writeln!(out, "devices        {}", counts.devices)?;
+    writeln!(out, "conversations  {}", counts.conversations)?;
+    writeln!(out, "rooms          {}", counts.rooms)?;
+    writeln!(out, "messages       {}", counts.messages)?;
+    if let Some(part) = part(checked) {
+        writeln!(out, "history        {part}")?;
+    }
+    for member in &head.members {
+        let role = if member.voter { "voter" } else { "learner" };
+        writeln!(out, "member         {} at {} ({role})", member.id, printable(&member.host))?;
+    }
+    Ok(End::Done)
+}

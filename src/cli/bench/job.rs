@@ -1,0 +1,51 @@
+//! The first and the last step of every benchmark: its plan from the options, and its report.
+
+use super::load_args::{BoundArgs, LoadArgs};
+use crate::cli::outcome::End;
+use crate::cli::output::output;
+use rustchat_bench::{Bounds, Job, Plan, Verdict};
+use rustchat_chat::text::{printable_json, printable_lines};
+use rustchat_client::Finding;
+use serde::Serialize;
+use std::io::{IsTerminal, Write};
+
+/// Converts the options into a plan that has no cluster yet. `messages` is the default number.
+pub(super) fn plan(job: Job, messages: u64, load: &LoadArgs, window: u64) -> anyhow::Result<Plan> {
+    Ok(Plan {
+        job,
+        messages: load.messages.unwrap_or(messages),
+        size: usize::try_from(load.size)?,
+        window,
+        bad_logins: 0,
+        own_servers: true,
+        finding: Finding::default(),
+        progress: progress(load.bounds.json),
+        bounds: bounds(&load.bounds),
+    })
+}
+
+pub(super) fn progress(json: bool) -> bool {
+    !json && std::io::stderr().is_terminal()
+}
+
+const fn bounds(args: &BoundArgs) -> Bounds {
+    Bounds { min_rate: args.min_rate, max_p99_ms: args.max_p99 }
+}
+
+pub(super) fn show(
+    json: bool,
+    report: &impl Serialize,
+    text: &str,
+    verdict: Option<&Verdict>,
+) -> anyhow::Result<End> {
+    let mut out = output();
+    if json {
+        writeln!(out, "{}", printable_json(&serde_json::to_string(report)?))?;
+    } else {
+        for line in printable_lines(text) {
+            writeln!(out, "{line}")?;
+        }
+    }
+    let enough = verdict.is_none_or(|verdict| verdict.passed);
+    Ok(if enough { End::Done } else { End::Degraded })
+}

@@ -1,0 +1,296 @@
+//! The effective configuration of a server: settings, `nodes.conf` and this machine combined. Also
+//! as rows, to show or compare them.
+
+use super::installed::given_or_here;
+use crate::config::dirs::{keys_beside, keys_of_data};
+use crate::config::settings::{Given, Origin, Settings, Sources};
+use crate::config::{self, ConfigError, Node, Nodes, StoreUrl, own_node};
+use rustchat_chat::ids::NodeId;
+use rustchat_chat::units;
+use rustchat_net::tls;
+use rustchat_server::ShardSettings;
+use std::net::{IpAddr, SocketAddr, ToSocketAddrs};
+use std::path::{Path, PathBuf};
+
+/// The resolved configuration of a server.
+#[derive(Clone, Debug)]
+pub(super) struct Effective {
+    pub settings: Settings,
+    /// The `nodes.conf` in use, if any.
+    pub file: Option<Given<PathBuf>>,
+    pub nodes: Nodes,
+    /// This server's entry in `nodes`.
+    pub own: Node,
+    pub client_listen: SocketAddr,
+    pub peer_listen: SocketAddr,
+    /// Address for probes and metrics; `None` turns it off.
+    pub admin: Given<Option<SocketAddr>>,
+    pub data: Given<PathBuf>,
+    pub store: Given<StoreUrl>,
+    pub keys: Given<PathBuf>,
+}
+
+/// One setting, as text.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Row {
+    /// Key as in the configuration file.
+    pub key: String,
+    /// Value without secrets.
+    pub shown: String,
+    /// Full value, secrets included: to compare, never to show.
+    pub whole: String,
+    /// A duration in words.
+    pub words: Option<String>,
+    pub origin: Origin,
+}
+
+impl Effective {
+    /// Reads and checks everything that a server needs before it starts. Returns all errors, not
+    /// only the first.
+    pub(super) fn load(sources: &Sources) -> Result<Self, Vec<ConfigError>> {
+        let (settings, mut errors) = match sources.load() {
+            Ok(settings) => (Some(settings), Vec::new()),
+            Err(errors) => (None, errors),
+        };
+        // Check nodes.conf even if the settings are invalid, to report all errors at once.
+        let named = match &settings {
+            Some(settings) => settings.nodes.clone(),
+            None => sources.nodes(),
+        };
+        let file = given_or_here(named.as_ref().map(|given| given.value.clone()));
+        let file = file.map(|value| Given {
+            value,
+            origin: named.map_or(Origin::Default, |given| given.origin),
+        });
+        let nodes = match &file {
+            Some(file) => config::read_with_all_errors(&file.value),
+            None => Ok(config::single()),
+        };
+        let nodes = nodes.map_err(|more| errors.extend(more)).ok();
+        let (Some(settings), Some(nodes)) = (settings, nodes) else { return Err(errors) };
+        resolve(settings, file, nodes)
+    }
+
+    /// All settings, in the order of the documentation.
+    #[must_use]
+    pub(super) fn rows(&self) -> Vec<Row> {
+        let settings = &self.settings;
+        let mut rows = Vec::new();
+        let mut row = |key: &str, shown: String, origin: &Origin| {
+            let key = key.to_owned();
+            let whole = shown.clone();
+            let origin = origin.clone();
+            rows.push(Row { key, shown, whole, words: None, origin });
+        };
+        let path = |given: Option<&Given<PathBuf>>| {
+            given.map_or("none".to_owned(), |given| given.value.display().to_string())
+        };
+        let origin = |given: Option<&Given<PathBuf>>| {
+            given.map_or(Origin::Default, |given| given.origin.clone())
+        };
+        let node_id = settings.node.as_ref().map_or(&Origin::Default, |node| &node.origin);
+        let address = |at: Option<SocketAddr>| at.map_or("off".to_owned(), |at| at.to_string());
+        let log = &settings.log;
+        row("node", self.own.node_id.to_string(), node_id);
+        row("nodes", path(self.file.as_ref()), &origin(self.file.as_ref()));
+        row("data", path(Some(&self.data)), &self.data.origin);
+        row("store", self.store.value.to_string(), &self.store.origin);
+        row("keys", path(Some(&self.keys)), &self.keys.origin);
+        let plain = &settings.insecure_plain;
+        row("insecure_plain", plain.value.to_string(), &plain.origin);
+        row("admin", address(self.admin.value), &self.admin.origin);
+        row("irc", address(settings.irc.value), &settings.irc.origin);
+        let irc_name = self.irc_name();
+        row("irc_name", irc_name.value, &irc_name.origin);
+        row("hooks", address(settings.hooks.value), &settings.hooks.origin);
+        row("tls_cert", path(settings.tls_cert.as_ref()), &origin(settings.tls_cert.as_ref()));
+        row("tls_key", path(settings.tls_key.as_ref()), &origin(settings.tls_key.as_ref()));
+        row("audit_days", settings.audit_days.value.to_string(), &settings.audit_days.origin);
+        let links = &settings.links;
+        let all = if links.value.is_empty() { "none".to_owned() } else { links.value.join(",") };
+        row("links", all, &links.origin);
+        let trust_new = &settings.trust_new_links;
+        row("trust_new_links", trust_new.value.to_string(), &trust_new.origin);
+        let grace = &settings.shutdown_grace;
+        row("shutdown_grace", units::show_duration(grace.value), &grace.origin);
+        let bytes = &settings.snapshot_log_bytes;
+        row("snapshot_log_bytes", units::show_size(bytes.value), &bytes.origin);
+        let Settings { capacity, copies, repair_after, move_rate, .. } = settings;
+        row("capacity", capacity.value.to_string(), &capacity.origin);
+        row("copies", copies.value.to_string(), &copies.origin);
+        row("repair_after", units::show_duration(repair_after.value), &repair_after.origin);
+        row("move_rate", units::show_size(move_rate.value) + "/s", &move_rate.origin);
+        row("log.level", log.level.value.clone(), &log.level.origin);
+        row("log.format", log.format.value.name().to_owned(), &log.format.origin);
+        row("log.dir", path(log.dir.as_ref()), &origin(log.dir.as_ref()));
+        row("log.keep", log.keep.value.to_string(), &log.keep.origin);
+        for row in &mut rows {
+            match (row.key.as_str(), &self.store.value) {
+                ("store", StoreUrl::Mongo(url)) => row.whole.clone_from(url),
+                ("shutdown_grace", _) => row.words = Some(units::in_words(grace.value)),
+                ("repair_after", _) => row.words = Some(units::in_words(repair_after.value)),
+                _ => {}
+            }
+        }
+        rows
+    }
+
+    #[must_use]
+    pub(super) fn irc_name(&self) -> Given<String> {
+        let usual = || Given::default_of(format!("{}.rustchat", self.nodes.cluster));
+        self.settings.irc_name.clone().unwrap_or_else(usual)
+    }
+
+    #[must_use]
+    pub(super) const fn shards(&self) -> ShardSettings {
+        ShardSettings {
+            capacity: self.settings.capacity.value,
+            copies: self.settings.copies.value,
+            repair_after: self.settings.repair_after.value,
+            move_rate: self.settings.move_rate.value,
+        }
+    }
+
+    /// The certificate for IRC and webhooks, not yet loaded.
+    #[must_use]
+    pub(super) fn public_certificate(&self) -> Option<tls::PublicCertificate> {
+        let chain = self.settings.tls_cert.clone()?;
+        let key = self.settings.tls_key.clone()?;
+        Some(tls::PublicCertificate::new(chain.value, key.value))
+    }
+
+    /// All settings on one line, for the log.
+    #[must_use]
+    pub(super) fn line(&self) -> String {
+        let words = self.rows().into_iter().map(|row| format!("{}={}", row.key, row.shown));
+        words.collect::<Vec<_>>().join(" ")
+    }
+
+    /// The contents of `nodes.conf` as rows. (Its store is among the settings.)
+    #[must_use]
+    pub(super) fn nodes_rows(&self) -> Vec<(String, String)> {
+        let nodes = &self.nodes;
+        let id = nodes.cluster_id.map(hex::encode);
+        let mut rows = vec![
+            ("cluster".to_owned(), nodes.cluster.clone()),
+            ("cluster_id".to_owned(), id.unwrap_or_else(|| "none".to_owned())),
+            ("discovery".to_owned(), nodes.discovery.to_string()),
+        ];
+        for node in &nodes.nodes {
+            let Node { node_id, host, listen, client, peer, admin } = node;
+            let mut row =
+                |key: &str, text: String| rows.push((format!("node {node_id} {key}"), text));
+            row("host", host.clone());
+            row("listen", listen.clone());
+            row("client", client.to_string());
+            row("peer", peer.to_string());
+            row("admin", admin.map_or("none".to_owned(), |port| port.to_string()));
+        }
+        rows
+    }
+}
+
+fn resolve(
+    settings: Settings,
+    file: Option<Given<PathBuf>>,
+    nodes: Nodes,
+) -> Result<Effective, Vec<ConfigError>> {
+    let mut errors = Vec::new();
+    let node_id = settings.node.as_ref().map(|node| node.value);
+    let path = file.as_ref().map(|given| given.value.as_path());
+    let own = match own_node::find(&nodes, node_id, &own_node::System) {
+        Err(ConfigError::Elsewhere(why)) if was_set_up(&settings, path, &nodes) => {
+            Err(ConfigError::Unresolved(why))
+        }
+        found => found,
+    };
+    let Some(own) = or_record(&mut errors, own).cloned() else { return Err(errors) };
+    let data = match &settings.data {
+        Some(data) => Some(data.clone()),
+        None => or_record(&mut errors, config::dirs::data(&nodes.cluster, own.node_id))
+            .map(Given::default_of),
+    };
+    let client_listen = or_record(&mut errors, listen(&own, own.client));
+    let peer_listen = or_record(&mut errors, listen(&own, own.peer));
+    let (Some(data), Some(client_listen), Some(peer_listen)) = (data, client_listen, peer_listen)
+    else {
+        return Err(errors);
+    };
+    if !errors.is_empty() {
+        return Err(errors);
+    }
+    let admin = settings.admin.clone().unwrap_or_else(|| admin(path, &own, client_listen));
+    let store = settings.store.clone().unwrap_or_else(|| Given {
+        value: nodes.store.clone(),
+        origin: origin_of(path, None, "store"),
+    });
+    let keys =
+        settings.keys.clone().unwrap_or_else(|| Given::default_of(keys_dir(path, &data.value)));
+    Ok(Effective {
+        settings,
+        file,
+        nodes,
+        own,
+        client_listen,
+        peer_listen,
+        admin,
+        data,
+        store,
+        keys,
+    })
+}
+
+/// Whether this machine has keys or data of a server in `nodes.conf`. If so, it is one of these
+/// servers, and its network address may just not be up yet.
+fn was_set_up(settings: &Settings, file: Option<&Path>, nodes: &Nodes) -> bool {
+    let keys = settings.keys.as_ref().map(|keys| keys.value.clone());
+    let keys = keys.or_else(|| file.map(keys_beside));
+    let data = settings.data.as_ref().is_some_and(|data| data.value.is_dir());
+    let has = |node: &Node| {
+        keys.as_ref().is_some_and(|keys| tls::node_file(keys, node.node_id).exists())
+            || config::dirs::data(&nodes.cluster, node.node_id).is_ok_and(|data| data.is_dir())
+    };
+    data || nodes.nodes.iter().any(has)
+}
+
+fn or_record<T>(errors: &mut Vec<ConfigError>, read: Result<T, ConfigError>) -> Option<T> {
+    read.map_err(|why| errors.push(why)).ok()
+}
+
+/// The line of `nodes.conf` that sets `key`, as an origin.
+fn origin_of(file: Option<&Path>, node_id: Option<NodeId>, key: &str) -> Origin {
+    let found = file.and_then(|file| Some((file, config::nodes_line(file, node_id, key)?)));
+    found.map_or(Origin::Default, |(file, line)| Origin::Line {
+        file: file.display().to_string(),
+        line,
+    })
+}
+
+/// The default admin address is reachable from this machine only: the server's own address if it is
+/// a loopback one, so that several servers on one machine do not collide, else 127.0.0.1.
+fn admin(file: Option<&Path>, own: &Node, listens: SocketAddr) -> Given<Option<SocketAddr>> {
+    let ip = if listens.ip().is_loopback() { listens.ip() } else { IpAddr::from([127, 0, 0, 1]) };
+    Given {
+        value: own.admin.map(|port| SocketAddr::new(ip, port)),
+        origin: origin_of(file, Some(own.node_id), "admin"),
+    }
+}
+
+/// The default key directory: beside `nodes.conf`, else beside the data directory. Not inside it,
+/// since that may be moved aside.
+fn keys_dir(nodes: Option<&Path>, data: &Path) -> PathBuf {
+    match nodes {
+        Some(file) => keys_beside(file),
+        None => keys_of_data(data),
+    }
+}
+
+fn listen(own: &Node, port: u16) -> Result<SocketAddr, ConfigError> {
+    let unresolved = |why: &str| {
+        ConfigError::Unresolved(format!("server {}: {}: {why}", own.node_id, own.listen))
+    };
+    let mut found = (own.listen.as_str(), port)
+        .to_socket_addrs()
+        .map_err(|why| unresolved(&why.to_string()))?;
+    found.next().ok_or_else(|| unresolved("the name has no address"))
+}

@@ -1,0 +1,154 @@
+//! `rustchat member`, `leader`, `drain` and `undrain`: commands that change the servers' roles.
+
+use super::api::{follow_order, report};
+use super::args::{DrainArgs, LeaderCommand, MemberCommand, OrderArgs};
+use super::http;
+use super::show::{leader_show, member_list};
+use crate::cli::connect::targets;
+use crate::cli::connect_args::TargetArgs;
+use crate::cli::outcome::{End, Failure, Kind, Outcome};
+use crate::cli::output::{print_lines, warn};
+use rustchat_chat::ids::NodeId;
+use rustchat_net::survey::ask_all;
+use rustchat_report::NodeReport;
+use rustchat_wire::code::Role;
+use serde_json::{Value, json};
+use std::io::{self, IsTerminal, Write};
+use std::time::{Duration, Instant};
+
+/// How often `drain --wait` checks the server.
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
+/// Timeout for the answer of one server.
+const ANSWER_TIMEOUT: Duration = Duration::from_secs(2);
+
+pub(in crate::cli) async fn member(command: &MemberCommand) -> Outcome {
+    match command {
+        MemberCommand::List { target, json } => member_list(target, *json).await,
+        MemberCommand::Add { node_id, host, client, peer, unresolved, order: options } => {
+            check_host(host, *unresolved).await?;
+            let request = json!({
+                "order": "add", "seat": node_id, "host": host, "client": client, "peer": peer,
+            });
+            order(options, request).await
+        }
+        MemberCommand::Address { node_id, host, client, peer, unresolved, order: options } => {
+            check_host(host, *unresolved).await?;
+            let request = json!({
+                "order": "address", "seat": node_id, "host": host, "client": client, "peer": peer,
+            });
+            order(options, request).await
+        }
+        MemberCommand::Promote { node_id, order: options } => {
+            order(options, json!({ "order": "promote", "seat": node_id })).await
+        }
+        MemberCommand::Remove { node_id, yes, accept_loss, order: options } => {
+            if !yes && !options.dry_run {
+                confirm(*node_id)?;
+            }
+            let request = json!({ "order": "remove", "seat": node_id });
+            order(options, with_flag(request, "accept_loss", *accept_loss)).await
+        }
+    }
+}
+
+pub(in crate::cli) async fn leader(command: &LeaderCommand) -> Outcome {
+    match command {
+        LeaderCommand::Show { target, json } => leader_show(target, *json).await,
+        LeaderCommand::Transfer { node_id, order: options } => {
+            order(options, json!({ "order": "transfer", "seat": node_id })).await
+        }
+        LeaderCommand::StepDown { order: options } => {
+            order(options, json!({ "order": "transfer" })).await
+        }
+    }
+}
+
+/// Adds a flag only if it is set, because older servers refuse keys that they do not know.
+fn with_flag(mut request: Value, key: &str, is_set: bool) -> Value {
+    if is_set && let Some(request) = request.as_object_mut() {
+        request.insert(key.to_owned(), true.into());
+    }
+    request
+}
+
+pub(in crate::cli) async fn undrain(args: &DrainArgs) -> Outcome {
+    order(&args.order, json!({ "order": "undrain", "seat": args.node_id })).await
+}
+
+/// With `--wait`, fails if the server is not drained in time.
+pub(in crate::cli) async fn drain(args: &DrainArgs, force: bool) -> Outcome {
+    let request = json!({ "order": "drain", "seat": args.node_id });
+    let end = order(&args.order, with_flag(request, "force", force)).await?;
+    if !args.wait || args.order.dry_run || !matches!(end, End::Done) {
+        return Ok(end);
+    }
+    let nodes = args.order.admin.nodes.clone();
+    let trust = args.trust.clone();
+    let target = TargetArgs { nodes, node: Vec::new(), trust };
+    let target = args.order.admin.operator.target(&target);
+    let security = target.security()?;
+    let until = Instant::now() + args.timeout;
+    loop {
+        let rows = ask_all(targets(&target)?, ANSWER_TIMEOUT, None, security).await;
+        let own = rows.iter().filter_map(NodeReport::fresh).find(|s| s.node_id() == args.node_id);
+        let obstacle = match own {
+            Some(s) if s.draining && s.sessions == 0 && s.role != Role::Leader => {
+                print_lines(&format!(
+                    "server {} has no clients and does not lead: you can stop it",
+                    args.node_id
+                ))?;
+                return Ok(End::Done);
+            }
+            Some(s) => format!("it is still {} with {} clients", s.role, s.sessions),
+            None => "it does not answer".to_owned(),
+        };
+        if Instant::now() > until {
+            let text = format!("server {} is not drained yet: {obstacle}", args.node_id);
+            return Err(Failure::text(Kind::Again, text));
+        }
+        tokio::time::sleep(POLL_INTERVAL).await;
+    }
+}
+
+/// Sends an admin command and prints the result.
+async fn order(options: &OrderArgs, mut request: Value) -> Outcome {
+    if let Some(request) = request.as_object_mut() {
+        request.insert("dry_run".to_owned(), options.dry_run.into());
+    }
+    report(follow_order(&options.admin, &request, warn).await?)
+}
+
+/// Rejects a host name that cannot be looked up, most likely a typing error, unless `unresolved` is
+/// set.
+async fn check_host(host: &str, unresolved: bool) -> Result<(), Failure> {
+    if unresolved {
+        return Ok(());
+    }
+    let why =
+        match tokio::time::timeout(http::DNS_TIMEOUT, tokio::net::lookup_host((host, 0))).await {
+            Ok(Ok(_)) => return Ok(()),
+            Ok(Err(error)) => error.to_string(),
+            Err(_) => "the name servers do not answer".to_owned(),
+        };
+    let text = format!(
+        "the host {host} cannot be looked up ({why}), so the other servers would not find it; to \
+         use the name all the same, add --unresolved"
+    );
+    Err(Failure::text(Kind::Refused, text))
+}
+
+/// Asks the user to confirm the removal of a member.
+fn confirm(node_id: NodeId) -> Result<(), Failure> {
+    if !io::stdin().is_terminal() {
+        return Err(Failure::usage("there is no terminal to confirm this: add --yes"));
+    }
+    let mut out = io::stderr().lock();
+    write!(out, "Type n{node_id} to remove server {node_id} from the cluster: ")?;
+    out.flush()?;
+    let mut line = String::new();
+    io::stdin().read_line(&mut line)?;
+    if line.trim() == format!("n{node_id}") {
+        return Ok(());
+    }
+    Err(Failure::text(Kind::Refused, "not confirmed: nothing was changed"))
+}

@@ -1,0 +1,40 @@
+//! Runs the asynchronous part of a command.
+
+use super::outcome::{Failure, Kind, Outcome};
+use super::signals::Signals;
+use rustchat_chat::limits;
+use std::time::Duration;
+
+/// How long a finished command waits for its blocking tasks.
+const SHUTDOWN_TIMEOUT: Duration = Duration::from_millis(500);
+
+/// Runs a command on a multi-threaded runtime.
+pub(super) fn wait_for(work: impl Future<Output = Outcome>) -> Outcome {
+    until_done(work, SHUTDOWN_TIMEOUT)
+}
+
+/// Like [`wait_for`], with a limit for the blocking tasks that are left at the end. With zero, a
+/// pending read of standard input or a name lookup does not delay the exit.
+pub(super) fn until_done(work: impl Future<Output = Outcome>, leftovers: Duration) -> Outcome {
+    let cores = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
+    let runtime = tokio::runtime::Builder::new_multi_thread()
+        .worker_threads(cores.min(limits::WORKERS))
+        .max_blocking_threads(limits::BLOCKING_THREADS)
+        .enable_all()
+        .build()?;
+    let end = runtime.block_on(work);
+    runtime.shutdown_timeout(leftovers);
+    end
+}
+
+/// Fails when a signal arrives, instead of ending the process at once, so that a password prompt
+/// can turn the terminal's echo back on.
+pub(super) async fn interruptible(work: impl Future<Output = Outcome>) -> Outcome {
+    let mut signals = Signals::new()?;
+    tokio::select! {
+        end = work => end,
+        () = signals.next() => {
+            Err(Failure::text(Kind::Again, "stopped by a signal; the outcome may be unknown"))
+        }
+    }
+}

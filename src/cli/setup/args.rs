@@ -1,0 +1,44 @@
+//! Arguments of `rustchat setup`.
+
+use super::invitations::parse_count;
+use crate::cli::installed::{CONFIG_DIR, STATE_DIR};
+use crate::config::DISCOVERY_PORT;
+use clap::{Args, Subcommand};
+use std::path::PathBuf;
+
+#[derive(Clone, Debug, Args)]
+#[command(args_conflicts_with_subcommands = true)]
+pub struct SetupArgs {
+    #[command(subcommand)]
+    pub command: Option<SetupCommand>,
+    /// Name of the cluster [default: ask]
+    #[arg(long, value_name = "NAME")]
+    pub cluster: Option<String>,
+    /// Addresses or host names of the servers, separated by commas [default: ask]
+    #[arg(long, value_name = "HOST,…", value_delimiter = ',')]
+    pub hosts: Vec<String>,
+    /// Number of invitation codes; with 0, anybody may register [default: 10]
+    #[arg(long, value_name = "N", value_parser = parse_count)]
+    pub invitations: Option<usize>,
+    /// Directory to create [default: ./rustchat-NAME]
+    #[arg(long, value_name = "DIR")]
+    pub out: Option<PathBuf>,
+    /// Directory on the servers under which they keep their data
+    #[arg(long, value_name = "DIR", default_value = STATE_DIR)]
+    pub data: PathBuf,
+    /// UDP port on which clients find the cluster; 0 turns that off
+    #[arg(long, value_name = "PORT", default_value_t = DISCOVERY_PORT)]
+    pub discovery: u16,
+}
+
+#[derive(Clone, Debug, Subcommand)]
+pub enum SetupCommand {
+    /// Install a server's archive on this machine; overwrites nothing
+    Install {
+        /// Archive that `rustchat setup` made for this server, or - for standard input
+        archive: PathBuf,
+        /// Directory for the configuration
+        #[arg(long, value_name = "DIR", default_value = CONFIG_DIR)]
+        into: PathBuf,
+    },
+}

@@ -1,0 +1,132 @@
+//! Cargo enforces the edges between the crates. These tests keep the edges as documented, the domain
+//! pure, and the tests honest.
+
+use super::{File, files, none, read, sources};
+use std::collections::{BTreeMap, BTreeSet};
+
+impl File {
+    fn is_test(&self) -> bool {
+        let test_modules = ["tests", "scripts", "fuzz", "conformance", "benches", "testing"];
+        let mut parts = self.name.split(['/', '.']);
+        parts.any(|part| test_modules.iter().any(|module| part.ends_with(module)))
+    }
+
+    /// Numbered lines without comments, and without the tests at the end of the file.
+    fn shipped(&self) -> impl Iterator<Item = (usize, &str)> {
+        let end = self.text.find("#[cfg(test)]\nmod tests {").unwrap_or(self.text.len());
+        let text = if self.is_test() { "" } else { &self.text[..end] };
+        (1..).zip(text.lines().map(|line| line.split("//").next().unwrap()))
+    }
+}
+
+fn uses_of(files: &[File], words: &[&str]) -> Vec<String> {
+    let mut found = Vec::new();
+    for file in files {
+        for (number, line) in file.shipped() {
+            let used = words.iter().filter(|word| line.contains(**word));
+            found.extend(used.map(|word| format!("{}:{number}: {word}", file.name)));
+        }
+    }
+    found
+}
+
+/// The names in one section of each crate's manifest.
+fn dependencies(section: &str) -> BTreeMap<String, BTreeSet<String>> {
+    let of_crate = |manifest: File| {
+        let table: toml::Table = manifest.text.parse().unwrap();
+        let names = table.get(section).into_iter().flat_map(|it| it.as_table().unwrap().keys());
+        (manifest.name.split('/').nth(1).unwrap().to_owned(), names.cloned().collect())
+    };
+    files("crates", "Cargo.toml").into_iter().map(of_crate).collect()
+}
+
+#[test]
+fn the_crates_depend_on_each_other_as_architecture_md_says() {
+    let page = read("ARCHITECTURE.md");
+    for (name, dependencies) in dependencies("dependencies") {
+        let row = page.lines().find(|line| line.starts_with(&format!("| `crates/{name}` |")));
+        let cell = row.unwrap_or_else(|| panic!("no row for {name}")).rsplit('|').nth(1).unwrap();
+        let documented: BTreeSet<_> = cell.split('`').skip(1).step_by(2).collect();
+        let crates = dependencies.iter().filter_map(|name| name.strip_prefix("rustchat-"));
+        let used: BTreeSet<_> = crates.filter(|name| *name != "testing").collect();
+        assert_eq!(used, documented, "what {name} uses");
+    }
+}
+
+#[test]
+fn libraries_that_shape_the_code_stay_in_their_crate() {
+    let all = dependencies("dependencies");
+    for (library, expected) in [
+        ("openraft", &["raft"][..]),
+        ("prost", &["wire"]),
+        ("fjall", &["store"]),
+        ("mongodb", &["store-mongo", "testing"]),
+        ("ratatui", &["tui"]),
+    ] {
+        let users = all.iter().filter(|(_, names)| names.contains(library));
+        assert_eq!(users.map(|(name, _)| name).collect::<Vec<_>>(), expected, "{library}");
+    }
+}
+
+#[test]
+fn the_domain_is_tested_without_the_other_crates() {
+    let for_tests = &dependencies("dev-dependencies")["chat"];
+    let others = for_tests.iter().filter_map(|name| name.strip_prefix("rustchat-"));
+    assert_eq!(others.collect::<Vec<_>>(), ["testing"]);
+}
+
+#[test]
+fn the_domain_is_pure() {
+    let impure = [
+        "std::net",
+        "std::fs",
+        "std::io",
+        "std::env",
+        "std::thread",
+        "rand::",
+        "HashMap",
+        "HashSet",
+        "async ",
+        "SystemTime",
+        "Instant",
+        "::now(",
+    ];
+    let broken = uses_of(&files("crates/chat", ".rs"), &impure);
+    none("chat has no clock, randomness, hash order or I/O", broken);
+}
+
+#[test]
+fn raft_knows_only_the_ids_and_limits_of_the_domain() {
+    let sources = files("crates/raft", ".rs");
+    let lines = sources.iter().flat_map(File::shipped).map(|(_, line)| line);
+    let paths = lines.filter_map(|line| Some(line.split_once("rustchat_chat::")?.1));
+    let others = paths.filter(|path| !path.starts_with("ids") && !path.starts_with("limits"));
+    none("log items are opaque to raft", others.map(str::to_owned).collect());
+}
+
+#[test]
+fn every_queue_is_bounded() {
+    none("every queue is bounded", uses_of(&sources(), &["unbounded"]));
+}
+
+/// A test may be ignored only for something that `tests/all` provides, because that runs it.
+#[test]
+fn files_say_what_they_are_and_nothing_is_left_open_asleep_or_skipped() {
+    let open = [concat!("TO", "DO"), concat!("FIX", "ME"), concat!("XX", "X")];
+    let mut broken = Vec::new();
+    for file in sources() {
+        if !file.text.starts_with("//!") {
+            broken.push(format!("{}: does not begin with //!", file.name));
+        }
+        for (number, line) in (1..).zip(file.text.lines()) {
+            let sleeps = file.is_test() && line.contains(concat!("sleep", "("));
+            let provided =
+                line.contains(concat!("= \"ne", "eds ")) && line.contains(": tests/all\"");
+            let skipped = line.contains(concat!("#[ig", "nore")) && !provided;
+            if sleeps || skipped || open.iter().any(|word| line.contains(word)) {
+                broken.push(format!("{}:{number}: {}", file.name, line.trim()));
+            }
+        }
+    }
+    none("left open, asleep or skipped", broken);
+}
