@@ -1,4 +1,4 @@
-//! What an everyday job is to measure.
+//! The parameters of an everyday job.
 
 use crate::sending::Pace;
 use crate::verdict::Bounds;

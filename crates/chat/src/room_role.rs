@@ -1,6 +1,6 @@
 //! The roles of users in a room.
 
-/// What a user may do in a room. Higher roles may do more.
+/// A user's role in a room. Higher roles may do more.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum RoomRole {
     /// Barred from joining until a moderator allows it again.

@@ -1,4 +1,4 @@
-//! What a client needs to start: how to find its cluster, and whom to log in as.
+//! A client's configuration: how it finds its cluster, and its account.
 
 use rustchat_chat::ids::DeviceId;
 use rustchat_net::security::Security;

@@ -1,4 +1,4 @@
-//! What a client reports to its program.
+//! The events that a client reports to its program.
 
 use crate::error::ClientError;
 use rustchat_chat::command::Target;

@@ -1,4 +1,4 @@
-//! What a client's handle and its driver share: the state behind locks, and the channels for
+//! The state that a client's handle and its driver share: data behind locks, and channels for
 //! questions and answers.
 
 use crate::device::Device;
@@ -36,7 +36,7 @@ pub(super) struct ClientShared {
     /// Presence changes that the driver has not taken yet.
     pub presence_requests: Mutex<PresenceRequests>,
     pub warnings: Mutex<Vec<String>>,
-    /// Who is online and who is writing.
+    /// The users who are online or writing.
     pub presence: watch::Sender<Presence>,
     /// Cache of the recent conversations, if enabled.
     pub recent: Option<Recent>,

@@ -13,7 +13,7 @@ pub(super) struct Identity {
     pub binding: ClusterBinding,
 }
 
-/// What a device remembers about its cluster.
+/// A device's stored record of its cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct ClusterBinding {
     #[serde(default)]

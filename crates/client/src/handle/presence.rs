@@ -1,4 +1,4 @@
-//! Who else is online and who is writing, and what the user shares.
+//! The presence of other users, and the settings for the user's own.
 
 use super::Client;
 use crate::{Presence, PresenceSettings};
@@ -6,7 +6,7 @@ use rustchat_chat::ids::ConversationId;
 use tokio::sync::watch;
 
 impl Client {
-    /// Who is online and who is writing now. Changes at most about once a second. Needs
+    /// The users who are online or writing. Changes at most about once a second. Needs
     /// [`PresenceSettings::others`]. What is known already counts as the first change.
     #[must_use]
     pub fn presence(&self) -> watch::Receiver<Presence> {

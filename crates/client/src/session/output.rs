@@ -8,7 +8,7 @@ use rustchat_chat::refusal::Refusal;
 use rustchat_wire::message::{ClientMsg, DeviceCertificate, OutcomeRun, ServerAddress};
 use std::collections::BTreeMap;
 
-/// What the driver must do, in order. The names of the variants are released and cannot change, so
+/// The driver's actions, in order. The names of the variants are released and cannot change, so
 /// the comment of each says what it means.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Output {

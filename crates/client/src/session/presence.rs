@@ -17,7 +17,7 @@ impl Session {
         }
     }
 
-    /// Who is online and who is writing, if that has changed since the last call.
+    /// The presence of other users, if it has changed since the last call.
     pub fn take_presence(&mut self) -> Option<Presence> {
         self.presence.take_change()
     }

@@ -1,4 +1,4 @@
-//! What the failover job is to measure, and its bounds.
+//! The parameters and bounds of the failover job.
 
 use rustchat_client::Finding;
 

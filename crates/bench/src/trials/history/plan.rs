@@ -1,4 +1,4 @@
-//! What the history job is to measure, and its bounds.
+//! The parameters and bounds of the history job.
 
 use rustchat_client::Finding;
 
