@@ -482,7 +482,8 @@ impl Driver {
         if self.syncing.is_none() && self.sync_at.is_some_and(|at| Instant::now() >= at) {
             self.sync_at = None;
             let file = self.shared.outbox().unsynced();
-            self.syncing = file.map(|file| tokio::task::spawn_blocking(move || file.sync_data()));
+            self.syncing =
+                file.map(|file| rustchat_os::threads::spawn_blocking(move || file.sync_data()));
         }
     }
 

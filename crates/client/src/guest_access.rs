@@ -184,7 +184,9 @@ async fn within(conn: Conn, to: &str, pass: &GuestPass) -> Result<Conn, GuestErr
 
 /// True if a persistent device has no certificate, or one that expires soon. Guests need one.
 pub(super) fn lacks_certificate(device: &Device) -> bool {
-    let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
+    let now = rustchat_os::clock::system_time()
+        .duration_since(SystemTime::UNIX_EPOCH)
+        .unwrap_or_default();
     let lasts = |until_ms| Duration::from_millis(until_ms) > now + limits::CERTIFICATE_RENEW;
     device.is_kept()
         && !device.valid_certificate().is_some_and(|certificate| lasts(certificate.until_ms))

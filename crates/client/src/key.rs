@@ -2,7 +2,6 @@
 //! signature proves that the client is the device, and not someone who has merely seen the token.
 
 use bytes::Bytes;
-use ring::rand::SystemRandom;
 use ring::signature::{Ed25519KeyPair, KeyPair};
 use rustchat_chat::ids::{ClusterId, DeviceId};
 use rustchat_wire::message::{Challenge, PublicKey};
@@ -31,9 +30,8 @@ impl DeviceKey {
     /// # Errors
     /// The system's random number generator fails.
     pub fn generate() -> io::Result<Self> {
-        let pkcs8 = Ed25519KeyPair::generate_pkcs8(&SystemRandom::new())
-            .map_err(|_| io::Error::other("cannot get random bytes for a key from the system"))?;
-        Self::read(pkcs8.as_ref()).ok_or_else(|| io::Error::other("the key is damaged"))
+        let pkcs8 = rustchat_net::keygen::new_key_pair()?;
+        Self::read(&pkcs8).ok_or_else(|| io::Error::other("the key is damaged"))
     }
 
     /// Parses a saved key pair; `None` if it is invalid.

@@ -16,8 +16,8 @@ use rustchat_wire::link::{
 };
 use rustchat_wire::message::{ClientMsg, Hello, Purpose, ServerMsg, Welcome};
 use std::io;
-use std::time::{Duration, Instant};
-use tokio::time::timeout;
+use std::time::Duration;
+use tokio::time::{Instant, timeout};
 
 /// Why there is no connection to another cluster.
 #[derive(Debug, thiserror::Error)]

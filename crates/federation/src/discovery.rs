@@ -9,7 +9,8 @@ use rustchat_chat::limits;
 use rustchat_chat::link::{Link, LinkNumber, Trust};
 use rustchat_net::tls::Fingerprint;
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
 /// A snapshot of this cluster's identity and links.
 #[derive(Clone, Debug, Default)]

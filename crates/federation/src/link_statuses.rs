@@ -4,7 +4,8 @@ use parking_lot::Mutex;
 use rustchat_chat::link::LinkNumber;
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
 /// The state of the connection to another cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -5,7 +5,7 @@ use super::local_cluster::LocalCluster;
 use rustchat_chat::limits;
 use rustchat_chat::link::Link;
 use rustchat_wire::link::{LinkAnswer, LinkAsk};
-use std::time::Instant;
+use tokio::time::Instant;
 
 /// Requests the other cluster's presence if it is due. `next` is when to ask again; `None` if the
 /// other cluster does not support the request.

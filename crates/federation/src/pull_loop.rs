@@ -11,8 +11,8 @@ use rustchat_chat::ids::ClusterId;
 use rustchat_chat::limits;
 use rustchat_chat::link::Link;
 use rustchat_wire::link::LinkAnswer;
-use std::time::{Duration, Instant};
-use tokio::time::{sleep, timeout};
+use std::time::Duration;
+use tokio::time::{Instant, sleep, timeout};
 
 /// Pulls for as long as the cluster is trusted. Drop this future when this node no longer leads.
 pub async fn run(local: &dyn LocalCluster, statuses: &LinkStatuses, cluster: ClusterId) {

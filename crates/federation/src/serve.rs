@@ -17,8 +17,8 @@ use rustchat_wire::link::{
 use rustchat_wire::message::Challenge;
 use rustchat_wire::stored;
 use std::io;
-use std::time::{Duration, Instant, SystemTime};
-use tokio::time::{sleep, timeout};
+use std::time::Duration;
+use tokio::time::{Instant, sleep, timeout};
 
 /// Another cluster that got `Busy` retries after this time, in milliseconds.
 const BUSY_MS: u32 = 500;
@@ -72,7 +72,8 @@ fn authenticate(
         return Err(busy("this cluster is not founded yet"));
     };
     let text = link::signed(cluster, challenge, hello.cluster);
-    let key = Hint::verify(&text, hello.node_id, &hello.signature, SystemTime::now());
+    let key =
+        Hint::verify(&text, hello.node_id, &hello.signature, rustchat_os::clock::system_time());
     let known = local.link(hello.cluster).filter(|link| key == Some(link.key.into()));
     let known = known.filter(Link::is_trusted).ok_or_else(|| {
         let text = "this cluster does not trust yours: its administrator can change that";

@@ -13,9 +13,9 @@ use std::io;
 use std::mem::MaybeUninit;
 use std::pin::Pin;
 use std::task::Poll;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt, ReadBuf};
-use tokio::time::timeout_at;
+use tokio::time::{Instant, timeout_at};
 
 /// Why no more frames can be read from a connection.
 #[derive(Debug, thiserror::Error)]

@@ -3,6 +3,7 @@
 use super::dns;
 use super::security::Security;
 use crate::connection::{ConnError, Reader, Writer, frames};
+use crate::socket::{self, TcpStream};
 use crate::tls::{self, Fingerprint, Stream};
 use bytes::Bytes;
 use futures::StreamExt;
@@ -11,11 +12,10 @@ use rustchat_chat::ids::DeviceId;
 use rustchat_chat::limits;
 use rustchat_wire::client::{decode_server, encode_client};
 use rustchat_wire::message::{ClientMsg, Hello, Purpose, ServerMsg, Welcome};
-use socket2::{SockRef, TcpKeepalive};
+use socket2::TcpKeepalive;
 use std::io;
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
-use tokio::net::{TcpSocket, TcpStream};
 use tokio::time::{sleep, timeout};
 
 /// Time limit for a DNS lookup if there is only one attempt: the system asks a second name server
@@ -108,13 +108,9 @@ async fn connect_any(from: Option<IpAddr>, addresses: Vec<SocketAddr>) -> io::Re
 }
 
 async fn connect(from: Option<IpAddr>, to: SocketAddr) -> io::Result<TcpStream> {
-    let socket = if to.is_ipv4() { TcpSocket::new_v4()? } else { TcpSocket::new_v6()? };
-    if let Some(from) = from {
-        socket.bind(SocketAddr::new(from, 0))?;
-    }
-    let stream = socket.connect(to).await?;
+    let stream = socket::connect(from, to).await?;
     // Without keepalive, a client that only receives would not notice a host that vanished.
-    SockRef::from(&stream).set_tcp_keepalive(&KEEPALIVE)?;
+    socket::set_options(&stream, |socket| socket.set_tcp_keepalive(&KEEPALIVE))?;
     Ok(stream)
 }
 

@@ -1,7 +1,8 @@
 //! Limits how long a frame may take from its first byte to its last. Sans-IO.
 
 use rustchat_chat::limits;
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
 /// The times of the incomplete frame.
 #[derive(Clone, Copy, Debug, Default)]

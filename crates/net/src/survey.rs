@@ -8,7 +8,8 @@ use rustchat_report::NodeReport;
 use rustchat_report::timeline::Timeline;
 use rustchat_wire::status::Status;
 use std::collections::BTreeSet;
-use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, UNIX_EPOCH};
+use tokio::time::Instant;
 
 /// Clock difference between servers, in milliseconds, within which no event is missed.
 const SKEW_MS: u64 = 60_000;
@@ -44,7 +45,7 @@ pub async fn ask(
 /// The server's clock minus the local one, in milliseconds. `None` if the server does not report
 /// its time.
 fn skew(status: &Status, took: Duration) -> Option<i64> {
-    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+    let since = rustchat_os::clock::system_time().duration_since(UNIX_EPOCH).unwrap_or_default();
     let then = i64::try_from(since.saturating_sub(took / 2).as_millis()).ok()?;
     let theirs = i64::try_from(status.now_ms).ok().filter(|ms| *ms > 0)?;
     Some(theirs - then)

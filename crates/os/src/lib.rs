@@ -1,6 +1,8 @@
-//! What rustchat asks of the operating system besides sockets: [`clock`]s, the [`priority`] of
-//! threads, and [`files`] that are replaced as a whole.
+//! What rustchat asks of the operating system besides sockets: [`clock`]s, [`threads`] and their
+//! [`priority`], and [`files`] that are replaced as a whole. A [`simulation`] replaces the first two.
 
 pub mod clock;
 pub mod files;
 pub mod priority;
+pub mod simulation;
+pub mod threads;

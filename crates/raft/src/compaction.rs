@@ -7,7 +7,8 @@ use openraft::ServerState;
 use openraft::async_runtime::watch::WatchReceiver as _;
 use rustchat_chat::ids::LogIndex;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
 /// How often to check whether a snapshot is due.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);

@@ -1,7 +1,8 @@
 //! Decides when a node without a leader campaigns: only while a majority is connected. Pure.
 
 use std::collections::BTreeSet;
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
 /// Delay between the first campaigns of two connected voters, so that the first one is heard before
 /// the second one campaigns.

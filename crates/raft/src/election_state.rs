@@ -4,8 +4,9 @@ use super::election::RETRY;
 use parking_lot::Mutex;
 use rustchat_chat::ids::NodeId;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use tokio::sync::Notify;
+use tokio::time::Instant;
 
 #[derive(Debug, Default)]
 pub(super) struct ElectionState {

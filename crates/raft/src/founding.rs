@@ -11,7 +11,8 @@ use bytes::Bytes;
 use rustchat_chat::ids::ClusterId;
 use rustchat_store::{Identity, Store};
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
 /// How often the node checks whether the cluster is founded, or can be.
 const POLL_INTERVAL: Duration = Duration::from_millis(10);

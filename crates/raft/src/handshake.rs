@@ -14,7 +14,8 @@ use rustchat_wire as wire;
 use rustchat_wire::peer::{HelloRefusal, PRESENCE, PeerHello, REJOIN_HINT, REQUESTS};
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
 /// A server that was removed from the cluster is told so for this long.
 const REMOVED_NOTICE_TIME: Duration = Duration::from_secs(60);

@@ -6,7 +6,8 @@ use super::node_status::{ElectionCounts, LostLeader, NodeStatus, Role};
 use rustchat_chat::ids::NodeId;
 use rustchat_wire::code::{Cause, EventKind};
 use std::collections::VecDeque;
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
 /// Changes of the leader within this time are also counted separately, except for transfers.
 const RECENT: Duration = Duration::from_secs(15 * 60);

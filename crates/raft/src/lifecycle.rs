@@ -24,8 +24,9 @@ use rustchat_wire::peer::MessageKind;
 use rustchat_wire::raft::{self, AdmitAnswer, Member, Payload};
 use rustchat_wire::record::{LogEntry, LogId};
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use tokio::sync::{Notify, oneshot};
+use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 /// Poll interval for conditions that have no watch channel.

@@ -29,7 +29,8 @@ use rustchat_wire::raft::{
 };
 use std::future::ready;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
 /// Deadline for a message with entries. It is long because the follower's disk may stall; a dead
 /// connection is noticed much earlier.

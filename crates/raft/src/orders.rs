@@ -19,7 +19,8 @@ use rustchat_wire::message::host_port;
 use rustchat_wire::peer::MessageKind;
 use rustchat_wire::raft::{Member, Order, OrderAnswer, Ordered};
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
 /// Deadline of an order that is sent to another server.
 const ORDER_TIME: Duration = Duration::from_secs(15);

@@ -8,7 +8,8 @@ use rustchat_wire::peer::PeerHello;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
 /// A server that was removed from the cluster stays connected for this long.
 const REMOVED_PEER_TIME: Duration = Duration::from_secs(1);

@@ -8,8 +8,9 @@ use rustchat_chat::limits;
 use rustchat_wire::peer::MessageKind;
 use rustchat_wire::raft;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use tokio::sync::{mpsc, oneshot};
+use tokio::time::Instant;
 
 /// Deadline of one round. A failed round is retried.
 const ROUND_TIMEOUT: Duration = Duration::from_secs(1);

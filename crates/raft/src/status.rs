@@ -19,8 +19,9 @@ use rustchat_wire::raft::Member;
 use rustchat_wire::status::{MemberView, PeerView};
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use tokio::sync::watch;
+use tokio::time::Instant;
 
 /// Maximum age of the status.
 const MAX_AGE: Duration = Duration::from_millis(50);

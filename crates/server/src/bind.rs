@@ -3,12 +3,12 @@
 use super::config::ServeError;
 use super::liveness::Liveness;
 use rustchat_chat::limits;
+use rustchat_net::socket::TcpListener;
 use std::io::ErrorKind::{AddrInUse, AddrNotAvailable};
 use std::net::SocketAddr;
-use std::time::{Duration, Instant};
-use tokio::net::TcpListener;
+use std::time::Duration;
 use tokio::sync::watch;
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 
 /// Pause between two attempts.
@@ -29,7 +29,7 @@ pub(super) async fn bind(
 ) -> Result<Option<TcpListener>, ServeError> {
     let mut warned_at: Option<Instant> = None;
     loop {
-        let error = match TcpListener::bind(address).await {
+        let error = match rustchat_net::socket::listen(address) {
             Ok(listener) => {
                 if warned_at.is_some() {
                     tracing::info!(%address, "now listening for {what}");

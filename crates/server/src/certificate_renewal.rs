@@ -6,7 +6,6 @@ use rustchat_chat::limits;
 use rustchat_net::tls::{Identity, KeysError, PublicCertificate};
 use rustchat_os::clock::now_ms;
 use std::sync::Arc;
-use std::time::SystemTime;
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 
@@ -23,7 +22,7 @@ pub(super) async fn run(server: ServerHandle) {
         let mut failed = None;
         loop {
             let again = Arc::clone(&identity);
-            match tokio::task::spawn_blocking(move || renew_if_due(&again, alone)).await {
+            match rustchat_os::threads::spawn_blocking(move || renew_if_due(&again, alone)).await {
                 Ok(renewed) => report(renewed, &identity, &mut failed),
                 Err(why) => tracing::error!(%why, "cannot check the server's certificate"),
             }
@@ -47,7 +46,7 @@ pub(super) async fn run(server: ServerHandle) {
 
 /// Renews the certificate if possible and loads a new one. Returns whether there was one.
 fn renew_if_due(identity: &Identity, alone: bool) -> Result<bool, KeysError> {
-    let renewed = identity.renew(alone, SystemTime::now());
+    let renewed = identity.renew(alone, rustchat_os::clock::system_time());
     // Reload even if the renewal failed: an administrator may have put a new certificate there.
     let taken = identity.reload()?;
     renewed.map(|_| taken)
@@ -82,7 +81,10 @@ pub(super) async fn follow_public(certificate: Arc<PublicCertificate>, stop: Can
         let mut warned_on_day = None;
         loop {
             let again = Arc::clone(&certificate);
-            let loaded = tokio::task::spawn_blocking(move || again.load(SystemTime::now())).await;
+            let loaded = rustchat_os::threads::spawn_blocking(move || {
+                again.load(rustchat_os::clock::system_time())
+            })
+            .await;
             let loaded = match loaded {
                 Ok(loaded) => loaded.map_err(|why| why.to_string()),
                 Err(why) => Err(why.to_string()),

@@ -4,7 +4,8 @@ use parking_lot::Mutex;
 use rustchat_chat::ids::DeviceId;
 use rustchat_wire::message::ServerMsg;
 use std::collections::BTreeMap;
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
 /// A device that was told the reason is told again after this time.
 const REPEAT_AFTER: Duration = Duration::from_secs(600);

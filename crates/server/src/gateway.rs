@@ -60,7 +60,7 @@ impl Gateways<ClientListener> {
         if let Some(certificate) = &config.public_certificate {
             // Loaded now so that the first client gets it. `certificate_renewal` reports a failure
             // and retries.
-            drop(certificate.load(std::time::SystemTime::now()));
+            drop(certificate.load(rustchat_os::clock::system_time()));
         }
         for (what, address, listener) in [
             ("IRC clients", configured.irc, &mut open.irc),

@@ -3,12 +3,12 @@
 use super::login_limits::{LoginPermit, PendingLogins};
 use rustchat_chat::limits;
 use rustchat_net::connection::{ConnError, Reader, Writer};
+use rustchat_net::socket::{TcpListener, TcpStream};
 use rustchat_net::tls::{self, Stream};
 use std::io;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;

@@ -3,9 +3,8 @@
 use super::handle::ServerHandle;
 use rustchat_chat::limits;
 use rustchat_raft::NodeStatus;
-use std::time::Instant;
 use tokio::sync::watch;
-use tokio::time::MissedTickBehavior;
+use tokio::time::{Instant, MissedTickBehavior};
 
 /// A server's last keepalive.
 #[derive(Clone, Debug, Default)]

@@ -6,12 +6,12 @@ use super::handle::ServerHandle;
 use super::mongo;
 use super::open_store::database_location;
 use parking_lot::Mutex;
+use rustchat_os::threads::spawn_blocking;
 use rustchat_store::check::DataLocation;
 use rustchat_store::{StoreError, embedded};
 use std::io;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::task::spawn_blocking;
 use tokio::time::sleep;
 
 const DIRECTORY_INTERVAL: Duration = Duration::from_secs(2);

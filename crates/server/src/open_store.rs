@@ -4,12 +4,12 @@
 use super::audit;
 use super::config::{ServeError, ServerConfig, StoreSpec};
 use crate::mongo::{self, DatabaseLocation};
+use rustchat_os::threads::spawn_blocking;
 use rustchat_store::embedded::{self, Embedded};
 use rustchat_store::{Store, StoreError};
 use std::io::ErrorKind;
 use std::path::Path;
 use std::sync::Arc;
-use tokio::task::spawn_blocking;
 
 pub(super) struct OpenedStore {
     pub store: Arc<dyn Store>,

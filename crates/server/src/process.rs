@@ -1,5 +1,6 @@
 //! Memory and processor time of this process, and a hash that identifies its executable.
 
+use rustchat_os::simulation;
 use std::fs::File;
 use std::io::Read;
 use std::sync::OnceLock;
@@ -12,7 +13,7 @@ const BUILD_ID_NOTE: &[u8] = b"\x03\0\0\0GNU\0";
 /// Resident memory of this process, in bytes, if the system reports it.
 #[must_use]
 pub(super) fn resident_bytes() -> Option<u64> {
-    let statm = std::fs::read_to_string("/proc/self/statm").ok()?;
+    let statm = read_own("statm")?;
     let pages: u64 = statm.split_whitespace().nth(1)?.parse().ok()?;
     Some(pages * rustix::param::page_size() as u64)
 }
@@ -20,7 +21,7 @@ pub(super) fn resident_bytes() -> Option<u64> {
 /// Processor time of this process, in milliseconds, if the system reports it.
 #[must_use]
 pub(super) fn cpu_ms() -> Option<u64> {
-    let stat = std::fs::read_to_string("/proc/self/stat").ok()?;
+    let stat = read_own("stat")?;
     // The process name, in parentheses, may contain anything: parse from behind it.
     let mut fields = stat.rsplit_once(')')?.1.split_whitespace().skip(11);
     let mut ticks = || fields.next()?.parse::<u64>().ok();
@@ -28,11 +29,22 @@ pub(super) fn cpu_ms() -> Option<u64> {
     Some(all * 1000 / rustix::param::clock_ticks_per_second())
 }
 
+/// A file about this process. A simulated server has no process of its own.
+fn read_own(name: &str) -> Option<String> {
+    if simulation::is_active() {
+        return None;
+    }
+    std::fs::read_to_string(format!("/proc/self/{name}")).ok()
+}
+
 /// The first 16 digits of this executable's build ID or hash. Found once in a thread of its own;
 /// empty until then, and if the executable cannot be read.
 pub(super) fn build() -> &'static str {
     static BUILD: OnceLock<String> = OnceLock::new();
     static BEGUN: OnceLock<()> = OnceLock::new();
+    if simulation::is_active() {
+        return "";
+    }
     BEGUN.get_or_init(|| {
         let hash = || hash_of(File::open("/proc/self/exe").ok()?);
         std::thread::spawn(move || BUILD.set(hash().unwrap_or_default()));

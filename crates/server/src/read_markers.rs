@@ -8,8 +8,9 @@ use rustchat_chat::command::Advance;
 use rustchat_chat::ids::{ConversationId, Seq, UserId};
 use rustchat_chat::limits;
 use std::collections::BTreeMap;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use tokio::sync::Notify;
+use tokio::time::Instant;
 
 /// Markers that are not applied after this time are submitted again.
 const RESUBMIT: Duration = Duration::from_secs(1);

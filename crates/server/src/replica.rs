@@ -28,8 +28,8 @@ use rustchat_wire::message::ServerMsg;
 use rustchat_wire::{client, log, stored};
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::Instant;
 use tokio::sync::mpsc;
+use tokio::time::Instant;
 
 /// The machine that a node applies its log to.
 pub struct Replica {

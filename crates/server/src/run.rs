@@ -39,16 +39,15 @@ use rustchat_chat::ids::{LogIndex, NodeId};
 use rustchat_chat::limits;
 use rustchat_chat::state::FORMAT;
 use rustchat_net::security::Security;
+use rustchat_net::socket::TcpListener;
 use rustchat_net::tls::{self, Identity};
 use rustchat_raft::{EventKind, Node, RaftConfig, StopReason};
 use rustchat_store::{Store, StoreError};
 use rustchat_wire::message::{CERTIFIES, ServerAddress};
 use std::sync::Arc;
-use std::thread::JoinHandle;
-use std::time::{Duration, Instant};
-use tokio::net::TcpListener;
+use std::time::Duration;
 use tokio::sync::{oneshot, watch};
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
@@ -81,7 +80,7 @@ pub async fn run(
     let listener = ClientListener::new(clients).with_tls(secured);
     let (phase, phases) = watch::channel(admin::ServerPhase::default());
     let done = CancellationToken::new();
-    let admin = open_admin(&config, admin, phases, liveness.subscribe(), done.clone()).await;
+    let admin = open_admin(&config, admin, phases, liveness.subscribe(), done.clone());
     let mut supervisor = Supervisor {
         config,
         stop,
@@ -139,7 +138,7 @@ async fn listeners(
 
 /// Serves probes, metrics and admin commands, if configured. The returned future resolves when all
 /// HTTP connections have ended.
-async fn open_admin(
+fn open_admin(
     config: &ServerConfig,
     listener: Option<TcpListener>,
     now: watch::Receiver<admin::ServerPhase>,
@@ -154,7 +153,7 @@ async fn open_admin(
         let security = own.map_or(Security::PLAIN, |key| Security::of(Some(key)));
         let state = admin::AdminState::new(now, liveness, client, security);
         if let Some(address) = config.admin_listen
-            && let Some(local) = admin::bind_loopback(address).await
+            && let Some(local) = admin::bind_loopback(address)
         {
             tasks.spawn(admin::serve(ClientListener::new(local), state.clone(), stop.clone()));
         }
@@ -330,7 +329,7 @@ impl Supervisor {
     async fn until_stopped(
         &mut self,
         running: Running,
-        password_thread: JoinHandle<()>,
+        password_thread: oneshot::Receiver<()>,
     ) -> Result<(), ServeError> {
         let server = &running.server;
         let node = server.node.clone();
@@ -552,7 +551,7 @@ struct Running {
 impl Running {
     /// Stops the sessions, transfers leadership, and waits until all tasks have ended. The password
     /// thread ends with the last of them.
-    async fn shut_down(self, password_thread: JoinHandle<()>) {
+    async fn shut_down(self, password_thread: oneshot::Receiver<()>) {
         self.server.stop.cancel();
         self.tasks.close();
         let handed_over = self.server.node.shutdown();
@@ -565,8 +564,7 @@ impl Running {
             tracing::warn!("some clients' connections did not end in time");
         }
         drop(self);
-        let joined = tokio::task::spawn_blocking(move || password_thread.join());
-        if !matches!(timeout(SHUTDOWN_TIMEOUT, joined).await, Ok(Ok(Ok(())))) {
+        if !matches!(timeout(SHUTDOWN_TIMEOUT, password_thread).await, Ok(Ok(()))) {
             tracing::warn!("the password thread did not end in time");
         }
     }

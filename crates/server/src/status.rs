@@ -24,7 +24,8 @@ use rustchat_wire::status::{Elections, Event, LastLeader, Load, Status};
 use rustchat_wire::status_details::StatusDetails;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
 /// The parts of a server that its status describes.
 pub(crate) struct StatusReporter {

@@ -14,9 +14,9 @@ use rustchat_wire::log;
 use rustchat_wire::message::ClusterState;
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use tokio::sync::watch;
-use tokio::time::{sleep, sleep_until};
+use tokio::time::{Instant, sleep, sleep_until};
 
 /// How often the data disk is checked.
 const DISK_POLL_INTERVAL: Duration = Duration::from_secs(2);

@@ -21,7 +21,7 @@ use rustchat_store::tables::{self, NewestMatches};
 use rustchat_store::{ChangePosition, HistoryPosition, HistoryStore, Lookup, Matches, StoreError};
 use rustchat_wire::history_filter::HistoryFilter;
 use rustchat_wire::stored;
-use std::time::Instant;
+use tokio::time::Instant;
 
 /// Approximate size of a message in a snapshot besides its text, in bytes.
 pub(super) const MESSAGE_BYTES: usize = 100;

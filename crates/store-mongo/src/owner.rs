@@ -17,8 +17,7 @@ use rustchat_store::{Identity, StoreError};
 use rustix::io::Errno;
 use rustix::process::{Pid, test_kill_process};
 use std::collections::BTreeSet;
-use std::time::Instant;
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep};
 
 /// The format of the documents; raised when older versions could not read them.
 const FORMAT: u64 = 1;

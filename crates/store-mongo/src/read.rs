@@ -8,7 +8,7 @@ use mongodb::bson::{Bson, Document, RawDocumentBuf, doc};
 use mongodb::options::Hint;
 use rustchat_chat::limits::STORE_ATTEMPT;
 use rustchat_store::StoreError;
-use std::time::Instant;
+use tokio::time::Instant;
 
 /// Number of documents in the first portion of a read, when their size is unknown.
 const FIRST: usize = 101;

@@ -9,7 +9,7 @@ use rustchat_chat::link::LinkNumber;
 use rustchat_chat::message::Run;
 use rustchat_chat::write::SentIndex;
 use rustchat_wire::history_filter::HistoryFilter;
-use std::time::Instant;
+use tokio::time::Instant;
 
 /// Where a message is in the history.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

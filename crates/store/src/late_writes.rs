@@ -2,7 +2,8 @@
 //! database later, and restoring messages that were removed or deleted meanwhile.
 
 use super::HistoryStore;
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
 /// The pause is this fraction of the time since a write was given up: the longer ago that was, the
 /// less likely the write is still on its way.

@@ -143,6 +143,6 @@ async fn save_periodically(shared: Arc<ClientShared>) {
             () = tokio::time::sleep(SAVE_INTERVAL) => {}
         }
         let shared = shared.clone();
-        drop(tokio::task::spawn_blocking(move || shared.device().keep_up()).await);
+        drop(rustchat_os::threads::spawn_blocking(move || shared.device().keep_up()).await);
     }
 }

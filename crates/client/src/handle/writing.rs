@@ -76,7 +76,7 @@ impl Client {
             return Err(self.shared.why_ended());
         }
         let shared = self.shared.clone();
-        let done = tokio::task::spawn_blocking(move || work(&mut shared.outbox.lock()));
+        let done = rustchat_os::threads::spawn_blocking(move || work(&mut shared.outbox.lock()));
         let done = done.await.unwrap_or(Err(ClientError::Closed));
         self.shared.wake.notify_one();
         self.shared.moved.notify_waiters();

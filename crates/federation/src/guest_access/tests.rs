@@ -57,7 +57,7 @@ impl LocalCluster for West {
 }
 
 fn node(authority: &Authority, node_id: NodeId) -> NodeKeys {
-    let text = authority.node(node_id, SystemTime::now(), VALID_DAYS).unwrap();
+    let text = authority.node(node_id, rustchat_os::clock::system_time(), VALID_DAYS).unwrap();
     NodeKeys::parse(&text, node_id).unwrap()
 }
 
@@ -73,7 +73,7 @@ struct East {
 
 impl East {
     fn new() -> Self {
-        let authority = Authority::make("east", SystemTime::now()).unwrap();
+        let authority = Authority::make("east", rustchat_os::clock::system_time()).unwrap();
         Self { authority, own: DeviceKey::generate().unwrap() }
     }
 
@@ -83,7 +83,7 @@ impl East {
     }
 
     fn certificate(&self) -> DeviceCertificate {
-        let until_ms = ms(SystemTime::now() + limits::CERTIFICATE_TIME);
+        let until_ms = ms(rustchat_os::clock::system_time() + limits::CERTIFICATE_TIME);
         self.signed(DeviceCertificate {
             cluster: EAST,
             user: BOB,
@@ -112,7 +112,7 @@ fn judged(
     signature: &[u8],
 ) -> Result<(), GuestError> {
     let credentials = GuestCredentials { certificate, signature };
-    verify_guest(west, credentials, &CHALLENGE, SystemTime::now()).map(drop)
+    verify_guest(west, credentials, &CHALLENGE, rustchat_os::clock::system_time()).map(drop)
 }
 
 #[test]
@@ -139,7 +139,7 @@ fn a_certificate_of_anybody_else_or_anything_else_lets_nobody_in() {
         let judged = judged(&west, certificate, &signature);
         assert!(matches!(judged, Err(GuestError::Unproven(_))), "{what}: {judged:?}");
     };
-    let rogue = Authority::make("east", SystemTime::now()).unwrap();
+    let rogue = Authority::make("east", rustchat_os::clock::system_time()).unwrap();
     unproven(&signed_by(&rogue, certificate.clone()), "signed by another cluster's node");
     let user = UserId { number: 8, ..BOB };
     unproven(&DeviceCertificate { user, ..certificate.clone() }, "for another user");
@@ -154,7 +154,7 @@ fn a_certificate_of_anybody_else_or_anything_else_lets_nobody_in() {
     let user = UserId { cluster: WEST, number: 1 };
     let foreign = east.signed(DeviceCertificate { user, ..certificate.clone() });
     assert_eq!(judged(&west, &foreign, &signature), Err(GuestError::NotLinked));
-    let until_ms = ms(SystemTime::now()) - 1;
+    let until_ms = ms(rustchat_os::clock::system_time()) - 1;
     let expired = east.signed(DeviceCertificate { until_ms, ..certificate });
     assert_eq!(judged(&west, &expired, &signature), Err(GuestError::Expired));
 }

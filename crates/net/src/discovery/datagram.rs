@@ -3,7 +3,6 @@
 use crate::tls::{Fingerprint, Hint};
 use bytes::Bytes;
 use rustchat_wire::{WireError, discovery};
-use std::time::SystemTime;
 
 pub use rustchat_wire::discovery::{Purpose, Question, decode_question, encode_question};
 
@@ -18,7 +17,7 @@ pub fn encode_answer(answer: &Answer, max: usize, hint: Option<&Hint>) -> Result
 /// Decodes an answer as [`discovery::decode_answer`] does, and verifies its signature.
 pub fn decode_answer(datagram: &[u8], nonce: Option<[u8; 16]>) -> Result<Answer, WireError> {
     discovery::decode_answer(datagram, nonce, |text, leader, signature| {
-        Hint::verify(text, leader, signature, SystemTime::now())
+        Hint::verify(text, leader, signature, rustchat_os::clock::system_time())
     })
 }
 
@@ -36,8 +35,8 @@ mod tests {
 
     #[test]
     fn a_question_is_padded_and_an_answer_is_never_longer() {
-        let authority = Authority::make("west", SystemTime::now()).unwrap();
-        let text = authority.node(NodeId(3), SystemTime::now(), 9).unwrap();
+        let authority = Authority::make("west", rustchat_os::clock::system_time()).unwrap();
+        let text = authority.node(NodeId(3), rustchat_os::clock::system_time(), 9).unwrap();
         let keys = NodeKeys::parse(&text, NodeId(3)).unwrap();
         seeds(500, |rng| {
             let signed: bool = rng.random();

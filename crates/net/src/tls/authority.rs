@@ -2,10 +2,11 @@
 
 use super::fingerprint::SUBJECT;
 use super::{KeysError, Origin, SERVER_NAME, fingerprint, hint, node_name};
+use crate::keygen::new_key_pair;
 use pem::Pem;
 use rcgen::{
     BasicConstraints, CertificateParams, DistinguishedName, DnType, ExtendedKeyUsagePurpose, IsCa,
-    Issuer, KeyPair, KeyUsagePurpose, PKCS_ED25519,
+    Issuer, KeyPair, KeyUsagePurpose,
 };
 use rustchat_chat::ids::NodeId;
 use std::time::{Duration, SystemTime};
@@ -45,7 +46,7 @@ impl Authority {
     /// # Errors
     /// [`KeysError::Failed`] if there is no randomness.
     pub fn make(cluster: &str, now: SystemTime) -> Result<Self, KeysError> {
-        let pair = KeyPair::generate_for(&PKCS_ED25519).map_err(failed)?;
+        let pair = KeyPair::try_from(new_key_pair().map_err(failed)?).map_err(failed)?;
         let authority = Self::certify(&pair, cluster, now)?;
         Ok(Self { origin: Some(Origin::new(now)), ..authority })
     }
@@ -116,7 +117,7 @@ impl Authority {
     /// # Errors
     /// [`KeysError::Failed`] if there is no randomness.
     pub fn node(&self, node_id: NodeId, now: SystemTime, days: u64) -> Result<String, KeysError> {
-        let pair = KeyPair::generate_for(&PKCS_ED25519).map_err(failed)?;
+        let pair = KeyPair::try_from(new_key_pair().map_err(failed)?).map_err(failed)?;
         let mut params = named(&node_name(node_id), now, days);
         let names = [SERVER_NAME.to_owned(), node_name(node_id)];
         for name in names {

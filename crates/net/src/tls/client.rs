@@ -2,6 +2,7 @@
 //! finds out which authority a server has.
 
 use super::{Fingerprint, PROVIDER, SERVER_NAME, Stream, identity, server_name};
+use crate::socket::TcpStream;
 use rustls::client::Resumption;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::crypto::{verify_tls12_signature, verify_tls13_signature};
@@ -12,7 +13,6 @@ use std::io;
 use std::io::ErrorKind::{ConnectionReset, UnexpectedEof};
 use std::sync::Arc;
 use tokio::io::{AsyncRead, AsyncWrite};
-use tokio::net::TcpStream;
 use tokio_rustls::{TlsConnector, TlsStream};
 
 /// The server belongs to another cluster than expected.
@@ -42,8 +42,11 @@ impl KeyChanged {
 /// # Errors
 /// The server does not speak TLS, has disconnected, cannot prove that it belongs to the cluster
 /// whose certificate it sends, or belongs to another one ([`KeyChanged::of`]).
-pub async fn connect(stream: TcpStream, expected: Option<Fingerprint>) -> io::Result<Stream> {
-    Ok(Stream::Tls(Box::new(handshake(stream, expected).await?)))
+pub async fn connect(
+    stream: impl Into<TcpStream>,
+    expected: Option<Fingerprint>,
+) -> io::Result<Stream> {
+    Ok(Stream::Tls(Box::new(handshake(stream.into(), expected).await?)))
 }
 
 /// Like [`connect`], but within a connection that another cluster relays and cannot read.
@@ -58,12 +61,13 @@ async fn handshake<S: AsyncRead + AsyncWrite + Unpin>(
     stream: S,
     expected: Option<Fingerprint>,
 ) -> io::Result<TlsStream<S>> {
-    let mut config = ClientConfig::builder_with_provider(PROVIDER.clone())
-        .with_protocol_versions(&[&TLS13])
-        .map_err(io::Error::other)?
-        .dangerous()
-        .with_custom_certificate_verifier(Arc::new(Verifier { expected }))
-        .with_no_client_auth();
+    let mut config =
+        ClientConfig::builder_with_details(PROVIDER.clone(), Arc::new(super::WallClock))
+            .with_protocol_versions(&[&TLS13])
+            .map_err(io::Error::other)?
+            .dangerous()
+            .with_custom_certificate_verifier(Arc::new(Verifier { expected }))
+            .with_no_client_auth();
     config.resumption = Resumption::disabled();
     config.enable_sni = false;
     let name = server_name(SERVER_NAME).map_err(io::Error::other)?;

@@ -22,6 +22,9 @@ impl Handshakes {
     /// No thread can be started.
     pub(super) fn start() -> io::Result<Self> {
         let (open, closed) = oneshot::channel::<()>();
+        if rustchat_os::simulation::is_active() {
+            return Ok(Self { thread: Handle::current(), _open: Arc::new(open) });
+        }
         let (reply_tx, reply_rx) = mpsc::sync_channel(1);
         // The runtime that accepted the sockets polls them for readiness, so this one needs no
         // drivers.

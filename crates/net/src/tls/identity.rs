@@ -228,7 +228,7 @@ impl Identity {
             let why = "it belongs to another cluster: the server keeps its current keys".to_owned();
             return Err(KeysError::Bad { file: self.file.clone(), why });
         }
-        let now = SystemTime::now();
+        let now = rustchat_os::clock::system_time();
         let what = match keys.validity(now) {
             Validity::Valid => None,
             Validity::NotYet => Some(format!("begins on {}", keys.first_valid_day())),

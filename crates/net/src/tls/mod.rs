@@ -52,6 +52,17 @@ use std::sync::{Arc, LazyLock};
 /// A DNS name that every node's certificate has. Clients verify it, since any server will do.
 const SERVER_NAME: &str = "server.rustchat";
 
+/// Gives rustls the same time as the rest of the program.
+#[derive(Debug)]
+struct WallClock;
+
+impl rustls::time_provider::TimeProvider for WallClock {
+    fn current_time(&self) -> Option<rustls::pki_types::UnixTime> {
+        let since = std::time::Duration::from_millis(rustchat_os::clock::now_ms());
+        Some(rustls::pki_types::UnixTime::since_unix_epoch(since))
+    }
+}
+
 /// X25519 is the only key exchange. The library's own order of groups changes, and with P-384 first
 /// a handshake takes five times as long.
 static PROVIDER: LazyLock<Arc<CryptoProvider>> = LazyLock::new(|| {

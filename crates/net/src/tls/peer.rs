@@ -3,6 +3,7 @@
 
 use super::server::disable_resumption;
 use super::{Identity, PROVIDER, Stream, identity, node_name, server_name};
+use crate::socket::TcpStream;
 use rustchat_chat::ids::NodeId;
 use rustls::client::Resumption;
 use rustls::server::WebPkiClientVerifier;
@@ -10,7 +11,6 @@ use rustls::version::TLS13;
 use rustls::{ClientConfig, ServerConfig};
 use std::io;
 use std::sync::Arc;
-use tokio::net::TcpStream;
 use tokio_rustls::{TlsAcceptor, TlsConnector};
 
 /// Makes and accepts connections between servers.
@@ -34,17 +34,19 @@ impl Peers {
         let roots = identity::roots(&authority).map_err(io::Error::other)?;
         let clients = WebPkiClientVerifier::builder_with_provider(roots.clone(), PROVIDER.clone());
         let clients = clients.build().map_err(io::Error::other)?;
-        let mut listens = ServerConfig::builder_with_provider(PROVIDER.clone())
-            .with_protocol_versions(&[&TLS13])
-            .map_err(io::Error::other)?
-            .with_client_cert_verifier(clients)
-            .with_cert_resolver(Arc::clone(identity) as Arc<_>);
+        let mut listens =
+            ServerConfig::builder_with_details(PROVIDER.clone(), Arc::new(super::WallClock))
+                .with_protocol_versions(&[&TLS13])
+                .map_err(io::Error::other)?
+                .with_client_cert_verifier(clients)
+                .with_cert_resolver(Arc::clone(identity) as Arc<_>);
         disable_resumption(&mut listens);
-        let mut dials = ClientConfig::builder_with_provider(PROVIDER.clone())
-            .with_protocol_versions(&[&TLS13])
-            .map_err(io::Error::other)?
-            .with_root_certificates(roots)
-            .with_client_cert_resolver(Arc::clone(identity) as Arc<_>);
+        let mut dials =
+            ClientConfig::builder_with_details(PROVIDER.clone(), Arc::new(super::WallClock))
+                .with_protocol_versions(&[&TLS13])
+                .map_err(io::Error::other)?
+                .with_root_certificates(roots)
+                .with_client_cert_resolver(Arc::clone(identity) as Arc<_>);
         dials.resumption = Resumption::disabled();
         Ok(Self {
             acceptor: TlsAcceptor::from(Arc::new(listens)),
@@ -57,16 +59,20 @@ impl Peers {
     ///
     /// # Errors
     /// The other side is not a node of this cluster, or has disconnected.
-    pub async fn accept(&self, stream: TcpStream) -> io::Result<Stream> {
-        Ok(Stream::Tls(Box::new(self.acceptor.accept(stream).await?.into())))
+    pub async fn accept(&self, stream: impl Into<TcpStream>) -> io::Result<Stream> {
+        Ok(Stream::Tls(Box::new(self.acceptor.accept(stream.into()).await?.into())))
     }
 
     /// Connects to the node with this ID. The caller limits the time.
     ///
     /// # Errors
     /// The other side is not that node of this cluster, or has disconnected.
-    pub async fn connect(&self, stream: TcpStream, node_id: NodeId) -> io::Result<Stream> {
+    pub async fn connect(
+        &self,
+        stream: impl Into<TcpStream>,
+        node_id: NodeId,
+    ) -> io::Result<Stream> {
         let name = server_name(&node_name(node_id)).map_err(io::Error::other)?;
-        Ok(Stream::Tls(Box::new(self.connector.connect(name, stream).await?.into())))
+        Ok(Stream::Tls(Box::new(self.connector.connect(name, stream.into()).await?.into())))
     }
 }

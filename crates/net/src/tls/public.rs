@@ -113,11 +113,14 @@ mod tests {
     fn only_a_valid_certificate_with_its_key_replaces_another() {
         let dir = tempfile::tempdir().unwrap();
         let public = PublicCertificate::new(dir.path().join("crt"), dir.path().join("key"));
-        assert!(matches!(public.load(SystemTime::now()), Err(KeysError::Missing(_))));
+        assert!(matches!(
+            public.load(rustchat_os::clock::system_time()),
+            Err(KeysError::Missing(_))
+        ));
         let load = |chain: &str, key: &str| {
             std::fs::write(&public.chain_file, chain).unwrap();
             std::fs::write(&public.key_file, key).unwrap();
-            public.load(SystemTime::now()).ok()
+            public.load(rustchat_os::clock::system_time()).ok()
         };
         let first = issue(3000);
         let second = issue(3001);

@@ -2,6 +2,7 @@
 
 use super::handshakes::Handshakes;
 use super::{Identity, PROVIDER, Stream};
+use crate::socket::TcpStream;
 use rustls::ServerConfig;
 use rustls::crypto::CryptoProvider;
 use rustls::crypto::ring::kx_group::{SECP256R1, SECP384R1, X25519};
@@ -9,7 +10,6 @@ use rustls::server::{NoServerSessionStorage, ResolvesServerCert};
 use rustls::version::TLS13;
 use std::io;
 use std::sync::Arc;
-use tokio::net::TcpStream;
 use tokio_rustls::TlsAcceptor;
 
 /// Accepts connections of clients.
@@ -37,7 +37,7 @@ impl Server {
         provider: Arc<CryptoProvider>,
         certificate: Arc<dyn ResolvesServerCert>,
     ) -> io::Result<Self> {
-        let mut config = ServerConfig::builder_with_provider(provider)
+        let mut config = ServerConfig::builder_with_details(provider, Arc::new(super::WallClock))
             .with_protocol_versions(&[&TLS13])
             .map_err(io::Error::other)?
             .with_no_client_auth()
@@ -51,8 +51,8 @@ impl Server {
     ///
     /// # Errors
     /// The other side does not speak TLS 1.3, or has disconnected.
-    pub async fn accept(&self, stream: TcpStream) -> io::Result<Stream> {
-        let secured = self.handshakes.run(self.acceptor.accept(stream)).await?;
+    pub async fn accept(&self, stream: impl Into<TcpStream>) -> io::Result<Stream> {
+        let secured = self.handshakes.run(self.acceptor.accept(stream.into())).await?;
         Ok(Stream::Tls(Box::new(secured.into())))
     }
 

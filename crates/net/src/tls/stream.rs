@@ -1,6 +1,7 @@
 //! A connection, encrypted or not, as a whole or as its two directions.
 
 use super::{Fingerprint, node_name, server_name};
+use crate::socket::{OwnedReadHalf, OwnedWriteHalf, TcpStream};
 use rustchat_chat::ids::NodeId;
 use rustls::client::verify_server_name;
 use rustls::pki_types::CertificateDer;
@@ -9,8 +10,6 @@ use std::io::{self, IoSlice};
 use std::pin::Pin;
 use std::task::{Context, Poll};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
-use tokio::net::TcpStream;
-use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
 use tokio_rustls::TlsStream;
 
 #[derive(Debug)]

@@ -12,12 +12,12 @@ use tokio::net::{TcpListener, TcpStream};
 const DAY: Duration = Duration::from_secs(24 * 3600);
 
 fn authority(name: &str) -> Authority {
-    Authority::make(name, SystemTime::now()).unwrap()
+    Authority::make(name, rustchat_os::clock::system_time()).unwrap()
 }
 
 fn identity(dir: &Path, authority: &Authority, node_id: NodeId) -> Arc<Identity> {
     let file = node_file(dir, node_id);
-    let text = authority.node(node_id, SystemTime::now(), VALID_DAYS).unwrap();
+    let text = authority.node(node_id, rustchat_os::clock::system_time(), VALID_DAYS).unwrap();
     std::fs::write(&file, text).unwrap();
     Identity::load(&file, node_id).unwrap()
 }
@@ -64,7 +64,7 @@ async fn a_borrowed_authority_proves_nothing() {
     let west = authority("west");
     let rogue = authority("west");
     let file = node_file(dir.path(), NodeId(1));
-    let own = rogue.node(NodeId(1), SystemTime::now(), VALID_DAYS).unwrap();
+    let own = rogue.node(NodeId(1), rustchat_os::clock::system_time(), VALID_DAYS).unwrap();
     let forged = own.replace(rogue.certificate().trim(), west.certificate().trim());
     assert_ne!(own, forged);
     std::fs::write(&file, &forged).unwrap();
@@ -131,7 +131,7 @@ async fn servers_prove_their_cluster_and_node_id_to_each_other() {
 async fn an_expired_certificate_is_refused_and_can_be_renewed_while_the_node_runs() {
     let dir = tempfile::tempdir().unwrap();
     let west = authority("west");
-    let now = SystemTime::now();
+    let now = rustchat_os::clock::system_time();
     let file = node_file(dir.path(), NodeId(1));
     std::fs::write(&file, west.node(NodeId(1), now - 3 * DAY, 1).unwrap()).unwrap();
     let identity = Identity::load(&file, NodeId(1)).unwrap();
@@ -159,9 +159,9 @@ async fn an_expired_certificate_is_refused_and_can_be_renewed_while_the_node_run
 #[test]
 fn a_hint_verifies_only_for_its_signer_and_text() {
     let west = authority("west");
-    let text = west.node(NodeId(2), SystemTime::now(), VALID_DAYS).unwrap();
+    let text = west.node(NodeId(2), rustchat_os::clock::system_time(), VALID_DAYS).unwrap();
     let keys = NodeKeys::parse(&text, NodeId(2)).unwrap();
-    let now = SystemTime::now();
+    let now = rustchat_os::clock::system_time();
     let west = west.fingerprint();
     seeds(200, |rng| {
         let words: Vec<u8> = (0..rng.random_range(0..300)).map(|_| rng.random()).collect();
@@ -185,7 +185,7 @@ fn a_hint_verifies_only_for_its_signer_and_text() {
 #[test]
 fn mismatched_keys_are_refused_with_a_reason() {
     let west = authority("west");
-    let now = SystemTime::now();
+    let now = rustchat_os::clock::system_time();
     let one = west.node(NodeId(1), now, 9).unwrap();
     let two = west.node(NodeId(1), now, 9).unwrap();
     let parts = |text: &str| pem::parse_many(text).unwrap();
@@ -212,7 +212,7 @@ fn mismatched_keys_are_refused_with_a_reason() {
 fn keys_are_made_once_and_are_private() {
     let dir = tempfile::tempdir().unwrap();
     let keys = dir.path().join("keys");
-    let now = SystemTime::now();
+    let now = rustchat_os::clock::system_time();
     assert!(matches!(make_node(&keys, NodeId(1), false, now), Err(KeysError::Missing(_))));
     let made = make_keys(&keys, "west", now).unwrap();
     assert!(matches!(make_keys(&keys, "west", now), Err(KeysError::Exists(_))));

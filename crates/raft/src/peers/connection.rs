@@ -16,8 +16,9 @@ use rustchat_net::connection::{ConnError, Reader, Writer};
 use rustchat_wire::peer::{Lane, MessageKind, PeerFrame, PeerHello};
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore, oneshot};
+use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 

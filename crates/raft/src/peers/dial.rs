@@ -8,12 +8,12 @@ use rustchat_chat::ids::NodeId;
 use rustchat_chat::limits::{
     PEER_ANNOUNCE_INTERVAL, PEER_BACKOFF_MAX, PEER_BACKOFF_MIN, PEER_CONNECT, PEER_HELLO,
 };
+use rustchat_net::socket::{TcpStream, connect};
 use rustchat_net::tls::Stream;
 use rustchat_wire::peer::PeerHello;
 use std::io::{Error, ErrorKind};
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::net::TcpStream;
 use tokio::time::timeout;
 
 /// Maintains the connection to a server with a higher node ID, forever.
@@ -75,7 +75,7 @@ async fn open_connection(
     let address = address.ok_or_else(|| {
         Error::new(ErrorKind::NotFound, "no address is known for its host name yet")
     })?;
-    let stream = timeout(PEER_CONNECT, TcpStream::connect(address)).await.map_err(timed_out)??;
+    let stream = timeout(PEER_CONNECT, connect(None, address)).await.map_err(timed_out)??;
     socket::prepare(&stream)?;
     timeout(PEER_HELLO, authenticate(context, slot.node_id, stream)).await.map_err(timed_out)?
 }

@@ -8,13 +8,13 @@ use rustchat_chat::ids::NodeId;
 use rustchat_chat::limits::{
     PEER_BACKOFF_MIN, PEER_SILENCE, UNKNOWN_PEERS, UNKNOWN_PEERS_PER_ADDRESS,
 };
+use rustchat_net::socket::{TcpListener, TcpStream};
 use rustchat_net::tls::Stream;
 use rustchat_wire::peer::{HelloRefusal, PeerHello};
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 /// Accepts connections, forever.

@@ -15,8 +15,9 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use tokio::sync::{Notify, watch};
+use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
@@ -63,9 +64,7 @@ impl Mesh {
         handler: Arc<dyn Handler>,
         shutdown: CancellationToken,
     ) -> Result<Self, std::io::Error> {
-        let listener = std::net::TcpListener::bind(config.listen)?;
-        listener.set_nonblocking(true)?;
-        let listener = tokio::net::TcpListener::from_std(listener)?;
+        let listener = rustchat_net::socket::listen(config.listen)?;
         let others = config.nodes.into_iter().filter(|node| node.node_id != config.node_id);
         let shared = Arc::new(MeshState {
             node_id: config.node_id,

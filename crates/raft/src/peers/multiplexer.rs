@@ -14,7 +14,8 @@ use bytes::{Bytes, BytesMut};
 use rustchat_chat::limits::{PEER_FRAGMENT, PEER_FRAGMENT_COST, PEER_PING, PEER_SILENCE};
 use rustchat_wire::peer::{Credit, Lane, MessageKind, PeerFrame};
 use std::collections::VecDeque;
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
 /// What a message of this many bytes costs of its lane's window.
 pub(super) fn cost(bytes: usize) -> usize {

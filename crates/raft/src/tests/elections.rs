@@ -6,7 +6,8 @@ use crate::node_status::{NodeEvent, Role};
 use rustchat_chat::ids::NodeId;
 use rustchat_wire::code::{Cause, EventKind};
 use std::collections::BTreeMap;
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
 /// Why a node campaigned in the first election that it won.
 fn election_cause(events: &[NodeEvent]) -> Option<Cause> {

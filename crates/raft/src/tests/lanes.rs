@@ -12,8 +12,8 @@ use rustchat_wire::peer::{MessageKind, PeerHello};
 use rustchat_wire::raft::{AppendAnswer, AskVote, VoteAnswer};
 use rustchat_wire::record::{LogId, Vote};
 use std::sync::Arc;
-use std::time::Instant;
 use tokio::sync::watch;
+use tokio::time::Instant;
 use tokio_util::sync::{CancellationToken, DropGuard};
 
 /// Answers heartbeats, never finishes a message of the log lane, and does not vote.

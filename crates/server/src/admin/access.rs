@@ -13,10 +13,10 @@ use axum::http::{Method, StatusCode};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use rustchat_chat::limits;
+use rustchat_os::threads::spawn_blocking;
 use serde_json::{Map, Value};
 use std::net::IpAddr;
 use std::sync::Arc;
-use tokio::task::spawn_blocking;
 
 /// The parameters that are recorded if the handler supplies no command line. Others may be secret.
 const RECORDED: [&str; 13] = [

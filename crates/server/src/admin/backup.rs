@@ -10,8 +10,8 @@ use axum::extract::{Query, State};
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use rustchat_os::clock::now_ms;
+use rustchat_os::threads::spawn_blocking;
 use serde::Deserialize;
-use tokio::task::spawn_blocking;
 
 #[derive(Deserialize)]
 pub(super) struct BackupQuery {

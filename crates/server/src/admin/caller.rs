@@ -70,7 +70,7 @@ impl Caller {
 
     /// The user that runs the calling program, if the kernel reports it. Blocks briefly.
     pub(super) fn local_user(&self) -> Option<LocalUser> {
-        if !cfg!(target_os = "linux") {
+        if !cfg!(target_os = "linux") || rustchat_os::simulation::is_active() {
             return Some(LocalUser { name: String::new(), is_ours: true });
         }
         let user = (0..TABLE_READS).find_map(|_| self.user())?;

@@ -12,7 +12,8 @@ use rustchat_chat::shards::{SLOTS, ShardCommand, Slot, Slots};
 use rustchat_chat::state::State as Chat;
 use rustchat_report::space::size;
 use rustchat_wire::shard_status::{HolderView, ShardStatus};
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
 /// A server is assigned slots again this long after the last request to remove it, so an
 /// interrupted command leaves nothing to clean up.

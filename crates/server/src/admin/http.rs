@@ -8,11 +8,11 @@ use axum::Router;
 use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::service::TowerToHyperService;
 use rustchat_chat::limits;
+use rustchat_net::socket::TcpListener;
 use rustchat_net::tls::Stream;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::pin::pin;
 use std::sync::Arc;
-use tokio::net::TcpListener;
 use tokio::sync::Semaphore;
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
@@ -20,12 +20,12 @@ use tokio_util::task::TaskTracker;
 
 /// Listens on loopback too if the server listens on some other single address: admin commands and
 /// backups on this machine use loopback.
-pub(crate) async fn bind_loopback(address: SocketAddr) -> Option<TcpListener> {
+pub(crate) fn bind_loopback(address: SocketAddr) -> Option<TcpListener> {
     if address.ip().is_loopback() || address.ip().is_unspecified() {
         return None;
     }
     let local = SocketAddr::from((Ipv4Addr::LOCALHOST, address.port()));
-    match TcpListener::bind(local).await {
+    match rustchat_net::socket::listen(local) {
         Ok(listener) => Some(listener),
         Err(error) => {
             tracing::warn!(%error, "admin commands on this machine need --admin {address}: {local} is taken");

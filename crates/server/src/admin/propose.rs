@@ -10,7 +10,8 @@ use rustchat_chat::command::Command;
 use rustchat_chat::state::{FORMAT, State as Chat};
 use rustchat_wire::log;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
 /// A command that is not applied after this time is submitted again.
 const RESUBMIT: Duration = Duration::from_secs(1);

@@ -21,8 +21,10 @@ use rustchat_wire::message::{Challenge, ClientMsg, Credentials, ServerMsg};
 use rustchat_wire::proof;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
-use std::time::SystemTime;
-use tokio::net::lookup_host;
+use std::time::Duration;
+
+/// Time limit for looking up the name of a server that logs in without keys.
+const LOOKUP_TIME: Duration = Duration::from_secs(5);
 
 /// Serves a connection whose hello had the purpose `Admin`, until the server stops.
 pub(crate) async fn serve_remote(
@@ -158,15 +160,15 @@ async fn member(
     let is_member = match &server.keys {
         Some(identity) => {
             let text = proof::server_login(cluster, server.node_id, challenge);
-            let signer = Hint::verify(&text, member.node_id(), signature, SystemTime::now());
+            let signer =
+                Hint::verify(&text, member.node_id(), signature, rustchat_os::clock::system_time());
             signer == Some(identity.keys().fingerprint)
         }
         None => {
             let from = from.to_canonical();
             let is_it = |ip: IpAddr| ip == from || (ip.is_loopback() && from.is_loopback());
-            lookup_host(member.for_clients())
-                .await
-                .is_ok_and(|mut all| all.any(|at| is_it(at.ip())))
+            let found = rustchat_net::dns::addresses(&member.for_clients(), LOOKUP_TIME).await;
+            found.is_ok_and(|all| all.iter().any(|at| is_it(at.ip())))
         }
     };
     is_member.then_some(()).ok_or_else(wrong)

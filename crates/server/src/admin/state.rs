@@ -6,8 +6,9 @@ use crate::status;
 use rustchat_net::security::Security;
 use rustchat_wire::status::Status;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use tokio::sync::watch;
+use tokio::time::Instant;
 
 /// What the server is doing.
 #[derive(Clone, Default)]

@@ -8,8 +8,9 @@ use axum::body::{Body, to_bytes};
 use axum::http::{Request, StatusCode};
 use rustchat_net::security::Security;
 use std::net::{SocketAddr, TcpListener, TcpStream};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use tokio::sync::watch;
+use tokio::time::Instant;
 use tower::ServiceExt as _;
 
 const HERE: &str = "127.0.0.1";
@@ -92,10 +93,10 @@ async fn a_server_that_shows_no_sign_of_life_is_not_alive() {
 
 #[tokio::test]
 async fn a_server_that_listens_on_another_address_does_so_on_loopback_too() {
-    let beside = super::bind_loopback("192.0.2.1:0".parse().unwrap()).await.unwrap();
+    let beside = super::bind_loopback("192.0.2.1:0".parse().unwrap()).unwrap();
     assert!(beside.local_addr().unwrap().ip().is_loopback());
     for address in ["127.0.0.9:7301", "0.0.0.0:7301", "[::]:7301", "[::1]:7301"] {
-        assert!(super::bind_loopback(address.parse().unwrap()).await.is_none(), "{address}");
+        assert!(super::bind_loopback(address.parse().unwrap()).is_none(), "{address}");
     }
 }
 

@@ -20,7 +20,8 @@ use rustchat_chat::visibility::Visibility;
 use rustchat_wire::stored;
 use serde_json::{Value, json};
 use std::collections::{BTreeSet, VecDeque};
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
 /// A request ends after this time, well before its caller gives up.
 const REQUEST_TIME: Duration = Duration::from_secs(5);

@@ -10,6 +10,7 @@ use flood::{FloodLimit, WINDOW};
 use parking_lot::Mutex;
 use rustchat_chat::text::printable;
 use rustchat_os::clock::now_ms;
+use rustchat_os::threads::spawn_blocking;
 use rustchat_report::audit::{AuditKind, Record};
 use std::collections::{BTreeMap, VecDeque};
 use std::fs::{self, DirBuilder};
@@ -20,7 +21,6 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::Notify;
-use tokio::task::spawn_blocking;
 use tokio::time::{interval, sleep};
 
 /// The trail's directory within the data directory.

@@ -288,7 +288,7 @@ async fn a_restored_node_leads_a_cluster_of_its_own_with_everything() {
     let new = NewCluster { id, name: "west".into(), own: node_config(3, 1), skip: 1_000_000 };
     let into = Arc::clone(&fresh);
     let bytes = backup.clone();
-    tokio::task::spawn_blocking(move || restore(&bytes[..], into.as_ref(), &new).unwrap())
+    rustchat_os::threads::spawn_blocking(move || restore(&bytes[..], into.as_ref(), &new).unwrap())
         .await
         .unwrap();
     let (node, holder) = node(3, 1, &fresh).await;

@@ -14,8 +14,8 @@ use rustchat_net::discovery::datagram::{Answer, Purpose};
 use rustchat_net::security::Security;
 use rustchat_wire::message::ServerAddress;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
-use tokio::time::{sleep, timeout};
+use std::time::Duration;
+use tokio::time::{Instant, sleep, timeout};
 
 /// How long to wait for UDP answers: for the first one, and for more after it.
 const RESPONSE_TIMEOUT: ResponseTimeout =

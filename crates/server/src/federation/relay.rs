@@ -19,7 +19,7 @@ use rustchat_wire::message::{Challenge, ClientMsg, DeviceCertificate, ServerMsg}
 use std::io;
 use std::net::SocketAddr;
 use std::sync::Arc;
-use std::time::{Duration, SystemTime};
+use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::timeout;
 
@@ -94,8 +94,9 @@ async fn authorize(
         return Err(ServerMsg::GoAway { retry_after_ms: RETRY_AFTER_MS, text });
     }
     let proof = GuestCredentials { certificate, signature };
-    let link = verify_guest(&*relay.federation, proof, challenge, SystemTime::now())
-        .map_err(|no| no.answer())?;
+    let link =
+        verify_guest(&*relay.federation, proof, challenge, rustchat_os::clock::system_time())
+            .map_err(|no| no.answer())?;
     let slot = relay.guests.acquire(link.number, certificate.user);
     let slot = slot.ok_or_else(|| GuestError::Full.answer())?;
     let home = relay

@@ -14,8 +14,8 @@ use rustchat_store::{HistoryPin, Store, StoreError, clear_deleted};
 use rustchat_wire::peer::export::{ExportPage, ExportRange, ExportRequest};
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
-use tokio::time::sleep;
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
 
 /// How long a pin lasts without renewal. A server that dies during a backup delays retention on the
 /// others for this long.

@@ -10,7 +10,8 @@ use rustchat_chat::shards::{ShardMap, Slot};
 use rustchat_raft::{Node, Topic};
 use rustchat_wire::peer::history::{HistoryAnswer, HistoryRequest};
 use std::collections::BTreeMap;
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
 /// A read is hedged to the next server after this multiple of the usual latency, within these
 /// bounds. A fixed delay would multiply the reads of a cluster that is merely busy.

@@ -3,11 +3,10 @@
 use super::{History, HistoryError};
 use crate::handle::ServerHandle;
 use rustchat_os::priority::lower_priority;
+use rustchat_os::threads;
 use rustchat_raft::{PeerRequest, Topic};
 use rustchat_wire::peer::history::{HistoryRequest, Read};
 use std::sync::Arc;
-use std::thread;
-use tokio::runtime::Handle;
 use tokio::sync::Semaphore;
 use tokio::task::JoinSet;
 
@@ -57,13 +56,11 @@ async fn handle(history: History, peer: PeerRequest, threads: Arc<Semaphore>) {
     // Catch up before spawning the thread, because a shutdown has to wait for it.
     let Ok(()) = history.catch_up(request.applied).await else { return };
     let Ok(permit) = threads.acquire_owned().await else { return };
-    let runtime = Handle::current();
-    let search = move || {
-        lower_priority();
-        runtime.block_on(answer(&history, &request, peer));
+    let search = async move {
+        answer(&history, &request, peer).await;
         drop((history, permit));
     };
-    if let Err(error) = thread::Builder::new().name("search".to_owned()).spawn(search) {
+    if let Err(error) = threads::spawn("search", lower_priority, search) {
         tracing::warn!(%error, "cannot start the thread of a search");
     }
 }

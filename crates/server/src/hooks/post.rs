@@ -10,8 +10,8 @@ use rustchat_gateways::hooks::secret::Credential;
 use rustchat_gateways::hooks::{Key, Post};
 use rustchat_store::disk::DiskSpace;
 use rustchat_wire::log;
-use std::time::{Duration, Instant};
-use tokio::time::{sleep_until, timeout};
+use std::time::Duration;
+use tokio::time::{Instant, sleep_until, timeout};
 
 /// Deduplication window for events: Alertmanager retries for its `group_interval`, by default this
 /// long.

@@ -133,7 +133,7 @@ async fn read<'a>(
         token: secret::split(head.uri.path()).ok_or(Rejection::Unknown)?.1.to_owned(),
     };
     let turn = Arc::clone(&hooks.parser).acquire_owned().await;
-    let parsed = tokio::task::spawn_blocking(move || {
+    let parsed = rustchat_os::threads::spawn_blocking(move || {
         let _turn = turn;
         rustchat_gateways::hooks::read(&request)
     });

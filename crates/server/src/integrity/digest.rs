@@ -12,6 +12,7 @@ use rustchat_chat::ids::{ConversationId, LogIndex, SeqRange};
 use rustchat_chat::limits;
 use rustchat_chat::shards::{Slot, Slots, ranges, slot_of};
 use rustchat_chat::state::State;
+use rustchat_os::threads::spawn_blocking;
 use rustchat_store::record::{Row, Table};
 use rustchat_store::shards::filter_page;
 use rustchat_store::{Removals, SnapshotPage, Store, StoreError, keeps_deleted_text};
@@ -22,7 +23,6 @@ use std::collections::BTreeMap;
 use std::io;
 use std::sync::LazyLock;
 use std::time::Duration;
-use tokio::task::spawn_blocking;
 use tokio::time::sleep;
 
 /// The name of the part that is a range of the history; if that is sharded, of its common rows.

@@ -9,7 +9,7 @@ use rustchat_gateways::irc::{Action, Translator, View};
 use rustchat_wire::client::decode_server;
 use rustchat_wire::message::ClientMsg;
 use std::sync::Arc;
-use std::time::Instant;
+use tokio::time::Instant;
 
 pub(crate) struct Bridge {
     pub translator: Translator,
@@ -46,7 +46,7 @@ impl Bridge {
         let translated = self.context.state.read(|r| {
             let state = &r.state;
             let applied = r.applied;
-            self.translator.advance(View { state, applied, is_online, now, now_ms })
+            self.translator.advance(View { state, applied, is_online, now: now.into_std(), now_ms })
         });
         translated || (self.translator.has_capacity() && self.advance_session(mailbox, now))
     }
@@ -84,9 +84,9 @@ impl Bridge {
             self.session.on_presence(updates, now);
         } else if !self.session.advance(now) {
             if self.session.is_caught_up() {
-                return self.translator.on_caught_up(self.known, now);
+                return self.translator.on_caught_up(self.known, now.into_std());
             }
-            return self.session.has_pushed_reachable() && self.translator.on_idle(now);
+            return self.session.has_pushed_reachable() && self.translator.on_idle(now.into_std());
         }
         true
     }

@@ -19,9 +19,8 @@ use rustchat_store::StoreError;
 use std::io;
 use std::net::SocketAddr;
 use std::sync::Arc;
-use std::time::Instant;
 use tokio::task::yield_now;
-use tokio::time::{sleep_until, timeout};
+use tokio::time::{Instant, sleep_until, timeout};
 
 /// Pieces of work that are done in a row before other connections get their turn.
 const BATCH: usize = 256;
@@ -77,7 +76,7 @@ impl IrcTask {
         stream.socket().set_nodelay(true)?;
         let (reader, writer) = stream.split();
         let now = Instant::now();
-        let translator = Translator::new(Arc::clone(&gateway.name), rand::random(), now);
+        let translator = Translator::new(Arc::clone(&gateway.name), rand::random(), now.into_std());
         Ok(Box::new(Self {
             bridge: Bridge::new(
                 translator,
@@ -151,7 +150,10 @@ impl IrcTask {
         if Instant::now() >= stuck {
             return Err(io::ErrorKind::TimedOut.into());
         }
-        let ticks = [self.bridge.translator.next_tick(), self.bridge.session.next_tick()];
+        let ticks = [
+            self.bridge.translator.next_tick().map(Instant::from_std),
+            self.bridge.session.next_tick(),
+        ];
         Ok(ticks.into_iter().flatten().fold(stuck, Instant::min))
     }
 

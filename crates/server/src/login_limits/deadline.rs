@@ -2,7 +2,8 @@
 //! Sans-IO.
 
 use rustchat_chat::limits;
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
 /// The client's remaining time.
 #[derive(Clone, Copy, Debug)]

@@ -15,8 +15,7 @@ use rustchat_wire::message::ServerMsg;
 use slots::{Admission, Slots, Ticket};
 use std::net::IpAddr;
 use std::sync::Arc;
-use std::time::Instant;
-use tokio::time::sleep_until;
+use tokio::time::{Instant, sleep_until};
 use tokio_util::sync::CancellationToken;
 
 /// Delay before a disconnected client reconnects, in milliseconds.

@@ -5,17 +5,18 @@ use super::fair_queue::FairQueue;
 use super::origin::Origin;
 use argon2::password_hash::{Output, ParamsString, PasswordHash, Salt, SaltString};
 use argon2::{Algorithm, Argon2, Block, Params, Version};
-use parking_lot::{Condvar, Mutex};
+use parking_lot::Mutex;
 use rustchat_chat::limits;
 use rustchat_chat::password::{forms, prepared};
 use rustchat_os::priority::lower_priority_moderately;
+use rustchat_os::threads;
 use std::collections::BTreeMap;
 use std::io;
 use std::net::IpAddr;
 use std::sync::Arc;
-use std::thread::JoinHandle;
-use std::time::{Duration, Instant};
-use tokio::sync::oneshot;
+use std::time::Duration;
+use tokio::sync::{Notify, oneshot};
+use tokio::time::Instant;
 
 /// Argon2id with OWASP's minimum parameters: 19 MiB, two passes, one lane.
 const MEMORY_KIB: u32 = 19 * 1024;
@@ -66,19 +67,21 @@ struct Queue {
 
 struct JobQueue {
     queue: Mutex<Queue>,
-    changed: Condvar,
+    changed: Notify,
 }
 
 impl JobQueue {
     /// Waits for the next job; `None` once the queue is closed and empty.
-    fn next(&self) -> Option<Job> {
-        let mut queue = self.queue.lock();
+    async fn next(&self) -> Option<Job> {
         loop {
-            let job = queue.jobs.pop();
-            if job.is_some() || queue.closed {
-                return job;
+            {
+                let mut queue = self.queue.lock();
+                let job = queue.jobs.pop();
+                if job.is_some() || queue.closed {
+                    return job;
+                }
             }
-            self.changed.wait(&mut queue);
+            self.changed.notified().await;
         }
     }
 }
@@ -89,7 +92,7 @@ struct QueueHandle(Arc<JobQueue>);
 impl Drop for QueueHandle {
     fn drop(&mut self) {
         self.0.queue.lock().closed = true;
-        self.0.changed.notify_all();
+        self.0.changed.notify_one();
     }
 }
 
@@ -120,21 +123,20 @@ impl Hashing for Argon {
 }
 
 impl HashQueue {
-    /// Starts the thread.
+    /// Starts the thread. The receiver resolves when it has ended.
     ///
     /// # Errors
     /// The system cannot create another thread.
-    pub(crate) fn start() -> io::Result<(Self, JoinHandle<()>)> {
+    pub(crate) fn start() -> io::Result<(Self, oneshot::Receiver<()>)> {
         Self::start_with(Argon)
     }
 
-    fn start_with(hashing: impl Hashing) -> io::Result<(Self, JoinHandle<()>)> {
+    fn start_with(hashing: impl Hashing) -> io::Result<(Self, oneshot::Receiver<()>)> {
         let jobs = FairQueue::new(limits::PASSWORDS, limits::PASSWORDS_PER_ADDRESS);
         let queue = Mutex::new(Queue { jobs, closed: false });
-        let waiting = Arc::new(JobQueue { queue, changed: Condvar::new() });
-        let thread = std::thread::Builder::new().name("passwords".to_owned());
-        let own = Arc::clone(&waiting);
-        let handle = thread.spawn(move || work(&own, &hashing))?;
+        let waiting = Arc::new(JobQueue { queue, changed: Notify::new() });
+        let work = work(Arc::clone(&waiting), hashing);
+        let handle = threads::spawn("passwords", lower_priority_moderately, work)?;
         Ok((Self { queue_handle: Arc::new(QueueHandle(waiting)) }, handle))
     }
 
@@ -177,10 +179,8 @@ impl HashQueue {
     }
 }
 
-fn work(queue: &JobQueue, hashing: &impl Hashing) {
-    lower_priority_moderately();
-    let dummy = hashing.hash(b"the password of nobody").unwrap_or_default();
-    while let Some(job) = queue.next() {
+async fn work(queue: Arc<JobQueue>, hashing: impl Hashing) {
+    while let Some(job) = queue.next().await {
         match job {
             // Skip the job if its session has gone away.
             Job::Hash { password, answer } => {
@@ -192,23 +192,30 @@ fn work(queue: &JobQueue, hashing: &impl Hashing) {
                 if !answer.is_closed() {
                     // The bot of a webhook has no password.
                     let hash = hash.filter(|hash| !hash.is_empty());
-                    let known = hash.is_some();
-                    let hash = hash.unwrap_or_else(|| dummy.clone());
                     let begin = Instant::now();
-                    let is_correct = verify_forms(hashing, &password, &hash);
-                    let is_correct = is_correct.map(|is_correct| is_correct && known);
+                    let is_correct = match hash {
+                        Some(hash) => verify_forms(&hashing, &password, &hash),
+                        None => verify_forms(&hashing, &password, &hash_of_nobody()).map(|_| false),
+                    };
                     if answer.send(is_correct).is_err() {
                         tracing::debug!("nobody waits for this password any more");
                     }
                     if is_correct != Some(true) {
                         // Guessing costs processor time and memory bandwidth at any thread
                         // priority.
-                        std::thread::park_timeout((begin.elapsed() * PAUSE_FACTOR).min(MAX_PAUSE));
+                        tokio::time::sleep((begin.elapsed() * PAUSE_FACTOR).min(MAX_PAUSE)).await;
                     }
                 }
             }
         }
     }
+}
+
+/// A hash that costs as much to check as a user's.
+fn hash_of_nobody() -> String {
+    let salt = "A".repeat(22);
+    let output = "A".repeat(43);
+    format!("$argon2id$v=19$m={MEMORY_KIB},t={PASSES},p=1${salt}${output}")
 }
 
 /// Checks each form of the password against the hash. Most passwords have one form.

@@ -8,7 +8,8 @@
 use crate::login_limits::origin::Origin;
 use rustchat_chat::limits;
 use std::collections::BTreeMap;
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
 /// For this long, a connection cannot be evicted by its own origin, or by origins that hold at
 /// least half as many slots.

@@ -10,7 +10,7 @@ use rustchat_wire::presence::Writer;
 use std::collections::BTreeSet;
 use std::ops::Bound;
 use std::sync::Arc;
-use std::time::Instant;
+use tokio::time::Instant;
 
 /// Conversations scanned in one read of the state.
 const PAGE: usize = 256;

@@ -9,7 +9,7 @@ use rustchat_chat::link::Link;
 use rustchat_chat::state::State;
 use rustchat_wire::presence::{LinkPresence, Writer};
 use std::collections::BTreeSet;
-use std::time::Instant;
+use tokio::time::Instant;
 
 /// The local users who have a conversation with a user of the other cluster.
 fn contacts(state: &State, link: &Link) -> BTreeSet<UserId> {

@@ -27,8 +27,8 @@ use rustchat_wire::presence::{LinkPresence, Writer};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::time::Instant;
 use tokio::sync::Notify;
+use tokio::time::Instant;
 
 /// This server's view of presence. Cheap to clone.
 #[derive(Clone, Debug, Default)]

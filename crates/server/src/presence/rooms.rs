@@ -4,7 +4,7 @@
 use rustchat_chat::ids::ConversationId;
 use rustchat_chat::limits;
 use std::collections::BTreeMap;
-use std::time::Instant;
+use tokio::time::Instant;
 
 #[derive(Clone, Copy, Debug, Default)]
 struct RoomCount {

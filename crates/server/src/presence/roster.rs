@@ -11,7 +11,7 @@ use rustchat_chat::limits;
 use rustchat_wire::presence::{PeerPresence, Writer, checksum};
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem::take;
-use std::time::Instant;
+use tokio::time::Instant;
 
 /// Used in place of a node ID for this server.
 const OWN: NodeId = NodeId::ZERO;

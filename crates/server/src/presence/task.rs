@@ -8,8 +8,7 @@ use bytes::Bytes;
 use rustchat_chat::ids::NodeId;
 use rustchat_raft::PresenceMessage;
 use rustchat_wire::presence::PeerPresence;
-use std::time::Instant;
-use tokio::time::sleep_until;
+use tokio::time::{Instant, sleep_until};
 
 /// Runs until the server stops.
 pub(crate) async fn run(server: ServerHandle, presence: Presence, hub: Hub) {

@@ -9,7 +9,8 @@ use rustchat_chat::limits;
 use rustchat_chat::scripts::seeds;
 use rustchat_wire::presence::PeerPresence;
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
 const SERVERS: u32 = 4;
 const USERS: u64 = 25;

@@ -4,6 +4,7 @@ use super::quarantine::PoisonCase;
 use super::{Replica, audiences};
 use rustchat_chat::command::Command;
 use rustchat_chat::state::{FORMAT, SHARDS_FORMAT, State};
+use rustchat_os::threads::spawn_blocking;
 use rustchat_raft::{Committed, Machine as _};
 use rustchat_store::StoreError;
 use rustchat_store::record::Row;
@@ -12,7 +13,6 @@ use rustchat_wire::{WireError, log, stored};
 use std::collections::BTreeSet;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use tokio::sync::{mpsc, oneshot};
-use tokio::task::spawn_blocking;
 
 impl Replica {
     /// The poison entries, for [`super::quarantine::run`]. Without this call each one is an error.

@@ -8,8 +8,9 @@ use rustchat_chat::ids::LogIndex;
 use rustchat_raft::{EventKind, PeerRequest, Topic};
 use rustchat_wire::peer::quarantine::{EntryResult, decode_question, encode_question};
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use tokio::sync::{mpsc, oneshot, watch};
+use tokio::time::Instant;
 
 /// A majority waits this long for the other voters: one that runs another version may be able to
 /// apply the entry.

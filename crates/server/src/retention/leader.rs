@@ -12,7 +12,8 @@ use rustchat_chat::ids::SeqRange;
 use rustchat_chat::space::{Adjustment, SpaceCommand};
 use rustchat_chat::state::State;
 use rustchat_wire::log;
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
 /// A command that is not applied after this time is planned again.
 const TIMEOUT: Duration = Duration::from_secs(5);

@@ -5,7 +5,8 @@ use crate::handle::ServerHandle;
 use rustchat_os::clock::now_ms;
 use rustchat_store::{Recheck, Removals, StoreError, Sweeper};
 use std::sync::atomic::Ordering;
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
 /// Freeing space rewrites the whole history, so the next time waits this many times as long as it
 /// took, but at most a day.

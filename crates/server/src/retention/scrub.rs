@@ -4,8 +4,8 @@ use super::POLL_INTERVAL;
 use crate::handle::ServerHandle;
 use rustchat_chat::ids::LogIndex;
 use rustchat_store::{Removals, StoreError, Sweeper};
-use std::time::{Duration, Instant};
-use tokio::time::sleep;
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
 
 const HOUR: Duration = Duration::from_secs(3600);
 /// Time between scrubs. Long, because each one rewrites the whole history.

@@ -94,7 +94,7 @@ impl Finder {
     }
 
     /// Searches the next part. Returns false at the end.
-    pub(crate) fn step(&mut self, reader: &Reader) -> Result<bool, StoreError> {
+    pub(crate) async fn step(&mut self, reader: &Reader) -> Result<bool, StoreError> {
         if self.left == 0 {
             return Ok(false);
         }
@@ -108,13 +108,13 @@ impl Finder {
             return Ok(true);
         }
         if !std::mem::replace(&mut cursor.is_begun, true) {
-            cursor.to = self.last_old_enough(reader, id, at_ms, cursor, first)?;
+            cursor.to = self.last_old_enough(reader, id, at_ms, cursor, first).await?;
         }
         if cursor.to < first {
             return Ok(true);
         }
         let from = first.max((cursor.to + 1).saturating_sub(cursor.step));
-        let found = reader.find(id, SeqRange::new(from, cursor.to), &self.filter)?;
+        let found = reader.find(id, SeqRange::new(from, cursor.to), &self.filter).await?;
         // Only this clamp guarantees that the search makes progress.
         let from = found.from.clamp(from, cursor.to);
         self.searched += SeqRange::new(from, cursor.to).count();
@@ -129,7 +129,7 @@ impl Finder {
 
     /// Seq of the last message of a conversation that is old enough. In short conversations each
     /// message is checked instead.
-    fn last_old_enough(
+    async fn last_old_enough(
         &self,
         reader: &Reader,
         id: ConversationId,
@@ -147,7 +147,7 @@ impl Finder {
         let mut high = cursor.to + 1;
         while low < high {
             let middle = low + high.since(low) / 2;
-            match reader.time_of(id, middle) {
+            match reader.time_of(id, middle).await {
                 Ok(Some(at_ms)) if at_ms < before_ms => low = middle + 1,
                 Ok(_) => high = middle,
                 // Without the time, search every message that may be old enough.

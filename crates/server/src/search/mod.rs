@@ -16,14 +16,13 @@ use rustchat_chat::limits;
 use rustchat_chat::message::Run;
 use rustchat_chat::refusal::Refusal;
 use rustchat_os::priority::lower_priority;
+use rustchat_os::threads;
 use rustchat_wire::client;
 use rustchat_wire::message::{Matches, ServerMsg};
 use std::sync::Arc;
-use std::thread;
-use std::time::{Duration, Instant};
-use tokio::runtime::Handle;
+use std::time::Duration;
 use tokio::sync::{Semaphore, mpsc};
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout};
 
 /// Capacity of the channel to the client. One slot is reserved for the final message.
 const FRAMES: usize = 4;
@@ -79,20 +78,18 @@ impl Searches {
         let permit = Arc::clone(&self.all).try_acquire_owned().ok()?;
         let (out, frames) = mpsc::channel(FRAMES);
         let end = out.clone().try_reserve_owned().ok()?;
-        let runtime = Handle::current();
-        let run = move || {
-            lower_priority();
+        let run = async move {
             let request = order.request;
             let knows_accounts = order.knows_accounts;
-            let reader = Reader::new(history, runtime);
+            let reader = Reader::new(history);
             let search = Search { finder: Finder::new(state, order), reader, out, request };
-            if let Some(last) = search.run() {
+            if let Some(last) = search.run().await {
                 let last = if knows_accounts { last } else { client::with_older_refusals(last) };
                 drop(end.send(client::encode_server(&last)));
             }
             drop((share, permit));
         };
-        match thread::Builder::new().name("search".to_owned()).spawn(run) {
+        match threads::spawn("search", lower_priority, run) {
             Ok(_) => Some(frames),
             Err(error) => {
                 tracing::warn!(%error, "cannot start the thread of a search");
@@ -125,7 +122,7 @@ enum EarlyEnd {
 
 impl Search {
     /// Runs to the end. Returns the last message, unless nobody waits for it.
-    fn run(mut self) -> Option<ServerMsg> {
+    async fn run(mut self) -> Option<ServerMsg> {
         let request = self.request;
         let refused = |text: &str| {
             let refusal = Refusal::Overloaded;
@@ -134,7 +131,7 @@ impl Search {
         };
         let mut reported = Instant::now();
         loop {
-            match self.finder.step(&self.reader) {
+            match self.finder.step(&self.reader).await {
                 Ok(true) => {}
                 Ok(false) => break,
                 // The store is closed after the sessions have ended.
@@ -151,7 +148,7 @@ impl Search {
             if found.is_empty() && reported.elapsed() < limits::SEARCH_PROGRESS {
                 continue;
             }
-            match self.send(found) {
+            match self.send(found).await {
                 Ok(()) => reported = Instant::now(),
                 Err(EarlyEnd::Cancelled) => return None,
                 Err(EarlyEnd::Stuck) => {
@@ -173,7 +170,7 @@ impl Search {
     }
 
     /// Sends results, or only the progress.
-    fn send(&self, mut runs: Vec<Run>) -> Result<(), EarlyEnd> {
+    async fn send(&self, mut runs: Vec<Run>) -> Result<(), EarlyEnd> {
         loop {
             let mut bytes = 0;
             let fitting = runs.iter().take_while(|run| {
@@ -190,8 +187,7 @@ impl Search {
                 searched: self.finder.searched(),
             });
             let frame = client::encode_server(&matches);
-            let sent = async { timeout(CLIENT_TIME, self.out.send(frame)).await };
-            match self.reader.runtime.block_on(sent) {
+            match timeout(CLIENT_TIME, self.out.send(frame)).await {
                 Ok(Ok(())) => {}
                 Ok(Err(_)) => return Err(EarlyEnd::Cancelled),
                 Err(_) => return Err(EarlyEnd::Stuck),

@@ -1,28 +1,26 @@
-//! Reads the history for a search, from threads outside the tokio runtime.
+//! Reads the history for a search.
 
 use crate::history::{History, HistoryError};
 use rustchat_chat::ids::{ConversationId, MessageId, Seq, SeqRange};
 use rustchat_chat::limits;
 use rustchat_chat::message::{KIND_EDIT, KIND_TEXT, Run};
 use rustchat_os::priority::lower_priority;
+use rustchat_os::threads;
 use rustchat_store::{Matches, StoreError, with_last_texts};
 use rustchat_wire::history_filter::HistoryFilter;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::thread;
-use tokio::runtime::Handle;
 
 /// Parts with at least this many messages are searched by two threads.
 const SHARED_PART: u64 = 8_192;
 
 pub(crate) struct Reader {
     history: History,
-    pub(super) runtime: Handle,
     has_skipped: AtomicBool,
 }
 
 impl Reader {
-    pub(crate) const fn new(history: History, runtime: Handle) -> Self {
-        Self { history, runtime, has_skipped: AtomicBool::new(false) }
+    pub(crate) const fn new(history: History) -> Self {
+        Self { history, has_skipped: AtomicBool::new(false) }
     }
 
     /// Whether messages were left out, because their holders did not answer.
@@ -43,17 +41,18 @@ impl Reader {
 
     /// Searches the messages with seqs of `from..=to`, or only a newer part of them. Edited
     /// messages are found by their last text, and may have an earlier seq.
-    pub(super) fn find(
+    pub(super) async fn find(
         &self,
         conversation: ConversationId,
         seqs: SeqRange,
         filter: &HistoryFilter,
     ) -> Result<Matches, StoreError> {
         let seqs = self.history.searchable(conversation, seqs);
-        let Some(found) = self.unless_skipped(self.find_texts(conversation, seqs, filter))? else {
+        let Some(found) = self.unless_skipped(self.find_texts(conversation, seqs, filter).await)?
+        else {
             return Ok(Matches { runs: Vec::new(), from: seqs.from, at_ms: u64::MAX });
         };
-        let runs = self.runtime.block_on(self.with_last_texts(found.runs, filter))?;
+        let runs = self.with_last_texts(found.runs, filter).await?;
         Ok(Matches { runs, ..found })
     }
 
@@ -93,29 +92,27 @@ impl Reader {
         Ok(self.history.message(conversation, seq).await?.filter(is_text))
     }
 
-    fn find_texts(
+    async fn find_texts(
         &self,
         conversation: ConversationId,
         SeqRange { from, to }: SeqRange,
         filter: &HistoryFilter,
     ) -> Result<Matches, HistoryError> {
         let find = |seqs: SeqRange| {
-            let most = limits::SEARCH_STEP_BYTES;
-            self.runtime.block_on(self.history.find(conversation, seqs, filter, most))
+            let history = self.history.clone();
+            let filter = filter.clone();
+            async move { history.find(conversation, seqs, &filter, limits::SEARCH_STEP_BYTES).await }
         };
         if to.since(from) < SHARED_PART {
-            return find(SeqRange::new(from, to));
+            return find(SeqRange::new(from, to)).await;
         }
         let middle = from + to.since(from) / 2;
-        let (newer, older) = thread::scope(|scope| {
-            let second = thread::Builder::new().name("search".to_owned());
-            let second = second.spawn_scoped(scope, || {
-                lower_priority();
-                find(SeqRange::new(from, middle))
-            });
-            let newer = find(SeqRange::new(middle + 1, to));
-            (newer, second.ok().and_then(|second| second.join().ok()))
-        });
+        let second = threads::spawn("search", lower_priority, find(SeqRange::new(from, middle)));
+        let newer = find(SeqRange::new(middle + 1, to)).await;
+        let older = match second {
+            Ok(second) => second.await.ok(),
+            Err(_) => None,
+        };
         let newer = newer?;
         match older {
             Some(older) if newer.from == middle + 1 => {
@@ -129,12 +126,12 @@ impl Reader {
     }
 
     /// The commit time of a message, in milliseconds of UNIX time; `None` if it is not stored.
-    pub(super) fn time_of(
+    pub(super) async fn time_of(
         &self,
         conversation: ConversationId,
         seq: Seq,
     ) -> Result<Option<u64>, HistoryError> {
-        let run = self.runtime.block_on(self.history.message(conversation, seq))?;
+        let run = self.history.message(conversation, seq).await?;
         Ok(run.map(|run| run.at_ms))
     }
 }

@@ -12,7 +12,8 @@ use rustchat_chat::refusal::Refusal;
 use rustchat_chat::state::{Device, State};
 use rustchat_wire::message::{ChangePassword, DeviceInfo, NewToken, ServerMsg};
 use std::cmp::Reverse;
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
 /// A change without an outcome after this time is submitted again.
 const RESUBMIT: Duration = Duration::from_secs(1);

@@ -18,7 +18,8 @@ use rustchat_wire::message::{
     Ack, ClientMsg, Cursor, Fetch, MarkEntry, OutcomeRun, Ready, SendRun, ServerMsg,
 };
 use std::collections::BTreeMap;
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
 /// Retry delay for reads of what was applied but is not in the store yet.
 const STORE_RETRY: Duration = Duration::from_millis(20);

@@ -19,7 +19,8 @@ use rustchat_wire::message::{
 };
 use rustchat_wire::proof::login;
 use rustchat_wire::{self as wire, invitation};
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
 /// A registration or login without an outcome after this time is submitted again.
 const RESUBMIT: Duration = Duration::from_secs(1);

@@ -49,7 +49,8 @@ use rustchat_wire::client::{for_older_client, with_older_refusals};
 use rustchat_wire::message::{ClientMsg, ClusterState, OutcomeRun, ServerAddress, ServerMsg};
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
 /// Delay before a rejected client retries, in milliseconds.
 const RETRY_AFTER_MS: u32 = 300;

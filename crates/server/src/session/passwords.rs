@@ -5,7 +5,7 @@ use crate::login_limits::passwords::{HashQueue, Throttle};
 use parking_lot::Mutex;
 use rustchat_chat::name::UserName;
 use std::net::IpAddr;
-use std::time::Instant;
+use tokio::time::Instant;
 
 /// Retry delay when the password queue is full, in milliseconds.
 const BUSY_RETRY_AFTER_MS: u32 = 1_000;

@@ -11,7 +11,8 @@ use rustchat_chat::message::Body;
 use rustchat_chat::write::{Sent, Unplaced};
 use rustchat_wire::message::{Ack, OutcomeRun, SendRun};
 use std::collections::{BTreeMap, VecDeque};
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
 /// Commands without an outcome after this time are submitted again. The time doubles up to
 /// [`RESUBMIT_MAX`] while there is no progress.

@@ -9,7 +9,7 @@ use rustchat_chat::name::UserName;
 use rustchat_chat::refusal::Refusal;
 use rustchat_wire::message::{Credentials, PublicKey};
 use std::collections::BTreeMap;
-use std::time::Instant;
+use tokio::time::Instant;
 
 /// The progress of a session, with the data of each step.
 #[derive(Debug)]

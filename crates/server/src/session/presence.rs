@@ -8,7 +8,7 @@ use rustchat_chat::ids::UserId;
 use rustchat_chat::limits;
 use rustchat_wire::message::{ConversationInfo, PresenceNews, ServerMsg};
 use rustchat_wire::presence::Writer;
-use std::time::Instant;
+use tokio::time::Instant;
 
 impl Session {
     /// Sets whether the user is visible, and whether the client gets presence updates.

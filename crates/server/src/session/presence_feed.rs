@@ -1,7 +1,7 @@
 //! A client's presence settings, and the updates not yet sent to it.
 
 use rustchat_wire::message::PresenceNews;
-use std::time::Instant;
+use tokio::time::Instant;
 
 #[derive(Debug)]
 pub(super) struct PresenceFeed {

@@ -168,7 +168,7 @@ fn certify(server: &ServerHandle, request: u32, user: UserId, device: DeviceId) 
         own.then(|| row.key.as_ref().try_into().ok()).flatten()
     });
     let Some(key) = key else { return refused(Refusal::UnknownDevice) };
-    let until = SystemTime::now() + limits::CERTIFICATE_TIME;
+    let until = rustchat_os::clock::system_time() + limits::CERTIFICATE_TIME;
     let until = until.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
     let mut certificate = DeviceCertificate {
         cluster,

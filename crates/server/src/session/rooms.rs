@@ -13,7 +13,7 @@ use rustchat_chat::state::{Listed, ROOMS_FORMAT};
 use rustchat_chat::write::{RoomMember, RoomRole};
 use rustchat_wire::message::ServerMsg;
 use std::ops::Bound;
-use std::time::Instant;
+use tokio::time::Instant;
 
 impl Session {
     /// Whether all servers are upgraded, so that there can be rooms.

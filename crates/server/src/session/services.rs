@@ -12,8 +12,8 @@ use crate::status::MessageCounts;
 use parking_lot::Mutex;
 use rustchat_wire::message::ClusterState;
 use std::sync::Arc;
-use std::time::Instant;
 use tokio::sync::watch;
+use tokio::time::Instant;
 
 pub(crate) struct SessionServices {
     pub server: ServerHandle,

@@ -14,7 +14,8 @@ use rustchat_chat::state::{SAFEGUARDS_FORMAT, State};
 use rustchat_raft::node_id_of;
 use rustchat_wire::peer::progress::{Progress, ProgressReport, Sighting};
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
 /// Voters of which the first ones hold all slots, and the others none.
 struct Cluster {

@@ -38,9 +38,10 @@ use rustchat_chat::state::State;
 use rustchat_raft::node_id_of;
 use rustchat_wire::log;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use survey::Survey;
 use tokio::sync::watch;
+use tokio::time::Instant;
 
 /// How often the members are asked, and the map is checked for work.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);

@@ -87,7 +87,7 @@ impl Mover<'_> {
         };
         self.copy(own.raft_id, own.planned - own.held).await?;
         let stored = own.planned | own.held;
-        let began = std::time::Instant::now();
+        let began = tokio::time::Instant::now();
         if (stored | self.dropped) == Slots::ALL && self.recheck.is_due(&*self.shards.server.store)
         {
             self.dropped = Slots::NONE;

@@ -13,7 +13,8 @@ use rustchat_wire::peer::progress::{Progress, ProgressReport};
 use rustchat_wire::raft::Membership;
 use std::collections::BTreeSet;
 use std::sync::atomic::Ordering;
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
 const TIMEOUT: Duration = Duration::from_secs(1);
 /// How often the history is synced. The other servers cannot purge their logs until then.
@@ -129,7 +130,7 @@ async fn plan(shards: &Shards, map: ShardMap, survey: Survey) {
     let repair_after = shards.settings().repair_after;
     let now_ms = shards.server.node.now_ms();
     let next = move || planner::next(&map, &survey, repair_after, now_ms);
-    let Ok(Some(command)) = tokio::task::spawn_blocking(next).await else { return };
+    let Ok(Some(command)) = rustchat_os::threads::spawn_blocking(next).await else { return };
     if let ShardCommand::Plan { copies, servers, .. } = &command {
         let to_copy: u32 = servers.iter().map(|server| (server.planned - server.held).len()).sum();
         tracing::info!(

@@ -6,7 +6,8 @@ use rustchat_chat::shards::{Holder, ShardMap};
 use rustchat_raft::node_id_of;
 use rustchat_wire::peer::progress::{Progress, ProgressReport, Sighting};
 use std::collections::{BTreeMap, VecDeque};
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
 /// A member is behind if it lacks entries that this server applied so long ago. Reads of its
 /// history have timed out by then.

@@ -8,7 +8,8 @@ use rustchat_chat::scripts::seeds;
 use rustchat_chat::shards::{RANGE_MESSAGES, ShardCommand, ShardMap, Slots, ranges, slot_of};
 use rustchat_wire::peer::progress::{Progress, ProgressReport};
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
 const REPAIR_AFTER: Duration = Duration::from_secs(600);
 

@@ -69,7 +69,7 @@ impl Scenario {
 pub async fn is_found_consistent(store: impl Store, open: impl OpenStopped) {
     let story = Scenario::written_to(&store).await;
     drop(store);
-    tokio::task::spawn_blocking(move || {
+    rustchat_os::threads::spawn_blocking(move || {
         let report = story.check(&*open().unwrap()).unwrap();
         assert_eq!(report.broken, None);
         assert_eq!(report.replay, Some(Replay::Whole));
@@ -86,7 +86,7 @@ pub async fn shows_nothing_deleted(store: impl Store, open: impl OpenStopped) {
     steps.extend(sample.deletions());
     let story = Scenario::of(&store, sample, steps).await;
     drop(store);
-    tokio::task::spawn_blocking(move || {
+    rustchat_os::threads::spawn_blocking(move || {
         let mut out = Vec::new();
         let report = story.dump(&*open().unwrap(), &mut out).unwrap();
         assert_eq!((report.broken, report.replay), (None, Some(Replay::Whole)));

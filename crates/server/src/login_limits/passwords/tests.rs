@@ -20,7 +20,14 @@ async fn only_the_right_password_of_a_known_user_passes() {
     let nobody = passwords.verify(HERE, "the password of nobody".to_owned(), None).await;
     assert_eq!(nobody, Ok(false));
     drop(passwords);
-    thread.join().unwrap();
+    thread.await.unwrap();
+}
+
+#[test]
+fn an_unknown_user_costs_the_same_work_as_a_known_one() {
+    let parameters = |hash: &str| hash.rsplitn(3, '$').last().unwrap().to_owned();
+    assert_eq!(parameters(&hash_of_nobody()), parameters(&hash(b"secret").unwrap()));
+    assert_eq!(verify(b"secret", &hash_of_nobody()), Some(false));
 }
 
 /// New hashes are of the normalized password, which is the same in every encoding. Older hashes are
@@ -45,7 +52,7 @@ async fn a_password_is_the_same_in_every_encoding_of_its_letters() {
     let decomposed = hash("cafe\u{301}".as_bytes());
     assert_eq!(passwords.verify(HERE, "caf\u{e9}".to_owned(), decomposed).await, Ok(true));
     drop(passwords);
-    thread.join().unwrap();
+    thread.await.unwrap();
 }
 
 /// The hashes agree with other implementations, so stored ones stay valid.
@@ -191,5 +198,5 @@ async fn a_flood_of_bad_logins_keeps_nobody_else_out() {
     drop((flood, known));
     drop(passwords);
     drop(permit);
-    thread.join().unwrap();
+    thread.await.unwrap();
 }

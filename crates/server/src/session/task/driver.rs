@@ -19,7 +19,7 @@ use rustchat_wire::message::ServerMsg;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::time::Instant;
+use tokio::time::Instant;
 
 pub(crate) struct Driver {
     sessions: Arc<SessionServices>,

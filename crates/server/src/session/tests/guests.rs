@@ -13,7 +13,7 @@ use rustchat_client::key::DeviceKey;
 use rustchat_wire::message::{
     Challenge, ClientMsg, ClusterState, Credentials, Hello, Purpose, ServerAddress, ServerMsg,
 };
-use std::time::Instant;
+use tokio::time::Instant;
 
 const CLUSTER: ClusterId = ClusterId([7; 16]);
 const ALICE: UserId = UserId { cluster: CLUSTER, number: 1 };

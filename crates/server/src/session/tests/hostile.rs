@@ -14,7 +14,8 @@ use rustchat_chat::scripts::seeds;
 use rustchat_chat::state::FORMAT;
 use rustchat_wire::message::{ClientMsg, ClusterState, Cursor};
 use rustchat_wire::random;
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
 fn answer(rng: &mut StdRng, server: &Server, query: Query) -> QueryResult {
     let failure = [Failure::Busy(5), Failure::NoQuorum, Failure::NoHolder, Failure::Failed]

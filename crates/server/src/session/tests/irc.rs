@@ -25,7 +25,8 @@ use rustchat_wire::message::{ClusterState, ServerMsg};
 use rustchat_wire::stored::decode_runs;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::Bound;
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
 const NAMES: [&str; 3] = ["alice", "bob", "mallory"];
 const MALLORY: usize = 2;
@@ -100,7 +101,7 @@ impl<'a> World<'a> {
         let mailbox = self.servers[server].hub.attach();
         let cluster = ClusterState { leader: Some(1), term: 1, live: 2, voters: 2 };
         let session = Session::new(context.clone(), cluster, self.rng.random(), self.now);
-        let mut translator = Translator::new("west.rustchat".into(), [0; 16], self.now);
+        let mut translator = Translator::new("west.rustchat".into(), [0; 16], self.now.into_std());
         let name = NAMES[who];
         let token = token(who).text();
         let login = format!("CAP REQ :{CAPS}\nPASS {token}\nNICK {name}\nUSER u 0 * u\nCAP END\n");

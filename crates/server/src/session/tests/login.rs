@@ -20,7 +20,8 @@ use rustchat_wire::message::{
     Challenge, ClientMsg, ClusterState, Credentials, Cursor, Hello, Purpose, SendRun,
     ServerAddress, ServerMsg,
 };
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
 const CLUSTER: ClusterId = ClusterId([7; 16]);
 const ALICE: DeviceId = DeviceId([1; 16]);

@@ -10,7 +10,8 @@ use rustchat_chat::limits;
 use rustchat_chat::state::FORMAT;
 use rustchat_chat::write::RoomRole;
 use rustchat_wire::message::{ClientMsg, Cursor, Hello, PRESENCE, PresenceNews, ROOMS, ServerMsg};
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
 /// The conversation of Alice and Bob, or the room of all.
 const HERE: ConversationId = ConversationId(1);

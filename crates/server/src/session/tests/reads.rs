@@ -16,7 +16,7 @@ use rustchat_wire::message::{
     ClientMsg, Cursor, EDITS, Fetch, HAS_EDITS, Hello, MarkEntry, PRESENCE, ROOMS, SendRun,
     ServerMsg,
 };
-use std::time::Instant;
+use tokio::time::Instant;
 
 const ROOM: ConversationId = ConversationId(1);
 

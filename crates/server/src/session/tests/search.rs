@@ -28,9 +28,9 @@ use rustchat_wire::stored::decode_runs;
 use std::cmp::Reverse;
 use std::ops::Bound;
 use std::sync::LazyLock;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use tokio::runtime::{Builder, Runtime};
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout};
 
 const ROOM: ConversationId = ConversationId(1);
 
@@ -58,7 +58,7 @@ fn everything(user: UserId) -> SearchOrder {
 }
 
 fn reader(server: &Server) -> Reader {
-    Reader::new(server.history.clone(), RUNTIME.handle().clone())
+    Reader::new(server.history.clone())
 }
 
 /// Whether a user may read a message now.
@@ -171,7 +171,7 @@ fn a_search_finds_what_reading_everything_finds() {
         finder.begin_with(rng.random_range(1..6));
         let reader = reader(&server);
         let mut results = Vec::new();
-        while finder.step(&reader).unwrap() {
+        while RUNTIME.block_on(finder.step(&reader)).unwrap() {
             let new = finder.take();
             assert!(new.iter().all(|run| may_read(&server, order.user, run)), "{order:?}");
             results.extend(new);
@@ -223,7 +223,7 @@ fn edited_messages_are_found_once_by_their_last_text_and_deleted_ones_never() {
         let mut finder = Finder::new(server.state.clone(), order);
         finder.begin_with(1);
         let mut found = Vec::new();
-        while finder.step(&reader(&server)).unwrap() {
+        while RUNTIME.block_on(finder.step(&reader(&server))).unwrap() {
             found.extend(finder.take());
         }
         let text = |run: &Run| String::from_utf8_lossy(&run.bodies[0].data).into_owned();
@@ -242,7 +242,7 @@ fn words_are_found_only_by_those_who_may_read_them() {
         let order = SearchOrder { words: vec!["alone".to_owned()], ..everything(user(number)) };
         let mut finder = Finder::new(server.state.clone(), order);
         let mut found = Vec::new();
-        while finder.step(&reader(&server)).unwrap() {
+        while RUNTIME.block_on(finder.step(&reader(&server))).unwrap() {
             found.extend(finder.take());
         }
         found.len()

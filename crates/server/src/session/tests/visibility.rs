@@ -18,7 +18,8 @@ use rustchat_chat::write::RoomRole;
 use rustchat_gateways::irc::query::{self, Anchor, Selection};
 use rustchat_wire::client::decode_server;
 use rustchat_wire::message::{ClientMsg, Cursor, EDITS, Fetch, Hello, ROOMS, SendRun, ServerMsg};
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
 const CLUSTER: ClusterId = ClusterId([7; 16]);
 const ALICE: u8 = 1;

@@ -30,7 +30,8 @@ use rustchat_wire::stored::decode_runs;
 use std::collections::{BTreeSet, VecDeque};
 use std::ops::Bound;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
 /// Runs a future on a store in memory, which never blocks.
 pub(super) fn block_on<F: Future>(future: F) -> F::Output {

@@ -1,0 +1,77 @@
+//! TCP sockets. They are tokio's, or with the feature `simulation` types with the same methods,
+//! which use the simulated network while a simulation runs.
+
+#![expect(clippy::disallowed_methods, reason = "this is the seam")]
+
+#[cfg(feature = "simulation")]
+mod switched;
+
+#[cfg(feature = "simulation")]
+pub use switched::{OwnedReadHalf, OwnedWriteHalf, TcpListener, TcpStream};
+#[cfg(not(feature = "simulation"))]
+pub use tokio::net::{
+    TcpListener, TcpStream,
+    tcp::{OwnedReadHalf, OwnedWriteHalf},
+};
+
+use socket2::SockRef;
+use std::io;
+use std::net::{IpAddr, SocketAddr};
+use tokio::net::TcpSocket;
+
+/// Pending connections of a listener, as in the standard library.
+const BACKLOG: u32 = 128;
+
+/// Connects to `to`, from the given local address or any.
+///
+/// # Errors
+/// Those of the system.
+pub async fn connect(from: Option<IpAddr>, to: SocketAddr) -> io::Result<TcpStream> {
+    #[cfg(feature = "simulation")]
+    if rustchat_os::simulation::is_active() {
+        return turmoil::net::TcpStream::connect(to).await.map(TcpStream::Simulated);
+    }
+    let socket = socket_for(to)?;
+    if let Some(from) = from {
+        socket.bind(SocketAddr::new(from, 0))?;
+    }
+    let stream = socket.connect(to).await?;
+    #[cfg(feature = "simulation")]
+    let stream = TcpStream::Real(stream);
+    Ok(stream)
+}
+
+/// Listens on `address`. Call it within a tokio runtime.
+///
+/// # Errors
+/// Those of the system.
+pub fn listen(address: SocketAddr) -> io::Result<TcpListener> {
+    #[cfg(feature = "simulation")]
+    if rustchat_os::simulation::is_active() {
+        return TcpListener::simulated(address);
+    }
+    let socket = socket_for(address)?;
+    socket.set_reuseaddr(true)?;
+    socket.bind(address)?;
+    let listener = socket.listen(BACKLOG)?;
+    #[cfg(feature = "simulation")]
+    let listener = TcpListener::Real(listener);
+    Ok(listener)
+}
+
+/// Lets `set` change the kernel's options. A simulated socket has none.
+///
+/// # Errors
+/// Those of `set`.
+pub fn set_options(
+    stream: &TcpStream,
+    set: impl FnOnce(SockRef<'_>) -> io::Result<()>,
+) -> io::Result<()> {
+    #[cfg(feature = "simulation")]
+    let TcpStream::Real(stream) = stream else { return Ok(()) };
+    set(SockRef::from(stream))
+}
+
+fn socket_for(address: SocketAddr) -> io::Result<TcpSocket> {
+    if address.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }
+}

@@ -1,0 +1,3 @@
+//! Whole clusters in a deterministic simulation.
+
+fn main() {}
