@@ -61,6 +61,8 @@ mod user_status;
 mod users;
 
 #[cfg(any(test, feature = "testing"))]
+pub mod consistency;
+#[cfg(any(test, feature = "testing"))]
 pub mod scripts;
 #[cfg(test)]
 mod tests;

@@ -137,6 +137,16 @@ impl Replica {
         Ok(AppliedEntry { index, writes, rows, notifications, with_subjects, linked })
     }
 
+    /// Reports an inconsistent state to the simulation, if one runs.
+    #[cfg(feature = "simulation")]
+    fn check_state(&self) {
+        if rustchat_os::simulation::is_active()
+            && let Err(error) = self.reader.read(|r| r.state.check())
+        {
+            tracing::error!(target: "invariant", applied = ?self.checkpoint.applied, "{error}");
+        }
+    }
+
     /// Hides the edits and reactions that nobody may see in the pushes of a committed entry, and
     /// notes who may see the others. Done once here, so that a reaction costs no read per member.
     async fn redact_pushes(
@@ -205,6 +215,8 @@ impl Machine for Replica {
                 self.reader.linked.send_modify(|count| *count += 1);
             }
         }
+        #[cfg(feature = "simulation")]
+        self.check_state();
         self.times.record(begin.elapsed().as_secs_f64());
         Ok(())
     }
@@ -227,6 +239,8 @@ impl Machine for Replica {
         self.checkpoint = self.store.checkpoint();
         let applied = self.checkpoint.applied.map_or(LogIndex::ZERO, |id| id.index);
         self.reader.write(|r| *r = AppliedState { state, applied });
+        #[cfg(feature = "simulation")]
+        self.check_state();
         self.hub.mark_all_behind();
         self.reader.linked.send_modify(|count| *count += 1);
         Ok(())

@@ -1,33 +1,44 @@
-//! A complete in-memory store for tests. Faults can be injected: the next append or commit fails,
-//! syncs are held back, the store is unavailable, or another process owns the data.
+//! A complete in-memory store for tests and simulations, as durable as the embedded one: the log
+//! and the state each remember how to undo what is not synced, and [`Memory::crash`] loses some of
+//! it. Faults can be injected: the next append or commit fails, syncs are held back, the disk is
+//! full, the store is unavailable, or another process owns the data.
 
 mod history;
 mod lifecycle;
 mod log;
+mod restart;
 mod snapshots;
 mod state;
+mod syncs;
 #[cfg(test)]
 mod tests;
 mod upkeep;
 
+use super::disk::{Disk, DiskSpace};
 use super::received::Received;
-use super::record::{Checkpoint, LogBounds, LogEntry, LogId, Row, Table, Vote};
+use super::record::{Row, Table};
 use super::tables::{Peek, Tables, Visit, visit_all};
-use super::{Identity, OnDurable, StoreError, Upkeep};
+use super::{Identity, StoreError, Upkeep};
 use bytes::Bytes;
+use log::Log;
 use parking_lot::{Mutex, MutexGuard};
 use rustchat_chat::ids::{LogIndex, NodeId};
+use state::State;
 use std::cell::Cell;
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::BTreeMap;
 use std::io;
 use std::ops::Bound;
-use tokio::sync::{oneshot, watch};
+use syncs::Syncs;
+use tokio::sync::Notify;
 
-/// A store in memory. Dropping it loses everything; keep it to "restart" a node on it.
+/// The size of the disk that the store reports. Its reserve is 1 GiB.
+pub const DISK_BYTES: u64 = 100 << 30;
+
+/// A store in memory. Dropping it loses everything; see [`Memory::reopen`].
 pub struct Memory {
     inner: Mutex<Inner>,
-    /// Simulates a database that does not answer.
-    unavailable: watch::Sender<bool>,
+    /// Notified when a sync is queued or has run, and when the store becomes unavailable.
+    changed: Notify,
     received: Received,
     upkeep: Upkeep,
 }
@@ -42,63 +53,52 @@ struct Data {
 
 struct Inner {
     identity: Identity,
-    log: BTreeMap<LogIndex, LogEntry>,
-    bounds: LogBounds,
-    vote: Option<Vote>,
-    committed: Option<LogId>,
-    checkpoint: Checkpoint,
-    data: Data,
+    log: Log,
+    state: State,
+    disk: (Disk, DiskSpace),
     /// The imported history of a snapshot, and whether it replaces the existing one.
     import: Option<(Data, bool)>,
-    log_bytes: u64,
-    syncs: u64,
-    /// Callbacks waiting for a held sync; the flag says whether the sync will succeed.
-    waiting: VecDeque<(OnDurable, bool)>,
-    /// The log's bounds when the store became unavailable; later entries are not durable.
-    durable_bounds: Option<LogBounds>,
-    /// Another process owns the data.
-    taken_over: bool,
-    /// Set while a thread runs callbacks: only one does at a time, which keeps their order.
-    calling: bool,
-    hold: bool,
-    fail_append: bool,
-    fail_commit: bool,
-    broken: bool,
-    fail_scrub: Option<io::ErrorKind>,
+    syncs: Syncs,
+    faults: Faults,
     /// Rows that queries have read.
     rows_read: Cell<u64>,
+}
+
+#[derive(Default)]
+struct Faults {
+    /// While the store is unavailable: the index of the first entry that it will not keep.
+    unavailable: Option<LogIndex>,
+    /// Another process owns the data.
+    taken_over: bool,
+    next_append: bool,
+    next_commit: bool,
+    /// A write has failed.
+    broken: bool,
+    scrub: Option<io::ErrorKind>,
 }
 
 impl Memory {
     /// An empty store for this node ID.
     #[must_use]
     pub fn new(node_id: NodeId) -> Self {
+        let disk = Disk { free: DISK_BYTES, total: DISK_BYTES };
+        Self::with(Identity::fresh(node_id), Log::default(), State::default(), disk)
+    }
+
+    fn with(identity: Identity, log: Log, state: State, disk: Disk) -> Self {
         let inner = Inner {
-            identity: Identity::fresh(node_id),
-            log: BTreeMap::new(),
-            bounds: LogBounds::default(),
-            vote: None,
-            committed: None,
-            checkpoint: Checkpoint::default(),
-            data: Data::default(),
+            identity,
+            log,
+            state,
+            disk: (disk, disk.space(DiskSpace::Enough)),
             import: None,
-            log_bytes: 0,
-            syncs: 0,
-            waiting: VecDeque::new(),
-            durable_bounds: None,
-            taken_over: false,
-            calling: false,
-            hold: false,
-            fail_append: false,
-            fail_commit: false,
-            broken: false,
-            fail_scrub: None,
+            syncs: Syncs::default(),
+            faults: Faults::default(),
             rows_read: Cell::new(0),
         };
-        let unavailable = watch::Sender::new(false);
         Self {
             inner: Mutex::new(inner),
-            unavailable,
+            changed: Notify::new(),
             received: Received::default(),
             upkeep: Upkeep::default(),
         }
@@ -109,30 +109,34 @@ impl Memory {
         self.lock().rows_read.get()
     }
 
+    /// Whether the value of any row has these bytes. Does not look at the log.
+    pub fn contains_bytes(&self, needle: &[u8]) -> bool {
+        let inner = self.lock();
+        let mut values = inner.state.data.tables.values().flat_map(Rows::values);
+        needle.is_empty() || values.any(|row| row.windows(needle.len()).any(|at| at == needle))
+    }
+
+    /// Sets the free space of the disk, of [`DISK_BYTES`]. It outlasts a restart. No write fails
+    /// for it.
+    pub fn set_free_bytes(&self, free: u64) {
+        let (disk, space) = &mut self.lock().disk;
+        disk.free = free.min(disk.total);
+        *space = disk.space(*space);
+    }
+
     /// Makes the sync of the next append fail, and every later write.
     pub fn fail_next_append(&self) {
-        self.lock().fail_append = true;
+        self.lock().faults.next_append = true;
     }
 
     /// Makes the next commit fail, and every later write.
     pub fn fail_next_commit(&self) {
-        self.lock().fail_commit = true;
+        self.lock().faults.next_commit = true;
     }
 
     /// Makes every scrub fail with an error of this kind.
     pub fn fail_scrubs(&self, kind: io::ErrorKind) {
-        self.lock().fail_scrub = Some(kind);
-    }
-
-    /// Holds syncs back: nothing becomes durable until [`Memory::release_syncs`].
-    pub fn hold_syncs(&self) {
-        self.lock().hold = true;
-    }
-
-    /// Runs the held syncs in order; later ones run immediately.
-    pub fn release_syncs(&self) {
-        self.lock().hold = false;
-        self.call_back();
+        self.lock().faults.scrub = Some(kind);
     }
 
     /// Simulates a database that does not answer: [`crate::Lifecycle::failed`] resolves, appended
@@ -141,26 +145,20 @@ impl Memory {
     /// store becomes available again.
     pub fn set_unavailable(&self, unavailable: bool) {
         {
-            let mut inner = self.lock();
-            match (unavailable, inner.durable_bounds.take()) {
-                (true, durable_bounds) => {
-                    inner.durable_bounds = durable_bounds.or(Some(inner.bounds))
-                }
-                (false, None) => {}
-                (false, Some(durable_bounds)) => {
-                    let next = durable_bounds.last.map_or(LogIndex::ZERO, |id| id.index + 1);
-                    inner.log.split_off(&next);
-                    inner.bounds = durable_bounds;
-                }
+            let Inner { faults, log, .. } = &mut *self.lock();
+            if unavailable {
+                faults.unavailable.get_or_insert(log.next_index());
+            } else if let Some(lost) = faults.unavailable.take() {
+                log.truncate(lost);
+                log.synced(log.changes());
             }
         }
-        self.unavailable.send_replace(unavailable);
-        self.call_back();
+        self.run_syncs();
     }
 
     /// Simulates that another process owns the data: [`crate::Lifecycle::owns_data`] returns false.
     pub fn set_taken_over(&self, taken_over: bool) {
-        self.lock().taken_over = taken_over;
+        self.lock().faults.taken_over = taken_over;
     }
 
     fn lock(&self) -> MutexGuard<'_, Inner> {
@@ -169,53 +167,28 @@ impl Memory {
 
     fn writable(&self) -> Result<MutexGuard<'_, Inner>, StoreError> {
         let inner = self.lock();
-        match (inner.broken, inner.durable_bounds) {
-            (true, _) => Err(failed()),
-            (false, Some(_)) => Err(unavailable()),
-            (false, None) => Ok(inner),
-        }
+        inner.faults.check().map(|()| inner)
     }
 
-    /// Runs the callbacks that wait for a sync, in order, without holding the lock.
-    fn call_back(&self) {
-        let mut inner = self.lock();
-        if inner.calling {
-            return;
+    async fn until(&self, holds: impl Fn(&Inner) -> bool + Send) {
+        loop {
+            let changed = self.changed.notified();
+            if holds(&self.lock()) {
+                return;
+            }
+            changed.await;
         }
-        inner.calling = true;
-        while !inner.hold || inner.durable_bounds.is_some() {
-            let Some((on_durable, works)) = inner.waiting.pop_front() else { break };
-            let result = inner.sync(works);
-            drop(inner);
-            on_durable(result);
-            inner = self.lock();
-        }
-        inner.calling = false;
-    }
-
-    /// Queues a change that must be durable on return.
-    async fn durable(&self, change: impl FnOnce(&mut Inner) + Send) -> Result<(), StoreError> {
-        let (done, wait) = oneshot::channel();
-        {
-            let mut inner = self.writable()?;
-            change(&mut inner);
-            let call = Box::new(move |result| drop(done.send(result)));
-            inner.waiting.push_back((call, true));
-        }
-        self.call_back();
-        wait.await.unwrap_or_else(|_| Err(failed()))
     }
 }
 
-impl Inner {
-    /// Performs a sync, which succeeds if `works` and nothing has failed before.
-    fn sync(&mut self, works: bool) -> Result<(), StoreError> {
-        if self.durable_bounds.is_some() {
-            return Err(unavailable());
+impl Faults {
+    /// The error that a write gets now.
+    fn check(&self) -> Result<(), StoreError> {
+        match (self.broken, self.unavailable) {
+            (true, _) => Err(failed()),
+            (false, Some(_)) => Err(unavailable()),
+            (false, None) => Ok(()),
         }
-        self.syncs += 1;
-        self.broken |= !works;
-        if self.broken { Err(failed()) } else { Ok(()) }
     }
 }
 
@@ -235,7 +208,7 @@ fn put(tables: &mut BTreeMap<Table, Rows>, rows: Vec<Row>) {
 
 impl Tables for Inner {
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Bytes>, StoreError> {
-        Ok(self.data.tables.get(&table).and_then(|rows| rows.get(key)).cloned())
+        Ok(self.state.data.tables.get(&table).and_then(|rows| rows.get(key)).cloned())
     }
 
     fn scan(
@@ -244,7 +217,7 @@ impl Tables for Inner {
         range: (Bound<Bytes>, Bound<Bytes>),
         visit: Visit<'_>,
     ) -> Result<(), StoreError> {
-        let Some(rows) = self.data.tables.get(&table) else { return Ok(()) };
+        let Some(rows) = self.state.data.tables.get(&table) else { return Ok(()) };
         let rows = rows.range(range).inspect(|_| self.rows_read.update(|count| count + 1));
         visit_all(rows.map(|(key, value)| Ok((key.clone(), value.clone()))), visit)
     }
@@ -256,7 +229,7 @@ impl Tables for Inner {
         to: Bytes,
     ) -> Result<Option<(Bytes, Bytes)>, StoreError> {
         self.rows_read.update(|count| count + 1);
-        let rows = self.data.tables.get(&table);
+        let rows = self.state.data.tables.get(&table);
         let found = rows.and_then(|rows| rows.range(from..=to).next_back());
         Ok(found.map(|(key, value)| (key.clone(), value.clone())))
     }
@@ -268,7 +241,7 @@ impl Tables for Inner {
         to: Bytes,
         visit: Peek<'_>,
     ) -> Result<(), StoreError> {
-        let rows = self.data.tables.get(&table).into_iter();
+        let rows = self.state.data.tables.get(&table).into_iter();
         rows.flat_map(|rows| rows.range(from.clone()..=to.clone())).try_for_each(|row| visit(row.1))
     }
 }

@@ -106,27 +106,20 @@ fn marks_only_move_forward_and_refusals_are_few() {
             state.apply(at_ms, &commands);
             assert!(state.meta().last_at_ms > last_at_ms, "time went back");
             last_at_ms = state.meta().last_at_ms;
+            assert_eq!(state.check(), Ok(()), "after {commands:?}");
             for row in state.rows() {
                 match row {
                     Write::Mark(m) => {
-                        let direct = state.conversation(m.conversation).unwrap();
-                        assert!(m.read <= m.delivered && m.delivered <= direct.row.last_seq);
                         let before = last.insert((m.conversation, m.user), (m.delivered, m.read));
                         let (delivered, read) = before.unwrap_or_default();
                         assert!(m.delivered >= delivered && m.read >= read, "{m:?} < {before:?}");
                     }
                     Write::RoomMember(m) => {
-                        let room = state.room(m.room).unwrap();
-                        assert!(m.read <= m.delivered && m.delivered <= room.row.last_seq);
                         let before = last.insert((m.room, m.user), (m.delivered, m.read));
                         let (delivered, read) = before.unwrap_or_default();
                         assert!(m.delivered >= delivered && m.read >= read, "{m:?} < {before:?}");
                     }
-                    Write::Sent(s) => {
-                        assert!(s.refusals.len() <= limits::REFUSALS);
-                        assert!(s.refusals.is_sorted_by(|a, b| a.0 < b.0));
-                        assert!(s.refusals.last().is_none_or(|r| r.0 <= s.last_number));
-                    }
+                    Write::Sent(s) => assert!(s.refusals.len() <= limits::REFUSALS),
                     _ => {}
                 }
             }

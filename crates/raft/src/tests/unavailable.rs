@@ -68,7 +68,7 @@ async fn a_leader_loses_its_store(hangs: bool) {
     cluster.commit_text(first, "before").await;
     let term = cluster.status(first).term;
     if hangs {
-        stores[&first].hold_syncs();
+        stores[&first].hang();
         let follower = cluster.follower().await;
         cluster.commit_text(follower, "the others are a majority").await;
     }

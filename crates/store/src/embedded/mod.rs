@@ -45,6 +45,8 @@ pub use aside::list_aside;
 pub use copy_aside::copy_aside;
 pub use dir::move_aside;
 pub use inspect::open_stopped;
+#[cfg(any(test, feature = "testing"))]
+pub(crate) use recover::LogAndState;
 pub use store::Embedded;
 
 use super::StoreError;

@@ -256,21 +256,21 @@ impl LogExtent {
 }
 
 /// The positions of log and state, for comparison.
-pub(super) struct LogAndState {
-    pub(super) purged: Option<LogId>,
-    pub(super) last: Option<LogId>,
-    pub(super) applied: Option<LogId>,
+pub(crate) struct LogAndState {
+    pub(crate) purged: Option<LogId>,
+    pub(crate) last: Option<LogId>,
+    pub(crate) applied: Option<LogId>,
     /// The log's entry at the index of `applied`.
-    pub(super) there: Option<LogId>,
+    pub(crate) there: Option<LogId>,
     /// The last entry of the most recently installed snapshot.
-    pub(super) installed: Option<LogId>,
+    pub(crate) installed: Option<LogId>,
 }
 
 impl LogAndState {
     /// Checks that log and state are consistent; otherwise returns the reason. True if the log must
     /// still be purged up to `applied`, because the process ended between installing a snapshot and
     /// purging the log.
-    pub(super) fn check(&self) -> Result<bool, String> {
+    pub(crate) fn check(&self) -> Result<bool, String> {
         let Self { purged, last, applied, .. } = self;
         if purged.map(|purged| purged.index) > applied.map(|applied| applied.index) {
             return Err(format!(

@@ -1,7 +1,8 @@
 //! Identity and failures of the store in memory.
 
 use super::{Memory, unavailable};
-use crate::{Identity, Lifecycle, StoreError};
+use crate::disk::{Disk, DiskSpace};
+use crate::{Identity, Lifecycle, StateStore as _, StoreError};
 use async_trait::async_trait;
 
 #[async_trait]
@@ -15,21 +16,28 @@ impl Lifecycle for Memory {
     }
 
     async fn save_identity(&self, identity: Identity) -> Result<(), StoreError> {
-        self.durable(|inner| inner.identity = identity).await
+        self.sync_file().await?.identity = identity;
+        Ok(())
     }
 
     async fn failed(&self) -> StoreError {
-        let mut now = self.unavailable.subscribe();
-        // The sender lives as long as the store, so this cannot fail.
-        drop(now.wait_for(|unavailable| *unavailable).await);
+        self.until(|inner| inner.faults.unavailable.is_some()).await;
         unavailable()
     }
 
+    fn disk(&self) -> Option<(Disk, DiskSpace)> {
+        Some(self.lock().disk)
+    }
+
     fn owns_data(&self) -> bool {
-        !self.lock().taken_over
+        !self.lock().faults.taken_over
     }
 
     async fn close(&self) -> Result<(), StoreError> {
-        Ok(())
+        if self.lock().faults.unavailable.is_some() {
+            return Ok(());
+        }
+        self.sync_log().await?;
+        self.persist().await
     }
 }

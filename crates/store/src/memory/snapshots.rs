@@ -42,23 +42,24 @@ impl SnapshotStore for Memory {
     async fn install(&self, checkpoint: Checkpoint, state: Vec<Row>) -> Result<(), StoreError> {
         let _rewriting = self.upkeep.install().await;
         let cleared = self.received.finish(self, &state).await?;
-        let mut inner = self.writable()?;
-        put(&mut inner.data.tables, cleared.into_iter().map(|cleared| cleared.row).collect());
-        match inner.import.take() {
-            Some((history, true)) => inner.data = history,
+        let mut inner = self.sync_file().await?;
+        let import = inner.import.take();
+        let ours = inner.state.durably();
+        let data = &mut ours.data;
+        put(&mut data.tables, cleared.into_iter().map(|cleared| cleared.row).collect());
+        match import {
+            Some((history, true)) => *data = history,
             Some((history, false)) => {
                 for (table, rows) in history.tables {
-                    inner.data.tables.entry(table).or_default().extend(rows);
+                    data.tables.entry(table).or_default().extend(rows);
                 }
             }
             None => {}
         }
-        inner.data.tables.retain(|table, _| !tables::is_small(*table));
-        put(&mut inner.data.tables, state);
-        if let Some(applied) = checkpoint.applied {
-            inner.data.hashes.insert(applied.index, checkpoint.hash);
-        }
-        inner.checkpoint = checkpoint;
+        data.tables.retain(|table, _| !tables::is_small(*table));
+        put(&mut data.tables, state);
+        ours.installed = checkpoint.applied;
+        ours.set_checkpoint(checkpoint);
         Ok(())
     }
 }

@@ -7,6 +7,7 @@ use crate::record::{LogId, Vote};
 use crate::samples::{Sample, append, entry, take};
 use rustchat_chat::ids::{LogIndex, NodeId};
 use std::sync::Arc;
+use tokio::sync::oneshot;
 
 #[tokio::test]
 async fn held_syncs_come_in_order_when_released() {

@@ -2,7 +2,7 @@
 
 use super::{Memory, put};
 use crate::record::Row;
-use crate::{Removal, StoreError, Upkeep, UpkeepStore};
+use crate::{Removal, StateStore as _, StoreError, Upkeep, UpkeepStore};
 use async_trait::async_trait;
 
 #[async_trait]
@@ -12,12 +12,16 @@ impl UpkeepStore for Memory {
     }
 
     async fn adopt(&self, rows: Vec<Row>) -> Result<(), StoreError> {
-        put(&mut self.writable()?.data.tables, rows);
+        put(&mut self.sync_file().await?.state.durably().data.tables, rows);
         Ok(())
     }
 
     async fn remove(&self, removal: Removal) -> Result<(), StoreError> {
-        let tables = &mut self.writable()?.data.tables;
+        if removal.keys.is_empty() && removal.cleared.is_empty() {
+            return self.writable().map(drop);
+        }
+        let mut inner = self.sync_file().await?;
+        let tables = &mut inner.state.durably().data.tables;
         put(tables, removal.cleared.into_iter().map(|cleared| cleared.row).collect());
         for (table, key) in removal.keys {
             tables.entry(table).or_default().remove(&key);
@@ -26,6 +30,10 @@ impl UpkeepStore for Memory {
     }
 
     async fn scrub(&self) -> Result<bool, StoreError> {
-        self.lock().fail_scrub.map_or(Ok(true), |kind| Err(StoreError::Io(kind.into())))
+        if let Some(kind) = self.lock().faults.scrub {
+            return Err(StoreError::Io(kind.into()));
+        }
+        self.persist().await?;
+        self.sync_log().await.map(|()| true)
     }
 }
