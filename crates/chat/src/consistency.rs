@@ -117,7 +117,9 @@ impl State {
     }
 
     fn check_member(&self, id: ConversationId, user: UserId, markers: [Seq; 2]) -> Checked {
-        ensure(self.users.contains_key(&user), "a member is a user", (id, user))?;
+        // Number 0 stands for all users of another cluster.
+        let exists = user.number == 0 || self.users.contains_key(&user);
+        ensure(exists, "a member is a user", (id, user))?;
         let [read, delivered] = markers;
         let seqs = [read, delivered, self.last_seq(id).unwrap_or_default()];
         ensure(seqs.is_sorted(), "read <= delivered <= last seq", (id, user, seqs))

@@ -78,6 +78,7 @@ impl Cluster {
         self.clock += 7;
         let applied = self.state.apply(self.clock, &commands);
         assert_eq!(applied, self.other.apply(self.clock, &commands), "{commands:?}");
+        assert_eq!(self.state.check(), Ok(()), "after {commands:?}");
         for write in applied.writes {
             match write {
                 Write::Exports { link, first, before, items } => {
