@@ -30,6 +30,10 @@ impl Tap {
         *self.left.lock() = Some(count);
     }
 
+    pub(crate) fn is_doomed(&self) -> bool {
+        self.left.lock().is_some()
+    }
+
     /// Holds commands back until the next call.
     pub(crate) fn stall(&self, stall: Stall) {
         self.stalled.send_replace(stall);

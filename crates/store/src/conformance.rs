@@ -10,6 +10,7 @@ pub mod deletions;
 pub mod exports;
 pub mod history;
 pub mod log;
+pub mod random;
 pub mod retention;
 pub mod rooms;
 pub mod search;
@@ -60,7 +61,6 @@ macro_rules! conformance_suite {
                 shards::copies_lose_what_was_deleted_since,
                 shards::copies_wait_for_their_entries_and_are_swept,
                 shards::rows_on_a_border_and_common_rows_are_not_shed,
-                shards::a_sharded_store_matches_a_full_one_while_slots_move,
                 snapshots::a_snapshot_makes_an_equal_store,
                 snapshots::a_snapshot_adds_to_history,
                 snapshots::a_snapshot_replaces_history,

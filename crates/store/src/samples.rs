@@ -68,6 +68,9 @@ pub fn device(user: u8) -> DeviceId {
 
 /// The number of the other cluster after [`Sample::link`].
 pub const EAST: LinkNumber = 1;
+/// The conversations after [`Sample::secrets`]: with bob, in a room, with carol, and in a room of
+/// her cluster.
+pub const PLACES: usize = 4;
 /// Part of every text that [`Sample::deletions`] deletes.
 pub const SECRET: &str = "secret";
 /// Number of alice's message with [`SECRET`] in a room of the other cluster.
@@ -339,6 +342,22 @@ impl Sample {
         self.step(&[Command::Send(Send { to, bodies, ..send })])
     }
 
+    /// The number of alice's last message.
+    pub const fn number(&self) -> u64 {
+        self.number
+    }
+
+    /// Entries in which alice writes in one of the [`PLACES`].
+    pub fn say_in(&mut self, place: usize, bodies: Vec<Body>) -> Vec<SampleEntry> {
+        let to = match place {
+            0 => Target::User(user(2)),
+            1 => Target::Conversation(self.room_id().expect("a room")),
+            2 => Target::User(CAROL),
+            _ => return bodies.into_iter().flat_map(|body| self.say_elsewhere(body)).collect(),
+        };
+        if bodies.is_empty() { Vec::new() } else { vec![self.say(to, bodies)] }
+    }
+
     /// The first entries, with messages of alice to bob, carol and two rooms, and edits of them.
     /// Some contain [`SECRET`].
     pub fn secrets(&mut self) -> Vec<SampleEntry> {
@@ -383,7 +402,8 @@ impl Sample {
             let remove_upto = Seq(upto(conversation, last.0));
             HistoryAdjustment { conversation, remove_upto, bytes: 7, notes: 1 }
         });
-        let cut = Adjustment { histories: histories.collect(), ..Adjustment::default() };
+        let version = self.state.meta().space.version;
+        let cut = Adjustment { version, histories: histories.collect(), ..Adjustment::default() };
         let room = self.room_id();
         let retention = Retention { max_age_s: u64::MAX, max_bytes: 9 };
         self.step(&[
@@ -408,7 +428,8 @@ impl Sample {
         })
     }
 
-    fn step(&mut self, commands: &[Command]) -> SampleEntry {
+    /// An entry with these commands.
+    pub fn step(&mut self, commands: &[Command]) -> SampleEntry {
         let index = self.checkpoint.applied.map_or(LogIndex::ZERO, |applied| applied.index + 1);
         let applied = self.state.apply(1000 + index.0, commands);
         let rows: Vec<Row> =

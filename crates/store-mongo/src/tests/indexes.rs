@@ -97,7 +97,7 @@ async fn live(database: &Database) -> BTreeMap<String, Query> {
         let exported = store.export(None, LogIndex::MAX, 1 << 20).await.unwrap().unwrap().rows;
         store.load().await.unwrap();
         let copy = store.history(conversation, seqs(1, 99), 1 << 20).await.unwrap();
-        shed_all(&store, &sample, Slots::NONE).await;
+        shed_all(&store, &sample.state, Slots::NONE).await.unwrap();
         assert!(Adoption::begin(&store).await.write(conversation, copy, Seq::ZERO).await.unwrap());
 
         // An entry at the index of one left by an earlier process, a truncation, a purge and a

@@ -10,5 +10,6 @@ mod killed;
 mod late;
 mod owner;
 mod people;
+mod random;
 mod retention;
 mod shards;

@@ -58,7 +58,7 @@ async fn parts_of_rows_are_completed_or_dropped() {
     assert_eq!(read.len(), 3);
 
     tear(&store).await;
-    shed_all(&store, &sample, Slots::NONE).await;
+    shed_all(&store, &sample.state, Slots::NONE).await.unwrap();
     assert_eq!(store.flush.db.find(MESSAGES, doc! {}).await.unwrap().len(), 1, "the deletion");
 }
 
@@ -70,7 +70,7 @@ async fn a_late_removal_spares_a_slot_that_came_back() {
     let copy = values(&store, &sample).await.unwrap();
     let documents = store.flush.db.find(MESSAGES, doc! {}).await.unwrap();
     line.keep();
-    shed_all(&store, &sample, Slots::NONE).await;
+    shed_all(&store, &sample.state, Slots::NONE).await.unwrap();
     // The old documents are there, as if the removal were still on its way.
     store.flush.db.insert(MESSAGES, documents).await.unwrap();
     let adoption = Adoption::begin(&store).await;

@@ -7,19 +7,15 @@ use super::deletions::check;
 use super::search::word_filter;
 use crate::history_row::HistoryRow;
 use crate::memory::Memory;
-use crate::prelude::*;
-use crate::record::Row;
 use crate::samples::{
     ALL_SEQS, Sample, SampleEntry, device, seqs, shed_all, take, take_all, texts,
 };
 use crate::shards::{Adoption, Shed, filter_page, history_values, shed};
 use crate::{Removals, Store, Sweeper, clear_deleted, keeps_deleted_text};
 use bytes::Bytes;
-use rand::rngs::StdRng;
-use rand::{Rng, SeedableRng};
-use rustchat_chat::ids::{ConversationId, LogIndex, NodeId, Seq, SeqRange};
+use rustchat_chat::ids::{ConversationId, LogIndex, NodeId, Seq};
 use rustchat_chat::message::Body;
-use rustchat_chat::shards::{RANGE_MESSAGES, Slot, Slots, slot_of};
+use rustchat_chat::shards::{RANGE_MESSAGES, Slots, slot_of};
 use std::sync::Arc;
 
 /// A store with some slots, and one with all.
@@ -39,10 +35,6 @@ impl Pair {
             take(&*self.part, step.clone().retaining(self.slots)).await.unwrap();
             take(&self.full, step).await.unwrap();
         }
-    }
-
-    async fn expected(&self) -> Vec<Row> {
-        filter_page(&self.full, self.slots, true, exported(&self.full, None).await).await.unwrap()
     }
 }
 
@@ -128,7 +120,7 @@ pub async fn a_restored_row_shows_no_deleted_text_and_is_dropped(backend: &dyn B
     assert!(keeps_deleted_text(store, &rows).await.unwrap());
     clear_deleted(store, Slots::NONE, history_values(&mut rows)).await.unwrap();
     assert_eq!(rows, clean);
-    shed_all(store, &sample, Slots::NONE).await;
+    shed_all(store, &sample.state, Slots::NONE).await.unwrap();
     assert_eq!(firsts(store, id).await, [4, 6]);
     assert!(!keeps_deleted_text(store, &exported(store, None).await).await.unwrap());
 }
@@ -175,59 +167,15 @@ pub async fn rows_on_a_border_and_common_rows_are_not_shed(backend: &dyn Backend
     assert_eq!(shed(&*store, id, seqs(1, END), second).await.unwrap(), Shed::Pinned);
     drop(pin);
     assert_eq!(firsts(&*store, id).await, [1, END - 3, END - 2, END - 1, END, END + 2]);
-    assert!(shed_all(&*store, &sample, second).await > 0);
+    assert!(shed_all(&*store, &sample.state, second).await.unwrap() > 0);
     assert_eq!(firsts(&*store, id).await, [END - 2, END, END + 2]);
-    assert_eq!(shed_all(&*store, &sample, second).await, 0);
+    assert_eq!(shed_all(&*store, &sample.state, second).await.unwrap(), 0);
     assert_eq!(store.sent_index(device(1), 0, 1).await.unwrap(), None);
     let rows = filter_page(&*store, second, false, exported(&*store, None).await).await.unwrap();
     assert_eq!(rows.len(), 6, "two with their indexes");
-    shed_all(&*store, &sample, Slots::NONE).await;
+    shed_all(&*store, &sample.state, Slots::NONE).await.unwrap();
     assert_eq!(firsts(&*store, id).await, [END - 2]);
     assert_eq!(exported(&*store, None).await.len(), 3);
     let store = backend.reopen(store).await;
     assert_eq!(store.checkpoint(), sample.checkpoint);
-}
-
-pub async fn a_sharded_store_matches_a_full_one_while_slots_move(backend: &dyn Backend) {
-    backend.calm();
-    moves(backend, &mut StdRng::seed_from_u64(1), 4).await;
-}
-
-/// In each round the store gets other slots, and copies them while more entries are committed.
-pub(super) async fn moves(backend: &dyn Backend, rng: &mut StdRng, rounds: u32) {
-    let mut pair = Pair::new(backend, Slots::NONE).await;
-    let mut sample = Sample::new();
-    pair.take(sample.secrets()).await;
-    pair.take(vec![sample.shard(Slots::NONE)]).await;
-    sample.skip_to(RANGE_MESSAGES - 6);
-    let mut sent = Vec::new();
-    for round in 0..rounds {
-        pair.slots = (0..=Slot::MAX).filter(|_| rng.random()).collect();
-        let mut copies = Vec::new();
-        for (id, last, _) in sample.state.histories() {
-            let ranges = rustchat_chat::shards::ranges(SeqRange::new(Seq::FIRST, last));
-            for range in ranges.filter(|seqs| pair.slots.overlaps(id, *seqs)) {
-                copies.push((id, pair.full.history(id, range, usize::MAX).await.unwrap()));
-            }
-        }
-        let mut steps: Vec<_> = (0..8).flat_map(|_| sample.random(rng, &mut sent)).collect();
-        let missed = steps.split_off(rng.random_range(0..=steps.len()));
-        pair.take(steps).await;
-        take_all(&pair.full, missed).await;
-        catch_up(&pair.full, &*pair.part, &sample, pair.slots).await;
-        let store = &*pair.part;
-        for (id, values) in copies {
-            assert!(Adoption::begin(store).await.write(id, values, Seq::ZERO).await.unwrap());
-        }
-        shed_all(store, &sample, pair.slots).await;
-        if round == rounds - 1 {
-            pair.take(vec![sample.cut(|_, last| last.saturating_sub(5))]).await;
-            for store in [store, &pair.full] {
-                let removals = Removals::of(&sample.state);
-                assert!(Sweeper::default().sweep(store, &removals).await.unwrap());
-            }
-        }
-        let own = filter_page(store, pair.slots, true, exported(store, None).await).await.unwrap();
-        assert_eq!(own, pair.expected().await, "round {round}");
-    }
 }

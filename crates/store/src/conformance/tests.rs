@@ -2,8 +2,9 @@
 
 use super::Backend;
 use super::compare::exported;
+use super::random::live;
 use super::retention::{history, sweep};
-use super::shards::{moves, values};
+use super::shards::values;
 use crate::memory::Memory;
 use crate::prelude::*;
 use crate::record::Table;
@@ -14,7 +15,9 @@ use async_trait::async_trait;
 use rustchat_chat::command::Command;
 use rustchat_chat::ids::{ClusterId, MessageId, NodeId, Seq};
 use rustchat_chat::message::Body;
+use rustchat_chat::scripts::seeds;
 use rustchat_chat::state::SAFEGUARDS_FORMAT;
+use rustchat_testing::long::usual_or_long;
 use std::sync::Arc;
 
 struct Directory(tempfile::TempDir);
@@ -148,7 +151,7 @@ async fn a_copied_late_edit_loses_its_text_unless_the_deletion_is_cut_off() {
 }
 
 #[test]
-fn a_sharded_store_matches_a_full_one_over_many_seeds() {
+fn a_store_in_memory_survives_a_random_life() {
     let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
-    rustchat_chat::scripts::seeds(60, |rng| runtime.block_on(moves(&memory(), rng, 8)));
+    seeds(usual_or_long(8, 1000), |rng| runtime.block_on(live(&mut memory(), rng)));
 }

@@ -60,18 +60,24 @@ pub(super) fn journals(dir: &Path) -> io::Result<Vec<PathBuf>> {
     Ok(found.into_iter().map(|(_, path)| path).collect())
 }
 
+/// Reads the complete batches, and returns where they end.
+pub(super) fn end_of_batches(input: &mut BufReader<File>) -> io::Result<u64> {
+    let mut end = 0;
+    let mut buffer = Vec::new();
+    while let Some(length) = batch(input, &mut buffer)? {
+        end += length;
+    }
+    Ok(end)
+}
+
 /// Returns where the last complete batch ends, and whether only zeros follow, because `fjall`
 /// preallocates the file.
 fn whole_batches(path: &Path) -> io::Result<(u64, bool)> {
     let mut input = BufReader::with_capacity(1 << 16, File::open(path)?);
-    let mut good = 0;
-    let mut buffer = Vec::new();
-    while let Some(length) = batch(&mut input, &mut buffer)? {
-        good += length;
-    }
+    let good = end_of_batches(&mut input)?;
     input.seek(SeekFrom::Start(good))?;
     let zeros = vec![0; 1 << 16];
-    buffer.resize(zeros.len(), 0);
+    let mut buffer = zeros.clone();
     loop {
         let read = input.read(&mut buffer)?;
         if read == 0 {

@@ -30,6 +30,8 @@ mod log;
 mod log_files;
 #[cfg(test)]
 mod memory_use;
+#[cfg(test)]
+mod power_loss;
 mod reclaim;
 mod records;
 mod recover;

@@ -5,7 +5,10 @@ use crate::StoreError;
 use crate::prelude::*;
 use crate::record::{LogId, Vote};
 use crate::samples::{Sample, append, entry, take};
+use rand::SeedableRng;
+use rand::rngs::StdRng;
 use rustchat_chat::ids::{LogIndex, NodeId};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use tokio::sync::oneshot;
 
@@ -76,4 +79,41 @@ async fn while_it_is_unavailable_nothing_becomes_durable_and_nothing_is_kept() {
     assert!(store.vote().is_none() && store.owns_data());
     store.set_taken_over(true);
     assert!(!store.owns_data());
+}
+
+#[tokio::test]
+async fn a_crash_loses_any_suffix_of_what_was_not_synced() {
+    let store = Memory::new(NodeId(1));
+    let mut sample = Sample::new();
+    take(&store, sample.found()).await.unwrap();
+    store.persist().await.unwrap();
+    store.hold_syncs();
+    let step = sample.send(&["unsynced"]);
+    store.append(vec![step.entry], Box::new(Result::unwrap)).await.unwrap();
+    let mut commit = store.commit(step.checkpoint, step.writes, step.rows);
+    tokio::select! {
+        biased;
+        _ = &mut commit => panic!("a commit waits for its entry"),
+        () = store.sync_wanted() => store.sync_held(),
+    }
+    store.append(vec![entry(1, 2), entry(1, 3)], Box::new(drop)).await.unwrap();
+    commit.await.unwrap();
+    let found = |store: &Memory| {
+        let applied = store.checkpoint().applied.unwrap().index.0;
+        assert_eq!(store.contains_bytes(b"unsynced"), applied == 1);
+        (applied, store.bounds().last.unwrap().index.0)
+    };
+    let rng = &mut StdRng::seed_from_u64(1);
+    let outcomes: BTreeSet<_> = (0..200).map(|_| found(&store.crash(rng))).collect();
+    assert_eq!(Vec::from_iter(outcomes), [(0, 1), (0, 2), (0, 3), (1, 1), (1, 2), (1, 3)]);
+    assert_eq!(found(&store.reopen()), (1, 3));
+}
+
+#[test]
+fn the_free_space_sets_the_level_and_outlasts_a_restart() {
+    let store = Memory::new(NodeId(1));
+    let level = |store: &Memory| store.disk().unwrap().1;
+    assert_eq!(level(&store), DiskSpace::Enough);
+    store.set_free_bytes(0);
+    assert_eq!([level(&store), level(&store.reopen())], [DiskSpace::Spent; 2]);
 }

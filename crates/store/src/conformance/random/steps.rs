@@ -1,0 +1,296 @@
+//! What a server does with its store, in the order of calls that the real one keeps.
+
+use super::cluster::{Moment, SERVER};
+use super::{Server, reads};
+use crate::prelude::*;
+use crate::record::{LogId, Vote};
+use crate::samples::{append, end_of_entry, entry, shed_all};
+use crate::shards::{Adoption, filter_page};
+use crate::{Removals, SnapshotPage, StoreError, Sweeper};
+use rand::Rng;
+use rustchat_chat::ids::{LogIndex, SeqRange};
+use rustchat_chat::shards::{ShardCommand, ranges};
+use rustchat_wire::stored;
+use std::rc::Rc;
+
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Step {
+    Talk,
+    Regret,
+    Cut,
+    Plan,
+    Snapshot,
+    Conflict,
+    Purge,
+    Copy,
+    Shed,
+    Sweep,
+    Tidy,
+    Reclaim,
+    Restart,
+    Disturb,
+}
+
+impl Step {
+    /// Each with its weight.
+    pub(super) const ALL: [(Self, u32); 14] = [
+        (Self::Talk, 24),
+        (Self::Regret, 4),
+        (Self::Cut, 4),
+        (Self::Plan, 6),
+        (Self::Snapshot, 3),
+        (Self::Conflict, 2),
+        (Self::Purge, 2),
+        (Self::Copy, 6),
+        (Self::Shed, 4),
+        (Self::Sweep, 2),
+        (Self::Tidy, 1),
+        (Self::Reclaim, 1),
+        (Self::Restart, 1),
+        (Self::Disturb, 3),
+    ];
+}
+
+type Done = Result<(), StoreError>;
+
+impl Server<'_> {
+    pub(super) async fn take(&mut self, step: Step) -> Done {
+        self.note(format!("{step:?}"));
+        match step {
+            Step::Talk => self.cluster.talk(self.rng).await,
+            Step::Regret => self.cluster.regret(self.rng).await,
+            Step::Cut => self.cluster.cut(self.rng).await,
+            Step::Plan => self.cluster.plan(self.rng).await,
+            Step::Snapshot => {
+                self.cluster.meanwhile(self.rng).await;
+                let is_finished = self.rng.random_bool(0.7);
+                return self.receive_snapshot(is_finished).await;
+            }
+            Step::Conflict => return self.append_uncommitted().await,
+            Step::Purge => return self.purge().await,
+            Step::Copy => return self.copy().await,
+            Step::Shed => return self.shed().await,
+            Step::Sweep => return self.sweep().await,
+            Step::Tidy => return self.tidy().await,
+            Step::Reclaim => {
+                self.store().reclaim().await?;
+                self.rig.synced();
+                return Ok(());
+            }
+            Step::Restart => return self.restart().await,
+            Step::Disturb => {
+                self.is_disturbed |= self.rig.disturb(self.rng);
+                return self.compare().await;
+            }
+        }
+        if self.rng.random_bool(0.8) { self.follow().await } else { Ok(()) }
+    }
+
+    /// The last entry that the store has applied.
+    fn applied(&self) -> Option<Rc<Moment>> {
+        self.store().checkpoint().applied.map(|id| self.cluster.at(id))
+    }
+
+    pub(super) async fn catch_up(&mut self) -> Done {
+        if self.rng.random() { self.follow().await } else { self.receive_snapshot(true).await }
+    }
+
+    async fn save_vote(&mut self, term: u64, committed: bool) -> Done {
+        let vote = Vote { term, node: 2, committed };
+        if self.store().vote().is_none_or(|ours| ours.term < term) {
+            self.survive()?;
+            self.store().save_vote(vote).await?;
+            self.promised.vote = Some(vote);
+        }
+        Ok(())
+    }
+
+    /// Accepts the leader, and truncates the entries that the cluster has not committed.
+    async fn accept_leader(&mut self) -> Done {
+        let store = self.store();
+        self.save_vote(self.cluster.sample.term, true).await?;
+        if self.promised.may_have_conflicts {
+            let log = store.read(LogIndex::ZERO, LogIndex::MAX).await?;
+            if let Some(first) = log.iter().find(|entry| !self.cluster.has(entry.id)) {
+                self.survive()?;
+                store.truncate(first.id.index).await?;
+            }
+            self.promised.may_have_conflicts = false;
+        }
+        Ok(())
+    }
+
+    /// The entries after `id`.
+    fn after(&self, id: Option<LogId>) -> Vec<Rc<Moment>> {
+        self.cluster.log[id.map_or(0, |id| id.index.0 as usize + 1)..].to_vec()
+    }
+
+    /// Appends and commits the entries that the store lacks.
+    async fn follow(&mut self) -> Done {
+        self.accept_leader().await?;
+        let store = self.store();
+        let now = self.cluster.now().id();
+        self.note(format!("  follow the log to {}", now.index));
+        let entries = self.after(store.bounds().last);
+        let entries: Vec<_> = entries.iter().map(|moment| moment.entry.entry.clone()).collect();
+        let mut durable = None;
+        if !entries.is_empty() {
+            let (done, wait) = tokio::sync::oneshot::channel();
+            self.survive()?;
+            store.append(entries, Box::new(move |result| drop(done.send(result)))).await?;
+            durable = Some(wait);
+        }
+        // The other servers may be a majority without this one.
+        if let Some(durable) = durable.take_if(|_| self.rng.random()) {
+            durable.await.unwrap()?;
+            self.promised.last = Some(now);
+        }
+        store.save_committed(Some(now)).await?;
+        for moment in self.after(store.checkpoint().applied) {
+            let entry = moment.entry.clone().retaining(moment.state.shards().stored_by(SERVER));
+            self.survive()?;
+            store.commit(entry.checkpoint, entry.writes, entry.rows).await?;
+        }
+        if let Some(durable) = durable {
+            durable.await.unwrap()?;
+            self.promised.last = Some(now);
+        }
+        if self.rng.random_bool(0.4) { self.persist().await } else { Ok(()) }
+    }
+
+    async fn persist(&mut self) -> Done {
+        self.survive()?;
+        self.store().persist().await?;
+        self.synced(self.store().checkpoint().applied);
+        Ok(())
+    }
+
+    /// A leader sends entries, and loses its term before they are committed.
+    async fn append_uncommitted(&mut self) -> Done {
+        self.follow().await?;
+        let term = self.cluster.sample.term + 1;
+        self.cluster.sample.term = term + 1;
+        self.save_vote(term, self.cluster.log.len().is_multiple_of(2)).await?;
+        let indexes = (self.cluster.log.len() as u64..).take(self.rng.random_range(1..6));
+        self.promised.may_have_conflicts = true;
+        self.survive()?;
+        append(&*self.store(), indexes.map(|index| entry(term, index)).collect()).await
+    }
+
+    async fn purge(&mut self) -> Done {
+        let Some(applied) = self.applied() else { return Ok(()) };
+        let index = applied.id().index.0.saturating_sub(self.rng.random_range(0..4));
+        self.purge_upto(self.cluster.log[index as usize].id()).await
+    }
+
+    async fn purge_upto(&mut self, upto: LogId) -> Done {
+        self.survive()?;
+        self.store().purge(upto).await?;
+        self.promised.purged = self.promised.purged.max(Some(upto));
+        self.synced(Some(upto));
+        Ok(())
+    }
+
+    async fn receive_snapshot(&mut self, is_finished: bool) -> Done {
+        let store = self.store();
+        let now = self.cluster.now();
+        let applied = store.checkpoint().applied;
+        if applied == Some(now.id()) {
+            return Ok(());
+        }
+        self.accept_leader().await?;
+        let all = self.rng.random_bool(0.2);
+        let is_swept = self.rng.random();
+        self.note(format!("  snapshot: all {all}, swept {is_swept}, finished {is_finished}"));
+        let sender = if is_swept { now.swept().await } else { now.store.reopen() };
+        let slots = now.state.shards().stored_by(SERVER);
+        let mut after = applied.filter(|_| !all).map(|id| end_of_entry(id.index));
+        self.survive()?;
+        store.begin_import(all).await?;
+        let bytes = self.rng.random_range(500..10_000);
+        while let Some(SnapshotPage { rows, last }) =
+            sender.export(after, LogIndex::MAX, bytes).await?
+        {
+            after = Some(last);
+            self.survive()?;
+            store.import(filter_page(&sender, slots, true, rows).await?).await?;
+        }
+        if !is_finished {
+            return Ok(());
+        }
+        let state = now.state.rows().flat_map(|write| stored::rows(now.id().index, &write));
+        self.survive()?;
+        store.install(now.entry.checkpoint.clone(), state.collect()).await?;
+        self.synced(Some(now.id()));
+        self.purge_upto(now.id()).await
+    }
+
+    /// Copies the planned slots. The cluster goes on while the copies are on their way.
+    async fn copy(&mut self) -> Done {
+        let store = self.store();
+        let Some(applied) = self.applied() else { return Ok(()) };
+        let map = applied.state.shards();
+        let slots = map.stored_by(SERVER) - map.held_by(SERVER);
+        if slots.is_empty() {
+            return Ok(());
+        }
+        let adoption = Adoption::begin(&*store).await;
+        let sender = self.cluster.now();
+        if self.rng.random() {
+            self.cluster.meanwhile(self.rng).await;
+            self.follow().await?;
+        }
+        let state = &self.applied().unwrap().state;
+        for (id, last, space) in applied.state.histories() {
+            let all = ranges(SeqRange::new(space.removed_upto + 1, last));
+            for seqs in all.filter(|seqs| slots.overlaps(id, *seqs)) {
+                let values = sender.store.history(id, seqs, usize::MAX).await?;
+                self.survive()?;
+                assert!(adoption.write(id, values, state.removed_upto(id)).await?);
+                self.rig.synced();
+            }
+        }
+        self.persist().await?;
+        let hold = ShardCommand::Hold { version: map.version, raft_id: SERVER, slots };
+        self.cluster.order("hold", hold).await;
+        self.follow().await?;
+        self.compare().await
+    }
+
+    async fn shed(&mut self) -> Done {
+        let Some(applied) = self.applied() else { return Ok(()) };
+        self.persist().await?;
+        self.survive()?;
+        shed_all(&*self.store(), &applied.state, applied.state.shards().stored_by(SERVER)).await?;
+        self.rig.synced();
+        Ok(())
+    }
+
+    async fn sweep(&mut self) -> Done {
+        let Some(applied) = self.applied() else { return Ok(()) };
+        self.survive()?;
+        assert!(Sweeper::default().sweep(&*self.store(), &Removals::of(&applied.state)).await?);
+        self.synced(Some(applied.id()));
+        Ok(())
+    }
+
+    /// Removes all that the store need not have.
+    async fn tidy(&mut self) -> Done {
+        self.follow().await?;
+        self.sweep().await?;
+        self.shed().await?;
+        if self.is_disturbed {
+            return self.compare().await;
+        }
+        reads::has_exactly_its_rows(&*self.store(), &self.cluster.now()).await
+    }
+
+    async fn restart(&mut self) -> Done {
+        let applied = self.store().checkpoint().applied;
+        self.survive()?;
+        self.store().close().await?;
+        self.synced(applied);
+        self.store = None;
+        self.start().await
+    }
+}
