@@ -23,7 +23,7 @@ use rustchat_wire::stored;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use tokio::sync::{Mutex, watch};
+use tokio::sync::{Mutex, MutexGuard, watch};
 use tokio_util::sync::CancellationToken;
 
 /// Maximum bytes of rows in one flush, unless a single entry has more. The checkpoint's document,
@@ -71,10 +71,12 @@ impl Flush {
                     }
                 }
             }
-            if let Err(error) = self.flush(&steps).await {
+            let mut names = self.names.lock().await;
+            if let Err(error) = self.flush(&steps, &mut names).await {
                 drop(self.fatal.note(error));
                 return;
             }
+            drop(names);
             // Pauses, so that entries that arrive meanwhile are flushed together, unless a caller
             // is waiting.
             tokio::select! {
@@ -84,12 +86,23 @@ impl Flush {
         }
     }
 
-    async fn flush(&self, steps: &[Arc<StateChange>]) -> Result<(), StoreError> {
+    /// Waits until the documents of all committed entries are written, and holds later ones back.
+    /// A flush can still fail after its checkpoint, and leave those of the small state behind.
+    pub(super) async fn settled(&self) -> Result<MutexGuard<'_, Directory>, StoreError> {
+        self.state.persist().await?;
+        let names = self.names.lock().await;
+        self.fatal.check().map(|()| names)
+    }
+
+    async fn flush(
+        &self,
+        steps: &[Arc<StateChange>],
+        names: &mut Directory,
+    ) -> Result<(), StoreError> {
         self.fatal.check()?;
         let Some(last) = steps.last() else { return Ok(()) };
-        let mut names = self.names.lock().await;
         steps.iter().flat_map(|step| &step.writes).for_each(|write| names.learn(write));
-        let messages = messages_of(steps, &names)?;
+        let messages = messages_of(steps, names)?;
         let hashes = hashes_of(steps);
         let exports = exports::documents_in(steps.iter().flat_map(|step| &step.rows))?;
         futures::future::try_join3(
@@ -103,7 +116,7 @@ impl Flush {
         applied::set(&self.db, &self.lease, fields).await?;
         self.state.flushed_first(steps.len());
         let entry = last.index();
-        self.write_small(&small, entry, &no_later_than(entry), &mut names).await
+        self.write_small(&small, entry, &no_later_than(entry), names).await
     }
 
     /// Selects the valid documents of history among those of entries up to `upto`.
@@ -210,7 +223,7 @@ impl Flush {
 
     /// The small state in the database, in table order.
     pub(super) async fn load(&self) -> Result<Vec<Write>, StoreError> {
-        let _quiet = self.names.lock().await;
+        let _quiet = self.settled().await?;
         load(&self.db, self.since.load(Ordering::Relaxed)).await
     }
 }

@@ -207,8 +207,7 @@ impl Flush {
         importing: &Importing,
         all: bool,
     ) -> Result<(), StoreError> {
-        self.state.persist().await?;
-        let _quiet = self.names.lock().await;
+        let _quiet = self.settled().await?;
         applied::set(&self.db, &self.lease, doc! { "importing": true }).await?;
         self.forget_import().await?;
         // An interrupted flush leaves documents that no deletion in the snapshot would find, and
@@ -253,8 +252,7 @@ impl Flush {
         checkpoint: Checkpoint,
         state: &[Row],
     ) -> Result<(), StoreError> {
-        self.state.persist().await?;
-        let mut names = self.names.lock().await;
+        let mut names = self.settled().await?;
         let Import { how, since, replaces_all } = importing.get();
         self.empty(INCOMING_STATE).await?;
         let staged = self.lease.number();

@@ -42,7 +42,6 @@ impl StateStore for Mongo {
     }
 
     async fn load(&self) -> Result<Vec<Write>, StoreError> {
-        self.flush.state.persist().await?;
         self.flush.load().await
     }
 

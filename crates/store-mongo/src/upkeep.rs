@@ -29,8 +29,7 @@ impl UpkeepStore for Mongo {
 impl Flush {
     /// See [`UpkeepStore::adopt`].
     async fn adopt(&self, rows: &[Row]) -> Result<(), StoreError> {
-        self.state.persist().await?;
-        let names = self.names.lock().await;
+        let names = self.settled().await?;
         let mut documents = messages_in(rows.iter(), Some(&names))?;
         for document in &mut documents {
             let position = messages::position_of(document)?;
@@ -49,8 +48,7 @@ impl Flush {
     async fn remove(&self, removal: &Removal) -> Result<(), StoreError> {
         // The state's documents must record the removal or the released slots first; see
         // `may_be_partial`.
-        self.state.persist().await?;
-        drop(self.names.lock().await);
+        drop(self.settled().await?);
         self.clear(&removal.cleared).await?;
         let number = self.lease.number();
         match removal.extent {
