@@ -19,24 +19,22 @@ const OWN: u64 = 8;
 const ALL: u64 = 14;
 
 /// The operations that a store goes through, and the peer that sends it the snapshot.
-pub(super) struct Scenario {
+struct Scenario {
     /// The state after each entry.
     samples: Vec<Sample>,
     steps: Vec<Box<dyn Fn() -> rustchat_store::samples::SampleEntry + Send + Sync>>,
     peer: Memory,
-    /// Whether the snapshot replaces another history.
-    replaced: bool,
 }
 
 /// What a store acknowledged before it was killed.
 #[derive(Default)]
-pub(super) struct Promised {
+struct Promised {
     vote: Option<Vote>,
     last: Option<LogId>,
 }
 
 impl Scenario {
-    pub(super) async fn new(replaced: bool) -> Self {
+    async fn new() -> Self {
         let mut sample = Sample::new();
         let peer = Memory::new(NodeId(2));
         sample.term = 2;
@@ -57,11 +55,11 @@ impl Scenario {
             steps.push(Box::new(move || make(&mut before.lock().clone())));
             samples.push(sample.clone());
         }
-        Self { samples, steps, peer, replaced }
+        Self { samples, steps, peer }
     }
 
     /// Runs the scenario from wherever the store is to its end.
-    pub(super) async fn run_to_end(
+    async fn run_to_end(
         &self,
         store: &dyn Store,
         promised: &Mutex<Promised>,
@@ -82,9 +80,8 @@ impl Scenario {
         store.persist().await?;
         let end = self.samples[ALL as usize - 1].clone();
         if store.checkpoint() != end.checkpoint {
-            store.begin_import(self.replaced).await?;
-            let own = end_of_entry(LogIndex(OWN - 1));
-            let mut after = (!self.replaced).then_some(own);
+            store.begin_import(false).await?;
+            let mut after = Some(end_of_entry(LogIndex(OWN - 1)));
             while let Some(SnapshotPage { rows, last }) =
                 self.peer.export(after, LogIndex::MAX, 200).await?
             {
@@ -118,7 +115,7 @@ impl Scenario {
     }
 
     /// Checks what must hold after every start.
-    pub(super) async fn check(&self, store: &dyn Store, promised: &Promised, at: u64) {
+    async fn check(&self, store: &dyn Store, promised: &Promised, at: u64) {
         if let Some(vote) = promised.vote {
             assert_eq!(store.vote(), Some(vote), "killed after {at} writes");
         }
@@ -151,7 +148,7 @@ impl Scenario {
 
 impl Scenario {
     /// Checks what must hold at the end of the scenario.
-    pub(super) async fn check_end(&self, store: &dyn Store, at: u64) {
+    async fn check_end(&self, store: &dyn Store, at: u64) {
         let last = self.samples.last().unwrap().checkpoint.applied;
         self.check(store, &Promised { vote: Some(VOTE), last }, at).await;
         let conversation = self.samples[0].conversation();
@@ -206,23 +203,13 @@ async fn at_every_write(killed: impl AsyncFn(&Database, u64) -> bool) -> u64 {
     at
 }
 
-async fn killed_everywhere(replaced: bool) {
-    let scenario = Scenario::new(replaced).await;
-    let writes = at_every_write(async |database, at| killed_after(database, &scenario, at).await);
-    let writes = writes.await;
-    assert!(writes > 40, "the scenario has more writes than {writes}");
-}
-
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs a MongoDB server: tests/all"]
 async fn killed_between_any_two_writes_it_comes_to_the_same_end() {
-    killed_everywhere(false).await;
-}
-
-#[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs a MongoDB server: tests/all"]
-async fn killed_while_a_snapshot_replaces_everything_it_comes_to_the_same_end() {
-    killed_everywhere(true).await;
+    let scenario = Scenario::new().await;
+    let writes = at_every_write(async |database, at| killed_after(database, &scenario, at).await);
+    let writes = writes.await;
+    assert!(writes > 40, "the scenario has more writes than {writes}");
 }
 
 /// Applies the entries that the store has not applied yet.

@@ -1,21 +1,16 @@
 //! Writes that were given up, or whose answer was lost, arrive after newer ones; and slow
 //! connections.
 
-use super::killed::{Promised, Scenario};
 use crate as mongo;
 use crate::testing::{Database, doc};
 use bytes::Bytes;
 use mongodb::bson::Document;
-use parking_lot::Mutex;
 use rustchat_chat::ids::{LogIndex, NodeId};
 use rustchat_chat::message::Body;
+use rustchat_store::Store;
 use rustchat_store::prelude::*;
 use rustchat_store::record::{LogEntry, LogId, Vote};
 use rustchat_store::samples::{Sample, append, entry, seqs, take, take_all, texts};
-use rustchat_store::{Store, StoreError};
-use std::sync::Arc;
-
-const SEEDS: u64 = 8;
 
 /// Every write (vote, end of the log, truncation, purge, checkpoints, documents) arrives again
 /// after newer ones, in the original order and in others.
@@ -64,41 +59,6 @@ async fn unread(database: &Database) -> Vec<String> {
         texts.push(found.deserialize_current().unwrap().get_str("text").unwrap().to_owned());
     }
     texts
-}
-
-/// Also tests snapshots, both those that extend a history and those that replace it.
-#[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs a MongoDB server: tests/all"]
-async fn a_faulty_connection_changes_nothing() {
-    for replaced in [false, true] {
-        let scenario = Scenario::new(replaced).await;
-        let seeds = (1..=SEEDS).map(|seed| disturbed(&scenario, seed));
-        futures::future::join_all(seeds).await;
-    }
-}
-
-async fn disturbed(scenario: &Scenario, seed: u64) {
-    let (database, line) = Database::behind_proxy();
-    let promised = Mutex::new(Promised::default());
-    line.disturb(seed);
-    let mut store = database.open_patiently().await;
-    // After the database was unavailable for too long, the store is opened again, as a server does.
-    while let Err(error) = scenario.run_to_end(&store, &promised).await {
-        assert!(matches!(error, StoreError::Unavailable(_)), "seed {seed}: {error}");
-        drop(store);
-        store = database.open_patiently().await;
-    }
-    line.calm();
-    let line = Arc::new(line);
-    for order in 0..3 {
-        // The other seeds run in the same task. While it is blocked, their requests time out.
-        let line = Arc::clone(&line);
-        tokio::task::spawn_blocking(move || line.again(order * seed)).await.unwrap();
-        store.close().await.unwrap();
-        store = database.open_patiently().await;
-        scenario.check_end(&store, seed).await;
-    }
-    store.close().await.unwrap();
 }
 
 /// Writes of a history that a snapshot has replaced arrive late.

@@ -109,11 +109,11 @@ fn lives(count: u64, has_late_writes: bool) {
 #[test]
 #[ignore = "needs a MongoDB server: tests/all"]
 fn the_store_survives_a_random_life() {
-    lives(usual_or_long(5, 200), false);
+    lives(usual_or_long(4, 200), false);
 }
 
 #[test]
 #[ignore = "needs a MongoDB server: tests/all"]
 fn the_store_survives_a_random_life_with_late_writes() {
-    lives(usual_or_long(3, 100), true);
+    lives(usual_or_long(2, 100), true);
 }

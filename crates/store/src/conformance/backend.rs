@@ -10,18 +10,9 @@ use std::sync::Arc;
 pub trait Backend: Sync {
     async fn open(&self) -> Arc<dyn Store>;
 
-    /// Called between closing the store and opening it again.
-    fn restarting(&self) {}
-
-    /// Ends late writes. Returns whether there were any.
-    fn calm(&self) -> bool {
-        false
-    }
-
     async fn reopen(&self, store: Arc<dyn Store>) -> Arc<dyn Store> {
         store.close().await.unwrap();
         drop(store);
-        self.restarting();
         self.open().await
     }
 }

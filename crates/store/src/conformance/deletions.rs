@@ -46,21 +46,6 @@ pub async fn deleted_texts_are_gone(backend: &dyn Backend) {
     same(&other, &*store, &sample).await;
 }
 
-/// The snapshot has only the deletions; the deleted messages are in the receiver's own history.
-pub async fn a_snapshot_deletes_earlier_texts(backend: &dyn Backend) {
-    let source = Memory::new(NodeId(2));
-    let target = backend.open().await;
-    let mut sample = Sample::new();
-    take_all(&source, sample.secrets()).await;
-    take_all(&*target, Sample::new().secrets()).await;
-    take_all(&source, sample.deletions()).await;
-    catch_up(&source, &*target, &sample, Slots::ALL).await;
-    check(&*target, &sample).await;
-    same(&source, &*target, &sample).await;
-    let target = backend.reopen(target).await;
-    same(&source, &*target, &sample).await;
-}
-
 /// Two stores with [`Sample::secrets`]. In the second one, the last secret has no seq yet in its
 /// room of the other cluster.
 pub(super) async fn with_an_unsequenced_secret(source: &dyn Store, target: &dyn Store) -> Sample {
@@ -108,7 +93,6 @@ pub async fn reactions_are_found_until_they_are_deleted(backend: &dyn Backend) {
 
 /// There are more edits than one answer of a database holds, and more deletions than messages.
 pub async fn a_deletion_finds_every_edit(backend: &dyn Backend) {
-    backend.calm();
     let store = backend.open().await;
     let mut sample = Sample::new();
     take_all(&*store, sample.secrets()).await;

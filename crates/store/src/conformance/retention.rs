@@ -39,10 +39,6 @@ pub async fn removed_messages_are_gone(backend: &dyn Backend) {
     sweep(&*store, &sample).await;
     assert!(store.reclaim().await.unwrap());
     let store = backend.reopen(store).await;
-    if backend.calm() {
-        // A late insert restores documents, until the next sweep.
-        sweep(&*store, &sample).await;
-    }
     check(&*store, &sample).await;
     assert_eq!(history(&*store, &sample).await, [(4, "deleted".into()), (5, "kept".into())]);
     let rows = exported(&*store, None).await;
@@ -66,7 +62,6 @@ pub async fn a_cut_arrives_with_a_snapshot(backend: &dyn Backend) {
     target.import(exported(&source, Some(after)).await).await.unwrap();
     target.install(sample.checkpoint.clone(), sample.rows()).await.unwrap();
     assert!(Sweeper::default().is_outdated(&*target));
-    backend.calm();
     sweep(&*target, &sample).await;
     check(&*target, &sample).await;
     assert_eq!(exported(&*target, None).await, exported(&source, None).await);
@@ -87,7 +82,6 @@ pub async fn edits_of_a_removed_message_can_be_deleted(backend: &dyn Backend) {
 pub async fn a_snapshot_clears_the_export_of_a_removed_message(backend: &dyn Backend) {
     let source = Memory::new(NodeId(2));
     let target = backend.open().await;
-    backend.calm();
     let mut sample = with_an_unsequenced_secret(&source, &*target).await;
     cut_secrets(&source, &mut sample).await;
     sweep(&source, &sample).await;

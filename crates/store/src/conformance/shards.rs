@@ -1,5 +1,4 @@
-//! Stores that hold a part of the history, compared with one that has all of it. Cases that expect
-//! removed rows first stop late writes, since a late insert restores documents.
+//! Stores that hold a part of the history, compared with one that has all of it.
 
 use super::Backend;
 use super::compare::{catch_up, exported, same};
@@ -98,7 +97,6 @@ pub async fn copies_lose_what_was_deleted_since(backend: &dyn Backend) {
 /// Rows come back after their deletion, as with a late insert. One of them also has an edit that is
 /// not deleted, so it stays.
 pub async fn a_restored_row_shows_no_deleted_text_and_is_dropped(backend: &dyn Backend) {
-    backend.calm();
     let store = backend.open().await;
     let mut sample = Sample::new();
     let store = &*store;
@@ -126,7 +124,6 @@ pub async fn a_restored_row_shows_no_deleted_text_and_is_dropped(backend: &dyn B
 }
 
 pub async fn copies_wait_for_their_entries_and_are_swept(backend: &dyn Backend) {
-    backend.calm();
     let pair = Pair::new(backend, Slots::NONE).await;
     let mut sample = Sample::new();
     let store = &*pair.part;
@@ -149,7 +146,6 @@ pub async fn copies_wait_for_their_entries_and_are_swept(backend: &dyn Backend) 
 
 pub async fn rows_on_a_border_and_common_rows_are_not_shed(backend: &dyn Backend) {
     const END: u64 = RANGE_MESSAGES;
-    backend.calm();
     let store = backend.open().await;
     let mut sample = Sample::new();
     let id = sample.conversation();

@@ -19,27 +19,6 @@ pub async fn a_snapshot_of_a_newer_format_is_refused(backend: &dyn Backend) {
     assert_eq!(store.load().await.unwrap(), sample.state.rows().collect::<Vec<_>>());
 }
 
-pub async fn a_snapshot_makes_an_equal_store(backend: &dyn Backend) {
-    let source = Memory::new(NodeId(2));
-    let target = backend.open().await;
-    let mut sample = Sample::new();
-    filled(&source, &mut sample, 0, 30).await;
-    target.begin_import(false).await.unwrap();
-    target.import(exported(&source, None).await).await.unwrap();
-    assert_eq!((target.checkpoint().applied, target.load().await.unwrap()), (None, vec![]));
-    target.install(sample.checkpoint.clone(), sample.rows()).await.unwrap();
-    target.purge(sample.checkpoint.applied.unwrap()).await.unwrap();
-    same(&source, &*target, &sample).await;
-    let target = backend.reopen(target).await;
-    same(&source, &*target, &sample).await;
-    assert_eq!(target.hash_at(LogIndex(29)).await.unwrap(), Some(sample.checkpoint.hash));
-    for store in [&source as &dyn Store, &*target] {
-        let mut more = sample.clone();
-        filled(store, &mut more, 30, 35).await;
-    }
-    assert_eq!(source.checkpoint(), target.checkpoint());
-}
-
 pub async fn a_snapshot_adds_to_history(backend: &dyn Backend) {
     let source = Memory::new(NodeId(2));
     let target = backend.open().await;

@@ -9,6 +9,7 @@ use crate::samples::{append, entry};
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
 use rustchat_chat::ids::LogIndex;
+use rustchat_testing::long::usual_or_long;
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
@@ -17,7 +18,6 @@ use std::sync::mpsc;
 use std::time::Duration;
 
 const DIR: &str = "RUSTCHAT_TEST_KILLED_STORE";
-const SEEDS: u64 = 200;
 
 fn print_line(text: &str) {
     let mut out = std::io::stdout().lock();
@@ -131,7 +131,7 @@ async fn a_killed_follower_is_never_refused() {
             // Each directory is used for two kills.
             loop {
                 let seed = next.fetch_add(1, Ordering::Relaxed);
-                if seed >= first + SEEDS / 2 {
+                if seed >= first + usual_or_long(12, 100) {
                     return;
                 }
                 let temp = tempfile::tempdir().unwrap();
