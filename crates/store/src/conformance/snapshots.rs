@@ -2,10 +2,9 @@
 
 use super::Backend;
 use super::compare::{exported, filled, same};
+use crate::StoreError;
 use crate::memory::Memory;
-use crate::prelude::*;
 use crate::samples::{ALL_SEQS, Sample, end_of_entry, take, texts};
-use crate::{Store, StoreError};
 use rustchat_chat::ids::{LogIndex, NodeId};
 
 pub async fn a_snapshot_of_a_newer_format_is_refused(backend: &dyn Backend) {
