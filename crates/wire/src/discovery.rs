@@ -1,7 +1,9 @@
 //! Encodes and decodes discovery's question and answer, one datagram each.
 
 use crate::address::ServerAddress;
-use crate::{WireError, convert, pb};
+use crate::convert::with::{fixed, required};
+use crate::convert::{self, Convert, conversion};
+use crate::{WireError, pb};
 use bytes::Bytes;
 use prost::Message;
 use rustchat_chat::ids::{ClusterId, NodeId};
@@ -25,6 +27,13 @@ pub struct Question {
     pub nonce: [u8; 16],
     pub purpose: Purpose,
 }
+
+conversion!(numbers Purpose, "purpose" { Client = 1, Cluster = 2 });
+conversion!(struct Question = pb::Question {
+    version,
+    purpose: _,
+    nonce: fixed("nonce"),
+} except { padding: Bytes::new() });
 
 /// The leader's answer. `Signer` is what the verification of its signature yields.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -54,16 +63,7 @@ const SIGNATURE: usize = SIGNATURE_HEAD.len() + SIGNATURE_BYTES;
 /// Encodes a question in exactly [`limits::QUESTION_BYTES`].
 #[must_use]
 pub fn encode_question(question: &Question) -> Bytes {
-    let purpose = match question.purpose {
-        Purpose::Client => 1,
-        Purpose::Cluster => 2,
-    };
-    let mut message = pb::Question {
-        version: question.version,
-        nonce: convert::bytes(&question.nonce),
-        purpose,
-        padding: Bytes::new(),
-    };
+    let mut message: pb::Question = question.to_pb();
     // The padding's key and length take three bytes, as it is longer than 127 and shorter than
     // 16384.
     let rest = limits::QUESTION_BYTES.saturating_sub(message.encoded_len() + 3);
@@ -77,13 +77,7 @@ pub fn decode_question(datagram: &[u8]) -> Result<Question, WireError> {
     if datagram.len() < limits::DISCOVERY_MIN_BYTES {
         return Err(WireError::Field("padding"));
     }
-    let q: pb::Question = convert::read(Bytes::copy_from_slice(datagram))?;
-    let purpose = match q.purpose {
-        1 => Purpose::Client,
-        2 => Purpose::Cluster,
-        _ => return Err(WireError::Unknown("purpose")),
-    };
-    Ok(Question { version: q.version, nonce: convert::fixed(&q.nonce, "nonce")?, purpose })
+    convert::decode::<pb::Question, _>(Bytes::copy_from_slice(datagram))
 }
 
 /// Encodes an answer in at most `max` bytes, the length of the question, and signs it with `sign`,
@@ -99,12 +93,12 @@ pub fn encode_answer<Signer>(
     let max = max.saturating_sub(if sign.is_some() { SIGNATURE } else { 0 });
     let mut message = pb::Answer {
         version: answer.version,
-        nonce: convert::bytes(&answer.nonce),
+        nonce: fixed::to_pb(&answer.nonce),
         cluster_name: answer.cluster_name.clone(),
-        cluster: convert::bytes(&answer.cluster.0),
+        cluster: answer.cluster.to_pb(),
         generation: answer.generation,
-        leader: Some((&answer.leader).into()),
-        members: convert::each(&answer.members),
+        leader: Some(answer.leader.to_pb()),
+        members: answer.members.to_pb(),
         signature: Bytes::new(),
     };
     while message.encoded_len() > max {
@@ -130,19 +124,19 @@ pub fn decode_answer<Signer>(
     if nonce.is_some_and(|nonce| a.nonce[..] != nonce) {
         return Err(WireError::Field("nonce"));
     }
-    let leader: ServerAddress = convert::need(a.leader, "leader")?.try_into()?;
+    let leader: ServerAddress = required::from_pb(a.leader, "leader")?;
     let signed = datagram.len().checked_sub(SIGNATURE).map(|length| datagram.split_at(length));
     let signer = signed.and_then(|(text, last)| {
         verify(text, leader.node_id(), last.strip_prefix(&SIGNATURE_HEAD)?)
     });
     Ok(Answer {
         version: a.version,
-        nonce: convert::fixed(&a.nonce, "nonce")?,
+        nonce: fixed::from_pb(a.nonce, "nonce")?,
         cluster_name: a.cluster_name,
-        cluster: convert::cluster(&a.cluster)?,
+        cluster: ClusterId::from_pb(a.cluster)?,
         generation: a.generation,
         leader,
-        members: convert::all(a.members)?,
+        members: Vec::from_pb(a.members)?,
         signer,
     })
 }

@@ -35,7 +35,7 @@ impl HistoryFilter {
     /// Looks for texts that contain all words, of this sender or of everybody.
     #[must_use]
     pub fn new(pattern: Pattern, sender: Option<UserId>) -> Self {
-        let sender = sender.map(|user| (user, convert::write(&pb::UserId::from(&user))));
+        let sender = sender.map(|user| (user, convert::encode::<pb::UserId>(&user)));
         Self { pattern, sender }
     }
 

@@ -1,7 +1,8 @@
 //! The messages between `rustchat irc` and a server.
 
-use super::convert::{bytes, device, fixed, port};
-use super::{WireError, pb};
+use crate::convert::conversion;
+use crate::convert::with::{fixed, narrow};
+use crate::pb;
 use rustchat_chat::ids::DeviceId;
 
 /// A device of the user that logs in with a token alone.
@@ -28,58 +29,18 @@ pub struct IrcAccess {
     pub tokens: Vec<(DeviceId, String)>,
 }
 
-impl NewToken {
-    pub(super) fn encode(&self, request: u32) -> pb::NewToken {
-        let device = bytes(&self.device.0);
-        let token_hash = bytes(&self.token_hash);
-        pb::NewToken {
-            request,
-            device,
-            token_hash,
-            label: self.label.clone(),
-            no_replay: self.no_replay,
-        }
-    }
-}
+conversion!(struct NewToken = pb::NewToken {
+    device: _,
+    token_hash: fixed("token hash"),
+    label,
+    no_replay,
+} except { request: 0 });
 
-impl TryFrom<pb::NewToken> for NewToken {
-    type Error = WireError;
-
-    fn try_from(token: pb::NewToken) -> Result<Self, WireError> {
-        let device = device(&token.device)?;
-        let token_hash = fixed(&token.token_hash, "token hash")?;
-        Ok(Self { device, token_hash, label: token.label, no_replay: token.no_replay })
-    }
-}
-
-impl IrcAccess {
-    pub(super) fn encode(&self, request: u32) -> pb::IrcAccess {
-        let token = |(id, label): &(DeviceId, String)| pb::TokenLabel {
-            device: bytes(&id.0),
-            label: label.clone(),
-        };
-        pb::IrcAccess {
-            request,
-            hosts: self.hosts.clone(),
-            port: self.port.into(),
-            tls: self.tls,
-            fingerprint: bytes(&self.fingerprint),
-            tokens: self.tokens.iter().map(token).collect(),
-        }
-    }
-}
-
-impl TryFrom<pb::IrcAccess> for IrcAccess {
-    type Error = WireError;
-
-    fn try_from(access: pb::IrcAccess) -> Result<Self, WireError> {
-        let token = |token: pb::TokenLabel| Ok((device(&token.device)?, token.label));
-        Ok(Self {
-            hosts: access.hosts,
-            port: port(access.port)?,
-            tls: access.tls,
-            fingerprint: access.fingerprint.to_vec(),
-            tokens: access.tokens.into_iter().map(token).collect::<Result<_, WireError>>()?,
-        })
-    }
-}
+conversion!(struct IrcAccess = pb::IrcAccess {
+    hosts,
+    port: narrow("port"),
+    tls,
+    fingerprint: _,
+    tokens: _,
+} except { request: 0 });
+conversion!(struct (DeviceId, String) = pb::TokenLabel (device: _, label));

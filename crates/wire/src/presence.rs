@@ -73,11 +73,11 @@ pub fn checksum(user: UserId) -> u64 {
 impl PeerPresence {
     #[must_use]
     pub fn encode(&self) -> Bytes {
-        convert::write(&pb::PeerPresence::from(self))
+        convert::encode::<pb::PeerPresence>(self)
     }
 
     pub fn decode(payload: Bytes) -> Result<Self, WireError> {
-        convert::read::<pb::PeerPresence>(payload)?.try_into()
+        convert::decode::<pb::PeerPresence, _>(payload)
     }
 }
 

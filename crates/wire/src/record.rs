@@ -1,6 +1,9 @@
 //! The records that servers exchange and store: log entries, votes, rows and the store's
 //! checkpoint.
 
+use crate::convert::with::{copied, fixed_or_zero};
+use crate::convert::{Convert, conversion};
+use crate::{WireError, pb};
 use bytes::Bytes;
 use rustchat_chat::ids::LogIndex;
 
@@ -129,4 +132,42 @@ pub struct Row {
     pub key: Bytes,
     /// An encoded row of `proto/log.proto`; for the history, an encoded `Runs`.
     pub value: Bytes,
+}
+
+conversion!(struct LogId = pb::LogId { term, index: _ });
+conversion!(struct Vote = pb::Vote { term, node, committed as granted_by_quorum });
+conversion!(struct Checkpoint = pb::AppliedMark {
+    applied as term + index: _,
+    hash: fixed_or_zero("hash"),
+    membership: copied,
+    membership_id as membership_term + membership_index: _,
+});
+
+/// Term and index.
+impl Convert<(Option<u64>, Option<u64>)> for Option<LogId> {
+    fn to_pb(&self) -> (Option<u64>, Option<u64>) {
+        self.map(|id| (id.term, id.index.0)).unzip()
+    }
+
+    fn from_pb(fields: (Option<u64>, Option<u64>)) -> Result<Self, WireError> {
+        match fields {
+            (Some(term), Some(index)) => Ok(Some(LogId { term, index: LogIndex(index) })),
+            (None, None) => Ok(None),
+            _ => Err(WireError::Field("log id")),
+        }
+    }
+}
+
+/// Moves the rows, because the first clone of a key or value would allocate.
+pub(crate) fn rows_to_pb(rows: Vec<Row>) -> Vec<pb::Row> {
+    let row = |Row { table, key, value }| pb::Row { table: table as u32, key, value };
+    rows.into_iter().map(row).collect()
+}
+
+pub(crate) fn rows_from_pb(rows: Vec<pb::Row>) -> Result<Vec<Row>, WireError> {
+    let row = |pb::Row { table, key, value }| {
+        let table = Table::from_number(table).ok_or(WireError::Unknown("table"))?;
+        Ok(Row { table, key, value })
+    };
+    rows.into_iter().map(row).collect()
 }

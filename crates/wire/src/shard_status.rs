@@ -1,10 +1,9 @@
 //! The placement of the history in a server's status, and the counts that follow from it.
 
-use super::convert::{all, each, slots};
-use rustchat_chat::ids::NodeId;
-
-use super::{WireError, pb};
+use crate::convert::{Convert, conversion};
+use crate::{WireError, pb};
 use bytes::Bytes;
+use rustchat_chat::ids::NodeId;
 use rustchat_chat::shards::{Slot, Slots};
 
 /// Which servers hold which slots, as one server sees it.
@@ -142,77 +141,42 @@ impl ShardStatus {
     }
 }
 
-impl From<&ShardStatus> for pb::ShardStatus {
-    fn from(s: &ShardStatus) -> Self {
-        Self {
-            capacity: s.capacity,
-            copies: s.copies,
-            version: s.version,
-            planned_copies: s.planned_copies,
-            needed_copies: s.needed_copies,
-            servers: each(&s.servers),
-            incomplete: Bytes::copy_from_slice(&s.incomplete.0),
-            copied_bytes: s.copied_bytes,
-            log_held_for: s.log_held_for,
-        }
+conversion!(struct ShardStatus = pb::ShardStatus {
+    capacity,
+    copies,
+    version,
+    planned_copies,
+    needed_copies,
+    servers: _,
+    incomplete: full_length,
+    copied_bytes,
+    log_held_for,
+});
+conversion!(struct HolderView = pb::HolderView {
+    raft_id,
+    node_id,
+    capacity,
+    is_up,
+    is_away,
+    is_leaving,
+    held: full_length,
+    wanted: full_length,
+    held_bytes,
+    wanted_bytes,
+    missing_bytes,
+    surplus_bytes,
+});
+
+/// Slots that are written in full even if the set is empty.
+mod full_length {
+    use super::*;
+
+    pub(super) fn to_pb(slots: &Slots) -> Bytes {
+        Bytes::copy_from_slice(&slots.0)
     }
-}
 
-impl TryFrom<pb::ShardStatus> for ShardStatus {
-    type Error = WireError;
-
-    fn try_from(s: pb::ShardStatus) -> Result<Self, WireError> {
-        Ok(Self {
-            capacity: s.capacity,
-            copies: s.copies,
-            version: s.version,
-            planned_copies: s.planned_copies,
-            needed_copies: s.needed_copies,
-            servers: all(s.servers)?,
-            incomplete: slots(&s.incomplete)?,
-            copied_bytes: s.copied_bytes,
-            log_held_for: s.log_held_for,
-        })
-    }
-}
-
-impl From<&HolderView> for pb::HolderView {
-    fn from(h: &HolderView) -> Self {
-        Self {
-            raft_id: h.raft_id,
-            node_id: h.node_id,
-            capacity: h.capacity,
-            is_up: h.is_up,
-            is_away: h.is_away,
-            is_leaving: h.is_leaving,
-            held: Bytes::copy_from_slice(&h.held.0),
-            wanted: Bytes::copy_from_slice(&h.wanted.0),
-            held_bytes: h.held_bytes,
-            wanted_bytes: h.wanted_bytes,
-            missing_bytes: h.missing_bytes,
-            surplus_bytes: h.surplus_bytes,
-        }
-    }
-}
-
-impl TryFrom<pb::HolderView> for HolderView {
-    type Error = WireError;
-
-    fn try_from(h: pb::HolderView) -> Result<Self, WireError> {
-        Ok(Self {
-            raft_id: h.raft_id,
-            node_id: h.node_id,
-            capacity: h.capacity,
-            is_up: h.is_up,
-            is_away: h.is_away,
-            is_leaving: h.is_leaving,
-            held: slots(&h.held)?,
-            wanted: slots(&h.wanted)?,
-            held_bytes: h.held_bytes,
-            wanted_bytes: h.wanted_bytes,
-            missing_bytes: h.missing_bytes,
-            surplus_bytes: h.surplus_bytes,
-        })
+    pub(super) fn from_pb(bytes: Bytes) -> Result<Slots, WireError> {
+        Slots::from_pb(bytes)
     }
 }
 

@@ -1,6 +1,7 @@
 //! Retention and quotas in a server's status.
 
-use super::pb;
+use crate::convert::conversion;
+use crate::pb;
 
 /// How much space the messages take, and their limits. A limit of 0 is not set.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -21,32 +22,13 @@ pub struct SpaceStatus {
     pub removal_lag_s: u64,
 }
 
-impl From<SpaceStatus> for pb::SpaceStatus {
-    fn from(s: SpaceStatus) -> Self {
-        Self {
-            bytes: s.bytes,
-            max_bytes: s.max_bytes,
-            max_age_s: s.max_age_s,
-            rooms_with_retention: s.rooms_with_retention,
-            removed: s.removed,
-            quota: s.quota,
-            users_near_quota: s.users_near_quota,
-            removal_lag_s: s.removal_lag_s,
-        }
-    }
-}
-
-impl From<pb::SpaceStatus> for SpaceStatus {
-    fn from(s: pb::SpaceStatus) -> Self {
-        Self {
-            bytes: s.bytes,
-            max_bytes: s.max_bytes,
-            max_age_s: s.max_age_s,
-            rooms_with_retention: s.rooms_with_retention,
-            removed: s.removed,
-            quota: s.quota,
-            users_near_quota: s.users_near_quota,
-            removal_lag_s: s.removal_lag_s,
-        }
-    }
-}
+conversion!(struct SpaceStatus = pb::SpaceStatus {
+    bytes,
+    max_bytes,
+    max_age_s,
+    rooms_with_retention,
+    removed,
+    quota,
+    users_near_quota,
+    removal_lag_s,
+});

@@ -1,7 +1,9 @@
 //! Encodes and decodes the rows of the store: keys, values, the checkpoint and the rolling hash.
 
-use super::record::{Checkpoint, LogId, Row, Table};
-use super::{WireError, convert, pb};
+use super::record::{Checkpoint, Row, Table};
+use crate::convert::with::fixed_or_zero;
+use crate::convert::{self, Convert, decode, encode};
+use crate::{WireError, pb};
 use bytes::{BufMut, Bytes, BytesMut};
 use rustchat_chat::ids::{ConversationId, DeviceId, Group, LogIndex, MessageId, Seq, UserId};
 use rustchat_chat::link::{ChainHash, Export, LinkNumber};
@@ -17,26 +19,26 @@ const META_KEY: &[u8] = &[0];
 pub fn rows(log_index: LogIndex, write: &Write) -> Vec<Row> {
     let row = |table, key, value| vec![Row { table, key, value }];
     match write {
-        Write::Meta(m) => row(Table::Meta, META_KEY.into(), value::<_, pb::MetaRow>(m)),
-        Write::Shards(s) => row(Table::Shards, META_KEY.into(), value::<_, pb::ShardsRow>(s)),
-        Write::User(u) => row(Table::Users, user_key(u.id), value::<_, pb::UserRow>(u)),
-        Write::Device(d) => row(Table::Devices, device_key(d.id), value::<_, pb::DeviceRow>(d)),
+        Write::Meta(m) => row(Table::Meta, META_KEY.into(), encode::<pb::MetaRow>(m)),
+        Write::Shards(s) => row(Table::Shards, META_KEY.into(), encode::<pb::ShardsRow>(s)),
+        Write::User(u) => row(Table::Users, user_key(u.id), encode::<pb::UserRow>(u)),
+        Write::Device(d) => row(Table::Devices, device_key(d.id), encode::<pb::DeviceRow>(d)),
         Write::Conversation(c) => {
-            row(Table::Conversations, conversation_key(c.id), value::<_, pb::ConversationRow>(c))
+            row(Table::Conversations, conversation_key(c.id), encode::<pb::ConversationRow>(c))
         }
         Write::Mark(m) => {
-            row(Table::Marks, mark_key(m.conversation, m.user), value::<_, pb::MarkRow>(m))
+            row(Table::Marks, mark_key(m.conversation, m.user), encode::<pb::MarkRow>(m))
         }
-        Write::Sent(s) => row(Table::Sent, sent_key(s.device, s.group), value::<_, pb::SentRow>(s)),
+        Write::Sent(s) => row(Table::Sent, sent_key(s.device, s.group), encode::<pb::SentRow>(s)),
         Write::History { conversation, runs } => history_rows(log_index, *conversation, runs),
         Write::SentIndex(s) => {
             let key = sent_index_key(s.device, s.group, s.last_number);
             row(Table::SentIndex, key, sent_index_value(s))
         }
-        Write::Link(l) => row(Table::Links, link_key(l.number), value::<_, pb::LinkRow>(l)),
-        Write::Room(r) => row(Table::Rooms, conversation_key(r.id), value::<_, pb::RoomRow>(r)),
+        Write::Link(l) => row(Table::Links, link_key(l.number), encode::<pb::LinkRow>(l)),
+        Write::Room(r) => row(Table::Rooms, conversation_key(r.id), encode::<pb::RoomRow>(r)),
         Write::RoomMember(m) => {
-            row(Table::RoomMembers, mark_key(m.room, m.user), value::<_, pb::RoomMemberRow>(m))
+            row(Table::RoomMembers, mark_key(m.room, m.user), encode::<pb::RoomMemberRow>(m))
         }
         Write::Exports { link, first, before, items } => {
             let value = encode_exports(before, items);
@@ -54,30 +56,30 @@ pub fn write_of(row: &Row) -> Result<Write, WireError> {
     let value = row.value.clone();
     let (write, key) = match row.table {
         Table::Meta => {
-            (Write::Meta(read_value::<pb::MetaRow, _>(value)?), Bytes::from_static(META_KEY))
+            (Write::Meta(decode::<pb::MetaRow, _>(value)?), Bytes::from_static(META_KEY))
         }
-        Table::Shards => (Write::Shards(read_value::<pb::ShardsRow, _>(value)?), META_KEY.into()),
+        Table::Shards => (Write::Shards(decode::<pb::ShardsRow, _>(value)?), META_KEY.into()),
         Table::Users => {
-            let user: write::User = read_value::<pb::UserRow, _>(value)?;
+            let user: write::User = decode::<pb::UserRow, _>(value)?;
             let key = user_key(user.id);
             (Write::User(user), key)
         }
         Table::Devices => {
-            let device: write::Device = read_value::<pb::DeviceRow, _>(value)?;
+            let device: write::Device = decode::<pb::DeviceRow, _>(value)?;
             let key = device_key(device.id);
             (Write::Device(device), key)
         }
         Table::Conversations => {
-            let c: write::Conversation = read_value::<pb::ConversationRow, _>(value)?;
+            let c: write::Conversation = decode::<pb::ConversationRow, _>(value)?;
             let key = conversation_key(c.id);
             (Write::Conversation(c), key)
         }
         Table::Marks => {
-            let mark: write::Mark = read_value::<pb::MarkRow, _>(value)?;
+            let mark: write::Mark = decode::<pb::MarkRow, _>(value)?;
             (Write::Mark(mark), mark_key(mark.conversation, mark.user))
         }
         Table::Sent => {
-            let sent: write::Sent = read_value::<pb::SentRow, _>(value)?;
+            let sent: write::Sent = decode::<pb::SentRow, _>(value)?;
             let key = sent_key(sent.device, sent.group);
             (Write::Sent(sent), key)
         }
@@ -91,7 +93,7 @@ pub fn write_of(row: &Row) -> Result<Write, WireError> {
             (Write::SentIndex(decode_sent_index(&row.key, value)?), row.key.clone())
         }
         Table::Links => {
-            let link: rustchat_chat::link::Link = read_value::<pb::LinkRow, _>(value)?;
+            let link: rustchat_chat::link::Link = decode::<pb::LinkRow, _>(value)?;
             let key = link_key(link.number);
             (Write::Link(link), key)
         }
@@ -101,12 +103,12 @@ pub fn write_of(row: &Row) -> Result<Write, WireError> {
             (Write::Exports { link, first, before, items }, row.key.clone())
         }
         Table::Rooms => {
-            let room: write::Room = read_value::<pb::RoomRow, _>(value)?;
+            let room: write::Room = decode::<pb::RoomRow, _>(value)?;
             let key = conversation_key(room.id);
             (Write::Room(room), key)
         }
         Table::RoomMembers => {
-            let member: write::RoomMember = read_value::<pb::RoomMemberRow, _>(value)?;
+            let member: write::RoomMember = decode::<pb::RoomMemberRow, _>(value)?;
             let key = mark_key(member.room, member.user);
             (Write::RoomMember(member), key)
         }
@@ -117,22 +119,10 @@ pub fn write_of(row: &Row) -> Result<Write, WireError> {
     if key == row.key { Ok(write) } else { Err(WireError::Field("row key")) }
 }
 
-fn value<'a, W, M: From<&'a W> + prost::Message>(write: &'a W) -> Bytes {
-    convert::write(&M::from(write))
-}
-
 /// The format in a value of [`Table::Meta`], even if its other fields are of a newer version.
 #[must_use]
 pub fn format_in(meta: Bytes) -> Option<u32> {
     convert::read::<pb::MetaRow>(meta).ok().map(|meta| meta.format)
-}
-
-fn read_value<M, W>(value: Bytes) -> Result<W, WireError>
-where
-    M: prost::Message + Default,
-    W: TryFrom<M, Error = WireError>,
-{
-    convert::read::<M>(value)?.try_into()
 }
 
 fn history_rows(index: LogIndex, conversation: ConversationId, runs: &[Run]) -> Vec<Row> {
@@ -172,18 +162,18 @@ pub fn encode_runs(runs: &[Run], index: LogIndex) -> Bytes {
 /// Encodes one export.
 #[must_use]
 pub fn encode_export(export: &Export) -> Bytes {
-    convert::write(&pb::Export::from(export))
+    encode::<pb::Export>(export)
 }
 
 /// Decodes one export.
 pub fn decode_export(value: Bytes) -> Result<Export, WireError> {
-    convert::read::<pb::Export>(value)?.try_into()
+    decode::<pb::Export, _>(value)
 }
 
 /// The messages of a history value, and the log index of their entry. Bodies share `bytes`.
 pub fn decode_runs(bytes: Bytes) -> Result<(Vec<Run>, LogIndex), WireError> {
     let runs: pb::Runs = convert::read(bytes)?;
-    Ok((convert::all(runs.runs)?, LogIndex(runs.index)))
+    Ok((Vec::from_pb(runs.runs)?, LogIndex(runs.index)))
 }
 
 fn key(parts: &[&[u8]]) -> Bytes {
@@ -263,18 +253,18 @@ pub fn parse_exports_key(key: &[u8]) -> Result<(LinkNumber, u64), WireError> {
 /// Encodes a value of [`Table::Exports`]: the chain hash before the items, and the items.
 #[must_use]
 pub fn encode_exports(before: &ChainHash, items: &[Export]) -> Bytes {
-    let before = convert::bytes_or_empty(before);
+    let before = fixed_or_zero::to_pb(before);
     convert::write(&pb::ExportsRow { before, items: convert::each(items) })
 }
 
 /// The chain hash before a value of [`Table::Exports`], and its items, at least one.
 pub fn decode_exports(bytes: Bytes) -> Result<(ChainHash, Vec<Export>), WireError> {
     let stored: pb::ExportsRow = convert::read(bytes)?;
-    let items: Vec<Export> = convert::all(stored.items)?;
+    let items: Vec<Export> = Vec::from_pb(stored.items)?;
     if items.is_empty() {
         return Err(WireError::Field("exports value"));
     }
-    Ok((convert::fixed_or_zero(&stored.before, "hash")?, items))
+    Ok((fixed_or_zero::from_pb(stored.before, "hash")?, items))
 }
 
 /// Conversation and first seq in a key of [`Table::History`].
@@ -289,7 +279,7 @@ pub fn parse_history_index_key(key: &[u8]) -> Result<(LogIndex, ConversationId),
 
 /// The first seq in a value of [`Table::HistoryIndex`]; for exports, their first position.
 pub fn parse_history_index_value(value: &[u8]) -> Result<u64, WireError> {
-    convert::fixed(value, "history index").map(u64::from_be_bytes)
+    convert::array(value, "history index").map(u64::from_be_bytes)
 }
 
 /// Device, group and last number in a key of [`Table::SentIndex`].
@@ -342,32 +332,11 @@ pub fn decode_sent_index(key: &[u8], value: Bytes) -> Result<SentIndex, WireErro
 
 #[must_use]
 pub fn encode_checkpoint(checkpoint: &Checkpoint) -> Bytes {
-    convert::write(&pb::AppliedMark {
-        term: checkpoint.applied.map(|id| id.term),
-        index: checkpoint.applied.map(|id| id.index.0),
-        hash: convert::bytes_or_empty(&checkpoint.hash),
-        membership: checkpoint.membership.clone(),
-        membership_term: checkpoint.membership_id.map(|id| id.term),
-        membership_index: checkpoint.membership_id.map(|id| id.index.0),
-    })
+    encode::<pb::AppliedMark>(checkpoint)
 }
 
 pub fn decode_checkpoint(bytes: Bytes) -> Result<Checkpoint, WireError> {
-    let checkpoint: pb::AppliedMark = convert::read(bytes)?;
-    Ok(Checkpoint {
-        applied: log_id(checkpoint.term, checkpoint.index)?,
-        hash: convert::fixed_or_zero(&checkpoint.hash, "hash")?,
-        membership: Bytes::copy_from_slice(&checkpoint.membership),
-        membership_id: log_id(checkpoint.membership_term, checkpoint.membership_index)?,
-    })
-}
-
-fn log_id(term: Option<u64>, index: Option<u64>) -> Result<Option<LogId>, WireError> {
-    match (term, index) {
-        (Some(term), Some(index)) => Ok(Some(LogId { term, index: LogIndex(index) })),
-        (None, None) => Ok(None),
-        _ => Err(WireError::Field("log id")),
-    }
+    decode::<pb::AppliedMark, _>(bytes)
 }
 
 /// The rolling hash after an entry that wrote `rows`. Includes counts and lengths, so that

@@ -7,6 +7,7 @@ use super::client::{
     Page, decode_client, decode_server, encode_client, encode_history, encode_push, encode_server,
     for_older_client,
 };
+use super::convert::Convert;
 use super::link::{
     LinkAnswer, decode_answer as decode_link_answer, decode_ask,
     encode_answer as encode_link_answer, encode_ask,
@@ -71,7 +72,7 @@ fn older_clients_get_changes_as_texts_with_the_same_seqs() {
 fn version_0_1_0_tells_only_by_the_text_that_the_leader_is_the_same() {
     let is_same = |kind: &str, text: &str| {
         let event = pb::Event { kind: kind.into(), text: text.into(), ..pb::Event::default() };
-        Event::from(event).same_leader
+        Event::from_pb(event).unwrap().same_leader
     };
     assert!(is_same("new_leader", "server 2 leads again"));
     assert!(!is_same("new_leader", "server 2 leads"));

@@ -4,12 +4,13 @@ mod from_client;
 mod from_server;
 mod status;
 
+use super::convert::{self, Convert};
 use super::message::{ClientMsg, ServerMsg};
 use super::pb::server_frame::Frame;
 use super::status::Status;
 use super::status_details::StatusDetails;
 use super::value_limits::{self, Bound};
-use super::{WireError, convert, pb, stored};
+use super::{WireError, pb, stored};
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 use prost::Message;
 use prost::encoding::{self, DecodeContext, WireType};
@@ -91,7 +92,7 @@ pub fn decode_request(payload: Bytes) -> Result<(ClientMsg, bool), WireError> {
     value_limits::check(&payload, CLIENT_BOUNDS)?;
     let mut frame = convert::read::<pb::ClientFrame>(payload)?;
     let with_changes = with_changes_of(&mut frame).is_some_and(|field| *field);
-    Ok((frame.try_into()?, with_changes))
+    Ok((ClientMsg::from_pb(frame)?, with_changes))
 }
 
 #[must_use]
@@ -102,7 +103,7 @@ pub fn encode_client(message: &ClientMsg) -> Bytes {
 /// Like [`encode_client`]. With `with_changes`, a fetch also asks for later changes.
 #[must_use]
 pub fn encode_request(message: &ClientMsg, with_changes: bool) -> Bytes {
-    let mut frame = pb::ClientFrame::from(message);
+    let mut frame: pb::ClientFrame = message.to_pb();
     if let Some(field) = with_changes_of(&mut frame) {
         *field = with_changes;
     }
@@ -120,7 +121,7 @@ fn with_changes_of(frame: &mut pb::ClientFrame) -> Option<&mut bool> {
 /// Decodes a message from a server; bodies share `payload`. A message of a newer protocol is
 /// [`WireError::Unknown`].
 pub fn decode_server(payload: Bytes) -> Result<ServerMsg, WireError> {
-    read_server_frame(payload)?.try_into()
+    ServerMsg::from_pb(read_server_frame(payload)?)
 }
 
 /// Like [`decode_server`], with the details if the message is a status.
@@ -130,7 +131,7 @@ pub fn decode_with_details(payload: Bytes) -> Result<(ServerMsg, StatusDetails),
         Some(Frame::Status(status)) => status.details.take(),
         _ => None,
     };
-    Ok((frame.try_into()?, details.unwrap_or_default().try_into()?))
+    Ok((ServerMsg::from_pb(frame)?, StatusDetails::from_pb(details.unwrap_or_default())?))
 }
 
 fn read_server_frame(payload: Bytes) -> Result<pb::ServerFrame, WireError> {
@@ -140,13 +141,13 @@ fn read_server_frame(payload: Bytes) -> Result<pb::ServerFrame, WireError> {
 
 #[must_use]
 pub fn encode_status(status: &Status, details: &StatusDetails) -> Bytes {
-    let status = pb::Status { details: Some(details.into()), ..status.into() };
+    let status = pb::Status { details: Some(details.to_pb()), ..status.to_pb() };
     convert::write(&pb::ServerFrame { frame: Some(Frame::Status(status)) })
 }
 
 #[must_use]
 pub fn encode_server(message: &ServerMsg) -> Bytes {
-    convert::write(&pb::ServerFrame::from(message))
+    convert::encode::<pb::ServerFrame>(message)
 }
 
 /// Encodes a push from an encoded `Runs`, as the history stores it, without decoding that.
@@ -235,7 +236,7 @@ pub fn encode_history(page: Page, values: &[(Seq, Bytes)]) -> Result<Bytes, Wire
             to = to.min(stored.last().map_or(0, Run::last_seq));
         }
         for run in stored.into_iter().filter_map(|run| cut(run, page.from, page.to)) {
-            encoding::message::encode(field::HISTORY_RUNS, &pb::Run::from(&run), &mut runs);
+            encoding::message::encode(field::HISTORY_RUNS, &run.to_pb(), &mut runs);
         }
     }
     let head = pb::History {

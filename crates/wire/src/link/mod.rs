@@ -1,14 +1,14 @@
 //! Encodes and decodes the messages between clusters; `proto/link.proto` describes them.
 
-pub(super) mod records;
+mod records;
 
 use super::message::Challenge;
 use super::presence::LinkPresence;
 use super::value_limits::{self, Bound};
-use super::{WireError, convert, pb};
+use crate::convert::with::{fixed_or_zero, known};
+use crate::convert::{self, conversion};
+use crate::{WireError, pb};
 use bytes::Bytes;
-use pb::link_answer::Answer as AnswerKind;
-use pb::link_ask::Ask as AskKind;
 use rustchat_chat::ids::{ClusterId, NodeId, UserId};
 use rustchat_chat::limits;
 use rustchat_chat::link::{ChainHash, Export};
@@ -145,29 +145,6 @@ pub enum LinkReason {
     Malformed,
 }
 
-impl LinkReason {
-    const ALL: [(Self, u32); 9] = [
-        (Self::Unknown, 1),
-        (Self::Version, 2),
-        (Self::NotTrusted, 3),
-        (Self::OtherHistory, 4),
-        (Self::RolledBack, 5),
-        (Self::Generation, 6),
-        (Self::Busy, 7),
-        (Self::NoSuchUser, 8),
-        (Self::Malformed, 9),
-    ];
-
-    fn code(self) -> u32 {
-        Self::ALL.iter().find(|row| row.0 == self).map_or(0, |row| row.1)
-    }
-
-    fn from_code(code: u32) -> Result<Self, WireError> {
-        let row = Self::ALL.iter().find(|row| row.1 == code);
-        row.map(|row| row.0).ok_or(WireError::Unknown("reason"))
-    }
-}
-
 /// The bytes that a server of cluster `asking` signs for its hello to cluster `asked`, whose server
 /// sent this challenge.
 #[must_use]
@@ -190,110 +167,77 @@ const ANSWER_BOUNDS: &[Bound] = &[
 
 #[must_use]
 pub fn encode_ask(ask: &LinkAsk) -> Bytes {
-    let ask = match ask {
-        LinkAsk::Hello(h) => AskKind::Hello(pb::LinkHello {
-            min: h.min_version,
-            max: h.max_version,
-            features: h.features,
-            cluster: convert::bytes(&h.cluster.0),
-            name: h.name.clone(),
-            generation: h.generation,
-            seat: h.node_id.0,
-            signature: h.signature.clone(),
-        }),
-        LinkAsk::Pull(p) => AskKind::Pull(pb::Pull {
-            generation: p.generation,
-            position: p.position,
-            hash: convert::bytes_or_empty(&p.hash),
-            wait_ms: p.wait_ms,
-            max_bytes: p.max_bytes,
-        }),
-        LinkAsk::Resolve(name) => AskKind::Resolve(pb::Resolve { name: name.clone() }),
-        LinkAsk::Relay(user) => AskKind::Relay(pb::Relay { user: Some(user.into()) }),
-        LinkAsk::Presence => AskKind::Presence(pb::AskPresence {}),
-    };
-    convert::write(&pb::LinkAsk { ask: Some(ask) })
+    convert::encode::<pb::LinkAsk>(ask)
 }
 
 /// Decodes a request. One of a newer protocol is [`WireError::Unknown`].
 pub fn decode_ask(payload: Bytes) -> Result<LinkAsk, WireError> {
-    let ask: pb::LinkAsk = convert::read(payload)?;
-    Ok(match ask.ask.ok_or(WireError::Unknown("ask"))? {
-        AskKind::Hello(h) => LinkAsk::Hello(LinkHello {
-            min_version: h.min,
-            max_version: h.max,
-            cluster: convert::cluster(&h.cluster)?,
-            name: h.name,
-            generation: h.generation,
-            features: h.features,
-            node_id: NodeId(h.seat),
-            signature: h.signature,
-        }),
-        AskKind::Pull(p) => LinkAsk::Pull(Pull {
-            generation: p.generation,
-            position: p.position,
-            hash: convert::fixed_or_zero(&p.hash, "hash")?,
-            wait_ms: p.wait_ms,
-            max_bytes: p.max_bytes,
-        }),
-        AskKind::Resolve(r) => LinkAsk::Resolve(r.name),
-        AskKind::Relay(r) => LinkAsk::Relay(convert::user(r.user)?),
-        AskKind::Presence(_) => LinkAsk::Presence,
-    })
+    convert::decode::<pb::LinkAsk, _>(payload)
 }
 
 #[must_use]
 pub fn encode_answer(answer: &LinkAnswer) -> Bytes {
-    let answer = match answer {
-        LinkAnswer::Hello { version, features } => {
-            AnswerKind::Hello(pb::LinkWelcome { version: *version, features: *features })
-        }
-        LinkAnswer::Exports(e) => AnswerKind::Exports(pb::Exports {
-            generation: e.generation,
-            first: e.first,
-            before: convert::bytes_or_empty(&e.before),
-            items: convert::each(&e.items),
-            last: e.last,
-        }),
-        LinkAnswer::Resolved { user, name } => {
-            AnswerKind::Resolved(pb::Resolved { user: Some(user.into()), name: name.clone() })
-        }
-        LinkAnswer::Relayed => AnswerKind::Relayed(pb::Relayed {}),
-        LinkAnswer::Presence(presence) => AnswerKind::Presence(presence.into()),
-        LinkAnswer::Refused(r) => AnswerKind::Refused(pb::LinkRefused {
-            code: r.reason.code(),
-            text: r.text.clone(),
-            retry_ms: r.retry_ms,
-            generation: r.generation,
-        }),
-    };
-    convert::write(&pb::LinkAnswer { answer: Some(answer) })
+    convert::encode::<pb::LinkAnswer>(answer)
 }
 
 /// Decodes an answer; bodies share `payload`. An answer or export of a newer protocol is
 /// [`WireError::Unknown`].
 pub fn decode_answer(payload: Bytes) -> Result<LinkAnswer, WireError> {
     value_limits::check(&payload, ANSWER_BOUNDS)?;
-    let answer: pb::LinkAnswer = convert::read(payload)?;
-    Ok(match answer.answer.ok_or(WireError::Unknown("answer"))? {
-        AnswerKind::Hello(h) => LinkAnswer::Hello { version: h.version, features: h.features },
-        AnswerKind::Exports(e) => LinkAnswer::Exports(Exports {
-            generation: e.generation,
-            first: e.first,
-            before: convert::fixed_or_zero(&e.before, "hash")?,
-            items: convert::all(e.items)?,
-            last: e.last,
-        }),
-        AnswerKind::Resolved(r) => {
-            LinkAnswer::Resolved { user: convert::user(r.user)?, name: r.name }
-        }
-        AnswerKind::Relayed(_) => LinkAnswer::Relayed,
-        AnswerKind::Presence(presence) => LinkAnswer::Presence(presence.try_into()?),
-        AnswerKind::Refused(r) => LinkAnswer::Refused(LinkRefused {
-            reason: LinkReason::from_code(r.code)?,
-            text: r.text,
-            retry_ms: r.retry_ms,
-            generation: r.generation,
-        }),
-    })
+    convert::decode::<pb::LinkAnswer, _>(payload)
 }
+
+conversion!(struct LinkAsk = pb::LinkAsk (ask: known("ask")));
+conversion!(enum LinkAsk = pb::link_ask::Ask {
+    Hello(hello: _) = Hello,
+    Pull(pull: _) = Pull,
+    Resolve(name) = Resolve(pb::Resolve),
+    Relay(user: _) = Relay(pb::Relay),
+    Presence {} = Presence(pb::AskPresence),
+});
+conversion!(struct LinkHello = pb::LinkHello {
+    min_version as min,
+    max_version as max,
+    cluster: _,
+    name,
+    generation,
+    features,
+    node_id as seat: _,
+    signature,
+});
+conversion!(struct Pull = pb::Pull {
+    generation,
+    position,
+    hash: fixed_or_zero("hash"),
+    wait_ms,
+    max_bytes,
+});
+
+conversion!(struct LinkAnswer = pb::LinkAnswer (answer: known("answer")));
+conversion!(enum LinkAnswer = pb::link_answer::Answer {
+    Hello { version, features } = Hello(pb::LinkWelcome),
+    Exports(exports: _) = Exports,
+    Resolved { user: _, name } = Resolved(pb::Resolved),
+    Relayed {} = Relayed(pb::Relayed),
+    Presence(presence: _) = Presence,
+    Refused(refused: _) = Refused,
+});
+conversion!(struct Exports = pb::Exports {
+    generation,
+    first,
+    before: fixed_or_zero("hash"),
+    items: _,
+    last,
+});
+conversion!(struct LinkRefused = pb::LinkRefused { reason as code: _, text, retry_ms, generation });
+conversion!(numbers LinkReason, "reason" {
+    Unknown = 1,
+    Version = 2,
+    NotTrusted = 3,
+    OtherHistory = 4,
+    RolledBack = 5,
+    Generation = 6,
+    Busy = 7,
+    NoSuchUser = 8,
+    Malformed = 9,
+});

@@ -4,7 +4,7 @@ mod accounts;
 mod commands;
 mod rows;
 mod shards;
-pub(super) mod space;
+mod space;
 
 use super::{WireError, convert, pb};
 use bytes::Bytes;
@@ -13,7 +13,7 @@ use rustchat_chat::command::Command;
 /// Encodes a command. Its bodies are copied only here.
 #[must_use]
 pub fn encode_command(command: &Command) -> Bytes {
-    convert::write(&pb::Command::from(command))
+    convert::encode::<pb::Command>(command)
 }
 
 /// Decodes a command; bodies share `bytes`.
@@ -21,5 +21,5 @@ pub fn encode_command(command: &Command) -> Bytes {
 /// # Errors
 /// [`WireError::Unknown`] for a command of a newer version: the server must stop, not skip it.
 pub fn decode_command(bytes: Bytes) -> Result<Command, WireError> {
-    convert::read::<pb::Command>(bytes)?.try_into()
+    convert::decode::<pb::Command, _>(bytes)
 }

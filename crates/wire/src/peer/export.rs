@@ -1,7 +1,8 @@
 //! Pages of another server's history, for a snapshot or a backup.
 
-use crate::record::Row;
-use crate::{WireError, convert, pb};
+use crate::convert::{self, Convert, conversion};
+use crate::record::{Row, rows_from_pb, rows_to_pb};
+use crate::{WireError, pb};
 use bytes::Bytes;
 use rustchat_chat::ids::{ConversationId, LogIndex};
 use rustchat_chat::shards::Slots;
@@ -50,42 +51,23 @@ pub struct ExportPage {
     pub last: Option<ExportKey>,
 }
 
-impl From<ExportKey> for pb::ExportPlace {
-    fn from(key: ExportKey) -> Self {
-        Self { index: key.index.0, conversation: key.conversation.0 }
-    }
-}
-
-impl From<pb::ExportPlace> for ExportKey {
-    fn from(key: pb::ExportPlace) -> Self {
-        Self { index: LogIndex(key.index), conversation: ConversationId(key.conversation) }
-    }
-}
+conversion!(struct ExportKey = pb::ExportPlace { index: _, conversation: _ });
+conversion!(struct ExportRequest = pb::ExportRequest { lease, release, range: _ });
+conversion!(struct ExportRange = pb::ExportRange {
+    slots: _,
+    after: _,
+    upto: _,
+    removed,
+    partial: _,
+});
 
 impl ExportRequest {
     pub fn encode(self) -> Bytes {
-        let range = self.range.map(|range| pb::ExportRange {
-            slots: convert::bytes_or_empty(&range.slots.0),
-            after: range.after.map(Into::into),
-            upto: range.upto.0,
-            removed: range.removed,
-            partial: convert::bytes_or_empty(&range.partial.0),
-        });
-        convert::write(&pb::ExportRequest { lease: self.lease, release: self.release, range })
+        convert::encode::<pb::ExportRequest>(&self)
     }
 
     pub fn decode(bytes: Bytes) -> Result<Self, WireError> {
-        let pb::ExportRequest { lease, release, range } = convert::read(bytes)?;
-        let range = range.map(|range| {
-            Ok::<_, WireError>(ExportRange {
-                slots: convert::slots(&range.slots)?,
-                after: range.after.map(Into::into),
-                upto: LogIndex(range.upto),
-                removed: range.removed,
-                partial: convert::slots(&range.partial)?,
-            })
-        });
-        Ok(Self { lease, release, range: range.transpose()? })
+        convert::decode::<pb::ExportRequest, _>(bytes)
     }
 }
 
@@ -93,16 +75,16 @@ impl ExportPage {
     pub fn encode(self) -> Bytes {
         convert::write(&pb::ExportPage {
             applied: self.applied.0,
-            slots: convert::bytes_or_empty(&self.slots.0),
-            rows: self.rows.into_iter().map(Into::into).collect(),
-            last: self.last.map(Into::into),
+            slots: self.slots.to_pb(),
+            rows: rows_to_pb(self.rows),
+            last: self.last.to_pb(),
         })
     }
 
     pub fn decode(bytes: Bytes) -> Result<Self, WireError> {
         let pb::ExportPage { applied, slots, rows, last } = convert::read(bytes)?;
-        let slots = convert::slots(&slots)?;
-        let rows = convert::all(rows)?;
-        Ok(Self { applied: LogIndex(applied), slots, rows, last: last.map(Into::into) })
+        let slots = Slots::from_pb(slots)?;
+        let rows = rows_from_pb(rows)?;
+        Ok(Self { applied: LogIndex(applied), slots, rows, last: Option::from_pb(last)? })
     }
 }

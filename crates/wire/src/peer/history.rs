@@ -1,7 +1,9 @@
 //! History reads that one server requests from another.
 
+use crate::convert::with::{known, narrow, required};
+use crate::convert::{self, Convert, conversion, need, range};
 use crate::history_filter::HistoryFilter;
-use crate::{WireError, convert, pb};
+use crate::{WireError, pb};
 use bytes::Bytes;
 use pb::history_request::Read as PbRead;
 use rustchat_chat::ids::{ConversationId, DeviceId, Group, LogIndex, MessageId, Seq};
@@ -63,45 +65,11 @@ pub struct HistoryAnswer {
 impl HistoryRequest {
     #[must_use]
     pub fn encode(&self) -> Bytes {
-        let read = match &self.read {
-            Read::Page(span) => PbRead::Page(span_to(*span)),
-            Read::Find(span, filter) => PbRead::Find(pb::HistoryFind {
-                span: Some(span_to(*span)),
-                words: filter.pattern().words().map(str::to_owned).collect(),
-                sender: filter.sender().as_ref().map(Into::into),
-            }),
-            Read::Sent { device, group, number } => {
-                PbRead::Sent(number_to(*device, *group, *number))
-            }
-            Read::Reactions(span, messages) => PbRead::Reactions(pb::HistoryReactions {
-                span: Some(span_to(*span)),
-                messages: convert::each(messages),
-            }),
-        };
-        convert::write(&pb::HistoryRequest { applied: self.applied.0, read: Some(read) })
+        convert::encode::<pb::HistoryRequest>(self)
     }
 
     pub fn decode(bytes: Bytes) -> Result<Self, WireError> {
-        let request: pb::HistoryRequest = convert::read(bytes)?;
-        let read = match request.read.ok_or(WireError::Unknown("read of history"))? {
-            PbRead::Page(span) => Read::Page(span_from(span)?),
-            PbRead::Find(find) => {
-                let pattern = convert::need(Pattern::new(&find.words), "word")?;
-                let filter =
-                    HistoryFilter::new(pattern, find.sender.map(TryInto::try_into).transpose()?);
-                Read::Find(span_from(convert::need(find.span, "span")?)?, filter)
-            }
-            PbRead::Reactions(reactions) => {
-                let span = span_from(convert::need(reactions.span, "span")?)?;
-                Read::Reactions(span, convert::all(reactions.messages)?)
-            }
-            PbRead::Sent(sent) => Read::Sent {
-                device: convert::device(&sent.device)?,
-                group: convert::group(sent.group)?,
-                number: sent.number,
-            },
-        };
-        Ok(Self { applied: LogIndex(request.applied), read })
+        convert::decode::<pb::HistoryRequest, _>(bytes)
     }
 }
 
@@ -110,20 +78,14 @@ impl HistoryAnswer {
     pub fn encode(self) -> Bytes {
         let value = |(Seq(first_seq), runs)| pb::HistoryValue { first_seq, runs };
         convert::write(&pb::HistoryAnswer {
-            held: convert::bytes_or_empty(&self.held_slots.0),
+            held: self.held_slots.to_pb(),
             applied: self.applied.0,
             removed_upto: self.removed_upto.0,
             values: self.values.into_iter().map(value).collect(),
-            matches: convert::each(&self.matches),
+            matches: self.matches.to_pb(),
             searched_from: self.searched_from.0,
             searched_at_ms: self.searched_at_ms,
-            sent: self.sent.map(|sent| pb::HistoryPlace {
-                first: Some(number_to(sent.device, sent.group, sent.first_number)),
-                last_number: sent.last_number,
-                conversation: sent.conversation.0,
-                first_seq: sent.first_seq.0,
-                at_ms: sent.at_ms,
-            }),
+            sent: self.sent.to_pb(),
         })
     }
 
@@ -131,7 +93,7 @@ impl HistoryAnswer {
     pub fn decode(bytes: Bytes) -> Result<Self, WireError> {
         let answer: pb::HistoryAnswer = convert::read(bytes)?;
         Ok(Self {
-            held_slots: convert::slots(&answer.held)?,
+            held_slots: Slots::from_pb(answer.held)?,
             applied: LogIndex(answer.applied),
             removed_upto: Seq(answer.removed_upto),
             values: answer
@@ -139,50 +101,90 @@ impl HistoryAnswer {
                 .into_iter()
                 .map(|value| (Seq(value.first_seq), value.runs))
                 .collect(),
-            matches: convert::all(answer.matches)?,
+            matches: Vec::from_pb(answer.matches)?,
             searched_from: Seq(answer.searched_from),
             searched_at_ms: answer.searched_at_ms,
-            sent: answer.sent.map(sent_index_from).transpose()?,
+            sent: Option::from_pb(answer.sent)?,
         })
     }
 }
 
-const fn span_to(span: Span) -> pb::HistorySpan {
-    let Span { conversation, from, to, max_bytes } = span;
-    pb::HistorySpan {
-        conversation: conversation.0,
-        from: from.0,
-        to: to.0,
-        max_bytes: max_bytes as u64,
+conversion!(struct HistoryRequest = pb::HistoryRequest {
+    applied: _,
+    read: known("read of history"),
+});
+conversion!(enum Read = PbRead {
+    Page(span: _) = Page,
+    Sent { device: _, group: narrow("group"), number } = Sent(pb::SentNumber),
+    Reactions(span: required("span"), messages: _) = Reactions(pb::HistoryReactions),
+} to_pb {
+    Self::Find(span, filter) => PbRead::Find(pb::HistoryFind {
+        span: Some(span.to_pb()),
+        words: filter.pattern().words().map(str::to_owned).collect(),
+        sender: filter.sender().to_pb(),
+    }),
+} from_pb {
+    PbRead::Find(find) => {
+        let pattern = need(Pattern::new(&find.words), "word")?;
+        let filter = HistoryFilter::new(pattern, Option::from_pb(find.sender)?);
+        Self::Find(required::from_pb(find.span, "span")?, filter)
+    }
+});
+
+conversion!(struct Span = pb::HistorySpan {
+    conversation: _,
+    from: _,
+    to: _,
+    max_bytes: saturating,
+} before(check_span));
+
+fn check_span(span: &pb::HistorySpan) -> Result<(), WireError> {
+    if span.from > span.to { Err(WireError::Field("span")) } else { Ok(()) }
+}
+
+/// A size; the largest one if it does not fit this machine.
+mod saturating {
+    use crate::WireError;
+
+    pub(super) const fn to_pb(size: &usize) -> u64 {
+        *size as u64
+    }
+
+    pub(super) fn from_pb(size: u64) -> Result<usize, WireError> {
+        Ok(usize::try_from(size).unwrap_or(usize::MAX))
     }
 }
 
-fn span_from(span: pb::HistorySpan) -> Result<Span, WireError> {
-    let pb::HistorySpan { conversation, from, to, max_bytes } = span;
-    if from > to {
-        return Err(WireError::Field("span"));
+impl Convert<pb::HistoryPlace> for SentIndex {
+    fn to_pb(&self) -> pb::HistoryPlace {
+        let first = pb::SentNumber {
+            device: self.device.to_pb(),
+            group: self.group.into(),
+            number: self.first_number,
+        };
+        pb::HistoryPlace {
+            first: Some(first),
+            last_number: self.last_number,
+            conversation: self.conversation.0,
+            first_seq: self.first_seq.0,
+            at_ms: self.at_ms,
+        }
     }
-    let max_bytes = usize::try_from(max_bytes).unwrap_or(usize::MAX);
-    Ok(Span { conversation: ConversationId(conversation), from: Seq(from), to: Seq(to), max_bytes })
-}
 
-fn number_to(device: DeviceId, group: Group, number: u64) -> pb::SentNumber {
-    pb::SentNumber { device: convert::bytes(&device.0), group: group.into(), number }
-}
-
-fn sent_index_from(location: pb::HistoryPlace) -> Result<SentIndex, WireError> {
-    let first = convert::need(location.first, "send number")?;
-    let count = convert::need(location.last_number.checked_sub(first.number), "send number")?;
-    convert::range(location.first_seq, count, "seq")?;
-    Ok(SentIndex {
-        device: convert::device(&first.device)?,
-        group: convert::group(first.group)?,
-        first_number: first.number,
-        last_number: location.last_number,
-        conversation: ConversationId(location.conversation),
-        first_seq: Seq(location.first_seq),
-        at_ms: location.at_ms,
-    })
+    fn from_pb(location: pb::HistoryPlace) -> Result<Self, WireError> {
+        let first = need(location.first, "send number")?;
+        let count = need(location.last_number.checked_sub(first.number), "send number")?;
+        range(location.first_seq, count, "seq")?;
+        Ok(Self {
+            device: DeviceId::from_pb(first.device)?,
+            group: narrow::from_pb(first.group, "group")?,
+            first_number: first.number,
+            last_number: location.last_number,
+            conversation: ConversationId(location.conversation),
+            first_seq: Seq(location.first_seq),
+            at_ms: location.at_ms,
+        })
+    }
 }
 
 #[cfg(test)]

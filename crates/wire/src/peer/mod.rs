@@ -6,7 +6,9 @@ pub mod progress;
 pub mod quarantine;
 
 use super::message::ServerAddress;
-use super::{WireError, convert, pb};
+use crate::convert::with::{fixed, or_default, or_none};
+use crate::convert::{self, Convert, conversion};
+use crate::{WireError, pb};
 use bytes::Bytes;
 use prost::Message as _;
 use rustchat_chat::ids::{ClusterId, LogIndex, NodeId};
@@ -291,49 +293,41 @@ impl PeerHello {
 
     #[must_use]
     pub fn encode(&self) -> Bytes {
-        convert::write(&pb::PeerHello {
-            min: self.min,
-            max: self.max,
-            features: self.features,
-            format: self.format,
-            cluster: self.cluster.map_or_else(Bytes::new, |id| convert::bytes(&id.0)),
-            generation: self.generation,
-            seat: self.node_id.0,
-            raft_id: self.raft_id,
-            incarnation: convert::bytes(&self.incarnation),
-            membership_digest: self.membership_digest.clone(),
-            pristine: self.pristine,
-            cluster_name: self.cluster_name.clone(),
-            to_seat: self.to_node_id.0,
-            acknowledged: self.acknowledged.0,
-            rejoin: self.rejoin,
-            refusal: self.refusal.as_ref().map(|why| why.text.clone()).unwrap_or_default(),
-            refusal_code: self.refusal.as_ref().map_or(0, HelloRefusal::code),
-            address: Some((&self.address).into()),
-        })
+        convert::encode::<pb::PeerHello>(self)
     }
 
     pub fn decode(payload: &[u8]) -> Result<Self, WireError> {
-        let hello = pb::PeerHello::decode(payload).map_err(malformed)?;
-        Ok(Self {
-            min: hello.min,
-            max: hello.max,
-            features: hello.features,
-            format: hello.format,
-            cluster: convert::cluster_or_none(&hello.cluster)?,
-            generation: hello.generation,
-            node_id: NodeId(hello.seat),
-            raft_id: hello.raft_id,
-            incarnation: convert::fixed(&hello.incarnation, "incarnation")?,
-            membership_digest: hello.membership_digest,
-            pristine: hello.pristine,
-            cluster_name: hello.cluster_name,
-            to_node_id: NodeId(hello.to_seat),
-            acknowledged: LogIndex(hello.acknowledged),
-            rejoin: hello.rejoin,
-            refusal: HelloRefusal::decode(hello.refusal_code, hello.refusal),
-            address: hello.address.unwrap_or_default().try_into()?,
-        })
+        Self::from_pb(pb::PeerHello::decode(payload).map_err(malformed)?)
+    }
+}
+
+conversion!(struct PeerHello = pb::PeerHello {
+    min,
+    max,
+    features,
+    format,
+    cluster: or_none,
+    generation,
+    node_id as seat: _,
+    raft_id,
+    incarnation: fixed("incarnation"),
+    membership_digest,
+    pristine,
+    cluster_name,
+    to_node_id as to_seat: _,
+    acknowledged: _,
+    rejoin,
+    refusal + refusal_code: _,
+    address: or_default,
+});
+
+impl Convert<(String, u32)> for Option<HelloRefusal> {
+    fn to_pb(&self) -> (String, u32) {
+        self.as_ref().map(|why| (why.text.clone(), why.code())).unwrap_or_default()
+    }
+
+    fn from_pb((text, code): (String, u32)) -> Result<Self, WireError> {
+        Ok(HelloRefusal::decode(code, text))
     }
 }
 

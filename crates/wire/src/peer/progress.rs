@@ -1,6 +1,7 @@
 //! A server's progress report, which the others need to place the history and purge their logs.
 
-use crate::{WireError, convert, pb};
+use crate::convert::{self, Convert, conversion};
+use crate::{WireError, pb};
 use bytes::Bytes;
 use rustchat_chat::ids::LogIndex;
 
@@ -36,40 +37,22 @@ pub struct ProgressReport {
 
 impl ProgressReport {
     pub fn encode(self) -> Bytes {
-        let Progress { raft_id, applied, synced, purged, capacity, copies } = self.own;
-        let sighting = |Sighting { raft_id, applied, answers }| pb::PeerSighting {
-            raft_id,
-            applied: applied.0,
-            answers,
-        };
-        let others = self.others.into_iter().map(sighting).collect();
-        convert::write(&pb::PeerProgress {
-            raft_id,
-            applied: applied.0,
-            synced: synced.0,
-            purged: purged.0,
-            capacity,
-            copies,
-            others,
-        })
+        convert::write(&pb::PeerProgress { others: self.others.to_pb(), ..self.own.to_pb() })
     }
 
     pub fn decode(bytes: Bytes) -> Result<Self, WireError> {
-        let pb::PeerProgress { raft_id, applied, synced, purged, capacity, copies, others } =
-            convert::read(bytes)?;
-        let own = Progress {
-            raft_id,
-            applied: LogIndex(applied),
-            synced: LogIndex(synced),
-            purged: LogIndex(purged),
-            capacity,
-            copies,
-        };
-        let sighting = |pb::PeerSighting { raft_id, applied, answers }| Sighting {
-            raft_id,
-            applied: LogIndex(applied),
-            answers,
-        };
-        Ok(Self { own, others: others.into_iter().map(sighting).collect() })
+        let mut report: pb::PeerProgress = convert::read(bytes)?;
+        let others = Vec::from_pb(std::mem::take(&mut report.others))?;
+        Ok(Self { own: Progress::from_pb(report)?, others })
     }
 }
+
+conversion!(struct Progress = pb::PeerProgress {
+    raft_id,
+    applied: _,
+    synced: _,
+    purged: _,
+    capacity,
+    copies,
+} except { others: Vec::new() });
+conversion!(struct Sighting = pb::PeerSighting { raft_id, applied: _, answers });

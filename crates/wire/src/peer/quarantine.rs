@@ -1,6 +1,8 @@
 //! How servers ask each other about a log entry that they cannot apply.
 
-use crate::{WireError, convert, pb};
+use crate::convert;
+use crate::convert::with::{fixed, fixed_or_none};
+use crate::{WireError, pb};
 use bytes::Bytes;
 use rustchat_chat::ids::LogIndex;
 
@@ -26,7 +28,7 @@ impl EntryResult {
     pub fn encode(self) -> Bytes {
         let hash = match self {
             Self::Unknown => Bytes::new(),
-            Self::Proposed(hash) | Self::Applied(hash) => convert::bytes(&hash),
+            Self::Proposed(hash) | Self::Applied(hash) => fixed::to_pb(&hash),
         };
         convert::write(&pb::EntryAnswer { hash, applied: matches!(self, Self::Applied(_)) })
     }
@@ -34,6 +36,6 @@ impl EntryResult {
     pub fn decode(bytes: Bytes) -> Result<Self, WireError> {
         let pb::EntryAnswer { hash, applied } = convert::read(bytes)?;
         let known = if applied { Self::Applied } else { Self::Proposed };
-        Ok(convert::fixed_or_none(&hash, "hash")?.map_or(Self::Unknown, known))
+        Ok(fixed_or_none::from_pb(hash, "hash")?.map_or(Self::Unknown, known))
     }
 }

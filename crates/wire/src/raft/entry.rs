@@ -1,9 +1,12 @@
 //! The content of log entries: batches and memberships.
 
-use crate::record::{LogId, Vote};
-use crate::{WireError, convert, pb};
+use crate::convert::with::{fixed_or_none, known, narrow, required};
+use crate::convert::{self, Convert, conversion, need};
+use crate::pb::log_entry::Payload as Content;
+use crate::record::LogId;
+use crate::{WireError, pb};
 use bytes::Bytes;
-use rustchat_chat::ids::{LogIndex, NodeId};
+use rustchat_chat::ids::NodeId;
 
 /// A server, as the membership in the log describes it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -59,111 +62,64 @@ pub struct Entry {
     pub payload: Payload,
 }
 
-impl From<LogId> for pb::LogId {
-    fn from(id: LogId) -> Self {
-        Self { term: id.term, index: id.index.0 }
-    }
-}
-
-impl From<pb::LogId> for LogId {
-    fn from(id: pb::LogId) -> Self {
-        Self { term: id.term, index: LogIndex(id.index) }
-    }
-}
-
-impl From<Vote> for pb::Vote {
-    fn from(vote: Vote) -> Self {
-        Self { term: vote.term, node: vote.node, granted_by_quorum: vote.committed }
-    }
-}
-
-impl From<pb::Vote> for Vote {
-    fn from(vote: pb::Vote) -> Self {
-        Self { term: vote.term, node: vote.node, committed: vote.granted_by_quorum }
-    }
-}
-
-impl From<&Member> for pb::NodeInfo {
-    fn from(m: &Member) -> Self {
-        Self {
-            raft_id: m.raft_id,
-            seat: m.node_id.0,
+impl Convert<pb::NodeInfo> for Member {
+    fn to_pb(&self) -> pb::NodeInfo {
+        pb::NodeInfo {
+            raft_id: self.raft_id,
+            seat: self.node_id.0,
             address: Some(pb::ServerAddress {
-                seat: m.node_id.0,
-                host: m.host.clone(),
-                client: m.client.into(),
-                peer: m.peer.into(),
+                seat: self.node_id.0,
+                host: self.host.clone(),
+                client: self.client.into(),
+                peer: self.peer.into(),
             }),
-            incarnation: m.incarnation.map_or_else(Bytes::new, |i| convert::bytes(&i)),
-            held: m.manual_promotion,
+            incarnation: fixed_or_none::to_pb(&self.incarnation),
+            held: self.manual_promotion,
         }
     }
-}
 
-impl TryFrom<pb::NodeInfo> for Member {
-    type Error = WireError;
-
-    fn try_from(node: pb::NodeInfo) -> Result<Self, WireError> {
-        let address = convert::need(node.address, "address")?;
+    fn from_pb(node: pb::NodeInfo) -> Result<Self, WireError> {
+        let address = need(node.address, "address")?;
         Ok(Self {
             raft_id: node.raft_id,
             node_id: NodeId(node.seat),
             host: address.host,
-            peer: convert::port(address.peer)?,
-            client: convert::port(address.client)?,
-            incarnation: convert::fixed_or_none(&node.incarnation, "incarnation")?,
+            peer: narrow::from_pb(address.peer, "port")?,
+            client: narrow::from_pb(address.client, "port")?,
+            incarnation: fixed_or_none::from_pb(node.incarnation, "incarnation")?,
             manual_promotion: node.held,
         })
     }
 }
 
-impl From<&Membership> for pb::Membership {
-    fn from(m: &Membership) -> Self {
-        let set = |ids: &Vec<u64>| pb::VoterSet { raft_ids: ids.clone() };
-        Self {
-            configs: m.configs.iter().map(set).collect(),
-            nodes: m.members.iter().map(Into::into).collect(),
-        }
-    }
-}
+conversion!(struct Membership = pb::Membership { configs: _, members as nodes: _ });
+conversion!(struct Vec<u64> = pb::VoterSet (raft_ids));
 
-impl TryFrom<pb::Membership> for Membership {
-    type Error = WireError;
-
-    fn try_from(m: pb::Membership) -> Result<Self, WireError> {
-        Ok(Self {
-            configs: m.configs.into_iter().map(|set| set.raft_ids).collect(),
-            members: convert::all(m.nodes)?,
-        })
-    }
-}
-
-pub(super) fn payload_to(payload: &Payload) -> pb::log_entry::Payload {
-    match payload {
-        Payload::Blank => pb::log_entry::Payload::Blank(true),
-        Payload::Batch(bytes) => pb::log_entry::Payload::Batch(bytes.clone()),
-        Payload::Membership(m) => pb::log_entry::Payload::Membership(m.into()),
-    }
-}
-
-pub(super) fn payload_from(payload: Option<pb::log_entry::Payload>) -> Result<Payload, WireError> {
-    match payload {
-        Some(pb::log_entry::Payload::Blank(_)) => Ok(Payload::Blank),
-        Some(pb::log_entry::Payload::Batch(bytes)) => Ok(Payload::Batch(bytes)),
-        Some(pb::log_entry::Payload::Membership(m)) => Ok(Payload::Membership(m.try_into()?)),
-        None => Err(WireError::Unknown("kind of log entry")),
-    }
-}
+conversion!(struct Entry = pb::LogEntry {
+    id: required("log id"),
+    payload: known("kind of log entry"),
+});
+conversion!(struct Payload = pb::LogEntry (
+    payload: known("kind of log entry")
+) except { id: None });
+conversion!(enum Payload = Content {
+    Batch(bytes) = Batch,
+    Membership(membership: _) = Membership,
+} to_pb {
+    Self::Blank => Content::Blank(true),
+} from_pb {
+    Content::Blank(_) => Self::Blank,
+});
 
 impl Membership {
     /// As stored in the checkpoint.
     #[must_use]
     pub fn encode(&self) -> Bytes {
-        convert::write(&pb::Membership::from(self))
+        convert::encode::<pb::Membership>(self)
     }
 
     pub fn decode(bytes: Bytes) -> Result<Self, WireError> {
-        convert::read::<pb::Membership>(bytes)?.try_into()
+        convert::decode::<pb::Membership, _>(bytes)
     }
 }
 
@@ -171,12 +127,12 @@ impl Payload {
     /// As stored in the log.
     #[must_use]
     pub fn encode(&self) -> Bytes {
-        convert::write(&pb::LogEntry { id: None, payload: Some(payload_to(self)) })
+        convert::encode::<pb::LogEntry>(self)
     }
 
     /// A batch shares `bytes`.
     pub fn decode(bytes: Bytes) -> Result<Self, WireError> {
-        payload_from(convert::read::<pb::LogEntry>(bytes)?.payload)
+        convert::decode::<pb::LogEntry, _>(bytes)
     }
 }
 

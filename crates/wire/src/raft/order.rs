@@ -1,7 +1,9 @@
 //! Requests of administrators, on their way to the server that carries them out, and the results.
 
 use super::entry::Member;
-use crate::{WireError, convert, pb};
+use crate::convert::with::required;
+use crate::convert::{self, Convert};
+use crate::{WireError, pb};
 use bytes::Bytes;
 use rustchat_chat::ids::NodeId;
 
@@ -50,13 +52,13 @@ impl Ordered {
     #[must_use]
     pub fn encode(&self) -> Bytes {
         let (kind, node, node_id) = match &self.order {
-            Order::Add(member) => (1, Some(member.into()), 0),
+            Order::Add(member) => (1, Some(member.to_pb()), 0),
             Order::Promote(node_id) => (2, None, node_id.0),
             Order::Remove(node_id) => (3, None, node_id.0),
             Order::Transfer(node_id) => (4, None, node_id.map_or(0, |id| id.0)),
             Order::Drain(node_id, true) => (5, None, node_id.0),
             Order::Drain(node_id, false) => (6, None, node_id.0),
-            Order::Address(member) => (7, Some(member.into()), 0),
+            Order::Address(member) => (7, Some(member.to_pb()), 0),
         };
         convert::write(&pb::Order { kind, node, seat: node_id, dry_run: self.dry_run })
     }
@@ -64,13 +66,13 @@ impl Ordered {
     pub fn decode(bytes: Bytes) -> Result<Self, WireError> {
         let m: pb::Order = convert::read(bytes)?;
         let order = match m.kind {
-            1 => Order::Add(convert::need(m.node, "node")?.try_into()?),
+            1 => Order::Add(required::from_pb(m.node, "node")?),
             2 => Order::Promote(NodeId(m.seat)),
             3 => Order::Remove(NodeId(m.seat)),
             4 => Order::Transfer((m.seat > 0).then_some(NodeId(m.seat))),
             5 => Order::Drain(NodeId(m.seat), true),
             6 => Order::Drain(NodeId(m.seat), false),
-            7 => Order::Address(convert::need(m.node, "node")?.try_into()?),
+            7 => Order::Address(required::from_pb(m.node, "node")?),
             _ => return Err(WireError::Unknown("order")),
         };
         Ok(Self { order, dry_run: m.dry_run })

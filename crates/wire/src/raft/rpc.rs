@@ -1,8 +1,10 @@
 //! Raft's requests and answers between servers.
 
-use super::entry::{Entry, Member, payload_from, payload_to};
+use super::entry::{Entry, Member};
+use crate::convert::with::required;
+use crate::convert::{self, Convert, conversion};
 use crate::record::{LogId, Vote};
-use crate::{WireError, convert, pb};
+use crate::{WireError, pb};
 use bytes::Bytes;
 use rustchat_chat::ids::{LogIndex, NodeId};
 
@@ -99,33 +101,24 @@ pub enum AdmitAnswer {
     NotNow(String),
 }
 
+conversion!(struct Append = pb::AppendRequest {
+    vote: required("vote"),
+    prev: _,
+    entries: _,
+    commit: _,
+});
+conversion!(struct AskVote = pb::VoteRequest { vote: required("vote"), last: _, transfer });
+conversion!(struct VoteAnswer = pb::VoteAnswer { vote: required("vote"), granted, last: _ });
+conversion!(struct Transfer = pb::TransferLeader { from: required("vote"), to, last: _ });
+
 impl Append {
     #[must_use]
     pub fn encode(&self) -> Bytes {
-        let entry = |e: &Entry| pb::LogEntry {
-            id: Some(e.id.into()),
-            payload: Some(payload_to(&e.payload)),
-        };
-        convert::write(&pb::AppendRequest {
-            vote: Some(self.vote.into()),
-            prev: self.prev.map(Into::into),
-            entries: self.entries.iter().map(entry).collect(),
-            commit: self.commit.map(Into::into),
-        })
+        convert::encode::<pb::AppendRequest>(self)
     }
 
     pub fn decode(bytes: Bytes) -> Result<Self, WireError> {
-        let m: pb::AppendRequest = convert::read(bytes)?;
-        let entry = |e: pb::LogEntry| -> Result<Entry, WireError> {
-            let id = convert::need(e.id, "log id")?.into();
-            Ok(Entry { id, payload: payload_from(e.payload)? })
-        };
-        Ok(Self {
-            vote: convert::need(m.vote, "vote")?.into(),
-            prev: m.prev.map(Into::into),
-            entries: m.entries.into_iter().map(entry).collect::<Result<_, _>>()?,
-            commit: m.commit.map(Into::into),
-        })
+        convert::decode::<pb::AppendRequest, _>(bytes)
     }
 }
 
@@ -138,20 +131,16 @@ impl AppendAnswer {
             Self::Conflict => (3, None, None),
             Self::HigherVote(vote) => (4, Some(*vote), None),
         };
-        convert::write(&pb::AppendAnswer {
-            result,
-            vote: vote.map(Into::into),
-            matching: matching.map(Into::into),
-        })
+        convert::write(&pb::AppendAnswer { result, vote: vote.to_pb(), matching: matching.to_pb() })
     }
 
     pub fn decode(bytes: Bytes) -> Result<Self, WireError> {
         let m: pb::AppendAnswer = convert::read(bytes)?;
         match m.result {
             1 => Ok(Self::Success),
-            2 => Ok(Self::Partial(m.matching.map(Into::into))),
+            2 => Ok(Self::Partial(Option::from_pb(m.matching)?)),
             3 => Ok(Self::Conflict),
-            4 => Ok(Self::HigherVote(convert::need(m.vote, "vote")?.into())),
+            4 => Ok(Self::HigherVote(required::from_pb(m.vote, "vote")?)),
             _ => Err(WireError::Unknown("answer to an append")),
         }
     }
@@ -160,57 +149,33 @@ impl AppendAnswer {
 impl AskVote {
     #[must_use]
     pub fn encode(&self) -> Bytes {
-        convert::write(&pb::VoteRequest {
-            vote: Some(self.vote.into()),
-            last: self.last.map(Into::into),
-            transfer: self.transfer,
-        })
+        convert::encode::<pb::VoteRequest>(self)
     }
 
     pub fn decode(bytes: Bytes) -> Result<Self, WireError> {
-        let m: pb::VoteRequest = convert::read(bytes)?;
-        Ok(Self {
-            vote: convert::need(m.vote, "vote")?.into(),
-            last: m.last.map(Into::into),
-            transfer: m.transfer,
-        })
+        convert::decode::<pb::VoteRequest, _>(bytes)
     }
 }
 
 impl VoteAnswer {
     #[must_use]
     pub fn encode(&self) -> Bytes {
-        convert::write(&pb::VoteAnswer {
-            vote: Some(self.vote.into()),
-            granted: self.granted,
-            last: self.last.map(Into::into),
-        })
+        convert::encode::<pb::VoteAnswer>(self)
     }
 
     pub fn decode(bytes: Bytes) -> Result<Self, WireError> {
-        let m: pb::VoteAnswer = convert::read(bytes)?;
-        Ok(Self {
-            vote: convert::need(m.vote, "vote")?.into(),
-            granted: m.granted,
-            last: m.last.map(Into::into),
-        })
+        convert::decode::<pb::VoteAnswer, _>(bytes)
     }
 }
 
 impl Transfer {
     #[must_use]
     pub fn encode(&self) -> Bytes {
-        convert::write(&pb::TransferLeader {
-            from: Some(self.from.into()),
-            to: self.to,
-            last: self.last.map(Into::into),
-        })
+        convert::encode::<pb::TransferLeader>(self)
     }
 
     pub fn decode(bytes: Bytes) -> Result<Self, WireError> {
-        let m: pb::TransferLeader = convert::read(bytes)?;
-        let from = convert::need(m.from, "vote")?.into();
-        Ok(Self { from, to: m.to, last: m.last.map(Into::into) })
+        convert::decode::<pb::TransferLeader, _>(bytes)
     }
 }
 
@@ -220,11 +185,9 @@ impl TransferAnswer {
         convert::write(&match self {
             Self::Ok => pb::TransferAnswer { ok: true, vote: None, last: None },
             Self::VoteChanged(vote) => {
-                pb::TransferAnswer { ok: false, vote: Some((*vote).into()), last: None }
+                pb::TransferAnswer { ok: false, vote: Some(vote.to_pb()), last: None }
             }
-            Self::LogBehind(id) => {
-                pb::TransferAnswer { ok: false, vote: None, last: id.map(Into::into) }
-            }
+            Self::LogBehind(id) => pb::TransferAnswer { ok: false, vote: None, last: id.to_pb() },
         })
     }
 
@@ -232,8 +195,8 @@ impl TransferAnswer {
         let m: pb::TransferAnswer = convert::read(bytes)?;
         Ok(match (m.ok, m.vote) {
             (true, _) => Self::Ok,
-            (false, Some(vote)) => Self::VoteChanged(vote.into()),
-            (false, None) => Self::LogBehind(m.last.map(Into::into)),
+            (false, Some(vote)) => Self::VoteChanged(Vote::from_pb(vote)?),
+            (false, None) => Self::LogBehind(Option::from_pb(m.last)?),
         })
     }
 }
@@ -289,11 +252,11 @@ pub fn decode_read_answer(bytes: Bytes) -> Result<Option<LogIndex>, WireError> {
 /// Encodes a request to be admitted. The member's Raft ID does not matter.
 #[must_use]
 pub fn encode_admit(member: &Member) -> Bytes {
-    convert::write(&pb::AdmitRequest { node: Some(member.into()) })
+    convert::write(&pb::AdmitRequest { node: Some(member.to_pb()) })
 }
 
 pub fn decode_admit(bytes: Bytes) -> Result<Member, WireError> {
-    convert::need(convert::read::<pb::AdmitRequest>(bytes)?.node, "node")?.try_into()
+    required::from_pb(convert::read::<pb::AdmitRequest>(bytes)?.node, "node")
 }
 
 impl AdmitAnswer {

@@ -1,8 +1,10 @@
 //! The messages of a snapshot transfer: the offer, what the receiver has, the pages and the end.
 
 use super::entry::Membership;
-use crate::record::{LogId, Row, Table, Vote};
-use crate::{WireError, convert, pb};
+use crate::convert::with::{fixed, required};
+use crate::convert::{self, Convert, conversion};
+use crate::record::{LogId, Row, Vote, rows_from_pb, rows_to_pb};
+use crate::{WireError, pb};
 use bytes::Bytes;
 use rustchat_chat::ids::LogIndex;
 
@@ -56,27 +58,22 @@ pub struct SnapshotDone {
     pub error: Option<String>,
 }
 
+conversion!(struct SnapshotOffer = pb::SnapshotOffer {
+    vote: required("vote"),
+    last: required("log id"),
+    membership: required("membership"),
+    membership_id: _,
+    hash: fixed("hash"),
+});
+
 impl SnapshotOffer {
     #[must_use]
     pub fn encode(&self) -> Bytes {
-        convert::write(&pb::SnapshotOffer {
-            vote: Some(self.vote.into()),
-            last: Some(self.last.into()),
-            membership: Some((&self.membership).into()),
-            membership_id: self.membership_id.map(Into::into),
-            hash: convert::bytes(&self.hash),
-        })
+        convert::encode::<pb::SnapshotOffer>(self)
     }
 
     pub fn decode(bytes: Bytes) -> Result<Self, WireError> {
-        let m: pb::SnapshotOffer = convert::read(bytes)?;
-        Ok(Self {
-            vote: convert::need(m.vote, "vote")?.into(),
-            last: convert::need(m.last, "log id")?.into(),
-            membership: convert::need(m.membership, "membership")?.try_into()?,
-            membership_id: m.membership_id.map(Into::into),
-            hash: convert::fixed(&m.hash, "hash")?,
-        })
+        convert::decode::<pb::SnapshotOffer, _>(bytes)
     }
 }
 
@@ -86,7 +83,7 @@ impl SnapshotAccept {
         convert::write(&pb::SnapshotWanted {
             all: self.above.is_none(),
             above: self.above.map_or(0, |index| index.0),
-            hash: convert::bytes(&self.hash),
+            hash: fixed::to_pb(&self.hash),
             session: self.session,
         })
     }
@@ -95,24 +92,9 @@ impl SnapshotAccept {
         let m: pb::SnapshotWanted = convert::read(bytes)?;
         Ok(Self {
             above: (!m.all).then_some(LogIndex(m.above)),
-            hash: convert::fixed(&m.hash, "hash")?,
+            hash: fixed::from_pb(m.hash, "hash")?,
             session: m.session,
         })
-    }
-}
-
-impl From<Row> for pb::Row {
-    fn from(row: Row) -> Self {
-        Self { table: row.table as u32, key: row.key, value: row.value }
-    }
-}
-
-impl TryFrom<pb::Row> for Row {
-    type Error = WireError;
-
-    fn try_from(row: pb::Row) -> Result<Self, WireError> {
-        let table = Table::from_number(row.table).ok_or(WireError::Unknown("table"))?;
-        Ok(Self { table, key: row.key, value: row.value })
     }
 }
 
@@ -121,7 +103,7 @@ impl SnapshotRows {
     pub fn encode(self) -> Bytes {
         convert::write(&pb::SnapshotRows {
             session: self.session,
-            rows: self.rows.into_iter().map(Into::into).collect(),
+            rows: rows_to_pb(self.rows),
             last: self.last,
             number: self.number,
             all: self.all,
@@ -133,7 +115,7 @@ impl SnapshotRows {
         Ok(Self {
             session: m.session,
             number: m.number,
-            rows: convert::all(m.rows)?,
+            rows: rows_from_pb(m.rows)?,
             all: m.all,
             last: m.last,
         })
@@ -144,7 +126,7 @@ impl SnapshotDone {
     #[must_use]
     pub fn encode(self) -> Bytes {
         convert::write(&pb::SnapshotDone {
-            vote: self.vote.map(Into::into),
+            vote: self.vote.to_pb(),
             ok: self.error.is_none(),
             error: self.error.unwrap_or_default(),
         })
@@ -152,6 +134,6 @@ impl SnapshotDone {
 
     pub fn decode(bytes: Bytes) -> Result<Self, WireError> {
         let m: pb::SnapshotDone = convert::read(bytes)?;
-        Ok(Self { vote: m.vote.map(Into::into), error: (!m.ok).then_some(m.error) })
+        Ok(Self { vote: Option::from_pb(m.vote)?, error: (!m.ok).then_some(m.error) })
     }
 }
