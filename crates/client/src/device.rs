@@ -4,7 +4,7 @@
 //!
 //! ```text
 //! <state>/<user>/known.json         the cluster used last, and its servers
-//! <state>/<user>/devices/<n>/       lock  device.json  device.bak  token  key  certificate  outbox  unsent  have.json  recent  reader
+//! <state>/<user>/devices/<n>/       lock  device.json  device.bak  token  key  certificate  outbox  outbox.journal  have.json  recent  reader
 //! ```
 
 mod choose;
@@ -18,7 +18,7 @@ pub use home::Used;
 
 use super::inbox::StartPositions;
 use super::key::DeviceKey;
-use super::outbox::Outbox;
+use super::outbox::{self, Outbox};
 use super::recent::Recent;
 use bytes::Bytes;
 use files::{Durability, json, read_json, replace};
@@ -32,8 +32,8 @@ use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
 
-/// The file of messages that wait for a send number.
-const UNSENT: &str = "unsent";
+/// The file of messages without an outcome.
+const OUTBOX: &str = "outbox";
 /// The file of recent conversations.
 const RECENT: &str = "recent";
 
@@ -204,10 +204,11 @@ impl Device {
         })
     }
 
-    /// File of the messages without a send number; `None` for an in-memory device.
+    /// File of the messages without a send number, which exists only while it is needed. `None` for
+    /// an in-memory device.
     #[must_use]
     pub fn unsent_file(&self) -> Option<PathBuf> {
-        self.directory.as_ref().map(|directory| directory.dir.join(UNSENT))
+        self.directory.as_ref().map(|directory| outbox::guarded(&directory.dir.join(OUTBOX)))
     }
 
     /// Opens the cache of recent conversations. If this device has none, it copies the newest one

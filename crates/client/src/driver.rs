@@ -6,6 +6,7 @@ use super::connecting::{LinkEvent, LinkState};
 use super::device::Known;
 use super::event_queue::EventQueue;
 use super::guest_access::lacks_certificate;
+use super::outbox::{RoomOutcome, log_failure};
 use super::presence::PresenceRequests;
 use super::reachability::Reachability;
 use super::server_finder::{ServerFinder, address};
@@ -13,7 +14,6 @@ use super::server_selector::ServerSelector;
 use super::session::{self, Identity, Output, Session, UnplacedMessages};
 use super::shared::{AnswerSender, ClientShared, OwnServer, PendingQuestion};
 use super::timer::until;
-use super::unsent::RoomOutcome;
 use super::{ClientConfig, ClientError, ClientEvent, Connection, Presence};
 use bytes::Bytes;
 use rustchat_chat::event::Outcome;
@@ -95,7 +95,7 @@ impl Driver {
             key: device.key.clone(),
             cluster: device.cluster,
             generation: device.generation,
-            done: shared.outbox().done(),
+            done: shared.queue().outbox().done(),
             had: device.read_here(),
         };
         drop(device);
@@ -346,14 +346,14 @@ impl Driver {
                 Output::Send(message) => self.send_frame(&message),
                 Output::Event(event) => self.on_event(event),
                 Output::Confirmed(upto) => {
-                    self.shared.outbox().confirm(upto);
+                    log_failure(self.shared.queue().change().confirm(upto));
                     self.shared.moved.notify_waiters();
                 }
-                Output::Refused(number, why) => self.shared.outbox().refuse(number, why),
-                Output::Accepted(first, count) => self.shared.outbox().accept(first, count),
+                Output::Refused(number, why) => self.shared.queue().change().refuse(number, why),
+                Output::Accepted(first, count) => self.shared.queue().change().accept(first, count),
                 Output::Unplaced(outcomes) => {
                     self.shared
-                        .outbox()
+                        .queue()
                         .record_room_outcomes(|number| room_outcome(&outcomes, number));
                 }
                 Output::Begins(at) => self.shared.device().begin_at(at),
@@ -481,7 +481,7 @@ impl Driver {
     fn start_sync(&mut self) {
         if self.syncing.is_none() && self.sync_at.is_some_and(|at| Instant::now() >= at) {
             self.sync_at = None;
-            let file = self.shared.outbox().unsynced();
+            let file = self.shared.queue().unsynced();
             self.syncing =
                 file.map(|file| rustchat_os::threads::spawn_blocking(move || file.sync_data()));
         }
@@ -495,9 +495,7 @@ impl Driver {
         if let Some(conn) = self.link.conn() {
             drop(tokio::time::timeout(CLOSE_TIMEOUT, close(conn)).await);
         }
-        if let Err(error) = self.shared.outbox().close() {
-            tracing::warn!(event = "client.outbox", %error, "cannot close the outbox");
-        }
+        self.shared.queue().close();
         self.shared.device().release();
         if why != ClientError::Closed {
             self.shared.fail(why.clone());

@@ -104,7 +104,7 @@ impl Client {
             if self.shared.ended.is_cancelled() {
                 return Err(self.shared.why_ended());
             }
-            if self.shared.outbox().can_append() {
+            if self.shared.queue().outbox().has_room() {
                 break;
             }
             tokio::select! {
@@ -113,11 +113,11 @@ impl Client {
             }
         }
         let first = {
-            let mut outbox = self.shared.outbox();
-            if !outbox.may_append(&bodies) {
+            let mut queue = self.shared.queue();
+            if !queue.may_append(&bodies) {
                 return Err(ClientError::Refused(Refusal::NoEditsYet));
             }
-            outbox.append(to, bodies)
+            queue.change().append(to, bodies)
         };
         self.shared.wake.notify_one();
         first.map_err(|why| ClientError::State(format!("cannot write the outbox: {why}")))
@@ -234,13 +234,13 @@ impl Client {
     /// Send number of the newest message of this device; 0 before the first.
     #[must_use]
     pub fn last_number(&self) -> u64 {
-        self.shared.outbox().last()
+        self.shared.queue().outbox().last()
     }
 
     /// Number of messages without an outcome, including those of earlier processes.
     #[must_use]
     pub fn unfinished(&self) -> u64 {
-        self.shared.outbox().pending()
+        self.shared.queue().outbox().unfinished()
     }
 
     /// Waits until every message has an outcome, or the client has ended.

@@ -74,7 +74,7 @@ pub(super) fn parse(mut bytes: Bytes) -> Records {
 ///
 /// # Errors
 /// The file cannot be written; the old one is unchanged.
-pub(super) fn create(path: &Path, bytes: &[u8]) -> io::Result<File> {
+fn create(path: &Path, bytes: &[u8]) -> io::Result<File> {
     let file = write_new(path, bytes, true)?;
     if let Some(dir) = path.parent() {
         sync_directory(dir)?;
@@ -106,6 +106,8 @@ pub(super) struct Journal {
     /// `None` until the first write.
     file: Option<File>,
     length: u64,
+    /// Records were appended since the last sync.
+    unsynced: bool,
 }
 
 impl Journal {
@@ -114,7 +116,7 @@ impl Journal {
     /// # Errors
     /// The file cannot be read.
     pub(super) fn open(path: &Path) -> io::Result<(Self, Records)> {
-        let journal = Self { path: path.to_path_buf(), file: None, length: 0 };
+        let journal = Self { path: path.to_path_buf(), file: None, length: 0, unsynced: false };
         match fs::read(path) {
             Err(why) if why.kind() == io::ErrorKind::NotFound => Ok((journal, Records::default())),
             bytes => {
@@ -123,6 +125,20 @@ impl Journal {
                 Ok((Self { length, ..journal }, parse(bytes.into())))
             }
         }
+    }
+
+    /// Creates or replaces a file, durably.
+    ///
+    /// # Errors
+    /// The file cannot be written.
+    pub(super) fn create(path: &Path, records: &[u8]) -> io::Result<Self> {
+        let file = Some(create(path, records)?);
+        Ok(Self { path: path.to_path_buf(), file, length: records.len() as u64, unsynced: false })
+    }
+
+    /// Returns a handle to sync, if records were appended since the last sync or call.
+    pub(super) fn take_unsynced(&mut self) -> Option<File> {
+        if std::mem::take(&mut self.unsynced) { self.file.as_ref()?.try_clone().ok() } else { None }
     }
 
     /// Bytes in the file.
@@ -154,16 +170,7 @@ impl Journal {
             return Err(why);
         }
         self.length += records.len() as u64;
-        Ok(())
-    }
-
-    /// Replaces all records, durably.
-    ///
-    /// # Errors
-    /// The file cannot be written. Its contents are unchanged then.
-    pub(super) fn replace(&mut self, records: &[u8]) -> io::Result<()> {
-        self.file = Some(create(&self.path, records)?);
-        self.length = records.len() as u64;
+        self.unsynced = !sync;
         Ok(())
     }
 

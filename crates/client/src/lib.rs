@@ -75,7 +75,6 @@ mod log_entries;
 mod login;
 mod marks;
 mod options;
-mod outbox_file;
 mod presence;
 mod reachability;
 mod recent;
@@ -87,8 +86,6 @@ mod server_finder;
 mod server_selector;
 mod shared;
 mod timer;
-mod unsent;
-mod unsent_file;
 mod waiting;
 
 #[cfg(test)]

@@ -27,7 +27,7 @@ const WARNINGS: usize = 64;
 
 /// State shared by the handle and the driver.
 pub(super) struct ClientShared {
-    pub outbox: Mutex<SendQueue>,
+    pub queue: Mutex<SendQueue>,
     pub device: Mutex<Device>,
     /// Delivery and read markers that the driver has not taken yet.
     pub marks: Mutex<BTreeMap<ConversationId, MarkerPair>>,
@@ -115,8 +115,8 @@ impl AnswerSender {
 }
 
 impl ClientShared {
-    pub(super) fn outbox(&self) -> MutexGuard<'_, SendQueue> {
-        self.outbox.lock()
+    pub(super) fn queue(&self) -> MutexGuard<'_, SendQueue> {
+        self.queue.lock()
     }
 
     pub(super) fn device(&self) -> MutexGuard<'_, Device> {
@@ -145,33 +145,33 @@ impl ClientShared {
 
     /// Takes the messages that got a send number since the last call.
     pub(super) fn take_messages(&self, session: &mut Session) -> Vec<Outgoing> {
-        let mut outbox = self.outbox();
-        outbox.set_edits(session.has_edits());
-        let fresh = outbox.take(session.takes_messages());
-        session.hold(outbox.holds());
+        let mut queue = self.queue();
+        queue.set_edits(session.has_edits());
+        let fresh = queue.take(session.takes_messages());
+        session.hold(queue.holds());
         fresh
     }
 
     /// Adjusts the outbox to the server, which knows `last` send numbers of this device. Waiting
     /// messages get the next numbers before the program learns of the connection.
     pub(super) fn settle(&self, last: u64, session: &Session) -> Result<(), ClientError> {
-        let mut outbox = self.outbox();
-        outbox.settle(last)?;
-        outbox.set_edits(session.has_edits());
-        outbox.open(session.takes_messages());
+        let mut queue = self.queue();
+        queue.change().settle(last)?;
+        queue.set_edits(session.has_edits());
+        queue.open(session.takes_messages());
         Ok(())
     }
 
     /// Starts the outbox over for the new device. No messages are waiting.
     pub(super) fn restart_messages(&self) -> io::Result<()> {
         let device = self.device().id;
-        self.outbox().restart(device)
+        self.queue().change_device(device).restart()
     }
 
     /// Gives the waiting messages new numbers for the new device.
     pub(super) fn renumber_messages(&self) -> io::Result<()> {
         let device = self.device().id;
-        self.outbox().renumber(0, Some(device))
+        self.queue().change_device(device).renumber(0)
     }
 
     pub(super) fn fail(&self, why: ClientError) {

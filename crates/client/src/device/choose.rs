@@ -3,10 +3,9 @@
 use super::files::{self, Durability, private_dir, read, read_json, replace};
 use super::home::ClusterChoice;
 use super::identity::Identity;
-use super::{Device, DeviceDirectory, UNSENT, merge, random};
+use super::{Device, DeviceDirectory, OUTBOX, merge, random};
 use crate::ClientError;
 use crate::outbox::Outbox;
-use crate::unsent::Unsent;
 use rustchat_chat::ids::{ClusterId, DeviceId};
 use rustchat_chat::limits;
 use std::cmp::Reverse;
@@ -87,21 +86,18 @@ impl Device {
             delete_on_release: false,
             delete_error: None,
         };
-        let outbox = dir.join("outbox");
+        let outbox = read_outbox(&dir)?;
         if id.is_none() {
             // Send numbers belong to a device ID. Without the ID nobody can tell which messages
             // were sent.
             device.token = None;
             device.have = BTreeMap::new();
             device.complete = false;
-            let left = Outbox::left_in(&outbox)?;
-            Unsent::fail_all(&dir.join(UNSENT), left)?;
-            if outbox.exists() {
-                fs::rename(&outbox, dir.join("outbox.orphaned"))?;
-            }
+            let outbox = outbox.orphan(device.id)?;
             device.save_identity()?;
+            return Ok((device, outbox));
         }
-        let outbox = Outbox::open_of(&outbox, device.id)?;
+        let outbox = outbox.resume(device.id);
         Ok((device, outbox))
     }
 
@@ -169,8 +165,7 @@ impl Candidate {
         };
         let reader = read(&dir.join(READER)).map_err(at)?;
         let reader = reader.and_then(|name| String::from_utf8(name).ok());
-        let (last, pending) = Outbox::peek(&dir.join("outbox")).map_err(at)?;
-        let waiting = pending + Unsent::count(&dir.join(UNSENT), last);
+        let waiting = read_outbox(dir).map_err(at)?.unfinished_or_stranded();
         let directory = DeviceDirectory { dir: dir.to_path_buf(), lock };
         Ok(Some(Self { directory, identity, waiting, reader }))
     }
@@ -189,6 +184,10 @@ impl Candidate {
             (_, Some(_)) => 1,
         }
     }
+}
+
+fn read_outbox(dir: &Path) -> io::Result<Outbox> {
+    Outbox::read(&dir.join(OUTBOX), Some(dir.join("unsent")))
 }
 
 /// Takes the most suitable device, or a new one if none is suitable.

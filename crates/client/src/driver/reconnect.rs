@@ -3,8 +3,8 @@
 use super::Driver;
 use super::found::no_leader;
 use crate::connecting::{LinkEvent, LinkState};
+use crate::outbox::RoomOutcome;
 use crate::server_finder::{FoundServer, address};
-use crate::unsent::RoomOutcome;
 use crate::{ClientError, ClientEvent, Connection};
 use std::time::Duration;
 use tokio::time::Instant;
@@ -26,7 +26,7 @@ impl Driver {
             let result = |number: u64| {
                 if numbers.contains(&number) { RoomOutcome::Appended } else { RoomOutcome::Unknown }
             };
-            self.shared.outbox().record_room_outcomes(result);
+            self.shared.queue().record_room_outcomes(result);
         }
         self.events.push(event);
         let Some(state) = cluster else { return };

@@ -22,7 +22,7 @@ impl Client {
     /// answers, and for a renamed room whose name no other room has taken.
     #[doc(hidden)]
     pub async fn present_owner(&self, name: &str, previous: Target) -> Result<Target, Refusal> {
-        if !self.shared.outbox().is_open() {
+        if !self.shared.queue().is_open() {
             return Ok(previous);
         }
         match timeout(OWNER_TIME, self.questions.recipient(name, Some(previous))).await {
@@ -40,7 +40,7 @@ impl Client {
     /// Lets messages to this name follow the room if it is renamed, until another room takes it.
     #[doc(hidden)]
     pub fn follow_room(&self, name: &str, room: Target) {
-        self.shared.outbox().follow(name, room);
+        self.shared.queue().follow(name, room);
     }
 }
 
@@ -51,14 +51,14 @@ const fn is_temporary(refusal: Refusal) -> bool {
 /// Runs until the client ends.
 pub(super) async fn run(questions: QuestionSender) {
     let shared = questions.shared.clone();
-    let mut changes = shared.outbox().changes();
+    let mut changes = shared.queue().changes();
     let mut asking = FuturesUnordered::new();
     // When each name may be looked up next; `None` while a lookup runs.
     let mut due: BTreeMap<String, Option<Instant>> = BTreeMap::new();
     loop {
         let (lookups, is_due) = {
-            let outbox = shared.outbox();
-            (outbox.lookups(), outbox.is_due())
+            let queue = shared.queue();
+            (queue.lookups(), queue.is_due())
         };
         let now = Instant::now();
         due.retain(|name, at| at.is_none() || lookups.iter().any(|one| one.name == *name));
@@ -91,7 +91,7 @@ pub(super) async fn run(questions: QuestionSender) {
                 let delay = if matches!(result, Some(Ok(_))) { Duration::ZERO } else { RETRY_DELAY };
                 due.insert(lookup.name.clone(), Some(Instant::now() + delay));
                 if let Some(result) = result {
-                    shared.outbox().named(&lookup, result);
+                    shared.queue().named(&lookup, result);
                     shared.moved.notify_waiters();
                 }
             }

@@ -141,7 +141,7 @@ impl Client {
     pub async fn join_room(&self, name: &str) -> Result<ConversationId, ClientError> {
         if let Ok(name) = RoomName::fold(name) {
             // Messages to a room that the user has left must not overtake this join.
-            self.shared.outbox().forget(&name.to_string());
+            self.shared.queue().forget(&name.to_string());
         }
         self.questions.join_room(name, None).await
     }

@@ -54,11 +54,6 @@ impl Client {
             None => Device::memory(config.device),
         };
         let finder = ServerFinder::new(&config, device.cluster)?;
-        let unsent = device.unsent_file();
-        let outbox = SendQueue::new(outbox, unsent.as_deref()).map_err(|why| {
-            let file = unsent.unwrap_or_default();
-            ClientError::State(format!("{}: {why}", file.display()))
-        })?;
         let (positions, recent) = start_positions(&config, &mut device, options)?;
         let is_persistent = device.is_kept();
         let presence = PresenceRequests { settings: Some(options.presence), writing: None };
@@ -66,7 +61,7 @@ impl Client {
             recent,
             log_entries: LogEntries::default(),
             start_positions: Mutex::new(positions),
-            outbox: Mutex::new(outbox),
+            queue: Mutex::new(SendQueue::new(outbox)),
             device: Mutex::new(device),
             marks: Mutex::default(),
             server: Mutex::default(),

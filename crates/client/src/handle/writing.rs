@@ -76,7 +76,7 @@ impl Client {
             return Err(self.shared.why_ended());
         }
         let shared = self.shared.clone();
-        let done = rustchat_os::threads::spawn_blocking(move || work(&mut shared.outbox.lock()));
+        let done = rustchat_os::threads::spawn_blocking(move || work(&mut shared.queue()));
         let done = done.await.unwrap_or(Err(ClientError::Closed));
         self.shared.wake.notify_one();
         self.shared.moved.notify_waiters();
@@ -86,7 +86,7 @@ impl Client {
     /// Waits until [`Client::write`] accepts more messages, or the client has ended.
     pub async fn wait_for_capacity(&self) {
         let mut changes = self.changes();
-        while !self.shared.outbox().has_capacity() {
+        while !self.shared.queue().outbox().has_capacity() {
             tokio::select! {
                 changed = changes.changed() => if changed.is_err() { return },
                 () = self.shared.ended.cancelled() => return,
@@ -98,7 +98,7 @@ impl Client {
     /// of earlier processes: first the sent ones, then the others in the order written.
     #[must_use]
     pub fn waiting(&self) -> Vec<WaitingMessage> {
-        self.shared.outbox().waiting()
+        self.shared.queue().outbox().waiting()
     }
 
     /// Counts the waiting messages per recipient, for a notice when the program quits. The user's
@@ -121,7 +121,7 @@ impl Client {
     /// A version number of [`Client::waiting`] that grows with every change.
     #[must_use]
     pub fn changes(&self) -> watch::Receiver<u64> {
-        self.shared.outbox().changes()
+        self.shared.queue().changes()
     }
 
     /// Returns the ID that [`Client::write`] gave to the message with this send number. Send
@@ -130,7 +130,7 @@ impl Client {
     /// [`Refused`](crate::ClientEvent::Refused).
     #[must_use]
     pub fn local_id(&self, number: u64) -> LocalId {
-        self.shared.outbox().by_number(number)
+        self.shared.queue().outbox().by_number(number)
     }
 
     /// Withdraws a message that no server has yet, or that failed.

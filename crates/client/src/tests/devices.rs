@@ -1,7 +1,6 @@
 //! Tests devices: each process has its own, and a later process finds it and finishes its messages.
 
 use crate::device::{Device, Known};
-use crate::send_queue::SendQueue;
 use crate::{ClientError, WaitingState};
 use bytes::Bytes;
 use rustchat_chat::command::Target;
@@ -99,8 +98,7 @@ fn damaged_files_do_not_stop_anybody() {
     assert_ne!(device.id, id, "without its file its id is not known");
     assert_eq!((outbox.pending(), device.token.as_ref()), (0, None));
     assert!(dir.join("outbox.orphaned").exists(), "messages of the old id are kept aside");
-    let queue = SendQueue::new(outbox, device.unsent_file().as_deref()).unwrap();
-    let waiting = queue.waiting();
+    let waiting = outbox.waiting();
     assert_eq!(waiting[0].body, Body::text("x"), "and their texts are shown");
     assert!(matches!(waiting[0].state, WaitingState::Failed(_)), "nobody knows if they were sent");
 }

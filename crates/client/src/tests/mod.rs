@@ -8,11 +8,12 @@ mod model;
 mod outbox;
 mod presence;
 mod recent;
+mod released;
 mod rooms_elsewhere;
 mod search;
 mod session;
 mod sim;
-mod unsent;
+mod written;
 
 /// Runs `case` for many seeds. `RUSTCHAT_SEED=N` runs one; `RUSTCHAT_SEEDS=N` sets how many.
 fn for_seeds(count: u64, case: impl Fn(u64)) {

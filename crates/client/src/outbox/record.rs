@@ -1,0 +1,230 @@
+//! The records of the outbox, and their bytes. Versions 0.1.0 and 0.2.0 know the kinds 1 to 4.
+
+use crate::waiting::{LocalId, Recipient, WaitingMessage, WaitingState};
+use crate::{Outgoing, journal};
+use bytes::{Buf, BufMut, Bytes};
+use rustchat_chat::command::Target;
+use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, MessageId, UserId};
+use rustchat_chat::message::Body;
+use rustchat_chat::refusal::Refusal;
+
+/// The records of the file `unsent` of 0.2.0 have their kind plus this in the outbox.
+const UNSENT_KINDS: u8 = 16;
+
+/// A change of the outbox.
+#[derive(Debug)]
+pub(super) enum Record {
+    /// The first record.
+    Start {
+        /// Every number up to this one has its outcome.
+        done: u64,
+        /// Boot ID of the machine; 0 if unknown, or if the outbox is unsettled.
+        boot: u128,
+        /// The device that the numbers belong to; all zeros if not noted.
+        device: DeviceId,
+        last_id: u64,
+    },
+    /// A message that has only a send number, and is forgotten with its outcome.
+    Streamed(Outgoing),
+    /// Every number up to this one has its outcome.
+    Done(u64),
+    /// The process ended properly, and everything before this record is on disk.
+    Closed,
+    /// A held message got its send number and its target.
+    Numbered { id: LocalId, number: u64, to: Target },
+    /// A message was written, and is held.
+    Written(WaitingMessage),
+    /// A written message has a new state.
+    Became(LocalId, WaitingState),
+    /// No message has this ID any more, and none gets it.
+    Gone(LocalId),
+}
+
+impl Record {
+    pub(super) fn put(&self, out: &mut Vec<u8>) {
+        journal::put(out, |out| match self {
+            Self::Start { done, boot, device, last_id } => {
+                put_head(out, 1, *done);
+                out.put_u128(*boot);
+                out.put_slice(&device.0);
+                out.put_u64(*last_id);
+            }
+            Self::Streamed(message) => {
+                put_head(out, 2, message.number);
+                put_target(out, message.to);
+                put_body(out, &message.body);
+            }
+            Self::Done(upto) => put_head(out, 3, *upto),
+            Self::Closed => out.put_u8(4),
+            Self::Numbered { id, number, to } => {
+                put_head(out, 5, id.0);
+                out.put_u64(*number);
+                put_target(out, *to);
+            }
+            Self::Written(message) => {
+                put_head(out, UNSENT_KINDS + 2, message.id.0);
+                out.put_u64(message.written_ms);
+                put_recipient(out, &message.to);
+                put_body(out, &message.body);
+            }
+            Self::Became(id, state) => {
+                put_head(out, UNSENT_KINDS + 3, id.0);
+                put_state(out, *state);
+            }
+            Self::Gone(id) => put_head(out, UNSENT_KINDS + 4, id.0),
+        });
+    }
+
+    /// Parses a record of the outbox.
+    pub(super) fn parse(mut b: Bytes) -> Option<Self> {
+        Some(match b.try_get_u8().ok()? {
+            1 => Self::Start {
+                done: b.try_get_u64().ok()?,
+                boot: b.try_get_u128().ok()?,
+                device: DeviceId(sixteen(&mut b).unwrap_or_default()),
+                last_id: b.try_get_u64().unwrap_or(0),
+            },
+            2 => Self::Streamed(Outgoing {
+                number: b.try_get_u64().ok()?,
+                to: take_target(&mut b)?,
+                body: take_body(b)?,
+            }),
+            3 => Self::Done(b.try_get_u64().ok()?),
+            4 => Self::Closed,
+            5 => Self::Numbered {
+                id: LocalId(b.try_get_u64().ok()?),
+                number: b.try_get_u64().ok()?,
+                to: take_target(&mut b)?,
+            },
+            kind => take_written(kind.checked_sub(UNSENT_KINDS)?, b)?,
+        })
+    }
+
+    /// Parses a record of the file `unsent` of 0.2.0.
+    pub(super) fn parse_unsent(mut b: Bytes) -> Option<Self> {
+        take_written(b.try_get_u8().ok()?, b)
+    }
+}
+
+fn put_head(out: &mut Vec<u8>, kind: u8, number: u64) {
+    out.put_u8(kind);
+    out.put_u64(number);
+}
+
+fn put_state(out: &mut Vec<u8>, state: WaitingState) {
+    match state {
+        WaitingState::Held => out.put_u8(1),
+        WaitingState::Sent { number } => put_head(out, 2, number),
+        WaitingState::Failed(refusal) => {
+            out.put_u8(3);
+            out.put_u32(refusal.code());
+        }
+        WaitingState::Accepted { number } => put_head(out, 4, number),
+    }
+}
+
+fn put_recipient(out: &mut Vec<u8>, to: &Recipient) {
+    match to {
+        Recipient::Known(target) => {
+            out.put_u8(0);
+            put_target(out, *target);
+        }
+        Recipient::Named(name) => {
+            out.put_u8(u8::try_from(name.len()).unwrap_or(u8::MAX));
+            out.put_slice(name.as_bytes());
+        }
+    }
+}
+
+fn put_target(out: &mut Vec<u8>, to: Target) {
+    match to {
+        Target::Conversation(id) => put_head(out, 1, id.0),
+        Target::User(user) => {
+            out.put_u8(2);
+            out.put_slice(&user.cluster.0);
+            out.put_u64(user.number);
+        }
+    }
+}
+
+/// Writes a body. It must come last in a record, because its length is not stored.
+fn put_body(out: &mut Vec<u8>, body: &Body) {
+    out.put_u32(body.kind);
+    match body.refers_to {
+        None => out.put_u8(0),
+        Some(id) => {
+            out.put_u8(1);
+            out.put_slice(&id.origin.0);
+            out.put_slice(&id.device.0);
+            out.put_u16(id.group);
+            out.put_u64(id.number);
+        }
+    }
+    out.put_slice(&body.data);
+}
+
+fn take_written(kind: u8, mut b: Bytes) -> Option<Record> {
+    let id = LocalId(b.try_get_u64().ok()?);
+    Some(match kind {
+        // Kind 1 begins the file `unsent` with the last ID that was assigned.
+        1 | 4 => Record::Gone(id),
+        2 => Record::Written(WaitingMessage {
+            id,
+            written_ms: b.try_get_u64().ok()?,
+            to: take_recipient(&mut b)?,
+            body: take_body(b)?,
+            state: WaitingState::Held,
+        }),
+        3 => Record::Became(id, take_state(b)?),
+        _ => return None,
+    })
+}
+
+fn take_state(mut b: Bytes) -> Option<WaitingState> {
+    Some(match b.try_get_u8().ok()? {
+        1 => WaitingState::Held,
+        2 => WaitingState::Sent { number: b.try_get_u64().ok()? },
+        3 => {
+            let refusal = Refusal::from_code(b.try_get_u32().ok()?);
+            WaitingState::Failed(refusal.unwrap_or(Refusal::Protocol))
+        }
+        4 => WaitingState::Accepted { number: b.try_get_u64().ok()? },
+        _ => return None,
+    })
+}
+
+fn take_recipient(b: &mut Bytes) -> Option<Recipient> {
+    match usize::from(b.try_get_u8().ok()?) {
+        0 => take_target(b).map(Recipient::Known),
+        length if length > b.len() => None,
+        length => String::from_utf8(b.split_to(length).to_vec()).ok().map(Recipient::Named),
+    }
+}
+
+fn take_target(b: &mut Bytes) -> Option<Target> {
+    Some(match b.try_get_u8().ok()? {
+        1 => Target::Conversation(ConversationId(b.try_get_u64().ok()?)),
+        2 => {
+            Target::User(UserId { cluster: ClusterId(sixteen(b)?), number: b.try_get_u64().ok()? })
+        }
+        _ => return None,
+    })
+}
+
+fn take_body(mut b: Bytes) -> Option<Body> {
+    let kind = b.try_get_u32().ok()?;
+    let refers_to = match b.try_get_u8().ok()? {
+        0 => None,
+        _ => Some(MessageId {
+            origin: ClusterId(sixteen(&mut b)?),
+            device: DeviceId(sixteen(&mut b)?),
+            group: b.try_get_u16().ok()?,
+            number: b.try_get_u64().ok()?,
+        }),
+    };
+    Some(Body { kind, data: b, refers_to })
+}
+
+fn sixteen(b: &mut Bytes) -> Option<[u8; 16]> {
+    b.try_get_u128().ok().map(u128::to_be_bytes)
+}
