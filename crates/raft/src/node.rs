@@ -211,6 +211,12 @@ impl Node {
         self.inner.reader.barrier().await
     }
 
+    /// The index of the next entry that this node applies.
+    #[must_use]
+    pub fn next_index(&self) -> LogIndex {
+        self.inner.ctx.consensus.applied.next_index()
+    }
+
     /// Waits until this node has applied `index`; false if that takes longer than `deadline`.
     pub async fn wait_applied(&self, index: LogIndex, deadline: Duration) -> bool {
         let applied = self.inner.ctx.consensus.applied.wait(index);

@@ -41,6 +41,7 @@ mod open_store;
 mod placement;
 mod presence;
 mod process;
+mod propose;
 mod read_markers;
 mod readiness;
 mod replica;

@@ -14,7 +14,7 @@ use rustchat_chat::link::{
     KNOWS_EDITS, KNOWS_RENAMES, KNOWS_ROOMS, KNOWS_TURNED_DOWN, Link, LinkNumber,
 };
 use rustchat_chat::name::UserName;
-use rustchat_chat::state::{ADMIN_FORMAT, EDITS_FORMAT, ROOMS_FORMAT, SAFEGUARDS_FORMAT};
+use rustchat_chat::state::{ADMIN_FORMAT, EDITS_FORMAT, ROOMS_FORMAT, SAFEGUARDS_FORMAT, State};
 use rustchat_federation::{LinkStatuses, LocalCluster, LocalIdentity, dial, pull_loop, serve};
 use rustchat_net::connection::ConnError;
 use rustchat_net::tls::NodeKeys;
@@ -26,7 +26,6 @@ use rustchat_wire::presence::LinkPresence;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use tokio::sync::watch;
-use tokio::time::timeout;
 use tokio_util::sync::{CancellationToken, DropGuard};
 use tokio_util::task::TaskTracker;
 
@@ -214,8 +213,8 @@ pub(crate) async fn find(
     name: &UserName,
     alias: &str,
 ) -> Result<UserId, LookupError> {
-    let known = || federation.server.state.read(|r| r.state.user_by_name(name, Some(alias)));
-    if let Some(user) = known() {
+    let known = |state: &State| state.user_by_name(name, Some(alias));
+    if let Some(user) = federation.server.state.read(|r| known(&r.state)) {
         return Ok(user);
     }
     let link = federation.server.state.read(|r| r.state.link_by_alias(alias).cloned());
@@ -233,16 +232,10 @@ pub(crate) async fn find(
     };
     let cluster = link.cluster;
     let name = name.to_string();
-    let command = Command::AddRemoteUser(AddRemoteUser { cluster, user, name });
-    let mut changed = federation.changed();
-    if !federation.propose(&command) {
+    if federation.server.node_status().leader.is_none() {
         return Err(LookupError::Unreachable("this cluster has no leader now".to_owned()));
     }
-    let committed = async {
-        while known().is_none() && changed.changed().await.is_ok() {}
-        known()
-    };
-    let committed = timeout(limits::LINK_COMMIT, committed).await.ok().flatten();
-    committed
-        .ok_or_else(|| LookupError::Unreachable("this cluster did not commit in time".to_owned()))
+    let add = [Command::AddRemoteUser(AddRemoteUser { cluster, user, name })];
+    let added = federation.server.propose_until(&add, limits::LINK_COMMIT, known).await;
+    added.ok_or_else(|| LookupError::Unreachable("this cluster did not commit in time".to_owned()))
 }

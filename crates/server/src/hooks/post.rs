@@ -9,9 +9,8 @@ use rustchat_gateways::hooks::duplicates::{Identity, identify};
 use rustchat_gateways::hooks::secret::Credential;
 use rustchat_gateways::hooks::{Key, Post};
 use rustchat_store::disk::DiskSpace;
-use rustchat_wire::log;
 use std::time::Duration;
-use tokio::time::{Instant, sleep_until, timeout};
+use tokio::time::timeout;
 
 /// Deduplication window for events: Alertmanager retries for its `group_interval`, by default this
 /// long.
@@ -22,10 +21,6 @@ const CONTENT_WINDOW: Duration = Duration::from_secs(50);
 const COMMIT_TIME: Duration = Duration::from_secs(5);
 /// Deadline of a quorum read. Shorter than a connection's deadline for showing a valid URL.
 const READ_TIME: Duration = Duration::from_secs(3);
-/// A post that is not applied after this time is submitted again.
-const RESUBMIT: Duration = Duration::from_millis(500);
-/// A post that was not even queued is submitted again after this time.
-const RETRY_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Checks whether a hook may post. A refusal is final for the sender and this replica may be
 /// behind, so it is checked again after a quorum read.
@@ -87,21 +82,7 @@ async fn commit(hooks: &Hooks, post: &HookPost) -> Result<(), Rejection> {
     if server.node.disk_space() != DiskSpace::Enough {
         return Err(Rejection::DiskFull);
     }
-    let item = log::encode_command(&Command::Account(AccountCommand::HookPost(post.clone())));
-    let mut submit_at = Instant::now();
-    loop {
-        let (outcome, applied) = server.state.read(|r| (r.state.hook_outcome(post), r.applied));
-        if let Some(outcome) = outcome {
-            return Ok(outcome?);
-        }
-        let now = Instant::now();
-        if now >= submit_at {
-            let queued = server.node.submit(item.clone(), post.bodies.len());
-            submit_at = now + if queued.is_ok() { RESUBMIT } else { RETRY_INTERVAL };
-        }
-        if !server.node.wait_applied(applied + 1, submit_at - now).await {
-            // A node that has stopped does not wait.
-            sleep_until(submit_at.into()).await;
-        }
-    }
+    let commands = [Command::Account(AccountCommand::HookPost(post.clone()))];
+    let outcome = server.propose_until(&commands, COMMIT_TIME, |state| state.hook_outcome(post));
+    Ok(outcome.await.ok_or(Rejection::NoMajority)??)
 }

@@ -23,7 +23,6 @@ use std::collections::BTreeMap;
 use std::io;
 use std::sync::LazyLock;
 use std::time::Duration;
-use tokio::time::sleep;
 
 /// The name of the part that is a range of the history; if that is sharded, of its common rows.
 const HISTORY: &str = "messages";
@@ -31,13 +30,12 @@ const HISTORY: &str = "messages";
 const RECENT_DIGESTS: usize = 16;
 /// Time for a server to reach the marked entry.
 const CATCH_UP: Duration = Duration::from_secs(20);
-/// Attempts to submit the marker, and polls for it after each attempt.
-const SUBMISSIONS: usize = 5;
-const POLLS: usize = 150;
-const POLL_INTERVAL: Duration = Duration::from_millis(20);
+/// Time limit for the marked entry. Generous, because each repeat makes all servers hash again.
+const MARK_TIME: Duration = Duration::from_secs(30);
 
 /// A command that changes nothing in any version, and that nothing else submits.
-static MARKER: LazyLock<Bytes> = LazyLock::new(|| log::encode_command(&Command::Marks(Vec::new())));
+const MARKER: Command = Command::Marks(Vec::new());
+static MARKER_ITEM: LazyLock<Bytes> = LazyLock::new(|| log::encode_command(&MARKER));
 
 #[derive(Clone, Debug, Deserialize, Serialize)]
 #[serde(rename_all = "snake_case")]
@@ -67,25 +65,14 @@ impl RowSum {
 }
 
 pub(crate) fn is_marked(items: &[Bytes]) -> bool {
-    items.contains(&MARKER)
+    items.contains(&MARKER_ITEM)
 }
 
 /// Puts a marked entry into the log, and returns its index once it is applied here.
 pub(crate) async fn mark_log(server: &ServerHandle) -> Option<LogIndex> {
-    let state = &server.state;
-    let before = state.read(|r| r.applied);
-    for _ in 0..SUBMISSIONS {
-        let mut is_queued = false;
-        for _ in 0..POLLS {
-            is_queued = is_queued || server.node.submit(MARKER.clone(), 1).is_ok();
-            sleep(POLL_INTERVAL).await;
-            let last = state.integrity.findings.lock().digests.keys().next_back().copied();
-            if last > Some(before) {
-                return last;
-            }
-        }
-    }
-    None
+    let before = server.state.read(|r| r.applied);
+    let last = || server.state.integrity.findings.lock().digests.keys().next_back().copied();
+    server.propose_until(&[MARKER], MARK_TIME, |_| last().filter(|index| *index > before)).await
 }
 
 /// Hashes the state in memory and in the store. Apply must be paused at this rolling hash.

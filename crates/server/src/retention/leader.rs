@@ -11,7 +11,6 @@ use rustchat_chat::command::Command;
 use rustchat_chat::ids::SeqRange;
 use rustchat_chat::space::{Adjustment, SpaceCommand};
 use rustchat_chat::state::State;
-use rustchat_wire::log;
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -154,20 +153,13 @@ impl Leader<'_> {
     /// Returns whether the adjustment was applied before any limit changed.
     async fn propose(&self, adjustment: Adjustment, settings: u64) -> bool {
         let version = adjustment.version;
-        let end = Instant::now() + TIMEOUT;
-        let item = log::encode_command(&Command::Space(SpaceCommand::Adjust(adjustment)));
-        if self.server.node.submit(item, 1).is_err() {
-            return false;
-        }
-        while Instant::now() < end {
-            let (space, applied) = self.server.state.read(|r| (r.state.meta().space, r.applied));
-            if space.version != version {
-                return space.settings == settings;
-            }
-            if !self.server.node.wait_applied(applied + 1, TIMEOUT).await {
-                break;
-            }
-        }
-        false
+        let status = self.server.node.status();
+        let outcome = |state: &State| match state.meta().space {
+            space if space.version != version => Some(space.settings == settings),
+            // The next leader plans anew: by now this cut may be too deep.
+            _ => (!status.borrow().leads_with_quorum).then_some(false),
+        };
+        let commands = [Command::Space(SpaceCommand::Adjust(adjustment))];
+        self.server.propose_until(&commands, TIMEOUT, outcome).await.unwrap_or(false)
     }
 }

@@ -2,12 +2,14 @@
 //! both in turn, so a slot that is planned again while it is dropped is copied afterwards. Only the
 //! map records progress: both steps can be repeated.
 
-use super::{POLL_INTERVAL, Shards, submit};
+use super::{POLL_INTERVAL, Shards};
 use crate::history::{self, History};
 use bytes::Bytes;
+use rustchat_chat::command::Command;
 use rustchat_chat::ids::{ConversationId, Seq, SeqRange};
 use rustchat_chat::message::Run;
 use rustchat_chat::shards::{ShardCommand, ShardMap, Slot, Slots, ranges, slot_of};
+use rustchat_chat::state::State;
 use rustchat_store::disk::DiskSpace;
 use rustchat_store::shards::{Adoption, Shed, shed};
 use rustchat_store::{Recheck, StoreError};
@@ -25,6 +27,8 @@ const STEP_COST: u64 = 512;
 const DROP_SPEEDUP: u64 = 8;
 /// Copied slots are reported this often: each report costs a sync and a log entry.
 const REPORT_INTERVAL: Duration = Duration::from_secs(1);
+/// A report that is not applied within this time is proposed anew.
+const REPORT_TIME: Duration = Duration::from_secs(3);
 /// When to try again if the disk was too full or too slow to free the space of dropped messages.
 const RECLAIM_RETRY: Duration = Duration::from_secs(60);
 /// When to try again after a temporary failure of the store.
@@ -193,13 +197,13 @@ impl Mover<'_> {
             return Ok(());
         }
         self.shards.server.store.persist().await?;
-        while !self.is_outdated() && !(slots - self.shards.map().held_by(raft_id)).is_empty() {
-            submit(
-                &self.shards.server,
-                ShardCommand::Hold { version: self.map.version, raft_id, slots },
-            );
-            sleep(POLL_INTERVAL).await;
-        }
+        let version = self.map.version;
+        let hold = [Command::Shards(ShardCommand::Hold { version, raft_id, slots })];
+        let is_settled = |state: &State| {
+            let map = state.shards();
+            (map.version != version || (slots - map.held_by(raft_id)).is_empty()).then_some(())
+        };
+        while self.shards.server.propose_until(&hold, REPORT_TIME, is_settled).await.is_none() {}
         Ok(())
     }
 

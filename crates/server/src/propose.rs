@@ -1,0 +1,51 @@
+//! Submits commands to the log until this server's state shows their outcome.
+
+use crate::handle::ServerHandle;
+use rustchat_chat::command::{AccountCommand, Command};
+use rustchat_chat::state::State;
+use rustchat_wire::log;
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// The log may lose a command silently, so it is submitted this many times within its time limit.
+const SUBMISSIONS: u32 = 10;
+/// A command that was not even queued is submitted again after this time.
+const RETRY_INTERVAL: Duration = Duration::from_millis(50);
+
+impl ServerHandle {
+    /// Submits `commands` until `outcome` finds their result, so a repeat must be harmless. It
+    /// looks before each submission and after each apply. `None` after `limit`: the commands may
+    /// still take effect.
+    pub(crate) async fn propose_until<T>(
+        &self,
+        commands: &[Command],
+        limit: Duration,
+        outcome: impl Fn(&State) -> Option<T>,
+    ) -> Option<T> {
+        let submit = |command| self.node.submit(log::encode_command(command), messages(command));
+        let mut submit_at = Instant::now();
+        let end = submit_at + limit;
+        loop {
+            // Read first, so that an entry that is applied meanwhile ends the wait.
+            let next = self.node.next_index();
+            let found = self.state.read(|r| outcome(&r.state));
+            let now = Instant::now();
+            if found.is_some() || now >= end {
+                return found;
+            }
+            if now >= submit_at {
+                let is_queued = commands.iter().try_for_each(submit).is_ok();
+                submit_at = now + if is_queued { limit / SUBMISSIONS } else { RETRY_INTERVAL };
+            }
+            self.node.wait_applied(next, submit_at.min(end) - now).await;
+        }
+    }
+}
+
+/// How much of an entry's limit of messages a command takes.
+const fn messages(command: &Command) -> usize {
+    match command {
+        Command::Account(AccountCommand::HookPost(post)) => post.bodies.len(),
+        _ => 1,
+    }
+}
