@@ -5,6 +5,7 @@
 //! nodes' events, and [`transcript`] writes a conversation for an export.
 
 pub mod audit;
+pub mod columns;
 pub mod document;
 pub mod event_text;
 mod failure;

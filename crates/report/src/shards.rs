@@ -3,6 +3,7 @@
 use super::NodeReport;
 use super::reason::Reason;
 use super::space::size;
+use crate::columns::{Column, lay_out};
 use rustchat_chat::ids::NodeId;
 use rustchat_chat::shards::{SLOTS, Slots};
 use rustchat_wire::code::Role;
@@ -161,8 +162,7 @@ pub fn notes(rows: &[NodeReport]) -> Vec<String> {
 /// A heading, and a line for each server.
 pub fn table(rows: &[NodeReport], shards: &ShardStatus) -> Vec<String> {
     let heading = ["ID", "CAPACITY", "SLOTS", "HELD", "WANTED", "COPIED", "NOTE"];
-    let mut cells = vec![heading.map(str::to_owned)];
-    cells.extend(by_node_id(shards).map(|server| {
+    let cells = by_node_id(shards).map(|server| {
         let own = reporting(rows).find(|(s, _)| s.raft_id == server.raft_id).map(|(_, own)| own);
         [
             server.node_id.to_string(),
@@ -173,8 +173,8 @@ pub fn table(rows: &[NodeReport], shards: &ShardStatus) -> Vec<String> {
             own.map_or_else(|| "–".to_owned(), |own| size(own.copied_bytes)),
             note(rows, shards, server),
         ]
-    }));
-    super::format::aligned(&cells)
+    });
+    lay_out(heading.map(Column::fit), cells)
 }
 
 /// The servers in the order of the table.

@@ -3,18 +3,16 @@
 use super::NodeReport;
 use super::judge::{Judgement, Verdict};
 use super::reason::Reason;
-use crate::format::aligned;
+use crate::columns::{Column, lay_out};
 use rustchat_chat::text::printable;
 
 /// A summary of one or two lines, then one line for each node.
 #[must_use]
 pub fn table(nodes: &[NodeReport], judgement: &Judgement) -> String {
-    let mut rows = vec![
-        ["ID", "ADDRESS", "ROLE", "TERM", "LAST", "COMMIT", "APPLIED", "SESSIONS", "NOTE"]
-            .map(str::to_owned),
-    ];
-    rows.extend((0..nodes.len()).filter_map(|index| row(nodes, index, judgement)));
-    let mut text = format!("{}\n{}", headline(nodes, judgement), aligned(&rows).join("\n"));
+    let titles = ["ID", "ADDRESS", "ROLE", "TERM", "LAST", "COMMIT", "APPLIED", "SESSIONS", "NOTE"];
+    let rows = (0..nodes.len()).filter_map(|index| row(nodes, index, judgement));
+    let lines = lay_out(titles.map(Column::fit), rows);
+    let mut text = format!("{}\n{}", headline(nodes, judgement), lines.join("\n"));
     text.push_str(&links(nodes));
     for line in super::summary::lines(nodes).into_iter().chain(super::shards::lines(nodes)) {
         text += &format!("\n{line}");

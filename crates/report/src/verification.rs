@@ -1,5 +1,6 @@
 //! The result of `rustchat verify`, as JSON and as text.
 
+use crate::columns::{Column, lay_out};
 use rustchat_chat::ids::LogIndex;
 use serde::{Deserialize, Serialize};
 use std::fmt;
@@ -59,16 +60,22 @@ impl Verification {
 
 impl fmt::Display for Verification {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        writeln!(f, "{:<5}{:<14}{:>10}  RESULT", "ID", "HASH", "ROWS")?;
-        for node in &self.nodes {
+        let columns = [
+            Column::left("ID", 5),
+            Column::left("HASH", 14),
+            Column::right("ROWS", 10).gap(2),
+            Column::fit("RESULT"),
+        ];
+        let rows = self.nodes.iter().map(|node| {
             let result = match (&node.error, node.differs.as_slice()) {
                 (None, []) => "equal".to_owned(),
                 (Some(why), []) => format!("not compared: {why}"),
                 (_, parts) => format!("differs: {}", parts.join(", ")),
             };
             let hash = node.hash.as_deref().unwrap_or("-");
-            writeln!(f, "n{:<4}{hash:<14.12}{:>10}  {result}", node.id, node.rows)?;
-        }
+            [format!("n{}", node.id), format!("{hash:.12}"), node.rows.to_string(), result]
+        });
+        writeln!(f, "{}", lay_out(columns, rows).join("\n"))?;
         for (from, to) in &self.skipped {
             writeln!(f, "left out: messages of log entries {from} to {to} are being removed")?;
         }

@@ -7,6 +7,7 @@ use crate::cli::outcome::{End, Failure, Outcome};
 use crate::cli::output::print_lines;
 use rustchat_chat::time::rfc3339;
 use rustchat_client::DeviceInfo;
+use rustchat_report::columns::{Column, lay_out};
 use serde_json::{Value, json};
 
 /// Number of digits of a device ID that are shown.
@@ -58,7 +59,7 @@ fn choose<'a>(all: &'a [DeviceInfo], prefix: &str) -> Result<&'a DeviceInfo, Fai
     }
 }
 
-pub(super) fn short(device: &DeviceInfo) -> String {
+fn short(device: &DeviceInfo) -> String {
     device.id.to_string().chars().take(SHORT_ID_DIGITS).collect()
 }
 
@@ -69,19 +70,27 @@ fn show(all: &[DeviceInfo], as_json: bool) -> Outcome {
         print_lines(&serde_json::to_string_pretty(&document).map_err(std::io::Error::from)?)?;
         return Ok(End::Done);
     }
-    print_lines(&format!("{:<14}{:<26}{:<26}STATE", "DEVICE", "ADDED", "LAST LOGIN"))?;
-    for device in all {
-        let state = match (device.own, device.revoked) {
-            (true, _) => "this one",
-            (_, true) => "revoked",
-            _ => "",
-        };
-        let added = at(device.added_at_ms);
-        let seen = at(device.seen_at_ms);
-        let line = format!("{:<14}{added:<26}{seen:<26}{state}", short(device));
-        print_lines(line.trim_end())?;
-    }
+    let state = |device: &DeviceInfo| match (device.own, device.revoked) {
+        (true, _) => "this one",
+        (_, true) => "revoked",
+        _ => "",
+    };
+    print_lines(&table("STATE", all.iter().map(|device| (device, state(device)))))?;
     Ok(End::Done)
+}
+
+/// The devices, each with its cell of a last column with this title.
+pub(super) fn table<'a>(
+    title: &str,
+    devices: impl Iterator<Item = (&'a DeviceInfo, &'a str)>,
+) -> String {
+    let time = |title| Column::left(title, 26);
+    let columns =
+        [Column::left("DEVICE", 14), time("ADDED"), time("LAST LOGIN"), Column::fit(title)];
+    let rows = devices.map(|(device, last)| {
+        [short(device), at(device.added_at_ms), at(device.seen_at_ms), last.to_owned()]
+    });
+    lay_out(columns, rows).join("\n")
 }
 
 pub(super) fn row(device: &DeviceInfo) -> Value {
@@ -95,7 +104,7 @@ pub(super) fn row(device: &DeviceInfo) -> Value {
     })
 }
 
-pub(super) fn at(ms: u64) -> String {
+fn at(ms: u64) -> String {
     if ms == 0 { "-".to_owned() } else { rfc3339(ms) }
 }
 

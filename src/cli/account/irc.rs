@@ -1,7 +1,7 @@
 //! `rustchat irc`: creates, lists and revokes the tokens of a user's IRC clients.
 
 use super::args::IrcCommand;
-use super::devices::{at, row, short};
+use super::devices::{row, table};
 use super::irc_settings::Settings;
 use super::log_in;
 use crate::cli::connect::client_config;
@@ -79,20 +79,19 @@ async fn list(client: &Client) -> Result<Report, Failure> {
     let mut tokens = client.irc_access().await?.tokens;
     let devices = client.devices().await?;
     tokens.sort_by(|a, b| a.1.cmp(&b.1));
-    let mut text = format!("{:<14}{:<26}{:<26}NAME", "DEVICE", "ADDED", "LAST LOGIN");
+    let named = tokens.iter().filter_map(|(id, name)| {
+        Some((devices.iter().find(|device| device.id == *id)?, name.as_str()))
+    });
     let mut rows = Vec::new();
-    for (id, name) in tokens {
-        let Some(device) = devices.iter().find(|device| device.id == id) else { continue };
-        let added = at(device.added_at_ms);
-        let seen = at(device.seen_at_ms);
-        text += &format!("\n{:<14}{added:<26}{seen:<26}{name}", short(device));
+    for (device, name) in named.clone() {
         let mut row = row(device);
         row["name"] = name.into();
         rows.push(row);
     }
-    if rows.is_empty() {
-        text = "You have no tokens. `rustchat irc add NAME` creates one.".to_owned();
-    }
+    let text = match rows.is_empty() {
+        true => "You have no tokens. `rustchat irc add NAME` creates one.".to_owned(),
+        false => table("NAME", named),
+    };
     Ok(Report { text, document: json!({ "schema": 1, "tokens": rows }) })
 }
 
