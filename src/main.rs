@@ -33,6 +33,7 @@ fn main() -> ExitCode {
 /// Codes from sysexits.h where they fit, because administrators know them.
 fn code(kind: Kind) -> u8 {
     match kind {
+        Kind::NoAnswer => 3,
         Kind::Refused => 5,
         Kind::Usage => 64,
         Kind::Data => 65,

@@ -3,17 +3,17 @@
 
 use super::connect::find_targets;
 use super::connect_args::{SeekArgs, TargetArgs};
-use super::operate::api::{AdminReply, log_in, send_order};
+use super::operate::api::{log_in, send_order};
 use super::operate::args::{AdminArgs, OperatorArgs};
 use super::outcome::{End, Failure, Kind, Outcome};
 use super::output::output;
 use super::status::end;
 use crate::{config, telemetry};
 use clap::Args;
+use rustchat_server::admin::api::cluster::{OrderKind, OrderRequest};
 use rustchat_tui::dash::admin::{Action, ActionRunner};
 use rustchat_tui::dash::record::{Round, read_all};
 use rustchat_tui::dash::{self, Model, Setup, view};
-use serde_json::{Value, json};
 use std::fs::File;
 use std::io::{self, IsTerminal, Write};
 use std::path::{Path, PathBuf};
@@ -92,24 +92,20 @@ async fn admin(args: &DashArgs, address: Option<&str>) -> Result<ActionRunner, F
     Ok(Arc::new(move |action| {
         let to = to.clone();
         Box::pin(async move {
-            match send_order(&to, &order(action)).await {
-                Ok(AdminReply::Done(text)) => Ok(text),
-                Ok(AdminReply::Failed(why)) | Err(why) => Err(why.to_string()),
-                Ok(AdminReply::Nobody(text) | AdminReply::Confirm { text, .. }) => Err(text),
-            }
+            send_order(&to, &order(action), |_| ()).await.map_err(|why| why.to_string())
         })
     }))
 }
 
-fn order(action: Action) -> Value {
-    let word = match action {
-        Action::Transfer(_) => "transfer",
-        Action::Drain(_) => "drain",
-        Action::Undrain(_) => "undrain",
-        Action::Promote(_) => "promote",
-        Action::Remove(_) => "remove",
+fn order(action: Action) -> OrderRequest {
+    let kind = match action {
+        Action::Transfer(_) => OrderKind::Transfer,
+        Action::Drain(_) => OrderKind::Drain,
+        Action::Undrain(_) => OrderKind::Undrain,
+        Action::Promote(_) => OrderKind::Promote,
+        Action::Remove(_) => OrderKind::Remove,
     };
-    json!({ "order": word, "seat": action.node_id(), "dry_run": false })
+    OrderRequest::new(kind, action.node_id())
 }
 
 fn print(model: &Model) -> Outcome {

@@ -20,6 +20,8 @@ pub enum End {
 /// The kind of a failure, by what the caller can do about it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
+    /// No server accepted an admin command.
+    NoAnswer,
     Refused,
     /// The command line is invalid.
     Usage,

@@ -9,7 +9,7 @@ use super::{fetch, rotation};
 use crate::cli::archive::failed;
 use crate::cli::data_location::{self, refused};
 use crate::cli::data_owner::KeepOwner;
-use crate::cli::operate::api::endpoints;
+use crate::cli::operate::api::{endpoints, read};
 use crate::cli::operate::args::AdminArgs;
 use crate::cli::operate::error::Error;
 use crate::cli::operate::http::{self, Endpoint};
@@ -17,6 +17,7 @@ use crate::cli::outcome::{End, Failure, Kind, Outcome};
 use crate::cli::output::warn;
 use crate::cli::runtime::wait_for;
 use rustchat_chat::ids::NodeId;
+use rustchat_server::admin::api::{BACKUP, Empty, Request, ResultCode};
 use rustchat_server::backup::{of_stopped, up_to_poison};
 use rustchat_server::mongo;
 use rustchat_store::check::DataLocation;
@@ -74,9 +75,10 @@ pub(super) fn run(args: &CreateArgs) -> Outcome {
 
 /// Tells the server that its backup is verified and stored. The backup is good even if this fails.
 async fn confirm(server: &Endpoint) -> Outcome {
-    let why = match http::ask(server, "/v1/backup", Some(&serde_json::json!({}))).await {
-        Ok(answer) if answer["result"] == "done" => return Ok(End::Done),
-        Ok(answer) => answer["text"].to_string(),
+    let document = http::ask(server, &Request::post(BACKUP, &Empty {}), http::ANSWER).await;
+    let why = match document.map(|document| read(&document)) {
+        Ok(answer) if answer.result == ResultCode::Done => return Ok(End::Done),
+        Ok(answer) => format!("{:?}", answer.text),
         // Version 0.1.0 does not support this request.
         Err(Error::Refused(_)) => return Ok(End::Done),
         Err(why) => why.to_string(),

@@ -4,6 +4,8 @@ use super::target::BackupFile;
 use crate::cli::operate::error::Error;
 use crate::cli::operate::http::{self, Endpoint};
 use crate::cli::outcome::{Failure, Kind};
+use rustchat_server::admin::api::cluster::BackupQuery;
+use rustchat_server::admin::api::{Answer, BACKUP, Request};
 
 /// Downloads a backup into `to`. Returns `false` if no connection is possible.
 pub(super) async fn fetch(
@@ -11,12 +13,12 @@ pub(super) async fn fetch(
     stale: bool,
     to: &mut BackupFile,
 ) -> Result<bool, Failure> {
-    let path = if stale { "/v1/backup?stale=1" } else { "/v1/backup" };
+    let request = Request::get(BACKUP, &BackupQuery { stale: stale.then(|| "1".to_owned()) });
     let broke = |why: Error| match why {
         Error::After(why) => Failure::text(Kind::Again, format!("{server}: {why}")),
         other => other.failure(server),
     };
-    let mut reply = match http::open(server, path, None).await {
+    let mut reply = match http::open(server, &request, http::ANSWER).await {
         Err(Error::Connect(_)) => return Ok(false),
         opened => opened.map_err(broke)?,
     };
@@ -31,9 +33,8 @@ pub(super) async fn fetch(
 }
 
 fn refusal_failure(address: &Endpoint, status: u16, body: &[u8]) -> Failure {
-    let document: serde_json::Value = serde_json::from_slice(body).unwrap_or_default();
-    let reason =
-        document["text"].as_str().map_or_else(|| String::from_utf8_lossy(body), Into::into);
+    let answer = serde_json::from_slice::<Answer>(body);
+    let reason = answer.map_or_else(|_| String::from_utf8_lossy(body), |answer| answer.text.into());
     let reason = rustchat_chat::text::printable(reason.trim());
     let kind = match status {
         401 | 403 => Kind::Auth,

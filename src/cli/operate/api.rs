@@ -4,10 +4,13 @@ use super::args::AdminArgs;
 use super::error::Error;
 use super::http::{self, Endpoint};
 use super::login;
+use super::print::print_text;
 use crate::cli::installed::Machine;
-use crate::cli::outcome::{End, Failure, Kind, Outcome};
-use crate::cli::output::{print_lines, warn};
-use rustchat_net::tls::Fingerprint;
+use crate::cli::outcome::{Failure, Kind, Outcome};
+use rustchat_server::admin::api::cluster::OrderRequest;
+use rustchat_server::admin::api::{self, Answer, Empty, Entry, List, Page, Request, ResultCode};
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::time::{Duration, Instant};
 
@@ -17,118 +20,99 @@ const POLL_INTERVAL: Duration = Duration::from_millis(200);
 /// Longest interruption, such as an election, that a command tolerates while history moves.
 const MOVE_INTERRUPTION: Duration = Duration::from_secs(30);
 
-/// The result of an admin command.
-pub(in crate::cli) enum AdminReply {
-    /// Done, with a description.
-    Done(String),
-    /// Failed, or the outcome is unknown.
-    Failed(Failure),
-    /// A person must compare this key first.
-    Confirm {
-        /// The cluster that has the key.
-        text: String,
-        key: Fingerprint,
-    },
-    /// No server accepted the connection.
-    Nobody(String),
+/// Posts a command, and prints the text of its answer.
+pub(super) async fn execute(
+    admin: &AdminArgs,
+    path: &str,
+    body: &(impl Serialize + Sync),
+) -> Outcome {
+    print_text(&ask::<Empty>(admin, &Request::post(path, body)).await?.text)
 }
 
-pub(super) fn report(answer: AdminReply) -> Outcome {
-    match answer {
-        AdminReply::Done(text) => {
-            print_lines(&text)?;
-            Ok(End::Done)
-        }
-        AdminReply::Failed(failure) => Err(failure),
-        AdminReply::Confirm { text, key } => {
-            Err(Failure::text(Kind::Auth, format!("{text} has the key {key}")))
-        }
-        AdminReply::Nobody(why) => {
-            warn(&why);
-            Ok(End::NoAnswer)
+/// The answer to a request, if it is done.
+pub(super) async fn ask<T: DeserializeOwned>(
+    admin: &AdminArgs,
+    request: &Request,
+) -> Result<Answer<T>, Failure> {
+    done(&fetch(admin, request, http::ANSWER).await?)
+}
+
+/// The entries of all pages of a list. `request` gets the position after which a page begins.
+pub(super) async fn pages<T: Entry>(
+    admin: &AdminArgs,
+    request: impl Fn(Option<String>) -> Request,
+) -> Result<List<T>, Failure> {
+    let mut all = Vec::new();
+    let mut after = None;
+    loop {
+        let page: Page<T> = ask(admin, &request(after)).await?.fields;
+        all.extend(page.entries.0);
+        after = page.next;
+        if after.is_none() {
+            return Ok(List(all));
         }
     }
 }
 
-/// Sends an admin command to the first server that can be reached.
+/// Returns the text of the answer. Repeats the command for as long as the server answers that
+/// history must be moved first.
 pub(in crate::cli) async fn send_order(
     admin: &AdminArgs,
-    request: &Value,
-) -> Result<AdminReply, Failure> {
-    follow_order(admin, request, |_| ()).await
-}
-
-/// Repeats the command for as long as the server answers that history must be moved first.
-pub(super) async fn follow_order(
-    admin: &AdminArgs,
-    request: &Value,
+    order: &OrderRequest,
     on_progress: fn(&str),
-) -> Result<AdminReply, Failure> {
+) -> Result<String, Failure> {
     let mut moved_at = None;
     loop {
-        let answer = match fetch("/v1/orders", admin, Some(request)).await {
-            Ok(answer) => answer,
-            Err(AdminReply::Failed(failure)) => return Err(failure),
-            Err(answer) => return Ok(answer),
-        };
-        if answer["moving"] == true {
-            on_progress(answer["text"].as_str().unwrap_or_default());
+        let document = fetch(admin, &Request::post(api::ORDERS, order), http::ANSWER).await?;
+        let answer = read(&document);
+        if answer.moving {
+            on_progress(&answer.text);
             moved_at = Some(Instant::now());
-        } else if answer["result"] != "not_now"
+        } else if answer.result != ResultCode::NotNow
             || moved_at.is_none_or(|at: Instant| at.elapsed() > MOVE_INTERRUPTION)
         {
-            return Ok(read(&answer));
+            return Ok(done::<Empty>(&document)?.text);
         }
         tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 
-pub(super) async fn post_order(
-    path: &str,
-    admin: &AdminArgs,
-    request: &Value,
-) -> Result<AdminReply, Failure> {
-    ask(path, admin, Some(request)).await
-}
-
-/// Posts `request` to the first server that can be reached, or sends a GET if it is `None`.
-pub(super) async fn ask(
-    path: &str,
-    admin: &AdminArgs,
-    request: Option<&Value>,
-) -> Result<AdminReply, Failure> {
-    match fetch(path, admin, request).await {
-        Ok(document) => Ok(read(&document)),
-        Err(AdminReply::Failed(failure)) => Err(failure),
-        Err(answer) => Ok(answer),
-    }
-}
-
-/// Like [`ask`], but returns the whole document that a server answers with.
+/// The document of the first server that can be reached, for [`read`] or [`done`].
 pub(super) async fn fetch(
-    path: &str,
     admin: &AdminArgs,
-    request: Option<&Value>,
-) -> Result<Value, AdminReply> {
-    fetch_within(path, admin, request, http::ANSWER).await
-}
-
-pub(super) async fn fetch_within(
-    path: &str,
-    admin: &AdminArgs,
-    request: Option<&Value>,
+    request: &Request,
     limit: Duration,
-) -> Result<Value, AdminReply> {
+) -> Result<Value, Failure> {
     let mut why = Vec::new();
-    for endpoint in endpoints(admin).await.map_err(AdminReply::Failed)? {
-        match http::ask_within(&endpoint, path, request, limit).await {
-            Ok(document) => return Ok(document),
+    for endpoint in endpoints(admin).await? {
+        match http::ask(&endpoint, request, limit).await {
             // Nothing was sent, so it is safe to try the next server.
             Err(Error::Connect(error)) => why.push(format!("{endpoint}: {error}")),
-            Err(error) => return Err(AdminReply::Failed(error.failure(&endpoint))),
+            document => return document.map_err(|error| error.failure(&endpoint)),
         }
     }
-    Err(AdminReply::Nobody(nobody(admin, &why)))
+    Err(Failure::text(Kind::NoAnswer, nobody(admin, &why)))
+}
+
+/// What every answer has, done or not.
+pub(in crate::cli) fn read(document: &Value) -> Answer {
+    Answer::deserialize(document)
+        .unwrap_or_else(|_| Answer::new(ResultCode::Malformed, "no reason given"))
+}
+
+/// The whole answer, if it is done.
+pub(super) fn done<T: DeserializeOwned>(document: &Value) -> Result<Answer<T>, Failure> {
+    let answer = read(document);
+    let kind = match answer.result {
+        ResultCode::Done => {
+            return Answer::deserialize(document).map_err(|why| Failure::new(Kind::Data, why));
+        }
+        ResultCode::Refused => Kind::Refused,
+        ResultCode::NotNow | ResultCode::Unknown => Kind::Again,
+        ResultCode::Forbidden | ResultCode::Confirm => Kind::Auth,
+        ResultCode::Missing | ResultCode::Malformed => Kind::Usage,
+    };
+    Err(Failure::text(kind, answer.text))
 }
 
 /// The error message if no server could be reached, with the reasons.
@@ -148,10 +132,9 @@ pub(in crate::cli) async fn log_in(admin: &AdminArgs) -> Result<(), Failure> {
     if admin.operator.operator.is_none() {
         return Ok(());
     }
-    match ask("/v1/registration", admin, None).await? {
-        AdminReply::Failed(failure) => Err(failure),
-        AdminReply::Nobody(why) => Err(Failure::text(Kind::Again, why)),
-        AdminReply::Done(_) | AdminReply::Confirm { .. } => Ok(()),
+    match ask::<Empty>(admin, &Request::get(api::REGISTRATION, &Empty {})).await {
+        Err(why) if why.kind == Kind::NoAnswer => Err(Failure { kind: Kind::Again, ..why }),
+        answer => answer.map(drop),
     }
 }
 
@@ -159,24 +142,10 @@ pub(in crate::cli) async fn log_in(admin: &AdminArgs) -> Result<(), Failure> {
 pub(in crate::cli) async fn metrics(admin: &AdminArgs) -> Result<Vec<String>, Failure> {
     let mut all = Vec::new();
     for endpoint in endpoints(admin).await? {
-        let page = http::page(&endpoint, "/metrics").await;
+        let page = http::page(&endpoint, api::METRICS).await;
         all.push(page.map_err(|error| Failure::text(Kind::Again, format!("{endpoint}: {error}")))?);
     }
     Ok(all)
-}
-
-pub(super) fn read(answer: &Value) -> AdminReply {
-    let text = answer["text"].as_str().unwrap_or("no reason given").to_owned();
-    let key = answer["fingerprint"].as_str().and_then(|key| key.parse().ok());
-    let kind = match answer["result"].as_str() {
-        Some("done") => return AdminReply::Done(text),
-        Some("confirm") if let Some(key) = key => return AdminReply::Confirm { text, key },
-        Some("refused") => Kind::Refused,
-        Some("not_now" | "unknown") => Kind::Again,
-        Some("forbidden") => Kind::Auth,
-        _ => Kind::Usage,
-    };
-    AdminReply::Failed(Failure::text(kind, text))
 }
 
 /// Where to send commands: for an operator the client ports of the cluster, else the admin ports of

@@ -220,18 +220,6 @@ pub enum PolicyName {
     Closed,
 }
 
-impl PolicyName {
-    /// The name in the admin API.
-    #[must_use]
-    pub const fn word(self) -> &'static str {
-        match self {
-            Self::Open => "open",
-            Self::Invite => "invite",
-            Self::Closed => "closed",
-        }
-    }
-}
-
 #[derive(Clone, Debug, Args)]
 pub struct LinkArgs {
     #[command(subcommand)]

@@ -1,12 +1,14 @@
 //! Reads the audit trails of all servers through one of them.
 
-use super::api::{AdminReply, endpoints, nobody, read};
+use super::api::{done, endpoints, nobody};
 use super::args::AdminArgs;
 use super::error::Error;
 use super::http::{self, Endpoint};
 use crate::cli::outcome::{Failure, Kind};
 use rustchat_chat::ids::NodeId;
 use rustchat_report::audit::{Page, Record};
+use rustchat_server::admin::api::cluster::AuditQuery;
+use rustchat_server::admin::api::{AUDIT, Empty, Request};
 use rustchat_wire::status::Status;
 use serde::Deserialize;
 use std::collections::BTreeMap;
@@ -42,8 +44,8 @@ impl AuditReader {
     ) -> Result<(), Failure> {
         loop {
             let after = self.read.get(&server.node_id()).copied().unwrap_or(self.start);
-            let page =
-                self.page(&format!("/v1/audit?node={}&after={after}", server.node_id())).await?;
+            let query = AuditQuery { node: Some(server.node_id()), after };
+            let page = self.page(&Request::get(AUDIT, &query)).await?;
             if page.cluster != server.cluster.to_string() {
                 let text = "the server on this machine belongs to another cluster: add --operator";
                 return Err(Failure::text(Kind::Auth, text));
@@ -57,16 +59,16 @@ impl AuditReader {
         }
     }
 
-    async fn page(&mut self, path: &str) -> Result<Page, Failure> {
+    async fn page(&mut self, request: &Request) -> Result<Page, Failure> {
         let mut unreachable = Vec::new();
         let mut failed = None;
         for _ in 0..self.endpoints.len() {
             let Some(at) = self.endpoints.first() else { break };
-            match http::ask_within(at, path, None, self.timeout).await {
-                Ok(document) => match (Page::deserialize(&document), read(&document)) {
+            match http::ask(at, request, self.timeout).await {
+                Ok(document) => match (Page::deserialize(&document), done::<Empty>(&document)) {
                     (Ok(page), _) => return Ok(page),
-                    (_, AdminReply::Failed(why)) if why.kind == Kind::Auth => return Err(why),
-                    (_, AdminReply::Failed(why)) => failed = Some(why),
+                    (_, Err(why)) if why.kind == Kind::Auth => return Err(why),
+                    (_, Err(why)) => failed = Some(why),
                     (Err(why), _) => failed = Some(Failure::new(Kind::Data, why)),
                 },
                 Err(Error::Login(why)) => return Err(why),

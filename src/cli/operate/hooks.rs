@@ -1,19 +1,20 @@
 //! `rustchat hook` and `rustchat bot`. Secrets are made here and shown once; the servers store only
-//! hashes.
+//! hashes. Only the secret goes to standard output, so that scripts can capture it.
 
-use super::api::{AdminReply, fetch, read, report};
+use super::api::{ask, execute};
 use super::args::AdminArgs;
+use super::print::{minute, print_list};
 use crate::cli::outcome::{End, Outcome};
 use crate::cli::output::{print_lines, warn};
 use clap::Subcommand;
 use rand::distr::{Alphanumeric, SampleString};
 use rustchat_chat::ids::DeviceId;
 use rustchat_chat::name::{RoomName, UserName};
-use rustchat_chat::text::printable_json;
 use rustchat_gateways::hooks::secret::Credential;
-use serde_json::{Value, json};
+use rustchat_report::columns::{Column, lay_out};
+use rustchat_server::admin::api::hooks::{AddRequest, HookAdded, HookEntry, HookRequest};
+use rustchat_server::admin::api::{Empty, HOOKS, Request};
 
-const PATH: &str = "/v1/hooks";
 /// Length of a bot's token in letters and digits: more than 200 bits.
 const TOKEN_LENGTH: usize = 40;
 
@@ -84,82 +85,59 @@ pub(in crate::cli) async fn hook(command: &HookCommand) -> Outcome {
     match command {
         HookCommand::Add { room, name, base, admin } => {
             let (hook, path) = Credential::new(DeviceId(rand::random()), rand::random());
-            let request = json!({
-                "base": base,
-                "id": hook.device.to_string(),
-                "name": name.as_str(),
-                "order": "add",
-                "room": room.as_str(),
-                "token_hash": blake3::Hash::from_bytes(hook.token_hash).to_string(),
+            let request = HookRequest::Add(AddRequest {
+                room: room.as_str().to_owned(),
+                name: name.to_string(),
+                id: hook.device.to_string(),
+                token_hash: blake3::Hash::from_bytes(hook.token_hash).to_string(),
+                base: base.clone(),
             });
-            show_secret(admin, &request, |done| format!("{}{path}", text(done, "base"))).await
+            let added = ask::<HookAdded>(admin, &Request::post(HOOKS, &request)).await?;
+            print_lines(&format!("{}{path}", added.fields.base))?;
+            warn(&added.text);
+            added.fields.advice.lines().for_each(warn);
+            Ok(End::Done)
         }
-        HookCommand::List { json, admin } => match done(admin, None).await {
-            Ok(list) if *json => {
-                let document = format!("{:#}", json!({ "hooks": list["hooks"], "schema": 1 }));
-                report(AdminReply::Done(printable_json(&document).into_owned()))
-            }
-            Ok(list) => report(AdminReply::Done(table(&list["hooks"]))),
-            Err(answer) => report(answer),
-        },
+        HookCommand::List { json, admin } => {
+            let list = ask(admin, &Request::get(HOOKS, &Empty {})).await?.fields;
+            let if_empty = "there are no hooks; `rustchat hook add ROOM --name NAME` creates one";
+            print_list(*json, &list, table, if_empty)
+        }
         HookCommand::Revoke { hook, admin } => {
             // A whole URL must not reach the servers' logs.
             let id = hook.split('/').find(|part| DeviceId::parse(part).is_some());
-            let request = json!({ "hook": id.unwrap_or(hook), "order": "revoke" });
-            report(done(admin, Some(&request)).await.map_or_else(|other| other, |done| read(&done)))
+            execute(admin, HOOKS, &HookRequest::Revoke { hook: id.unwrap_or(hook).to_owned() })
+                .await
         }
     }
 }
 
 pub(in crate::cli) async fn bot(command: &BotCommand) -> Outcome {
-    let (order, name, admin) = match command {
-        BotCommand::Add { name, admin } => ("add_bot", name, admin),
-        BotCommand::Token { name, admin } => ("bot_token", name, admin),
+    let secret = format!("rcbot_{}", Alphanumeric.sample_string(&mut rand::rng(), TOKEN_LENGTH));
+    let (BotCommand::Add { name, admin } | BotCommand::Token { name, admin }) = command;
+    let name = name.to_string();
+    let request = match command {
+        BotCommand::Add { .. } => HookRequest::AddBot { name, token: secret.clone() },
+        BotCommand::Token { .. } => HookRequest::BotToken { name, token: secret.clone() },
     };
-    let token = format!("rcbot_{}", Alphanumeric.sample_string(&mut rand::rng(), TOKEN_LENGTH));
-    let request = json!({ "name": name.as_str(), "order": order, "token": token });
-    show_secret(admin, &request, |_| token).await
+    let answer = ask::<Empty>(admin, &Request::post(HOOKS, &request)).await?;
+    print_lines(&secret)?;
+    warn(&answer.text);
+    Ok(End::Done)
 }
 
-/// Sends a command. Only the secret goes to standard output, so that scripts can capture it.
-async fn show_secret(
-    admin: &AdminArgs,
-    request: &Value,
-    secret: impl FnOnce(&Value) -> String,
-) -> Outcome {
-    match done(admin, Some(request)).await {
-        Ok(done) => {
-            print_lines(&secret(&done))?;
-            warn(text(&done, "text"));
-            done["advice"].as_str().into_iter().flat_map(str::lines).for_each(warn);
-            Ok(End::Done)
-        }
-        Err(answer) => report(answer),
-    }
-}
-
-/// The document of a successful request, or else the server's reply.
-async fn done(admin: &AdminArgs, request: Option<&Value>) -> Result<Value, AdminReply> {
-    let document = fetch(PATH, admin, request).await?;
-    if document["result"] == "done" { Ok(document) } else { Err(read(&document)) }
-}
-
-fn text<'a>(row: &'a Value, key: &str) -> &'a str {
-    row[key].as_str().unwrap_or_default()
-}
-
-fn table(hooks: &Value) -> String {
-    let Some(hooks) = hooks.as_array().filter(|hooks| !hooks.is_empty()) else {
-        return "there are no hooks; `rustchat hook add ROOM --name NAME` creates one".to_owned();
+fn table(hooks: &[HookEntry]) -> Vec<String> {
+    let columns = [
+        Column::left("ID", 10),
+        Column::left("NAME", 19).gap(1),
+        Column::left("ROOM", 19).gap(1),
+        Column::left("LAST POST (UTC)", 18),
+        Column::fit("STATE"),
+    ];
+    let row = |hook: &HookEntry| {
+        let room = hook.room.clone().unwrap_or_default();
+        let state = hook.refused.as_deref().unwrap_or("ok").to_owned();
+        [format!("{:.8}", hook.id), hook.name.clone(), room, minute(hook.last_at.as_deref()), state]
     };
-    let line = |[id, name, room, last, state]: [&str; 5]| {
-        format!("{id:<10.8}{name:<19} {room:<19} {last:<18.16}{state}")
-    };
-    let rows = hooks.iter().map(|hook| {
-        let last = hook["last_at"].as_str().unwrap_or("-").replace('T', " ");
-        let state = hook["refused"].as_str().unwrap_or("ok");
-        line([text(hook, "id"), text(hook, "name"), text(hook, "room"), &last, state])
-    });
-    let head = line(["ID", "NAME", "ROOM", "LAST POST (UTC)", "STATE"]);
-    std::iter::once(head).chain(rows).collect::<Vec<_>>().join("\n")
+    lay_out(columns, hooks.iter().map(row))
 }

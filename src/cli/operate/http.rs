@@ -6,6 +6,7 @@ use super::login::OperatorLogin;
 use hyper::StatusCode;
 use hyper::body::{Bytes, Incoming};
 use rustchat_net::admin::{Connection, next_part, read_body};
+use rustchat_server::admin::api::{Empty, Request};
 use serde_json::Value;
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -18,7 +19,7 @@ const CONNECT: Duration = Duration::from_secs(2);
 /// Timeout for looking up a server's host name.
 pub(super) const DNS_TIMEOUT: Duration = Duration::from_secs(15);
 /// Timeout for the answer; longer than any admin command takes.
-pub(super) const ANSWER: Duration = Duration::from_secs(60);
+pub(in crate::cli) const ANSWER: Duration = Duration::from_secs(60);
 
 /// A server's address for admin commands, as `host:port`.
 #[derive(Clone)]
@@ -61,22 +62,13 @@ fn late() -> Error {
     Error::After("no answer in time".to_owned())
 }
 
-/// Sends `body` as a POST to `path`, or a GET if there is none.
+/// The JSON document that the server answers with, whatever its status.
 pub(in crate::cli) async fn ask(
     at: &Endpoint,
-    path: &str,
-    body: Option<&Value>,
-) -> Result<Value, Error> {
-    ask_within(at, path, body, ANSWER).await
-}
-
-pub(super) async fn ask_within(
-    at: &Endpoint,
-    path: &str,
-    body: Option<&Value>,
+    request: &Request,
     limit: Duration,
 ) -> Result<Value, Error> {
-    let reply = send(at, path, body, limit).await?;
+    let reply = open(at, request, limit).await?;
     let status = reply.status;
     let answer = reply.bytes().await?;
     serde_json::from_slice(&answer).map_err(|_| {
@@ -96,7 +88,7 @@ pub(super) async fn ask_within(
 
 /// Gets a page of text.
 pub(in crate::cli) async fn page(at: &Endpoint, path: &str) -> Result<String, Error> {
-    let reply = open(at, path, None).await?;
+    let reply = open(at, &Request::get(path, &Empty {}), ANSWER).await?;
     let status = reply.status;
     let answer = reply.bytes().await?;
     let text = String::from_utf8_lossy(&answer).into_owned();
@@ -106,18 +98,11 @@ pub(in crate::cli) async fn page(at: &Endpoint, path: &str) -> Result<String, Er
 /// Like [`ask`], for an answer of any kind and size.
 pub(in crate::cli) async fn open(
     at: &Endpoint,
-    path: &str,
-    body: Option<&Value>,
-) -> Result<Reply, Error> {
-    send(at, path, body, ANSWER).await
-}
-
-async fn send(
-    at: &Endpoint,
-    path: &str,
-    body: Option<&Value>,
+    request: &Request,
     limit: Duration,
 ) -> Result<Reply, Error> {
+    let path = &request.path;
+    let body = request.body.as_ref();
     let answer = match at {
         Endpoint::Local(address) => {
             let connected = connect(address).await;

@@ -1,59 +1,48 @@
 //! `rustchat link`: lists other clusters, and says which ones this cluster trusts.
 
-use super::api::{AdminReply, post_order, report};
-use super::args::{AdminArgs, LinkCommand};
+use super::api::{done, execute, fetch, read};
+use super::args::LinkCommand;
+use super::http;
+use super::print::{print_json, print_text};
 use super::show::no_answer;
 use crate::cli::connect::targets;
 use crate::cli::connect_args::TargetArgs;
-use crate::cli::outcome::{End, Failure, Kind, Outcome};
-use crate::cli::output::print_lines;
-use rustchat_chat::text::{printable, printable_json};
+use crate::cli::outcome::{Failure, Kind, Outcome};
+use rustchat_chat::text::printable;
 use rustchat_net::survey::ask_all;
 use rustchat_net::tls::Fingerprint;
+use rustchat_report::columns::{Column, lay_out};
 use rustchat_report::links::{LinkState, links};
 use rustchat_report::{NodeReport, document};
-use serde_json::{Value, json};
+use rustchat_server::admin::api::cluster::{LinkAction, LinkRequest};
+use rustchat_server::admin::api::{Empty, LINKS, Request};
+use serde_json::json;
 use std::io::{self, IsTerminal, Write};
 use std::time::Duration;
 
 /// Timeout for the answer of one server.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(2);
-/// Admin API path for links.
-const PATH: &str = "/v1/links";
 
 /// `rustchat link`. Exits with 77 if the cluster has another key than the one given, or if nobody
 /// has compared the key.
 pub(in crate::cli) async fn link(command: &LinkCommand) -> Outcome {
-    match command {
-        LinkCommand::List { target, json } => list(target, *json).await,
+    let (order, who, name, key, admin) = match command {
+        LinkCommand::List { target, json } => return list(target, *json).await,
         LinkCommand::Trust { who, name, fingerprint, admin } => {
-            let request = |key: Option<Fingerprint>| {
-                let key = key.map(|key| key.to_string());
-                json!({ "order": "trust", "who": who, "name": name, "fingerprint": key })
-            };
-            trust(admin, &request, *fingerprint).await
+            (LinkAction::Trust, who, name.clone(), *fingerprint, admin)
         }
-        LinkCommand::Distrust { who, admin } => {
-            report(post_order(PATH, admin, &json!({ "order": "distrust", "who": who })).await?)
-        }
-        LinkCommand::Resume { who, admin } => {
-            report(post_order(PATH, admin, &json!({ "order": "resume", "who": who })).await?)
-        }
-    }
-}
-
-async fn trust(
-    admin: &AdminArgs,
-    request: &(impl Fn(Option<Fingerprint>) -> Value + Sync),
-    given: Option<Fingerprint>,
-) -> Outcome {
-    match post_order(PATH, admin, &request(given)).await? {
-        AdminReply::Confirm { text, key } => {
-            confirm(&text, key).await?;
-            report(post_order(PATH, admin, &request(Some(key))).await?)
-        }
-        answer => report(answer),
-    }
+        LinkCommand::Distrust { who, admin } => (LinkAction::Distrust, who, None, None, admin),
+        LinkCommand::Resume { who, admin } => (LinkAction::Resume, who, None, None, admin),
+    };
+    let fingerprint = key.map(|key| key.to_string());
+    let request = LinkRequest { order, who: who.clone(), name, fingerprint };
+    let document = fetch(admin, &Request::post(LINKS, &request), http::ANSWER).await?;
+    let answer = read(&document);
+    let Some(key) = answer.fingerprint.as_ref().and_then(|key| key.parse().ok()) else {
+        return print_text(&done::<Empty>(&document)?.text);
+    };
+    confirm(&answer.text, key).await?;
+    execute(admin, LINKS, &LinkRequest { fingerprint: answer.fingerprint, ..request }).await
 }
 
 /// Asks the user to compare the key of the other cluster.
@@ -90,13 +79,9 @@ async fn list(target: &TargetArgs, as_json: bool) -> Outcome {
         return no_answer(&rows);
     }
     if as_json {
-        let document = json!({ "links": document::links(&rows), "schema": 1 });
-        let text = serde_json::to_string_pretty(&document).map_err(io::Error::from)?;
-        print_lines(&printable_json(&text))?;
-        return Ok(End::Done);
+        return print_json(&json!({ "links": document::links(&rows) }));
     }
-    print_lines(&table(&rows))?;
-    Ok(End::Done)
+    print_text(&table(&rows))
 }
 
 fn table(rows: &[NodeReport]) -> String {
@@ -105,11 +90,16 @@ fn table(rows: &[NodeReport]) -> String {
         return "no other cluster found; `rustchat link trust HOST:PORT` adds one by address"
             .to_owned();
     }
-    let mut lines = vec![format!(
-        "{:<16}{:<12}{:>8}{:>9}{:>8}  {:<22} KEY",
-        "CLUSTER", "STATE", "RTT", "QUEUE", "SEEN", "ADDRESS"
-    )];
-    lines.extend(all.iter().map(line));
+    let columns = [
+        Column::left("CLUSTER", 16),
+        Column::left("STATE", 12),
+        Column::right("RTT", 8),
+        Column::right("QUEUE", 9),
+        Column::right("SEEN", 8).gap(2),
+        Column::left("ADDRESS", 22).gap(1),
+        Column::fit("KEY"),
+    ];
+    let mut lines = lay_out(columns, all.iter().map(row));
     for link in all.iter().filter(|link| !link.view.why.is_empty()) {
         lines.push(format!("{}: {}", link.name(), link.view.why));
     }
@@ -125,18 +115,13 @@ fn table(rows: &[NodeReport]) -> String {
     lines.join("\n")
 }
 
-fn line(link: &LinkState) -> String {
+fn row(link: &LinkState) -> [String; 7] {
     let unknown = || "-".to_owned();
     let rtt = link.view.round_trip_us.map_or_else(unknown, |us| {
         format!("{:.1}ms", Duration::from_micros(us).as_secs_f64() * 1000.0)
     });
     let queued = link.queued.map_or_else(unknown, |queued| queued.to_string());
-    format!(
-        "{:<16}{:<12}{rtt:>8}{queued:>9}{:>8}  {:<22} {}",
-        printable(link.name()),
-        link.state.word(),
-        format!("{}s", link.heard.as_secs()),
-        printable(&link.view.address),
-        printable(&link.view.key),
-    )
+    let seen = format!("{}s", link.heard.as_secs());
+    [link.name(), link.state.word(), &rtt, &queued, &seen, &link.view.address, &link.view.key]
+        .map(|cell| printable(cell).into_owned())
 }

@@ -1,8 +1,9 @@
 //! `rustchat member`, `leader`, `drain` and `undrain`: commands that change the servers' roles.
 
-use super::api::{follow_order, report};
+use super::api::send_order;
 use super::args::{DrainArgs, LeaderCommand, MemberCommand, OrderArgs};
 use super::http;
+use super::print::print_text;
 use super::show::{leader_show, member_list};
 use crate::cli::connect::targets;
 use crate::cli::connect_args::TargetArgs;
@@ -11,8 +12,8 @@ use crate::cli::output::{print_lines, warn};
 use rustchat_chat::ids::NodeId;
 use rustchat_net::survey::ask_all;
 use rustchat_report::NodeReport;
+use rustchat_server::admin::api::cluster::{OrderKind, OrderRequest};
 use rustchat_wire::code::Role;
-use serde_json::{Value, json};
 use std::io::{self, IsTerminal, Write};
 use std::time::{Duration, Instant};
 
@@ -26,27 +27,26 @@ pub(in crate::cli) async fn member(command: &MemberCommand) -> Outcome {
         MemberCommand::List { target, json } => member_list(target, *json).await,
         MemberCommand::Add { node_id, host, client, peer, unresolved, order: options } => {
             check_host(host, *unresolved).await?;
-            let request = json!({
-                "order": "add", "seat": node_id, "host": host, "client": client, "peer": peer,
-            });
-            order(options, request).await
+            let add = OrderRequest::new(OrderKind::Add, *node_id);
+            let host = Some(host.clone());
+            order(options, OrderRequest { host, client: Some(*client), peer: Some(*peer), ..add })
+                .await
         }
         MemberCommand::Address { node_id, host, client, peer, unresolved, order: options } => {
             check_host(host, *unresolved).await?;
-            let request = json!({
-                "order": "address", "seat": node_id, "host": host, "client": client, "peer": peer,
-            });
-            order(options, request).await
+            let address = OrderRequest::new(OrderKind::Address, *node_id);
+            let host = Some(host.clone());
+            order(options, OrderRequest { host, client: *client, peer: *peer, ..address }).await
         }
         MemberCommand::Promote { node_id, order: options } => {
-            order(options, json!({ "order": "promote", "seat": node_id })).await
+            order(options, OrderRequest::new(OrderKind::Promote, *node_id)).await
         }
         MemberCommand::Remove { node_id, yes, accept_loss, order: options } => {
             if !yes && !options.dry_run {
                 confirm(*node_id)?;
             }
-            let request = json!({ "order": "remove", "seat": node_id });
-            order(options, with_flag(request, "accept_loss", *accept_loss)).await
+            let request = OrderRequest::new(OrderKind::Remove, *node_id);
+            order(options, OrderRequest { accept_loss: *accept_loss, ..request }).await
         }
     }
 }
@@ -55,31 +55,23 @@ pub(in crate::cli) async fn leader(command: &LeaderCommand) -> Outcome {
     match command {
         LeaderCommand::Show { target, json } => leader_show(target, *json).await,
         LeaderCommand::Transfer { node_id, order: options } => {
-            order(options, json!({ "order": "transfer", "seat": node_id })).await
+            order(options, OrderRequest::new(OrderKind::Transfer, *node_id)).await
         }
         LeaderCommand::StepDown { order: options } => {
-            order(options, json!({ "order": "transfer" })).await
+            order(options, OrderRequest::new(OrderKind::Transfer, None)).await
         }
     }
-}
-
-/// Adds a flag only if it is set, because older servers refuse keys that they do not know.
-fn with_flag(mut request: Value, key: &str, is_set: bool) -> Value {
-    if is_set && let Some(request) = request.as_object_mut() {
-        request.insert(key.to_owned(), true.into());
-    }
-    request
 }
 
 pub(in crate::cli) async fn undrain(args: &DrainArgs) -> Outcome {
-    order(&args.order, json!({ "order": "undrain", "seat": args.node_id })).await
+    order(&args.order, OrderRequest::new(OrderKind::Undrain, args.node_id)).await
 }
 
 /// With `--wait`, fails if the server is not drained in time.
 pub(in crate::cli) async fn drain(args: &DrainArgs, force: bool) -> Outcome {
-    let request = json!({ "order": "drain", "seat": args.node_id });
-    let end = order(&args.order, with_flag(request, "force", force)).await?;
-    if !args.wait || args.order.dry_run || !matches!(end, End::Done) {
+    let request = OrderRequest::new(OrderKind::Drain, args.node_id);
+    let end = order(&args.order, OrderRequest { force, ..request }).await?;
+    if !args.wait || args.order.dry_run {
         return Ok(end);
     }
     let nodes = args.order.admin.nodes.clone();
@@ -111,11 +103,9 @@ pub(in crate::cli) async fn drain(args: &DrainArgs, force: bool) -> Outcome {
 }
 
 /// Sends an admin command and prints the result.
-async fn order(options: &OrderArgs, mut request: Value) -> Outcome {
-    if let Some(request) = request.as_object_mut() {
-        request.insert("dry_run".to_owned(), options.dry_run.into());
-    }
-    report(follow_order(&options.admin, &request, warn).await?)
+async fn order(options: &OrderArgs, request: OrderRequest) -> Outcome {
+    let request = OrderRequest { dry_run: options.dry_run, ..request };
+    print_text(&send_order(&options.admin, &request, warn).await?)
 }
 
 /// Rejects a host name that cannot be looked up, most likely a typing error, unless `unresolved` is

@@ -20,4 +20,5 @@ pub(super) mod users;
 pub(super) mod verify;
 
 mod login;
+mod print;
 mod user_tables;

@@ -1,21 +1,31 @@
 //! `rustchat registration` and `rustchat invite`. Invitation codes are made here and shown once;
 //! the servers get only a hash.
 
-use super::api::{AdminReply, ask, post_order, report};
-use super::args::RegistrationArgs;
+use super::api::{ask, execute};
+use super::args::{PolicyName, RegistrationArgs};
 use super::codes::new_code;
+use super::print::print_text;
 use super::user_args::InviteArgs;
 use crate::cli::outcome::{End, Failure, Outcome};
 use crate::cli::output::{print_lines, warn};
 use rustchat_chat::limits;
 use rustchat_chat::units::in_words;
+use rustchat_server::admin::api::users::{self, InviteRequest, PolicyRequest};
+use rustchat_server::admin::api::{Empty, INVITATIONS, REGISTRATION, Request};
 use rustchat_wire::invitation;
-use serde_json::json;
 use std::time::Duration;
 
 pub(in crate::cli) async fn registration(args: &RegistrationArgs) -> Outcome {
-    let request = args.policy.map(|policy| json!({ "registration": policy.word() }));
-    report(ask("/v1/registration", &args.admin, request.as_ref()).await?)
+    let registration = match args.policy {
+        Some(PolicyName::Open) => users::PolicyName::Open,
+        Some(PolicyName::Invite) => users::PolicyName::Invite,
+        Some(PolicyName::Closed) => users::PolicyName::Closed,
+        None => {
+            let request = Request::get(REGISTRATION, &Empty {});
+            return print_text(&ask::<Empty>(&args.admin, &request).await?.text);
+        }
+    };
+    execute(&args.admin, REGISTRATION, &PolicyRequest { registration }).await
 }
 
 /// `rustchat invite`. Exits with 64 if the invitation would be valid for too long.
@@ -28,20 +38,16 @@ pub(in crate::cli) async fn invite(args: &InviteArgs) -> Outcome {
         return Err(Failure::usage("--valid must be from 1 second to 1 year"));
     }
     let code = new_code();
-    let hash = blake3::Hash::from_bytes(invitation::hash(&code)).to_hex().to_string();
-    let request = json!({ "code_hash": hash, "valid_s": valid_s });
-    match post_order("/v1/invitations", &args.admin, &request).await? {
-        AdminReply::Done(text) => {
-            print_lines(&code)?;
-            warn(&text);
-            let valid = in_words(Duration::from_secs(valid_s));
-            warn(&format!(
-                "with this code one new user may register within {valid}; it is not shown again"
-            ));
-            let id = invitation::id(invitation::hash(&code));
-            warn(&format!("`rustchat invite revoke {id}` makes it invalid"));
-            Ok(End::Done)
-        }
-        answer => report(answer),
-    }
+    let code_hash = blake3::Hash::from_bytes(invitation::hash(&code)).to_hex().to_string();
+    let request = Request::post(INVITATIONS, &InviteRequest { code_hash, valid_s });
+    let answer = ask::<Empty>(&args.admin, &request).await?;
+    print_lines(&code)?;
+    warn(&answer.text);
+    let valid = in_words(Duration::from_secs(valid_s));
+    warn(&format!(
+        "with this code one new user may register within {valid}; it is not shown again"
+    ));
+    let id = invitation::id(invitation::hash(&code));
+    warn(&format!("`rustchat invite revoke {id}` makes it invalid"));
+    Ok(End::Done)
 }

@@ -1,19 +1,20 @@
 //! Shows members, leader and health from what the servers report. Works without a leader.
 
 use super::args::HealthArgs;
+use super::print::{print_json, print_text};
 use crate::cli::connect::targets;
 use crate::cli::connect_args::TargetArgs;
 use crate::cli::installed::Machine;
 use crate::cli::outcome::{End, Outcome};
 use crate::cli::output::print_lines;
-use rustchat_chat::text::{printable, printable_json};
+use rustchat_chat::text::printable;
 use rustchat_net::survey::{ask, ask_all};
+use rustchat_report::columns::{Column, lay_out};
 use rustchat_report::health::{Check, lines, ready};
 use rustchat_report::judge::judge;
 use rustchat_report::{NodeReport, health as probes};
 use rustchat_wire::status::Status;
-use serde_json::{Value, json};
-use std::io;
+use serde_json::json;
 use std::time::Duration;
 
 /// Timeout for the answer of one server.
@@ -42,30 +43,27 @@ pub(in crate::cli) async fn member_list(target: &TargetArgs, as_json: bool) -> O
             })
             .collect();
         let from = newest.node_id().to_string();
-        let document = json!({ "from": from, "members": members, "schema": 1 });
-        print_json(&document)?;
-        return Ok(End::Done);
+        return print_json(&json!({ "from": from, "members": members }));
     }
-    print_lines(&format!(
-        "{:<5}{:<9}{:<14}{:<24}{:>10}  NOTE",
-        "ID", "VOTER", "ROLE", "ADDRESS", "APPLIED"
-    ))?;
-    for member in &newest.members {
+    let columns = [
+        Column::left("ID", 5),
+        Column::left("VOTER", 9),
+        Column::left("ROLE", 14),
+        Column::left("ADDRESS", 24),
+        Column::right("APPLIED", 10).gap(2),
+        Column::fit("NOTE"),
+    ];
+    let lines = newest.members.iter().map(|member| {
         let own = answers(member.raft_id);
         let role = own.map_or("unreachable", |s| s.role.as_str());
         let applied = own.map_or("-".to_owned(), |s| s.applied.to_string());
         let voter = if member.voter { "yes" } else { "learner" };
         let note = if member.held { "waits for `member promote`" } else { "" };
         let address = member.server.for_clients();
-        let line = format!(
-            "{:<5}{voter:<9}{:<14}{:<24}{applied:>10}  {note}",
-            format!("n{}", member.server.node_id()),
-            printable(role),
-            printable(&address),
-        );
-        print_lines(line.trim_end())?;
-    }
-    Ok(End::Done)
+        let id = format!("n{}", member.server.node_id());
+        [&id, voter, role, &address, &applied, note].map(|cell| printable(cell).into_owned())
+    });
+    print_text(&lay_out(columns, lines).join("\n"))
 }
 
 pub(in crate::cli) async fn leader_show(target: &TargetArgs, as_json: bool) -> Outcome {
@@ -79,7 +77,7 @@ pub(in crate::cli) async fn leader_show(target: &TargetArgs, as_json: bool) -> O
         });
         let live = judgement.live;
         let voters = judgement.voters;
-        print_json(&json!({ "leader": shown, "live": live, "schema": 1, "voters": voters }))?;
+        print_json(&json!({ "leader": shown, "live": live, "voters": voters }))?;
         return Ok(match (shown, furthest(&rows)) {
             (Some(_), _) => End::Done,
             (None, Some(_)) => End::NotServing,
@@ -140,17 +138,13 @@ pub(in crate::cli) async fn health(args: &HealthArgs) -> Outcome {
     })
 }
 
-fn print_checks(checks: &[Check], as_json: bool) -> io::Result<()> {
+fn print_checks(checks: &[Check], as_json: bool) -> Outcome {
     if !as_json {
-        return print_lines(lines(checks).trim_end());
+        return print_text(lines(checks).trim_end());
     }
     let object = |check: &Check| json!({ "name": check.name, "ok": check.ok, "text": check.text });
     let all: Vec<_> = checks.iter().map(object).collect();
-    print_json(&json!({ "checks": all, "ok": checks.iter().all(|check| check.ok), "schema": 1 }))
-}
-
-fn print_json(document: &Value) -> io::Result<()> {
-    print_lines(&printable_json(&format!("{document:#}")))
+    print_json(&json!({ "checks": all, "ok": checks.iter().all(|check| check.ok) }))
 }
 
 fn furthest(rows: &[NodeReport]) -> Option<&Status> {

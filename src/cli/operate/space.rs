@@ -1,21 +1,23 @@
 //! `rustchat retention` and `rustchat quota`.
 
-use super::api::{fetch, fetch_within, post_order, read, report};
+use super::api::{ask, done, execute, fetch};
 use super::args::AdminArgs;
+use super::print::{print, print_text};
 use super::room_args::user;
-use super::rooms::{print_json, print_table};
 use crate::cli::connect::confirm;
 use crate::cli::outcome::{Failure, Kind, Outcome};
 use clap::{ArgGroup, Args, Subcommand};
 use rustchat_chat::name::{RoomName, UserName};
 use rustchat_chat::{limits, units};
+use rustchat_report::columns::{Column, lay_out};
 use rustchat_report::space::{age, size};
-use serde_json::{Value, json};
+use rustchat_server::admin::api::space::{
+    Limit, QuotaRequest, RetentionRequest, RoomUsage, Usage, UsageQuery, UserUsage,
+};
+use rustchat_server::admin::api::{Empty, Entry, QUOTAS, RETENTION, Request, SCRUB};
 use std::io::{self, IsTerminal};
+use std::num::NonZeroU64;
 
-const RETENTION: &str = "/v1/retention";
-const SCRUB: &str = "/v1/retention/scrub";
-const QUOTAS: &str = "/v1/quotas";
 const DAY_S: u64 = 86_400;
 
 #[derive(Clone, Debug, Args)]
@@ -40,10 +42,10 @@ enum RetentionCommand {
         room: Option<RoomName>,
         /// Remove older messages: 1y, 12w, 90d, 12h, forever, or default for the cluster's age
         #[arg(long, group = "limit", value_parser = parse_age)]
-        age: Option<Value>,
+        age: Option<Limit>,
         /// Remove the oldest messages beyond this size: 1TB, 2GiB, 500MB, or none
         #[arg(long, group = "limit", value_parser = parse_size)]
-        size: Option<Value>,
+        size: Option<Limit>,
         /// Confirm that existing messages beyond the limit are removed, and an age below a day
         #[arg(long)]
         yes: bool,
@@ -75,7 +77,7 @@ enum QuotaCommand {
     Set {
         /// 100MiB, 1GB, none, or default for the quota of all users
         #[arg(value_parser = parse_size)]
-        size: Value,
+        size: Limit,
         /// The user or bot to set it for [default: all who have none of their own]
         #[arg(long, value_parser = user)]
         user: Option<UserName>,
@@ -94,20 +96,22 @@ struct ListArgs {
 }
 
 /// Requires a unit: a bare `90`, meant as days but read as seconds, would remove everything.
-fn parse_limit(text: &str, number: Option<u64>) -> Option<Value> {
+fn parse_limit(text: &str, number: Option<u64>) -> Option<Limit> {
     match text {
-        "none" | "forever" => Some(json!("none")),
-        "default" => Some(json!("default")),
-        _ => number.filter(|n| *n > 0 && text.ends_with(char::is_alphabetic)).map(Value::from),
+        "none" | "forever" => Some(Limit::None),
+        "default" => Some(Limit::Default),
+        _ => NonZeroU64::new(number?)
+            .filter(|_| text.ends_with(char::is_alphabetic))
+            .map(Limit::Number),
     }
 }
 
-fn parse_age(text: &str) -> Result<Value, &'static str> {
+fn parse_age(text: &str) -> Result<Limit, &'static str> {
     let seconds = units::duration(text).ok().map(|time| time.as_secs());
     parse_limit(text, seconds).ok_or("write it like 1y, 26w, 90d, 12h or 30m (minutes), or forever")
 }
 
-fn parse_size(text: &str) -> Result<Value, &'static str> {
+fn parse_size(text: &str) -> Result<Limit, &'static str> {
     parse_limit(text, units::size(text).ok()).ok_or("write it like 2GiB or 500MB, or none")
 }
 
@@ -118,17 +122,18 @@ pub(in crate::cli) async fn retention(args: &RetentionArgs) -> Outcome {
             show(RETENTION, only, &args.list, room_table).await
         }
         Some(RetentionCommand::Set { room, age, size, yes, admin }) => {
-            if !yes && let Some(age_s) = age.as_ref().and_then(Value::as_u64) {
-                confirm_short_age(room.as_ref(), age_s).await?;
+            if !yes && let Some(Limit::Number(age_s)) = age {
+                confirm_short_age(room.as_ref(), age_s.get()).await?;
             }
-            let room = room.as_ref().map(RoomName::as_str);
-            let request = json!({ "max_age_s": age, "max_bytes": size, "room": room, "yes": yes });
-            report(post_order(RETENTION, admin, &request).await?)
+            let room = room.as_ref().map(|room| room.as_str().to_owned());
+            let request = RetentionRequest { room, max_age_s: *age, max_bytes: *size, yes: *yes };
+            execute(admin, RETENTION, &request).await
         }
         Some(RetentionCommand::Scrub { admin }) => {
             // A scrub reads as much as a backup, so it gets the same time limit.
-            let done = fetch_within(SCRUB, admin, Some(&json!({})), limits::BACKUP_TIME).await;
-            report(done.map_or_else(|failed| failed, |document| read(&document)))
+            let document =
+                fetch(admin, &Request::post(SCRUB, &Empty {}), limits::BACKUP_TIME).await?;
+            print_text(&done::<Empty>(&document)?.text)
         }
     }
 }
@@ -152,65 +157,56 @@ pub(in crate::cli) async fn quota(args: &QuotaArgs) -> Outcome {
         let only = args.user.as_ref().map(UserName::as_str);
         return show(QUOTAS, only, &args.list, user_table).await;
     };
-    let request = json!({ "max_bytes": size, "user": user.as_ref().map(UserName::as_str) });
-    report(post_order(QUOTAS, admin, &request).await?)
+    let user = user.as_ref().map(ToString::to_string);
+    execute(admin, QUOTAS, &QuotaRequest { user, max_bytes: *size }).await
 }
 
-async fn show(
+async fn show<T: Entry>(
     path: &str,
     only: Option<&str>,
     args: &ListArgs,
-    table: fn(&Value) -> Vec<String>,
+    table: fn(&[T]) -> Vec<String>,
 ) -> Outcome {
-    let path = only.map_or_else(|| path.to_owned(), |name| format!("{path}?name={name}"));
-    let shown = match fetch(&path, &args.admin, None).await {
-        Ok(shown) if shown["result"] == "done" => shown,
-        Ok(other) => return report(read(&other)),
-        Err(answer) => return report(answer),
-    };
-    if args.json {
-        return print_json(&shown);
+    let request = Request::get(path, &UsageQuery { name: only.map(str::to_owned) });
+    let answer = ask::<Usage<T>>(&args.admin, &request).await?;
+    let Usage { entries, left_out, .. } = &answer.fields;
+    let mut lines = vec![answer.text.clone()];
+    if !entries.0.is_empty() {
+        lines.extend(table(&entries.0));
     }
-    let mut lines = vec![shown["text"].as_str().unwrap_or_default().to_owned()];
-    lines.extend(Some(table(&shown)).filter(|rows| rows.len() > 1).unwrap_or_default());
-    let left_out = shown["left_out"].as_u64().filter(|count| *count > 0);
-    lines.extend(left_out.map(|count| format!("and {count} smaller ones")));
-    print_table(&lines.join("\n"))
+    lines.extend((*left_out > 0).then(|| format!("and {left_out} smaller ones")));
+    print(args.json, &answer, &lines.join("\n"))
 }
 
-fn row([name, bytes, limit, figure, rest]: [&str; 5]) -> String {
-    format!("{name:<20} {bytes:>10} {limit:>10} {figure:>9}  {rest}").trim_end().to_owned()
+const fn columns([name, limit, figure, rest]: [&str; 4]) -> [Column<'_>; 5] {
+    [
+        Column::left(name, 20).gap(1),
+        Column::right("SIZE", 10).gap(1),
+        Column::right(limit, 10).gap(1),
+        Column::right(figure, 9).gap(2),
+        Column::fit(rest),
+    ]
 }
 
-fn size_in(value: &Value) -> String {
-    value.as_u64().map_or_else(|| "-".to_owned(), size)
+fn limit(bytes: Option<u64>) -> String {
+    bytes.map_or_else(|| "-".to_owned(), size)
 }
 
-fn room_table(shown: &Value) -> Vec<String> {
-    let rooms = shown["rooms"].as_array().into_iter().flatten().map(|room| {
-        let age = age(room["max_age_s"].as_u64().unwrap_or(0));
-        row([
-            room["room"].as_str().unwrap_or_default(),
-            &size_in(&room["bytes"]),
-            &size_in(&room["max_bytes"]),
-            &room["removed_messages"].to_string(),
-            &if room["own_age"] == true { age } else { format!("{age} (default)") },
-        ])
+fn room_table(rooms: &[RoomUsage]) -> Vec<String> {
+    let rows = rooms.iter().map(|room| {
+        let name = room.room.clone().unwrap_or_default();
+        let age = age(room.max_age_s.unwrap_or(0)) + if room.own_age { "" } else { " (default)" };
+        [name, size(room.bytes), limit(room.max_bytes), room.removed_messages.to_string(), age]
     });
-    std::iter::once(row(["ROOM", "SIZE", "LIMIT", "REMOVED", "AGE"])).chain(rooms).collect()
+    lay_out(columns(["ROOM", "LIMIT", "REMOVED", "AGE"]), rows)
 }
 
-fn user_table(shown: &Value) -> Vec<String> {
-    let users = shown["users"].as_array().into_iter().flatten().map(|user| {
-        let both = user["bytes"].as_u64().zip(user["quota_bytes"].as_u64());
-        let used = both.and_then(|(bytes, quota)| bytes.saturating_mul(100).checked_div(quota));
-        row([
-            user["user"].as_str().unwrap_or_default(),
-            &size_in(&user["bytes"]),
-            &size_in(&user["quota_bytes"]),
-            &used.map_or_else(|| "-".to_owned(), |used| format!("{used}%")),
-            if user["own_quota"] == true { "own quota" } else { "" },
-        ])
+fn user_table(users: &[UserUsage]) -> Vec<String> {
+    let rows = users.iter().map(|user| {
+        let used = user.bytes.saturating_mul(100).checked_div(user.quota_bytes.unwrap_or(0));
+        let used = used.map_or_else(|| "-".to_owned(), |used| format!("{used}%"));
+        let note = if user.own_quota { "own quota" } else { "" };
+        [user.user.clone(), size(user.bytes), limit(user.quota_bytes), used, note.to_owned()]
     });
-    std::iter::once(row(["USER", "SIZE", "QUOTA", "USED", ""])).chain(users).collect()
+    lay_out(columns(["USER", "QUOTA", "USED", ""]), rows)
 }

@@ -1,150 +1,175 @@
 //! `rustchat user`, and the commands that list and revoke invitations.
 
-use super::api::{AdminReply, fetch, read, report};
+use super::api::{ask, pages};
 use super::codes::new_code;
+use super::print::{print, print_list, versioned};
 use super::room_args::Switch;
-use super::rooms::pages;
-use super::user_args::{CallArgs, InviteCommand, NamedArgs, UserCommand};
+use super::user_args::{InviteCommand, NamedArgs, UserCommand};
 use super::user_tables::{account, device_table, invitation_table, user_table};
 use crate::cli::connect::{ask_line, password_from};
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
 use crate::cli::output::{print_lines, warn};
 use rustchat_chat::text::printable_json;
+use rustchat_server::admin::api::users::{
+    ConversationEntry, Described, DeviceEntry, Erased, Exported, Order, RevokeRequest, UserEntry,
+    UserQuery, UserRequest,
+};
+use rustchat_server::admin::api::{
+    Answer, Empty, INVITATIONS, List, REVOKE_INVITATION, Request, USERS,
+};
 use rustchat_wire::invitation;
-use serde_json::{Value, json};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
 use std::collections::BTreeSet;
 use std::io::{self, IsTerminal};
 use std::path::Path;
 
-const USERS: &str = "/v1/users";
-const INVITATIONS: &str = "/v1/invitations";
+/// The document of `user show --json`.
+#[derive(Serialize)]
+struct Account {
+    user: UserEntry,
+    rooms: Vec<ConversationEntry>,
+}
+
+/// A line of `user export`.
+#[derive(Serialize)]
+struct ExportLine<'a, T> {
+    #[serde(rename = "type")]
+    kind: &'a str,
+    #[serde(flatten)]
+    entry: T,
+}
+
+/// What `user delete --json` adds to the answer: the sum of all pages.
+#[derive(Default, Serialize)]
+struct Deletion {
+    deleted: usize,
+    kept_in: BTreeSet<String>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    incomplete: bool,
+}
+
+/// What `user reset-password --json` adds to the answer.
+#[derive(Serialize)]
+struct NewPassword<'a> {
+    password: &'a str,
+}
 
 /// `rustchat user`. Exits with 64 if there is no such user or device.
 pub(in crate::cli) async fn user(command: &UserCommand) -> Outcome {
-    Box::pin(run(command)).await.map_or_else(report, |()| Ok(End::Done))
-}
-
-async fn run(command: &UserCommand) -> Result<(), AdminReply> {
-    let (who, body) = match command {
-        UserCommand::List(call) => return list(call, USERS, "users", user_table).await,
+    let (who, order) = match command {
+        UserCommand::List(call) => {
+            let page = |after| Request::get(USERS, &UserQuery { after, ..UserQuery::default() });
+            let if_empty = "there are no users yet; `rustchat registration` shows who may register";
+            return print_list(call.json, &pages(&call.admin, page).await?, user_table, if_empty);
+        }
         UserCommand::Show(who) => return show(who).await,
         UserCommand::Devices(who) => {
-            return list(&who.call, &path(who, "devices"), "devices", device_table).await;
+            let if_empty = "this user has no devices";
+            return print_list(who.call.json, &devices(who).await?, device_table, if_empty);
         }
         UserCommand::Export(who) => return export(who).await,
         UserCommand::Delete { who, messages, yes } => return delete(who, *messages, *yes).await,
         UserCommand::ResetPassword { who, new_password_file, keep_devices } => {
             return reset_password(who, new_password_file.as_deref(), *keep_devices).await;
         }
-        UserCommand::Disable(who) => (who, json!({ "order": "disable" })),
-        UserCommand::Enable(who) => (who, json!({ "order": "enable" })),
-        UserCommand::Rename { who, new } => {
-            (who, json!({ "name": new.as_str(), "order": "rename" }))
-        }
-        UserCommand::Revoke { who, all: true, .. } => (who, json!({ "order": "revoke_all" })),
+        UserCommand::Disable(who) => (who, Order::Disable {}),
+        UserCommand::Enable(who) => (who, Order::Enable {}),
+        UserCommand::Rename { who, new } => (who, Order::Rename { name: new.to_string() }),
+        UserCommand::Revoke { who, all: true, .. } => (who, Order::RevokeAll {}),
         UserCommand::Revoke { who, which, .. } => {
-            (who, json!({ "device": which, "order": "revoke" }))
+            (who, Order::Revoke { device: which.clone().unwrap_or_default() })
         }
-        UserCommand::Operator { who, role } => {
-            (who, json!({ "on": *role == Switch::On, "order": "operator" }))
-        }
+        UserCommand::Operator { who, role } => (who, Order::Operator { on: *role == Switch::On }),
     };
-    print_answer(&who.call, order(who, body).await?)
+    let answer: Answer = send(who, order).await?;
+    print(who.call.json, &answer, &answer.text)
 }
 
 /// `rustchat invite list` and `rustchat invite revoke`.
 pub(super) async fn invitations(command: &InviteCommand) -> Outcome {
-    let result = match command {
-        InviteCommand::List(call) => list(call, INVITATIONS, "invitations", invitation_table).await,
+    match command {
+        InviteCommand::List(call) => {
+            let list = ask(&call.admin, &Request::get(INVITATIONS, &Empty {})).await?.fields;
+            let if_empty = "there are no open invitations; `rustchat invite` makes one";
+            print_list(call.json, &list, invitation_table, if_empty)
+        }
         InviteCommand::Revoke { which, call } => {
             // Only the ID is sent to the server, never the code.
             let is_code = which.len() > invitation::ID_DIGITS;
             let id = if is_code { invitation::id(invitation::hash(which)) } else { which.clone() };
-            let path = format!("{INVITATIONS}/revoke");
-            let body = json!({ "id": id });
-            request(call, &path, Some(&body)).await.and_then(|answer| print_answer(call, answer))
+            let request = Request::post(REVOKE_INVITATION, &RevokeRequest { id });
+            let answer: Answer = ask(&call.admin, &request).await?;
+            print(call.json, &answer, &answer.text)
         }
-    };
-    result.map_or_else(report, |()| Ok(End::Done))
-}
-
-async fn list(
-    call: &CallArgs,
-    path: &str,
-    key: &str,
-    table: fn(&[Value]) -> String,
-) -> Result<(), AdminReply> {
-    let entries = pages(&call.admin, path, key).await?;
-    print(call, json!({ key: entries }), &table(&entries))
-}
-
-async fn show(who: &NamedArgs) -> Result<(), AdminReply> {
-    let user = description(who).await?;
-    let mut rooms = pages(&who.call.admin, &path(who, "conversations"), "conversations").await?;
-    rooms.retain(|room| room["role"].as_str().is_some_and(|role| role != "none"));
-    print(&who.call, json!({ "rooms": rooms, "user": user }), &account(&user, &rooms))
-}
-
-async fn export(who: &NamedArgs) -> Result<(), AdminReply> {
-    let print_all = |kind: &str, entries: &mut [Value]| {
-        entries.iter_mut().try_for_each(|entry| {
-            entry["schema"] = 1.into();
-            entry["type"] = kind.into();
-            print_lines(&printable_json(&entry.to_string()))
-                .map_err(|why| AdminReply::Failed(why.into()))
-        })
-    };
-    print_all("user", &mut [description(who).await?])?;
-    for (kind, key) in [("device", "devices"), ("conversation", "conversations")] {
-        print_all(kind, &mut pages(&who.call.admin, &path(who, key), key).await?)?;
     }
+}
+
+async fn show(who: &NamedArgs) -> Outcome {
+    let user = description(who).await?;
+    let List(mut rooms) = conversations(who).await?;
+    rooms.retain(|room| room.role.as_ref().is_some_and(|role| role != "none"));
+    let text = account(&user, &rooms).join("\n");
+    print(who.call.json, &Account { user, rooms }, &text)
+}
+
+async fn export(who: &NamedArgs) -> Outcome {
+    print_export("user", &[description(who).await?])?;
+    print_export("device", &devices(who).await?.0)?;
+    print_export("conversation", &conversations(who).await?.0)?;
     let mut is_incomplete = false;
-    each_page(who, "export", |page| {
-        is_incomplete |= page["incomplete"] == true;
-        page["messages"].as_array_mut().map_or(Ok(()), |messages| print_all("message", messages))
-    })
-    .await?;
+    let mut after = None;
+    loop {
+        let Exported { page, incomplete } = send(who, Order::Export { after }).await?.fields;
+        is_incomplete |= incomplete;
+        print_export("message", &page.entries.0)?;
+        let Some(next) = page.next else { break };
+        after = Some(next);
+    }
     if is_incomplete {
         warn("messages may be missing, because history was lost: see `rustchat backup merge`");
     }
-    Ok(())
+    Ok(End::Done)
 }
 
-async fn delete(who: &NamedArgs, messages: bool, yes: bool) -> Result<(), AdminReply> {
+fn print_export(kind: &str, entries: &[impl Serialize]) -> io::Result<()> {
+    entries.iter().try_for_each(|entry| {
+        print_lines(&printable_json(&versioned(&ExportLine { kind, entry })?.to_string()))
+    })
+}
+
+async fn delete(who: &NamedArgs, messages: bool, yes: bool) -> Outcome {
     description(who).await?;
     if !yes {
-        confirm(who.name.as_str(), messages).await.map_err(AdminReply::Failed)?;
+        confirm(who.name.as_str(), messages).await?;
     }
-    let mut deleted = 0;
-    let mut kept_in = BTreeSet::new();
-    let mut is_incomplete = false;
-    if messages {
-        each_page(who, "erase", |page| {
-            deleted += page["deleted"].as_u64().unwrap_or_default();
-            is_incomplete |= page["incomplete"] == true;
-            let recipients = page["kept_in"].as_array().into_iter().flatten();
-            kept_in.extend(recipients.filter_map(Value::as_str).map(str::to_owned));
-            if !page["next"].is_null() {
-                warn(&format!("{deleted} messages deleted so far"));
-            }
-            Ok(())
-        })
-        .await?;
-    }
-    let mut answer = order(who, json!({ "order": "delete" })).await?;
-    for recipient in &kept_in {
+    let deletion = if messages { erase(who).await? } else { Deletion::default() };
+    let answer: Answer = send(who, Order::Delete {}).await?;
+    for recipient in &deletion.kept_in {
         warn(&format!("the messages to {recipient} stay: only the other cluster can delete them"));
     }
-    if is_incomplete {
+    if deletion.incomplete {
         warn("lost messages were not deleted: `rustchat backup merge` would bring them back");
-        answer["incomplete"] = true.into();
     }
-    let fate =
-        if messages { format!("messages deleted: {deleted}") } else { "the messages stay".into() };
-    answer["text"] = format!("{}; {fate}", answer["text"].as_str().unwrap_or_default()).into();
-    answer["deleted"] = deleted.into();
-    answer["kept_in"] = json!(kept_in);
-    print_answer(&who.call, answer)
+    let text = match messages {
+        true => format!("{}; messages deleted: {}", answer.text, deletion.deleted),
+        false => format!("{}; the messages stay", answer.text),
+    };
+    print(who.call.json, &Answer::done(&text).with(deletion), &text)
+}
+
+async fn erase(who: &NamedArgs) -> Result<Deletion, Failure> {
+    let mut all = Deletion::default();
+    let mut after = None;
+    loop {
+        let page: Erased = send(who, Order::Erase { after }).await?.fields;
+        all.deleted += page.deleted;
+        all.incomplete |= page.incomplete;
+        all.kept_in.extend(page.kept_in);
+        let Some(next) = page.next else { return Ok(all) };
+        warn(&format!("{} messages deleted so far", all.deleted));
+        after = Some(next);
+    }
 }
 
 async fn confirm(name: &str, messages: bool) -> Result<(), Failure> {
@@ -158,75 +183,38 @@ async fn confirm(name: &str, messages: bool) -> Result<(), Failure> {
     }
 }
 
-async fn reset_password(
-    who: &NamedArgs,
-    file: Option<&Path>,
-    keep_devices: bool,
-) -> Result<(), AdminReply> {
-    let password =
-        file.map_or_else(|| Ok(new_code()), password_from).map_err(AdminReply::Failed)?;
-    let body =
-        json!({ "keep_devices": keep_devices, "order": "reset_password", "password": password });
-    let mut answer = order(who, body).await?;
+async fn reset_password(who: &NamedArgs, file: Option<&Path>, keep_devices: bool) -> Outcome {
+    let password = file.map_or_else(|| Ok(new_code()), password_from)?;
+    let order = Order::ResetPassword { password: password.clone(), keep_devices };
+    let answer: Answer = send(who, order).await?;
     if file.is_some() {
-        return print_answer(&who.call, answer);
+        return print(who.call.json, &answer, &answer.text);
     }
-    let text = answer["text"].as_str().unwrap_or_default();
     warn(&format!(
-        "{text}. It is shown only now; `rustchat passwd --user {}` changes it",
-        who.name
+        "{}. It is shown only now; `rustchat passwd --user {}` changes it",
+        answer.text, who.name
     ));
-    answer["password"] = password.as_str().into();
-    print(&who.call, answer, &password)
+    print(who.call.json, &answer.with(NewPassword { password: &password }), &password)
 }
 
-fn path(who: &NamedArgs, parameter: &str) -> String {
-    format!("{USERS}?{parameter}={}", who.name)
+async fn description(who: &NamedArgs) -> Result<UserEntry, Failure> {
+    let query = UserQuery { name: Some(who.name.to_string()), ..UserQuery::default() };
+    Ok(ask::<Described>(&who.call.admin, &Request::get(USERS, &query)).await?.fields.user)
 }
 
-async fn description(who: &NamedArgs) -> Result<Value, AdminReply> {
-    Ok(request(&who.call, &path(who, "name"), None).await?["user"].take())
+async fn devices(who: &NamedArgs) -> Result<List<DeviceEntry>, Failure> {
+    let query =
+        |after| UserQuery { devices: Some(who.name.to_string()), after, ..UserQuery::default() };
+    pages(&who.call.admin, |after| Request::get(USERS, &query(after))).await
 }
 
-/// Repeats a paged admin command until it has covered all of the user's messages.
-async fn each_page(
-    who: &NamedArgs,
-    word: &str,
-    mut take: impl FnMut(&mut Value) -> Result<(), AdminReply>,
-) -> Result<(), AdminReply> {
-    let mut after = Value::Null;
-    loop {
-        let mut page = order(who, json!({ "after": after, "order": word })).await?;
-        take(&mut page)?;
-        after = page["next"].take();
-        if after.is_null() {
-            return Ok(());
-        }
-    }
+async fn conversations(who: &NamedArgs) -> Result<List<ConversationEntry>, Failure> {
+    let name = || Some(who.name.to_string());
+    let query = |after| UserQuery { conversations: name(), after, ..UserQuery::default() };
+    pages(&who.call.admin, |after| Request::get(USERS, &query(after))).await
 }
 
-async fn order(who: &NamedArgs, mut body: Value) -> Result<Value, AdminReply> {
-    body["user"] = who.name.as_str().into();
-    request(&who.call, USERS, Some(&body)).await
-}
-
-/// The document of a successful answer.
-async fn request(call: &CallArgs, path: &str, body: Option<&Value>) -> Result<Value, AdminReply> {
-    let answer = fetch(path, &call.admin, body).await?;
-    if answer["result"] == "done" { Ok(answer) } else { Err(read(&answer)) }
-}
-
-fn print_answer(call: &CallArgs, answer: Value) -> Result<(), AdminReply> {
-    let text = answer["text"].as_str().unwrap_or_default().to_owned();
-    print(call, answer, &text)
-}
-
-/// Prints the document with `--json`, else the text.
-fn print(call: &CallArgs, mut document: Value, text: &str) -> Result<(), AdminReply> {
-    document["schema"] = 1.into();
-    let printed = match call.json {
-        true => print_lines(&printable_json(&format!("{document:#}"))),
-        false => print_lines(text),
-    };
-    printed.map_err(|why| AdminReply::Failed(why.into()))
+async fn send<T: DeserializeOwned>(who: &NamedArgs, order: Order) -> Result<Answer<T>, Failure> {
+    let request = UserRequest { user: who.name.to_string(), order };
+    ask(&who.call.admin, &Request::post(USERS, &request)).await
 }

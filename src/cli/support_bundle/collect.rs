@@ -17,6 +17,7 @@ use rustchat_net::survey::{ask_all, read_back};
 use rustchat_os::clock::now_ms;
 use rustchat_report::timeline::Timeline;
 use rustchat_report::{document, judge, table};
+use rustchat_server::admin::api::METRICS;
 use std::io::Write;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -139,7 +140,7 @@ async fn metrics(bundle: &mut Bundle, machine: &Machine, time_limit: Duration) {
         Err(why) => return bundle.lacks("metrics", why),
     };
     for address in addresses {
-        match timeout(time_limit, http::page(&Endpoint::Local(address.clone()), "/metrics")).await {
+        match timeout(time_limit, http::page(&Endpoint::Local(address.clone()), METRICS)).await {
             Ok(Ok(page)) => bundle.add(&format!("metrics-{}.txt", address.replace(':', "-")), page),
             Ok(Err(why)) => bundle.lacks(format!("metrics of {address}"), why),
             Err(_) => bundle.lacks(format!("metrics of {address}"), "no answer in time"),

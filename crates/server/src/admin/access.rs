@@ -52,7 +52,7 @@ pub(super) async fn command(
     let (mut parts, body) = request.into_parts();
     let sender = match authorize(&state, &caller, &parts).await {
         Ok(sender) => sender,
-        Err(error) => return error.into(),
+        Err(error) => return error.into_response(),
     };
     let Ok(body) = to_bytes(body, limits::ADMIN_BODY).await else {
         return (StatusCode::PAYLOAD_TOO_LARGE, "the request is too long").into_response();
@@ -84,7 +84,7 @@ pub(super) async fn unrecorded(
     let (parts, body) = request.into_parts();
     match authorize(&state, &caller, &parts).await {
         Ok(_) => next.run(Request::from_parts(parts, body)).await,
-        Err(error) => error.into(),
+        Err(error) => error.into_response(),
     }
 }
 
@@ -158,12 +158,11 @@ async fn check_role(
     account: &Account,
     method: &Method,
 ) -> Result<(), AdminError> {
-    let admin =
-        state.node().ok_or_else(|| AdminError::unavailable("this server is not ready yet"))?;
+    let admin = state.ready()?;
     if method == Method::GET {
         catch_up(&admin.server).await;
     } else if admin.server.node.read_barrier().await.is_err() {
-        return Err(AdminError::unavailable("no majority answered in time"));
+        return Err(AdminError::no_majority());
     }
     let is_valid = admin.server.state.read(|r| {
         r.state.is_operator(account.user)

@@ -1,53 +1,28 @@
 //! Sets who may register, and creates invitations. Each change goes through the log, and is
 //! answered once this server has applied it.
 
+use super::api::Answer;
+use super::api::users::{InviteRequest, PolicyName, PolicyRequest};
 use super::caller::Operator;
-use super::propose::{current_node, noting_no_change, propose};
-use super::reply::{answer, document};
+use super::propose::{commit, current_node, noting_no_change};
+use super::reply::{AdminError, Reply};
 use super::state::AdminState;
 use crate::readiness::span;
 use axum::Json;
 use axum::extract::State;
-use axum::http::StatusCode;
 use axum::response::Response;
 use rustchat_chat::command::Command;
 use rustchat_chat::limits;
 use rustchat_chat::state::State as Chat;
 use rustchat_chat::write::{Invitation, Registration};
-use serde::Deserialize;
-use serde_json::json;
 use std::time::Duration;
 
-/// The JSON body of a request to set who may register.
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub(super) struct PolicyRequest {
-    registration: PolicyName,
-}
-
-#[derive(Clone, Copy, Debug, Deserialize)]
-#[serde(rename_all = "snake_case")]
-enum PolicyName {
-    Open,
-    Invite,
-    Closed,
-}
-
-/// The JSON body of a request for an invitation. Its code stays with the administrator who made it.
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub(super) struct InviteRequest {
-    /// BLAKE3 of the code, in hexadecimal.
-    code_hash: String,
-    valid_s: u64,
-}
-
 /// The name of a policy, and its meaning.
-const fn policy_text(registration: Registration) -> (&'static str, &'static str) {
-    match registration {
-        Registration::Open => ("open", "anybody may register"),
-        Registration::Invite => ("invite", "new users need an invitation"),
-        Registration::Closed => ("closed", "nobody may register"),
+const fn policy_text(policy: PolicyName) -> (&'static str, &'static str) {
+    match policy {
+        PolicyName::Open => ("open", "anybody may register"),
+        PolicyName::Invite => ("invite", "new users need an invitation"),
+        PolicyName::Closed => ("closed", "nobody may register"),
     }
 }
 
@@ -55,15 +30,15 @@ const fn policy_text(registration: Registration) -> (&'static str, &'static str)
 pub(super) async fn show_registration(
     State(state): State<AdminState>,
     operator: Operator,
-) -> Response {
-    let Some(admin) = state.node() else {
-        let text = "this server is not ready yet";
-        return answer(StatusCode::SERVICE_UNAVAILABLE, "not_now", text);
+) -> Result<Response, AdminError> {
+    let registration = match state.ready()?.server.state.read(|r| r.state.meta().registration) {
+        Registration::Open => PolicyName::Open,
+        Registration::Invite => PolicyName::Invite,
+        Registration::Closed => PolicyName::Closed,
     };
-    let (word, text) = policy_text(admin.server.state.read(|r| r.state.meta().registration));
-    let text = format!("{word}: {text}");
-    let shown = json!({ "registration": word, "result": "done", "text": text });
-    operator.audited_as("registration", document(StatusCode::OK, &shown))
+    let (word, text) = policy_text(registration);
+    let answer = Answer::done(format!("{word}: {text}")).with(PolicyRequest { registration });
+    Ok(operator.audited_as("registration", answer))
 }
 
 pub(super) async fn set_registration(
@@ -76,19 +51,16 @@ pub(super) async fn set_registration(
         PolicyName::Invite => Registration::Invite,
         PolicyName::Closed => Registration::Closed,
     };
-    let (word, text) = policy_text(registration);
-    let is_applied =
-        move |chat: &Chat| (chat.meta().registration == registration).then_some(Ok(()));
-    let set = match current_node(&state).await {
-        Ok(admin) => {
-            let is_unchanged = admin.server.state.read(|r| is_applied(&r.state)).is_some();
-            let text = noting_no_change(text.to_owned(), is_unchanged);
-            propose(&admin.server, &[Command::SetRegistration(registration)], is_applied, &text)
-                .await
-        }
-        Err(answer) => answer,
-    };
-    operator.audited_as(&format!("registration {word}"), set)
+    let (word, text) = policy_text(policy.registration);
+    operator.audited_as(&format!("registration {word}"), set(&state, registration, text).await)
+}
+
+async fn set(state: &AdminState, registration: Registration, text: &str) -> Reply {
+    let server = &current_node(state).await?.server;
+    let is_applied = |chat: &Chat| (chat.meta().registration == registration).then_some(Ok(()));
+    let is_unchanged = server.state.read(|r| is_applied(&r.state)).is_some();
+    commit(server, &[Command::SetRegistration(registration)], is_applied).await?;
+    Ok(Answer::done(noting_no_change(text.to_owned(), is_unchanged)))
 }
 
 /// Creates an invitation. Its code is not logged.
@@ -98,25 +70,17 @@ pub(super) async fn invite(
     Json(request): Json<InviteRequest>,
 ) -> Response {
     let command = format!("invite --valid {}s", request.valid_s);
-    let made = add_invitation(&state, &request).await;
-    operator.audited_as(&command, made)
+    operator.audited_as(&command, add_invitation(&state, &request).await)
 }
 
-async fn add_invitation(state: &AdminState, request: &InviteRequest) -> Response {
+async fn add_invitation(state: &AdminState, request: &InviteRequest) -> Reply {
     let hash = blake3::Hash::from_hex(&request.code_hash).map(|hash| *hash.as_bytes());
     let valid = Duration::from_secs(request.valid_s);
-    let malformed = || {
-        let text = "an invitation needs a hash, and a validity from 1 s to 365 days";
-        answer(StatusCode::BAD_REQUEST, "malformed", text)
-    };
-    let Ok(code_hash) = hash else { return malformed() };
-    if valid.is_zero() || valid > limits::INVITATION_TIME {
-        return malformed();
-    }
-    let admin = match current_node(state).await {
-        Ok(admin) => admin,
-        Err(answer) => return answer,
-    };
+    let is_valid = !valid.is_zero() && valid <= limits::INVITATION_TIME;
+    let code_hash = hash.ok().filter(|_| is_valid).ok_or_else(|| {
+        AdminError::malformed("an invitation needs a hash, and a validity from 1 s to 365 days")
+    })?;
+    let admin = current_node(state).await?;
     let expires_at_ms = admin.server.node.now_ms() + request.valid_s * 1000;
     let invitation = Invitation { code_hash, expires_at_ms, used: false };
     // Apply uses the log's time. If that is too far ahead, the invitation is already expired.
@@ -128,7 +92,7 @@ async fn add_invitation(state: &AdminState, request: &InviteRequest) -> Response
              invitation would have expired. Make it valid for longer (--valid)",
             span(ahead_s)
         );
-        return answer(StatusCode::CONFLICT, "refused", &text);
+        return Err(AdminError::refused(text));
     }
     let outcome = move |chat: &Chat| {
         let all = &chat.meta().invitations;
@@ -137,7 +101,10 @@ async fn add_invitation(state: &AdminState, request: &InviteRequest) -> Response
         }
         let open = all.iter().filter(|other| !other.used).count();
         (open >= limits::INVITATIONS).then(|| {
-            Err(format!("the limit of {} unused invitations is reached", limits::INVITATIONS))
+            Err(AdminError::refused(format!(
+                "the limit of {} unused invitations is reached",
+                limits::INVITATIONS
+            )))
         })
     };
     let text = match admin.server.state.read(|r| r.state.meta().registration) {
@@ -150,5 +117,6 @@ async fn add_invitation(state: &AdminState, request: &InviteRequest) -> Response
         }
         Registration::Invite => "the invitation is valid",
     };
-    propose(&admin.server, &[Command::Invite(invitation)], outcome, text).await
+    commit(&admin.server, &[Command::Invite(invitation)], outcome).await?;
+    Ok(Answer::done(text))
 }

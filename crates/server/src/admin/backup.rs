@@ -1,7 +1,9 @@
 //! Sends backups over HTTP, and notes when one was verified.
 
+use super::api::Answer;
+use super::api::cluster::BackupQuery;
 use super::caller::Operator;
-use super::reply::{AdminError, answer};
+use super::reply::{AdminError, Reply};
 use super::state::AdminState;
 use crate::backup::{BackupError, stream};
 use crate::gather::Holder;
@@ -11,13 +13,6 @@ use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use rustchat_os::clock::now_ms;
 use rustchat_os::threads::spawn_blocking;
-use serde::Deserialize;
-
-#[derive(Deserialize)]
-pub(super) struct BackupQuery {
-    /// Back up what this server has, even if no majority can confirm that it is current.
-    stale: Option<String>,
-}
 
 /// Sends the backup while it is made.
 pub(super) async fn send(
@@ -42,14 +37,12 @@ pub(super) async fn send(
 }
 
 /// Notes that the caller has verified and stored a backup. The server alone cannot know that.
-pub(super) async fn confirm(State(state): State<AdminState>, _: Operator) -> Response {
-    let Some(admin) = state.node() else {
-        return AdminError::unavailable("this server is not ready yet").into();
-    };
+pub(super) async fn confirm(State(state): State<AdminState>, _: Operator) -> Reply {
+    let admin = state.ready()?;
     let noted = spawn_blocking(move || admin.reporter.last_backup.record(now_ms())).await;
     match noted.map_err(std::io::Error::other).flatten() {
-        Ok(()) => answer(StatusCode::OK, "done", "the time of the backup is noted"),
-        Err(why) => AdminError::unavailable(format!("cannot store the time: {why}")).into(),
+        Ok(()) => Ok(Answer::done("the time of the backup is noted")),
+        Err(why) => Err(AdminError::unavailable(format!("cannot store the time: {why}"))),
     }
 }
 

@@ -1,11 +1,11 @@
 //! Identifies who sends a request: an operator's account, another machine, a page in a browser, or
 //! a program on this machine, and which user runs it.
 
-use super::reply::{CommandLine, answer};
+use super::reply::{AdminError, CommandLine};
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
-use axum::http::{HeaderMap, StatusCode, header};
-use axum::response::Response;
+use axum::http::{HeaderMap, header};
+use axum::response::{IntoResponse, Response};
 use rustchat_chat::ids::UserId;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::sync::Arc;
@@ -146,17 +146,16 @@ impl Operator {
     }
 
     /// Attaches the command line for the audit trail. It must contain no secrets.
-    pub(super) fn audited_as(&self, command: &str, mut answer: Response) -> Response {
-        answer.extensions_mut().insert(CommandLine(command.to_owned()));
-        answer
+    pub(super) fn audited_as(&self, command: &str, answer: impl IntoResponse) -> Response {
+        (axum::Extension(CommandLine(command.to_owned())), answer).into_response()
     }
 }
 
 impl<S: Sync> FromRequestParts<S> for Operator {
-    type Rejection = Response;
+    type Rejection = AdminError;
 
-    async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Self, Response> {
-        let refused = || answer(StatusCode::FORBIDDEN, "forbidden", "only operators may do this");
+    async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Self, AdminError> {
+        let refused = || AdminError::forbidden("only operators may do this");
         parts.extensions.get().cloned().ok_or_else(refused)
     }
 }

@@ -1,9 +1,11 @@
 //! Creates, lists and revokes webhooks, and gives bots their tokens. A bot's token is its password,
 //! so that each of its processes logs in as a device of its own.
 
+use super::api::hooks::{AddRequest, HookAdded, HookEntry, HookRequest};
+use super::api::{Answer, List};
 use super::caller::Operator;
 use super::propose::current_node;
-use super::reply::{AdminError, document};
+use super::reply::{AdminError, Reply};
 use super::services::AdminServices;
 use super::state::AdminState;
 use super::user_changes::{add_token, change, ensure_bot, set_password};
@@ -11,8 +13,7 @@ use crate::gateway::GatewayTls;
 use crate::handle::ServerHandle;
 use axum::Json;
 use axum::extract::State;
-use axum::http::StatusCode;
-use axum::response::Response;
+use axum::response::{IntoResponse, Response};
 use rustchat_chat::command::{AddToken, Requester, UserAction};
 use rustchat_chat::ids::{ChangeId, ConversationId, DeviceId, UserId};
 use rustchat_chat::name::{RoomName, UserName};
@@ -21,59 +22,31 @@ use rustchat_chat::state::State as Chat;
 use rustchat_chat::time::rfc3339;
 use rustchat_chat::write::Device;
 use rustchat_wire::message::host_port;
-use serde::Deserialize;
-use serde_json::{Value, json};
 
 /// Maximum number of hooks in a cluster, so that their list fits into one answer.
 const HOOKS: usize = 2_000;
 /// Minimum length of an ID prefix that selects a hook.
 const SHORT_ID: usize = 8;
 
-/// The JSON body of a command.
-#[derive(Deserialize)]
-#[serde(tag = "order", rename_all = "snake_case", deny_unknown_fields)]
-pub(super) enum HookRequest {
-    Add(AddRequest),
-    Revoke { hook: String },
-    AddBot { name: String, token: String },
-    BotToken { name: String, token: String },
-}
-
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-pub(super) struct AddRequest {
-    room: String,
-    name: String,
-    /// A new device ID.
-    id: String,
-    /// BLAKE3 of the token, in hexadecimal digits.
-    token_hash: String,
-    /// The beginning of the URL, if it is not this server's address.
-    base: Option<String>,
-}
-
 /// Lists the hooks, as far as this server knows.
-pub(super) async fn list(State(state): State<AdminState>, _: Operator) -> Response {
-    let Some(admin) = state.node() else {
-        return AdminError::unavailable("this server is not ready yet").into();
-    };
-    let hooks: Vec<_> = admin.server.state.read(|r| {
+pub(super) async fn list(State(state): State<AdminState>, _: Operator) -> Reply<List<HookEntry>> {
+    let hooks = state.ready()?.server.state.read(|r| {
         let mut hooks: Vec<_> = r.state.hooks().collect();
         hooks.sort_by_key(|(hook, _)| hook.added_at_ms);
         hooks.into_iter().map(|(hook, room)| description(&r.state, hook, room)).collect()
     });
-    document(StatusCode::OK, &json!({ "hooks": hooks, "result": "done" }))
+    Ok(Answer::of(List(hooks)))
 }
 
-fn description(chat: &Chat, hook: &Device, room: ConversationId) -> Value {
-    json!({
-        "added_at": rfc3339(hook.added_at_ms),
-        "id": hook.id.to_string(),
-        "last_at": (hook.seen_at_ms > 0).then(|| rfc3339(hook.seen_at_ms)),
-        "name": chat.name_of(hook.user),
-        "refused": chat.hook_room(hook.id, hook.token_hash).err().map(|why| why.to_string()),
-        "room": chat.room(room).and_then(|room| room.row.name.as_ref()).map(ToString::to_string),
-    })
+fn description(chat: &Chat, hook: &Device, room: ConversationId) -> HookEntry {
+    HookEntry {
+        added_at: rfc3339(hook.added_at_ms),
+        id: hook.id.to_string(),
+        last_at: (hook.seen_at_ms > 0).then(|| rfc3339(hook.seen_at_ms)),
+        name: chat.name_of(hook.user),
+        refused: chat.hook_room(hook.id, hook.token_hash).err().map(|why| why.to_string()),
+        room: chat.room(room).and_then(|room| room.row.name.as_ref()).map(ToString::to_string),
+    }
 }
 
 /// Executes a command and returns the result.
@@ -90,26 +63,21 @@ pub(super) async fn handle(
         HookRequest::AddBot { name, .. } => format!("bot add {name}"),
         HookRequest::BotToken { name, .. } => format!("bot token {name}"),
     };
-    let answer = match current_node(&state).await {
-        Ok(admin) => {
-            let result = execute(&admin, request).await;
-            result.map_or_else(Response::from, |done| document(StatusCode::OK, &done))
-        }
-        Err(answer) => answer,
+    operator.audited_as(&command, execute(&state, request).await)
+}
+
+async fn execute(state: &AdminState, request: HookRequest) -> Result<Response, AdminError> {
+    let admin = current_node(state).await?;
+    let answer = match request {
+        HookRequest::Add(request) => return Ok(add(&admin, request).await?.into_response()),
+        HookRequest::Revoke { hook } => revoke(&admin.server, &hook).await?,
+        HookRequest::AddBot { name, token } => add_bot(&admin, &name, token).await?,
+        HookRequest::BotToken { name, token } => renew(&admin, &name, token).await?,
     };
-    operator.audited_as(&command, answer)
+    Ok(answer.into_response())
 }
 
-async fn execute(admin: &AdminServices, request: HookRequest) -> Result<Value, AdminError> {
-    match request {
-        HookRequest::Add(request) => add(admin, request).await,
-        HookRequest::Revoke { hook } => revoke(&admin.server, &hook).await,
-        HookRequest::AddBot { name, token } => add_bot(admin, &name, token).await,
-        HookRequest::BotToken { name, token } => renew(admin, &name, token).await,
-    }
-}
-
-async fn add(admin: &AdminServices, request: AddRequest) -> Result<Value, AdminError> {
+async fn add(admin: &AdminServices, request: AddRequest) -> Reply<HookAdded> {
     let malformed = || AdminError::malformed("a hook needs an ID and a hash, both in hexadecimal");
     let device = DeviceId::parse(&request.id).ok_or_else(malformed)?;
     let hash = blake3::Hash::from_hex(&request.token_hash).map_err(|_| malformed())?;
@@ -136,7 +104,7 @@ async fn add(admin: &AdminServices, request: AddRequest) -> Result<Value, AdminE
          that accepts webhooks",
         request.name
     );
-    Ok(json!({ "advice": advice, "base": base, "result": "done", "text": text }))
+    Ok(Answer::done(text).with(HookAdded { base, advice: advice.to_owned() }))
 }
 
 /// Checked before the bot is created, so that a mistake leaves no unused bot.
@@ -178,10 +146,10 @@ fn own_base(admin: &AdminServices) -> Result<(String, &'static str), AdminError>
     Ok((format!("{scheme}://{address}"), advice))
 }
 
-async fn revoke(server: &ServerHandle, hook: &str) -> Result<Value, AdminError> {
+async fn revoke(server: &ServerHandle, hook: &str) -> Reply {
     let (user, device) = server.state.read(|r| find(&r.state, hook))?;
     change(server, user, UserAction::Revoke(vec![device])).await?;
-    Ok(done(&format!("the hook {hook} is revoked")))
+    Ok(Answer::done(format!("the hook {hook} is revoked")))
 }
 
 /// The only hook with this name or ID prefix.
@@ -208,32 +176,24 @@ fn bot_named(server: &ServerHandle, name: &str) -> Option<(UserId, bool)> {
     })
 }
 
-async fn add_bot(admin: &AdminServices, name: &str, token: String) -> Result<Value, AdminError> {
+async fn add_bot(admin: &AdminServices, name: &str, token: String) -> Reply {
     if bot_named(&admin.server, name).is_some_and(|(_, has_token)| has_token) {
         let text = format!("the bot {name} exists; `rustchat bot token {name}` replaces its token");
         return Err(AdminError::refused(text));
     }
-    set_password(
-        &admin.server,
-        &admin.passwords,
-        ensure_bot(&admin.server, name).await?,
-        token,
-        false,
-    )
-    .await?;
-    Ok(done(&format!(
+    let bot = ensure_bot(&admin.server, name).await?;
+    set_password(&admin.server, &admin.passwords, bot, token, false).await?;
+    Ok(Answer::done(format!(
         "this token is not shown again. Keep it in a file, and log in with --user {name} \
          --password-file FILE"
     )))
 }
 
-async fn renew(admin: &AdminServices, name: &str, token: String) -> Result<Value, AdminError> {
+async fn renew(admin: &AdminServices, name: &str, token: String) -> Reply {
     let missing = || AdminError::missing(format!("there is no bot {name}"));
     let (bot, _) = bot_named(&admin.server, name).ok_or_else(missing)?;
     set_password(&admin.server, &admin.passwords, bot, token, false).await?;
-    Ok(done(&format!("{name} is logged out, and needs this token now; it is not shown again")))
-}
-
-fn done(text: &str) -> Value {
-    json!({ "result": "done", "text": text })
+    Ok(Answer::done(format!(
+        "{name} is logged out, and needs this token now; it is not shown again"
+    )))
 }

@@ -1,14 +1,15 @@
 //! Lists and revokes invitations. Servers have no codes, so an invitation's ID is the start of its
 //! code's hash.
 
+use super::api::users::{InvitationEntry, RevokeRequest};
+use super::api::{Answer, List};
 use super::caller::Operator;
 use super::propose::current_node;
-use super::reply::{AdminError, done};
+use super::reply::{AdminError, Reply};
 use super::state::AdminState;
 use super::user_changes::submit;
-use super::user_lists::read;
+use super::user_lists::recent_node;
 use super::users::is_prefix;
-use crate::handle::ServerHandle;
 use axum::Json;
 use axum::extract::State;
 use axum::response::Response;
@@ -18,15 +19,6 @@ use rustchat_chat::time::rfc3339;
 use rustchat_chat::write::Invitation;
 use rustchat_os::clock::now_ms;
 use rustchat_wire::invitation::id;
-use serde::Deserialize;
-use serde_json::{Value, json};
-
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub(super) struct RevokeRequest {
-    /// The ID, or its start.
-    id: String,
-}
 
 /// The unused invitations that have not expired. The state drops expired ones only with the next
 /// log entry.
@@ -35,10 +27,16 @@ fn open(chat: &Chat) -> impl Iterator<Item = &Invitation> {
     chat.meta().invitations.iter().filter(move |one| !one.used && one.expires_at_ms > now_ms)
 }
 
-pub(super) async fn list(State(state): State<AdminState>, _: Operator) -> Response {
-    let entry = |one: &Invitation| json!({ "expires_at": rfc3339(one.expires_at_ms), "id": id(one.code_hash) });
-    read(&state, |chat| Ok(json!({ "invitations": open(chat).map(entry).collect::<Vec<_>>() })))
-        .await
+pub(super) async fn list(
+    State(state): State<AdminState>,
+    _: Operator,
+) -> Reply<List<InvitationEntry>> {
+    let entry = |one: &Invitation| InvitationEntry {
+        id: id(one.code_hash),
+        expires_at: rfc3339(one.expires_at_ms),
+    };
+    let server = &recent_node(&state).await?.server;
+    Ok(Answer::of(List(server.state.read(|r| open(&r.state).map(entry).collect()))))
 }
 
 pub(super) async fn revoke(
@@ -46,16 +44,12 @@ pub(super) async fn revoke(
     operator: Operator,
     Json(request): Json<RevokeRequest>,
 ) -> Response {
-    let response = match current_node(&state).await {
-        Ok(admin) => {
-            revoke_by_id(&admin.server, &request.id).await.map_or_else(Response::from, done)
-        }
-        Err(answer) => answer,
-    };
+    let response = revoke_by_id(&state, &request.id).await;
     operator.audited_as(&format!("invite revoke {}", request.id), response)
 }
 
-async fn revoke_by_id(server: &ServerHandle, typed: &str) -> Result<Value, AdminError> {
+async fn revoke_by_id(state: &AdminState, typed: &str) -> Reply {
+    let server = &current_node(state).await?.server;
     let matching: Vec<_> = server.state.read(|r| {
         open(&r.state)
             .map(|one| one.code_hash)
@@ -70,5 +64,5 @@ async fn revoke_by_id(server: &ServerHandle, typed: &str) -> Result<Value, Admin
     };
     let is_gone = |chat: &Chat| open(chat).all(|one| one.code_hash != hash).then_some(Ok(()));
     submit(server, AccountCommand::RevokeInvitation(hash), is_gone).await?;
-    Ok(json!({ "text": format!("the invitation {} is revoked", id(hash)) }))
+    Ok(Answer::done(format!("the invitation {} is revoked", id(hash))))
 }

@@ -1,15 +1,16 @@
 //! Trusts and distrusts other clusters on an administrator's command. A cluster is identified by
 //! name, ID, key or the address of a server. Each decision goes through the log.
 
+use super::api::cluster::{LinkAction, LinkRequest};
+use super::api::{Answer, ResultCode};
 use super::caller::Operator;
-use super::propose::{current_node, propose};
-use super::reply::{AdminError, AnswerText, document};
+use super::propose::{commit, current_node};
+use super::reply::{AdminError, Reply};
 use super::state::AdminState;
 use crate::backup::succession::is_copy;
 use crate::handle::ServerHandle;
 use axum::Json;
 use axum::extract::State;
-use axum::http::StatusCode;
 use axum::response::Response;
 use futures::future::join_all;
 use rustchat_chat::command::{Command, ObserveCluster, TrustCluster};
@@ -21,30 +22,7 @@ use rustchat_federation::announcement::{announcement, is_address};
 use rustchat_federation::dial::{identify, probe_address};
 use rustchat_net::security::Security;
 use rustchat_net::tls::Fingerprint;
-use serde::Deserialize;
-use serde_json::json;
 use std::collections::BTreeSet;
-
-/// The JSON body of a command.
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub(super) struct LinkRequest {
-    order: LinkAction,
-    /// A name, an ID, `SHA256:…` or `host:port`.
-    who: String,
-    /// The name after the `@` of the cluster's users.
-    name: Option<String>,
-    /// The key that the cluster must have. The administrator has compared it.
-    fingerprint: Option<String>,
-}
-
-#[derive(Clone, Copy, Debug, Deserialize)]
-#[serde(rename_all = "snake_case")]
-enum LinkAction {
-    Trust,
-    Distrust,
-    Resume,
-}
 
 /// Executes a command and returns the result.
 pub(super) async fn handle(
@@ -58,26 +36,21 @@ pub(super) async fn handle(
         LinkAction::Resume => "resume",
     };
     let answer = execute(&state, &request).await;
-    // An answer without text only asks the administrator to confirm the key.
-    let is_question = answer.extensions().get::<AnswerText>().is_none();
+    let is_question = answer.as_ref().is_ok_and(|answer| answer.result == ResultCode::Confirm);
     let rest = if is_question { " (only shows the key)" } else { "" };
     operator.audited_as(&format!("link {word} {}{rest}", request.who), answer)
 }
 
-async fn execute(state: &AdminState, request: &LinkRequest) -> Response {
-    let admin = match current_node(state).await {
-        Ok(admin) => admin,
-        Err(answer) => return answer,
-    };
-    let done = match request.order {
+async fn execute(state: &AdminState, request: &LinkRequest) -> Reply {
+    let admin = current_node(state).await?;
+    match request.order {
         LinkAction::Trust => trust(&admin.server, request).await,
         LinkAction::Distrust => distrust(&admin.server, &request.who).await,
         LinkAction::Resume => resume(&admin.server, &request.who).await,
-    };
-    done.unwrap_or_else(Response::from)
+    }
 }
 
-async fn trust(server: &ServerHandle, request: &LinkRequest) -> Result<Response, AdminError> {
+async fn trust(server: &ServerHandle, request: &LinkRequest) -> Reply {
     if server.keys.is_none() {
         return Err(AdminError::refused("links need TLS: make keys with `rustchat keys init`"));
     }
@@ -98,10 +71,8 @@ async fn trust(server: &ServerHandle, request: &LinkRequest) -> Result<Response,
             return Err(AdminError::forbidden(text));
         }
         None => {
-            let found = json!({
-                "fingerprint": key.to_string(), "result": "confirm", "text": shown,
-            });
-            return Ok(document(StatusCode::OK, &found));
+            let fingerprint = Some(key.to_string());
+            return Ok(Answer { fingerprint, ..Answer::new(ResultCode::Confirm, shown) });
         }
     }
     let alias = server.state.read(|r| alias(&r.state, &observed, request.name.as_deref()))?;
@@ -111,7 +82,7 @@ async fn trust(server: &ServerHandle, request: &LinkRequest) -> Result<Response,
              moved or was restored, give HOST:PORT of one of its running servers"
         )));
     }
-    Ok(commit(server, observed, has_answered, alias).await)
+    commit_trust(server, observed, has_answered, alias).await
 }
 
 fn is_trusted_as(chat: &Chat, observed: &ObserveCluster, alias: &str) -> bool {
@@ -121,12 +92,12 @@ fn is_trusted_as(chat: &Chat, observed: &ObserveCluster, alias: &str) -> bool {
 
 /// Commits the trust to the log. With `has_answered`, also commits the cluster's row, which was
 /// just read from its server.
-async fn commit(
+async fn commit_trust(
     server: &ServerHandle,
     observed: ObserveCluster,
     has_answered: bool,
     alias: String,
-) -> Response {
+) -> Reply {
     let cluster = observed.cluster;
     let key = observed.key;
     let mut commands = Vec::new();
@@ -140,7 +111,7 @@ async fn commit(
     let then = if stopped { "; the link is stopped: see `rustchat link resume`" } else { "" };
     let text = format!("{alias} ({cluster}) is trusted: users there are NAME@{alias}{then}");
     let is_applied = |chat: &Chat| is_trusted_as(chat, &observed, &alias).then_some(Ok(()));
-    propose(server, &commands, is_applied, &text).await
+    commit(server, &commands, is_applied).await.map(|()| Answer::done(text))
 }
 
 /// Frees an entry for a cluster that an administrator has looked up: removes one that was only
@@ -337,7 +308,7 @@ fn alias(
     }
 }
 
-async fn distrust(server: &ServerHandle, who: &str) -> Result<Response, AdminError> {
+async fn distrust(server: &ServerHandle, who: &str) -> Reply {
     let link = server.state.read(|r| find(&r.state, who))?;
     let cluster = link.cluster;
     if link.trust == Trust::Seen {
@@ -348,10 +319,10 @@ async fn distrust(server: &ServerHandle, who: &str) -> Result<Response, AdminErr
         gone.then_some(Ok(()))
     };
     let text = format!("{} is not trusted any more; its messages stay", display_name(&link));
-    Ok(propose(server, &[Command::Distrust { cluster }], is_applied, &text).await)
+    commit(server, &[Command::Distrust { cluster }], is_applied).await.map(|()| Answer::done(text))
 }
 
-async fn resume(server: &ServerHandle, who: &str) -> Result<Response, AdminError> {
+async fn resume(server: &ServerHandle, who: &str) -> Reply {
     let link = server.state.read(|r| find(&r.state, who))?;
     let cluster = link.cluster;
     if !matches!(link.trust, Trust::Stopped(_)) {
@@ -371,7 +342,7 @@ async fn resume(server: &ServerHandle, who: &str) -> Result<Response, AdminError
         (!chat.link(cluster).is_some_and(stopped)).then_some(Ok(()))
     };
     let text = format!("the link to {} starts again from its beginning", display_name(&link));
-    Ok(propose(server, &[Command::Resume { cluster }], is_applied, &text).await)
+    commit(server, &[Command::Resume { cluster }], is_applied).await.map(|()| Answer::done(text))
 }
 
 #[cfg(test)]

@@ -2,6 +2,8 @@
 //! on loopback only, and stays up while the server waits for its database. Probes never ask other
 //! servers. Operators reach the same [`routes`] over the client port.
 
+pub mod api;
+
 mod access;
 mod accounts;
 mod audit;

@@ -1,14 +1,15 @@
 //! Admin commands about members and leadership, as JSON.
 
+use super::api::cluster::{OrderKind, OrderRequest};
+use super::api::{Answer, ResultCode};
 use super::caller::Operator;
 use super::hand_over::{self, HandOver};
-use super::reply::{AdminError, AnswerText, answer, document};
+use super::reply::{AdminError, Reply};
 use super::state::AdminState;
 use crate::handle::ServerHandle;
 use crate::shards::Shards;
 use axum::Json;
 use axum::extract::State;
-use axum::http::StatusCode;
 use axum::response::Response;
 use rustchat_chat::ids::NodeId;
 use rustchat_chat::limits;
@@ -17,40 +18,6 @@ use rustchat_report::NodeReport;
 use rustchat_wire::code::Role;
 use rustchat_wire::raft::{Member, Order, OrderAnswer, Ordered};
 use rustchat_wire::status::MemberView;
-use serde::Deserialize;
-use serde_json::json;
-
-/// The JSON body of a command.
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub(super) struct OrderRequest {
-    order: OrderKind,
-    #[serde(rename = "seat")]
-    node_id: Option<NodeId>,
-    host: Option<String>,
-    client: Option<u16>,
-    peer: Option<u16>,
-    #[serde(default)]
-    dry_run: bool,
-    /// Drain a server that has the last live copy of some history.
-    #[serde(default)]
-    force: bool,
-    /// Remove a server although some history may be lost with it.
-    #[serde(default)]
-    accept_loss: bool,
-}
-
-#[derive(Clone, Copy, Debug, Deserialize)]
-#[serde(rename_all = "snake_case")]
-enum OrderKind {
-    Add,
-    Address,
-    Promote,
-    Remove,
-    Transfer,
-    Drain,
-    Undrain,
-}
 
 impl OrderRequest {
     /// The command as an administrator types it.
@@ -84,27 +51,20 @@ pub(super) async fn handle(
     operator.audited_as(&request.command_line(), execute(&state, &request).await)
 }
 
-async fn execute(state: &AdminState, request: &OrderRequest) -> Response {
+async fn execute(state: &AdminState, request: &OrderRequest) -> Reply {
     let members = state.node().map(|admin| admin.server.node_status().members).unwrap_or_default();
-    let ordered = match parse_order(request, &members) {
-        Ok(ordered) => ordered,
-        Err(text) => return answer(StatusCode::BAD_REQUEST, "malformed", &text),
-    };
-    let Some(admin) = state.node() else {
-        let text = "this server is not ready yet";
-        return answer(StatusCode::SERVICE_UNAVAILABLE, "not_now", text);
-    };
-    let answer = match ordered.order {
+    let ordered = parse_order(request, &members).map_err(AdminError::malformed)?;
+    let admin = state.ready()?;
+    match ordered.order {
         Order::Drain(node_id, true) => drain(state, &admin.shards, node_id, request).await,
         Order::Remove(node_id) => remove(&admin.shards, node_id, request).await,
-        order => send(&admin.server, order, ordered.dry_run).await.map(|text| done(&text)),
-    };
-    answer.unwrap_or_else(Into::into)
+        order => send(&admin.server, order, ordered.dry_run).await,
+    }
 }
 
-async fn send(server: &ServerHandle, order: Order, dry_run: bool) -> Result<String, AdminError> {
+async fn send(server: &ServerHandle, order: Order, dry_run: bool) -> Reply {
     match server.node.order(Ordered { order, dry_run }).await {
-        OrderAnswer::Done(text) => Ok(text),
+        OrderAnswer::Done(text) => Ok(Answer::done(text)),
         OrderAnswer::Refused(text) => Err(AdminError::refused(text)),
         OrderAnswer::NotNow(text) => Err(AdminError::unavailable(text)),
         OrderAnswer::Unknown(text) => Err(AdminError::unknown(text)),
@@ -112,16 +72,12 @@ async fn send(server: &ServerHandle, order: Order, dry_run: bool) -> Result<Stri
     }
 }
 
-fn done(text: &str) -> Response {
-    answer(StatusCode::OK, "done", text)
-}
-
 async fn drain(
     state: &AdminState,
     shards: &Shards,
     node_id: NodeId,
     request: &OrderRequest,
-) -> Result<Response, AdminError> {
+) -> Reply {
     // Only a server itself knows of its drain.
     let own = vec![state.client().to_owned()];
     let rows = ask_all(own, limits::ADMIN_STATUS_TIMEOUT, None, state.security()).await;
@@ -142,30 +98,25 @@ async fn drain(
         send(&shards.server, Order::Drain(node_id, true), true).await?;
         return Err(refusal);
     }
-    Ok(done(&send(&shards.server, Order::Drain(node_id, true), request.dry_run).await?))
+    send(&shards.server, Order::Drain(node_id, true), request.dry_run).await
 }
 
-async fn remove(
-    shards: &Shards,
-    node_id: NodeId,
-    request: &OrderRequest,
-) -> Result<Response, AdminError> {
+async fn remove(shards: &Shards, node_id: NodeId, request: &OrderRequest) -> Reply {
     // No history moves for a removal that would be refused.
-    let outlook = send(&shards.server, Order::Remove(node_id), true).await?;
+    let outlook = send(&shards.server, Order::Remove(node_id), true).await?.text;
     if request.dry_run {
         let history = hand_over::preview(shards, node_id, request.accept_loss).await?;
-        return Ok(done(&history.map(|more| format!("{outlook}; {more}")).unwrap_or(outlook)));
+        return Ok(Answer::done(
+            history.map(|more| format!("{outlook}; {more}")).unwrap_or(outlook),
+        ));
     }
     if shards.server.node.read_barrier().await.is_err() {
-        return Err(AdminError::unavailable("no majority answered in time"));
+        return Err(AdminError::no_majority());
     }
     match hand_over::advance(shards, node_id, request.accept_loss).await? {
-        HandOver::Done => Ok(done(&send(&shards.server, Order::Remove(node_id), false).await?)),
+        HandOver::Done => send(&shards.server, Order::Remove(node_id), false).await,
         HandOver::Moving(text) => {
-            let body = json!({ "moving": true, "result": "not_now", "text": text });
-            let mut response = document(StatusCode::SERVICE_UNAVAILABLE, &body);
-            response.extensions_mut().insert(AnswerText(text));
-            Ok(response)
+            Ok(Answer { moving: true, ..Answer::new(ResultCode::NotNow, text) })
         }
     }
 }

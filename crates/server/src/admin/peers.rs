@@ -1,5 +1,6 @@
 //! Requests to other servers of the cluster on an administrator's behalf, over their client ports.
 
+use super::api::{Answer, Request};
 use crate::handle::ServerHandle;
 use bytes::Bytes;
 use rustchat_chat::ids::NodeId;
@@ -7,17 +8,15 @@ use rustchat_net::admin::{Greeted, read_body};
 use rustchat_wire::message::ClientMsg;
 use rustchat_wire::proof;
 use serde::de::DeserializeOwned;
-use serde_json::Value;
 use std::io;
 use std::time::Duration;
 use tokio::time::timeout;
 
-/// Sends `body` as a POST to a route for servers, or a GET if there is none.
+/// Sends a request to a route for servers.
 pub(super) async fn ask<T: DeserializeOwned>(
     server: &ServerHandle,
     node_id: NodeId,
-    path: &str,
-    body: Option<&Value>,
+    Request { path, body }: Request,
     limit: Duration,
 ) -> io::Result<T> {
     let peer = server.address(node_id).ok_or_else(|| io::Error::other("it is not a member"))?;
@@ -38,12 +37,12 @@ pub(super) async fn ask<T: DeserializeOwned>(
         signature: signature.unwrap_or_default().into(),
     };
     let mut connection = Box::pin(greeted.log_in(&login)).await.map_err(io::Error::other)?;
-    let answer = timeout(limit, connection.send(&address, path, body)).await??;
+    let answer = timeout(limit, connection.send(&address, &path, body.as_ref())).await??;
     let status = answer.status();
     let body = read_body(answer.into_body()).await?;
     if status.is_success() {
         return Ok(serde_json::from_slice(&body)?);
     }
-    let refusal: Value = serde_json::from_slice(&body).unwrap_or_default();
-    Err(io::Error::other(refusal["text"].as_str().unwrap_or(status.as_str())))
+    let refusal = serde_json::from_slice::<Answer>(&body);
+    Err(io::Error::other(refusal.map_or_else(|_| status.as_str().to_owned(), |answer| answer.text)))
 }

@@ -1,11 +1,9 @@
 //! Submits an administrator's commands to the log, and waits until this server has applied them.
 
-use super::reply::{AdminError, answer};
+use super::reply::AdminError;
 use super::services::AdminServices;
 use super::state::AdminState;
 use crate::handle::ServerHandle;
-use axum::http::StatusCode;
-use axum::response::Response;
 use rustchat_chat::command::Command;
 use rustchat_chat::state::{FORMAT, State as Chat};
 use std::sync::Arc;
@@ -17,13 +15,9 @@ const TIMEOUT: Duration = Duration::from_secs(10);
 const CONNECT_TIME: Duration = Duration::from_secs(3);
 
 /// The node, after a quorum read: it has applied everything that was committed before the request.
-///
-/// # Errors
-/// The answer to return instead.
-pub(super) async fn current_node(state: &AdminState) -> Result<Arc<AdminServices>, Response> {
-    let not_now = |text| answer(StatusCode::SERVICE_UNAVAILABLE, "not_now", text);
-    let admin = state.node().ok_or_else(|| not_now("this server is not ready yet"))?;
-    admin.server.node.read_barrier().await.map_err(|_| not_now("no majority answered in time"))?;
+pub(super) async fn current_node(state: &AdminState) -> Result<Arc<AdminServices>, AdminError> {
+    let admin = state.ready()?;
+    admin.server.node.read_barrier().await.map_err(|_| AdminError::no_majority())?;
     // Many commands need the format that a new or just upgraded cluster is about to raise.
     let connecting = CONNECT_TIME.saturating_sub(admin.reporter.started.elapsed());
     let is_raised = |chat: &Chat| (chat.meta().format >= FORMAT).then_some(());
@@ -39,20 +33,6 @@ pub(super) fn noting_no_change(text: String, is_unchanged: bool) -> String {
 }
 
 /// Submits commands to the log. `outcome` reads their result from the state.
-pub(super) async fn propose(
-    server: &ServerHandle,
-    commands: &[Command],
-    outcome: impl Fn(&Chat) -> Option<Result<(), String>>,
-    text: &str,
-) -> Response {
-    let outcome = |chat: &Chat| outcome(chat).map(|done| done.map_err(AdminError::refused));
-    match commit(server, commands, outcome).await {
-        Ok(()) => answer(StatusCode::OK, "done", text),
-        Err(error) => error.into(),
-    }
-}
-
-/// Like [`propose`], for a command that is a part of a request.
 pub(super) async fn commit(
     server: &ServerHandle,
     commands: &[Command],

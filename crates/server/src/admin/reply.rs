@@ -1,14 +1,18 @@
-//! Formats of HTTP answers.
+//! Turns answers and errors into HTTP responses.
 
+use super::api::{Answer, Empty, ResultCode};
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use rustchat_chat::text::printable_json;
-use serde_json::{Value, json};
+use serde::Serialize;
+use serde_json::json;
+
+pub(super) type Reply<T = Empty> = Result<Answer<T>, AdminError>;
 
 /// A JSON answer that is safe to print in a terminal.
-pub(super) fn document(code: StatusCode, document: &Value) -> Response {
+pub(super) fn document(document: &impl Serialize) -> Response {
     let kind = [(header::CONTENT_TYPE, "application/json")];
-    (code, kind, printable_json(&document.to_string()).into_owned()).into_response()
+    (kind, printable_json(&json!(document).to_string()).into_owned()).into_response()
 }
 
 /// The command as an administrator types it, for the audit trail.
@@ -22,57 +26,59 @@ pub(super) struct AnswerText(pub String);
 /// Why a command was not executed.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct AdminError {
-    code: StatusCode,
-    result: &'static str,
+    result: ResultCode,
     pub text: String,
 }
 
 impl AdminError {
     pub(crate) fn refused(text: impl Into<String>) -> Self {
-        Self { code: StatusCode::CONFLICT, result: "refused", text: text.into() }
+        Self { result: ResultCode::Refused, text: text.into() }
     }
 
     pub(crate) fn forbidden(text: impl Into<String>) -> Self {
-        Self { code: StatusCode::FORBIDDEN, result: "forbidden", text: text.into() }
+        Self { result: ResultCode::Forbidden, text: text.into() }
     }
 
     pub(crate) fn malformed(text: impl Into<String>) -> Self {
-        Self { code: StatusCode::BAD_REQUEST, result: "malformed", text: text.into() }
+        Self { result: ResultCode::Malformed, text: text.into() }
     }
 
-    /// The user, room or other object that the command names does not exist.
     pub(crate) fn missing(text: impl Into<String>) -> Self {
-        Self { code: StatusCode::NOT_FOUND, result: "missing", text: text.into() }
+        Self { result: ResultCode::Missing, text: text.into() }
     }
 
     pub(crate) fn unavailable(text: impl Into<String>) -> Self {
-        Self { code: StatusCode::SERVICE_UNAVAILABLE, result: "not_now", text: text.into() }
+        Self { result: ResultCode::NotNow, text: text.into() }
     }
 
-    /// The command may still take effect.
     pub(crate) fn unknown(text: impl Into<String>) -> Self {
-        Self { code: StatusCode::GATEWAY_TIMEOUT, result: "unknown", text: text.into() }
+        Self { result: ResultCode::Unknown, text: text.into() }
+    }
+
+    pub(crate) fn no_majority() -> Self {
+        Self::unavailable("no majority answered in time")
     }
 }
 
-impl From<AdminError> for Response {
-    fn from(error: AdminError) -> Self {
-        answer(error.code, error.result, &error.text)
+impl IntoResponse for AdminError {
+    fn into_response(self) -> Response {
+        Answer::new(self.result, self.text).into_response()
     }
 }
 
-/// An answer with a result code for programs and a text for people.
-pub(super) fn answer(code: StatusCode, result: &str, text: &str) -> Response {
-    let mut response = document(code, &json!({ "result": result, "text": text }));
-    response.extensions_mut().insert(AnswerText(text.to_owned()));
-    response
-}
-
-/// A successful answer with these fields.
-pub(super) fn done(mut fields: Value) -> Response {
-    fields["result"] = "done".into();
-    let mut response = document(StatusCode::OK, &fields);
-    let text = fields["text"].as_str().unwrap_or_default().to_owned();
-    response.extensions_mut().insert(AnswerText(text));
-    response
+impl<T: Serialize> IntoResponse for Answer<T> {
+    fn into_response(self) -> Response {
+        let mut response = document(&self);
+        *response.status_mut() = match self.result {
+            ResultCode::Done | ResultCode::Confirm => StatusCode::OK,
+            ResultCode::Refused => StatusCode::CONFLICT,
+            ResultCode::Forbidden => StatusCode::FORBIDDEN,
+            ResultCode::Missing => StatusCode::NOT_FOUND,
+            ResultCode::NotNow => StatusCode::SERVICE_UNAVAILABLE,
+            ResultCode::Unknown => StatusCode::GATEWAY_TIMEOUT,
+            ResultCode::Malformed => StatusCode::BAD_REQUEST,
+        };
+        response.extensions_mut().insert(AnswerText(self.text));
+        response
+    }
 }

@@ -1,41 +1,31 @@
 //! Shows and sets retention and quotas.
 
+use super::api::space::{
+    Limit, QuotaRequest, RetentionRequest, RoomUsage, Usage, UsageQuery, UserUsage,
+};
+use super::api::{Answer, List};
 use super::caller::Operator;
 use super::propose::{commit, current_node, noting_no_change};
-use super::reply::{AdminError, answer, document};
+use super::reply::{AdminError, Reply};
 use super::rooms::{named, room_name, user_named};
+use super::services::AdminServices;
 use super::state::AdminState;
 use crate::handle::ServerHandle;
 use crate::history::History;
 use crate::retention::{self, Limits, Planner};
 use axum::Json;
 use axum::extract::{Query, State};
-use axum::http::StatusCode;
 use axum::response::Response;
 use rustchat_chat::command::Command;
 use rustchat_chat::ids::{ConversationId, UserId};
 use rustchat_chat::space::{Retention, SpaceCommand, UNLIMITED};
 use rustchat_chat::state::State as Chat;
 use rustchat_report::space::{self as words, limit, size};
-use serde::Deserialize;
-use serde_json::{Value, json};
 use std::cmp::Reverse;
-use std::num::NonZeroU64;
 use std::ops::Bound;
 
 /// Lists show this many of the largest rooms or users. Others can be requested by name.
 const LISTED: usize = 200;
-
-/// A limit in a request: a number, `"none"` or `"default"`.
-#[derive(Clone, Copy, Debug, Deserialize)]
-#[serde(rename_all = "snake_case")]
-enum Limit {
-    None,
-    /// The cluster's limit applies.
-    Default,
-    #[serde(untagged)]
-    Number(NonZeroU64),
-}
 
 impl Limit {
     /// The value in the state. `inherits`: the cluster's limit applies where none is set.
@@ -48,72 +38,35 @@ impl Limit {
     }
 }
 
-/// A limit that is left out stays as it is.
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub(super) struct RetentionRequest {
-    room: Option<String>,
-    max_age_s: Option<Limit>,
-    max_bytes: Option<Limit>,
-    /// Confirms that existing messages are removed.
-    #[serde(default)]
-    yes: bool,
-}
-
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub(super) struct QuotaRequest {
-    user: Option<String>,
-    max_bytes: Limit,
-}
-
-#[derive(Debug, Deserialize)]
-pub(super) struct ListQuery {
-    /// Only this room or user.
-    name: Option<String>,
-}
-
 pub(super) async fn show_retention(
     State(state): State<AdminState>,
     _: Operator,
-    Query(only): Query<ListQuery>,
-) -> Response {
-    show(&state, "rooms", |chat| rooms(chat, only.name.as_deref())).await
+    Query(only): Query<UsageQuery>,
+) -> Reply<Usage<RoomUsage>> {
+    show(&state, |chat| rooms(chat, only.name.as_deref())).await
 }
 
 pub(super) async fn show_quotas(
     State(state): State<AdminState>,
     _: Operator,
-    Query(only): Query<ListQuery>,
-) -> Response {
-    show(&state, "users", |chat| users(chat, only.name.as_deref())).await
+    Query(only): Query<UsageQuery>,
+) -> Reply<Usage<UserUsage>> {
+    show(&state, |chat| users(chat, only.name.as_deref())).await
 }
 
 /// The listed rows, and the total number of rows.
-type List = Result<(Vec<Value>, usize), AdminError>;
+type Listed<T> = Result<(Vec<T>, usize), AdminError>;
 
-async fn show(state: &AdminState, key: &str, list: impl FnOnce(&Chat) -> List) -> Response {
-    let admin = match current_node(state).await {
-        Ok(admin) => admin,
-        Err(answer) => return answer,
-    };
-    let (rows, all) = match admin.server.state.read(|r| settings(&r.state).and(list(&r.state))) {
-        Ok(listed) => listed,
-        Err(error) => return error.into(),
-    };
-    let status = retention::status(&admin.server).unwrap_or_default();
-    let shown = json!({
-        "cluster": words::document(&status),
-        "left_out": all - rows.len(),
-        "result": "done",
-        "schema": 1,
-        "text": words::line(&status),
-        key: rows,
-    });
-    document(StatusCode::OK, &shown)
+async fn show<T>(state: &AdminState, list: impl FnOnce(&Chat) -> Listed<T>) -> Reply<Usage<T>> {
+    let server = &current_node(state).await?.server;
+    let (rows, all) = server.state.read(|r| settings(&r.state).and(list(&r.state)))?;
+    let status = retention::status(server).unwrap_or_default();
+    let cluster = words::document(&status);
+    let usage = Usage { left_out: all - rows.len(), entries: List(rows), cluster, schema: 1 };
+    Ok(Answer::done(words::line(&status)).with(usage))
 }
 
-fn rooms(chat: &Chat, only: Option<&str>) -> List {
+fn rooms(chat: &Chat, only: Option<&str>) -> Listed<RoomUsage> {
     let mut rooms: Vec<_> = match only {
         Some(name) => vec![named(chat, &room_name(name)?)?],
         None => chat.rooms_from(Bound::Unbounded).collect(),
@@ -121,14 +74,14 @@ fn rooms(chat: &Chat, only: Option<&str>) -> List {
     rooms.sort_by_key(|room| Reverse(room.row.space.bytes));
     let rows = rooms.iter().take(LISTED).map(|room| {
         let own = room.row.space;
-        json!({
-            "bytes": own.bytes,
-            "max_age_s": limit(age_of(chat, own.retention)),
-            "max_bytes": limit(own.retention.max_bytes),
-            "own_age": own.retention.max_age_s != 0,
-            "removed_messages": own.removed_upto,
-            "room": room.row.name.as_ref().map(ToString::to_string),
-        })
+        RoomUsage {
+            bytes: own.bytes,
+            max_age_s: limit(age_of(chat, own.retention)),
+            max_bytes: limit(own.retention.max_bytes),
+            own_age: own.retention.max_age_s != 0,
+            removed_messages: own.removed_upto,
+            room: room.row.name.as_ref().map(ToString::to_string),
+        }
     });
     Ok((rows.collect(), rooms.len()))
 }
@@ -138,18 +91,16 @@ const fn age_of(chat: &Chat, own: Retention) -> u64 {
     if own.max_age_s == 0 { chat.meta().space.retention.max_age_s } else { own.max_age_s }
 }
 
-fn users(chat: &Chat, only: Option<&str>) -> List {
+fn users(chat: &Chat, only: Option<&str>) -> Listed<UserUsage> {
     let only = only.map(|name| user_named(chat, name)).transpose()?;
     let is_listed = |user: UserId| only.is_none_or(|only| only == user);
     let mut users: Vec<_> = chat.usage().filter(|(user, ..)| is_listed(*user)).collect();
     users.sort_by_key(|(_, bytes, _)| Reverse(*bytes));
-    let rows = users.iter().take(LISTED).map(|(user, bytes, quota)| {
-        json!({
-            "bytes": bytes,
-            "own_quota": own_quota(chat, Some(*user)) != 0,
-            "quota_bytes": quota,
-            "user": chat.name_of(*user),
-        })
+    let rows = users.iter().take(LISTED).map(|(user, bytes, quota)| UserUsage {
+        bytes: *bytes,
+        own_quota: own_quota(chat, Some(*user)) != 0,
+        quota_bytes: *quota,
+        user: chat.name_of(*user),
     });
     Ok((rows.collect(), users.len()))
 }
@@ -171,26 +122,12 @@ fn settings(chat: &Chat) -> Result<u64, AdminError> {
     Ok(chat.meta().space.settings)
 }
 
-fn respond(done: Result<String, AdminError>) -> Response {
-    done.map_or_else(Response::from, |text| answer(StatusCode::OK, "done", &text))
-}
-
 pub(super) async fn set_retention(
     State(state): State<AdminState>,
     _: Operator,
     Json(request): Json<RetentionRequest>,
-) -> Response {
-    match current_node(&state).await {
-        Ok(admin) => respond(change_retention(&admin.server, &admin.history, &request).await),
-        Err(answer) => answer,
-    }
-}
-
-async fn change_retention(
-    server: &ServerHandle,
-    history: &History,
-    request: &RetentionRequest,
-) -> Result<String, AdminError> {
+) -> Reply {
+    let AdminServices { server, history, .. } = &*current_node(&state).await?;
     let name = request.room.as_deref().map(room_name).transpose()?;
     let (settings, room, old) = server.state.read(|r| {
         let room = name.as_ref().map(|name| named(&r.state, name)).transpose()?;
@@ -212,7 +149,7 @@ async fn change_retention(
         Some(name) => format!("messages in {name} are {rule}"),
         None => format!("messages are {rule}"),
     };
-    Ok(noting_no_change(text, retention == old))
+    Ok(Answer::done(noting_no_change(text, retention == old)))
 }
 
 /// Fails if a retention would remove messages at once.
@@ -245,11 +182,11 @@ async fn check_harmless(
     Err(AdminError::refused(text))
 }
 
-pub(super) async fn scrub(State(state): State<AdminState>, operator: Operator) -> Response {
-    let admin = match current_node(&state).await {
-        Ok(admin) => admin,
-        Err(answer) => return answer,
-    };
+pub(super) async fn scrub(
+    State(state): State<AdminState>,
+    operator: Operator,
+) -> Result<Response, AdminError> {
+    let admin = current_node(&state).await?;
     let node_id = admin.server.node_id;
     let done = match admin.server.stop.run_until_cancelled(retention::scrub(&admin.server)).await {
         None => Err(AdminError::unavailable("this server is stopping")),
@@ -262,21 +199,15 @@ pub(super) async fn scrub(State(state): State<AdminState>, operator: Operator) -
         }
     };
     let warning = admin.reporter.old_data.warning().await;
-    operator.audited_as("retention scrub", respond(done.map(|text| text + &warning)))
+    Ok(operator.audited_as("retention scrub", done.map(|text| Answer::done(text + &warning))))
 }
 
 pub(super) async fn set_quota(
     State(state): State<AdminState>,
     _: Operator,
     Json(request): Json<QuotaRequest>,
-) -> Response {
-    match current_node(&state).await {
-        Ok(admin) => respond(change_quota(&admin.server, &request).await),
-        Err(answer) => answer,
-    }
-}
-
-async fn change_quota(server: &ServerHandle, request: &QuotaRequest) -> Result<String, AdminError> {
+) -> Reply {
+    let server = &current_node(&state).await?.server;
     let (settings, user) = server.state.read(|r| {
         let user = request.user.as_deref().map(|name| user_named(&r.state, name)).transpose()?;
         Ok::<_, AdminError>((settings(&r.state)?, user))
@@ -294,7 +225,7 @@ async fn change_quota(server: &ServerHandle, request: &QuotaRequest) -> Result<S
         }
         None => format!("users without a quota of their own may keep {}", shown(limit(quota))),
     });
-    Ok(noting_no_change(text, is_unchanged))
+    Ok(Answer::done(noting_no_change(text, is_unchanged)))
 }
 
 async fn set(

@@ -1,15 +1,18 @@
 //! Lists rooms and their members, creates rooms and changes them. An administrator may do
 //! everything in every room.
 
+use super::api::rooms::{
+    CreateRequest, MemberEntry, RoomEntry, RoomQuery, RoomRequest, SetRequest,
+};
+use super::api::{Answer, Page};
 use super::caller::Operator;
 use super::propose::{commit, current_node, noting_no_change};
-use super::reply::{AdminError, answer, document};
+use super::reply::AdminError;
 use super::state::AdminState;
 use crate::handle::ServerHandle;
 use axum::Json;
 use axum::extract::{Query, State};
-use axum::http::StatusCode;
-use axum::response::Response;
+use axum::response::{IntoResponse, Response};
 use rustchat_chat::command::{ChangeRoom, Command, Requester, RoomAction, RoomSetting};
 use rustchat_chat::ids::{ChangeId, ConversationId, UserId};
 use rustchat_chat::limits;
@@ -21,64 +24,7 @@ use rustchat_chat::rooms::RoomState;
 use rustchat_chat::state::{ROOMS_FORMAT, State as Chat};
 use rustchat_chat::time::rfc3339;
 use rustchat_chat::write::{Room, RoomRole};
-use serde::Deserialize;
-use serde_json::{Value, json};
 use std::ops::Bound;
-
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub(super) struct ListQuery {
-    /// List the members of this room instead of all rooms.
-    members: Option<String>,
-    /// The `next` value of the previous page.
-    after: Option<String>,
-}
-
-/// The JSON body of a command.
-#[derive(Debug, Deserialize)]
-#[serde(tag = "order", rename_all = "snake_case")]
-pub(super) enum RoomRequest {
-    Create(CreateRequest),
-    Set(SetRequest),
-    Role(RoleRequest),
-}
-
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub(super) struct CreateRequest {
-    room: String,
-    #[serde(default)]
-    topic: String,
-    #[serde(default)]
-    private: bool,
-    #[serde(default)]
-    default: bool,
-    /// Name of a user. If unset, the first user to join becomes the owner.
-    owner: Option<String>,
-}
-
-/// Omitted settings stay unchanged.
-#[derive(Debug, Default, Deserialize)]
-#[serde(default, deny_unknown_fields)]
-pub(super) struct SetRequest {
-    room: String,
-    name: Option<String>,
-    topic: Option<String>,
-    private: Option<bool>,
-    moderated: Option<bool>,
-    shared_history: Option<bool>,
-    default: Option<bool>,
-    archived: Option<bool>,
-}
-
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub(super) struct RoleRequest {
-    room: String,
-    user: String,
-    /// A role as [`role_word`] spells it.
-    role: String,
-}
 
 impl RoomRequest {
     /// The command as an administrator types it, without settings.
@@ -101,59 +47,54 @@ impl RoomRequest {
 pub(super) async fn list(
     State(state): State<AdminState>,
     _: Operator,
-    Query(query): Query<ListQuery>,
-) -> Response {
-    let Some(admin) = state.node() else {
-        return AdminError::unavailable("this server is not ready yet").into();
-    };
+    Query(query): Query<RoomQuery>,
+) -> Result<Response, AdminError> {
     let after = query.after.as_deref();
-    let page = admin.server.state.read(|r| match &query.members {
-        Some(room) => members(&r.state, room, after),
-        None => Ok(rooms(&r.state, after)),
-    });
-    page.map_or_else(Response::from, |page| document(StatusCode::OK, &page))
-}
-
-fn rooms(chat: &Chat, after: Option<&str>) -> Value {
-    let after = after.and_then(|name| RoomName::fold(name).ok());
-    let from = after.as_ref().map_or(Bound::Unbounded, Bound::Excluded);
-    let page: Vec<_> = chat.rooms_from(from).take(limits::ROOM_PAGE).collect();
-    let last = page.get(limits::ROOM_PAGE - 1);
-    let next = last.and_then(|room| Some(room.row.name.as_ref()?.as_str()));
-    let rooms: Vec<_> = page.iter().map(|room| description(room)).collect();
-    json!({ "next": next, "result": "done", "rooms": rooms })
-}
-
-fn description(room: &RoomState) -> Value {
-    let row = &room.row;
-    let removed = row.space.removed_upto.0.saturating_sub(row.space.removed_notes);
-    json!({
-        "archived": row.archived,
-        "conversation": row.id.to_string(),
-        "default": row.default,
-        "last_at": (row.last_at_ms > 0).then(|| rfc3339(row.last_at_ms)),
-        "members": room.size(),
-        "messages": row.last_seq.0.saturating_sub(row.notes).saturating_sub(removed),
-        "moderated": row.moderated,
-        "private": row.private,
-        "room": row.name.as_ref().map(ToString::to_string),
-        "shared_history": row.shared_from.is_some(),
-        "topic": row.topic,
+    let reader = &state.ready()?.server.state;
+    Ok(match &query.members {
+        Some(room) => Answer::of(reader.read(|r| members(&r.state, room, after))?).into_response(),
+        None => Answer::of(reader.read(|r| rooms(&r.state, after))).into_response(),
     })
 }
 
+fn rooms(chat: &Chat, after: Option<&str>) -> Page<RoomEntry> {
+    let after = after.and_then(|name| RoomName::fold(name).ok());
+    let from = after.as_ref().map_or(Bound::Unbounded, Bound::Excluded);
+    let name = |room: &&RoomState| Some(room.row.name.as_ref()?.as_str().to_owned());
+    Page::of(chat.rooms_from(from), limits::ROOM_PAGE, name, description)
+}
+
+fn description(room: &RoomState) -> RoomEntry {
+    let row = &room.row;
+    let removed = row.space.removed_upto.0.saturating_sub(row.space.removed_notes);
+    RoomEntry {
+        archived: row.archived,
+        conversation: row.id.to_string(),
+        default: row.default,
+        last_at: (row.last_at_ms > 0).then(|| rfc3339(row.last_at_ms)),
+        members: room.size(),
+        messages: row.last_seq.0.saturating_sub(row.notes).saturating_sub(removed),
+        moderated: row.moderated,
+        private: row.private,
+        room: row.name.as_ref().map(ToString::to_string),
+        shared_history: row.shared_from.is_some(),
+        topic: row.topic.clone(),
+    }
+}
+
 /// Lists who is in a room, and who is invited to it or banned from it.
-fn members(chat: &Chat, room: &str, after: Option<&str>) -> Result<Value, AdminError> {
+fn members(chat: &Chat, room: &str, after: Option<&str>) -> Result<Page<MemberEntry>, AdminError> {
     let room = named(chat, &room_name(room)?)?;
     let after = after.and_then(UserId::parse);
     let listed = room.members().iter().filter(|member| member.role != RoomRole::None);
     let later = listed.filter(|member| after.is_none_or(|after| member.user > after));
-    let page: Vec<_> = later.take(limits::ROOM_PAGE).collect();
-    let last = page.get(limits::ROOM_PAGE - 1);
-    let next = last.map(|member| member.user.to_string());
-    let member = |user, role| json!({ "role": role_word(role), "user": chat.name_of(user) });
-    let members: Vec<_> = page.iter().map(|row| member(row.user, row.role)).collect();
-    Ok(json!({ "members": members, "next": next, "result": "done" }))
+    let entry = |user, role| MemberEntry { user: chat.name_of(user), role: role_word(role).into() };
+    Ok(Page::of(
+        later,
+        limits::ROOM_PAGE,
+        |row| Some(row.user.to_string()),
+        |row| entry(row.user, row.role),
+    ))
 }
 
 /// Executes a command and returns the result.
@@ -162,17 +103,11 @@ pub(super) async fn handle(
     operator: Operator,
     Json(request): Json<RoomRequest>,
 ) -> Response {
-    let done = match current_node(&state).await {
-        Ok(admin) => {
-            let done = execute(&admin.server, &request).await;
-            done.map_or_else(Response::from, |text| answer(StatusCode::OK, "done", &text))
-        }
-        Err(answer) => answer,
-    };
-    operator.audited_as(&request.command_line(), done)
+    operator.audited_as(&request.command_line(), execute(&state, &request).await.map(Answer::done))
 }
 
-async fn execute(server: &ServerHandle, request: &RoomRequest) -> Result<String, AdminError> {
+async fn execute(state: &AdminState, request: &RoomRequest) -> Result<String, AdminError> {
+    let server = &current_node(state).await?.server;
     if server.state.read(|r| r.state.meta().format) < ROOMS_FORMAT {
         return Err(AdminError::unavailable(Refusal::NotUpgraded.to_string()));
     }
@@ -504,10 +439,9 @@ mod tests {
         let mut after = None;
         loop {
             let page = rooms(&chat, after.as_deref());
-            let listed = page["rooms"].as_array().unwrap();
-            found.extend(listed.iter().map(|room| room["room"].as_str().unwrap()[1..].to_owned()));
-            match page["next"].as_str() {
-                Some(next) => after = Some(next.to_owned()),
+            found.extend(page.entries.0.into_iter().map(|room| room.room.unwrap()[1..].to_owned()));
+            match page.next {
+                Some(next) => after = Some(next),
                 None => break,
             }
         }

@@ -3,8 +3,8 @@
 use super::caller::Caller;
 use super::state::AdminState;
 use super::{
-    access, accounts, audit, backup, hooks, invitations, links, metrics, orders, reply, retention,
-    rooms, user_lists, users, verify,
+    access, accounts, api, audit, backup, hooks, invitations, links, metrics, orders, reply,
+    retention, rooms, user_lists, users, verify,
 };
 use axum::extract::{Query, State};
 use axum::http::{StatusCode, header};
@@ -26,10 +26,10 @@ pub(super) fn routes(state: AdminState, caller: Caller) -> Router {
     Router::new()
         .route("/livez", get(livez))
         .route("/readyz", get(readyz))
-        .route("/metrics", get(metrics))
+        .route(api::METRICS, get(metrics))
         .route("/v1/status", get(status))
         .route("/v1/events", get(events))
-        .route("/v1/audit", get(audit::page).route_layer(unrecorded))
+        .route(api::AUDIT, get(audit::page).route_layer(unrecorded))
         .merge(commands().route_layer(from_fn_with_state(state.clone(), access::command)))
         .layer(Extension(caller))
         .with_state(state)
@@ -38,8 +38,8 @@ pub(super) fn routes(state: AdminState, caller: Caller) -> Router {
 /// The routes for another server of the cluster.
 pub(super) fn for_servers(state: AdminState, caller: Caller) -> Router {
     Router::new()
-        .route("/v1/audit", get(audit::page))
-        .route("/v1/digests", post(verify::digests))
+        .route(api::AUDIT, get(audit::page))
+        .route(api::DIGESTS, post(verify::digests))
         .layer(axum::extract::DefaultBodyLimit::max(limits::ADMIN_BODY))
         .layer(Extension(caller))
         .with_state(state)
@@ -48,22 +48,19 @@ pub(super) fn for_servers(state: AdminState, caller: Caller) -> Router {
 /// The routes for administrators only.
 fn commands() -> Router<AdminState> {
     Router::new()
-        .route("/v1/backup", get(backup::send).post(backup::confirm))
-        .route("/v1/orders", post(orders::handle))
-        .route(
-            "/v1/registration",
-            get(accounts::show_registration).post(accounts::set_registration),
-        )
-        .route("/v1/invitations", get(invitations::list).post(accounts::invite))
-        .route("/v1/invitations/revoke", post(invitations::revoke))
-        .route("/v1/users", get(user_lists::list).post(users::handle))
-        .route("/v1/hooks", get(hooks::list).post(hooks::handle))
-        .route("/v1/links", post(links::handle))
-        .route("/v1/rooms", get(rooms::list).post(rooms::handle))
-        .route("/v1/retention", get(retention::show_retention).post(retention::set_retention))
-        .route("/v1/retention/scrub", post(retention::scrub))
-        .route("/v1/quotas", get(retention::show_quotas).post(retention::set_quota))
-        .route("/v1/verify", post(verify::run))
+        .route(api::BACKUP, get(backup::send).post(backup::confirm))
+        .route(api::ORDERS, post(orders::handle))
+        .route(api::REGISTRATION, get(accounts::show_registration).post(accounts::set_registration))
+        .route(api::INVITATIONS, get(invitations::list).post(accounts::invite))
+        .route(api::REVOKE_INVITATION, post(invitations::revoke))
+        .route(api::USERS, get(user_lists::list).post(users::handle))
+        .route(api::HOOKS, get(hooks::list).post(hooks::handle))
+        .route(api::LINKS, post(links::handle))
+        .route(api::ROOMS, get(rooms::list).post(rooms::handle))
+        .route(api::RETENTION, get(retention::show_retention).post(retention::set_retention))
+        .route(api::SCRUB, post(retention::scrub))
+        .route(api::QUOTAS, get(retention::show_quotas).post(retention::set_quota))
+        .route(api::VERIFY, post(verify::run))
 }
 
 #[derive(Deserialize)]
@@ -119,7 +116,7 @@ async fn status(State(state): State<AdminState>) -> Response {
     let rows = ask_all(targets, limits::ADMIN_STATUS_TIMEOUT, None, state.security()).await;
     let judgement = judge::judge(&rows);
     let from = state.current_status(None).map(|status| status.node_id());
-    reply::document(StatusCode::OK, &document::document(&rows, &judgement, now_ms(), from))
+    reply::document(&document::document(&rows, &judgement, now_ms(), from))
 }
 
 #[derive(Deserialize)]
@@ -134,5 +131,5 @@ async fn events(State(state): State<AdminState>, Query(after): Query<EventsQuery
     let events =
         state.current_status(Some(after.after)).map(|status| status.events).unwrap_or_default();
     let events: Vec<_> = events.iter().map(document::event).collect();
-    reply::document(StatusCode::OK, &json!({ "events": events, "schema": 1 }))
+    reply::document(&json!({ "events": events, "schema": 1 }))
 }

@@ -1,5 +1,6 @@
 //! The data for HTTP answers: the status of the running node or, while there is none, its last one.
 
+use super::reply::AdminError;
 use super::services::AdminServices;
 use crate::liveness::Liveness;
 use crate::status;
@@ -63,6 +64,10 @@ impl AdminState {
             ServerPhase::Serving(admin) => Some(Arc::clone(admin)),
             ServerPhase::Starting | ServerPhase::Unavailable(_) => None,
         }
+    }
+
+    pub(super) fn ready(&self) -> Result<Arc<AdminServices>, AdminError> {
+        self.node().ok_or_else(|| AdminError::unavailable("this server is not ready yet"))
     }
 
     /// The server's status; `None` until its store is open.

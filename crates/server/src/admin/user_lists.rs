@@ -1,18 +1,20 @@
 //! Lists users, and the devices and conversations of one.
 
+use super::api::users::{ConversationEntry, Described, DeviceEntry, UserEntry, UserQuery};
+use super::api::{Answer, Page};
 use super::caller::Operator;
-use super::reply::{AdminError, done};
+use super::reply::AdminError;
+use super::services::AdminServices;
 use super::state::AdminState;
 use super::user_changes::named;
 use axum::extract::{Query, State};
-use axum::response::Response;
+use axum::response::{IntoResponse, Response};
 use rustchat_chat::ids::{ConversationId, UserId};
 use rustchat_chat::note::role_word;
 use rustchat_chat::state::State as Chat;
 use rustchat_chat::time::rfc3339;
 use rustchat_chat::write::{Device, User};
-use serde::Deserialize;
-use serde_json::{Value, json};
+use std::sync::Arc;
 use std::time::Duration;
 
 /// Entries in one answer. Apply waits while they are read.
@@ -20,121 +22,103 @@ const PAGE: usize = 500;
 /// How long a list waits for a majority. Without one it shows what this server knows.
 const BARRIER_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// The query parameters. Without a user's name, all users are listed.
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub(super) struct ListQuery {
-    /// Describe this user.
-    name: Option<String>,
-    /// List the devices of this user.
-    devices: Option<String>,
-    /// List the conversations and rooms of this user.
-    conversations: Option<String>,
-    /// The `next` value of the previous page.
-    #[serde(default)]
-    after: String,
-}
-
 pub(super) async fn list(
     State(state): State<AdminState>,
     _: Operator,
-    Query(query): Query<ListQuery>,
-) -> Response {
-    read(&state, |chat| listed(chat, &query)).await
+    Query(query): Query<UserQuery>,
+) -> Result<Response, AdminError> {
+    let reader = &recent_node(&state).await?.server.state;
+    let after = query.after.as_deref().unwrap_or_default();
+    Ok(if let Some(name) = &query.name {
+        let user = reader.read(|r| named(&r.state, name).map(|row| user(&r.state, row)))?;
+        Answer::of(Described { user }).into_response()
+    } else if let Some(name) = &query.devices {
+        Answer::of(reader.read(|r| devices(&r.state, name, after))?).into_response()
+    } else if let Some(name) = &query.conversations {
+        Answer::of(reader.read(|r| conversations(&r.state, name, after))?).into_response()
+    } else {
+        Answer::of(reader.read(|r| users(&r.state, after))).into_response()
+    })
 }
 
-/// Answers from the state after a quorum read or, without a majority, from what this server knows.
-pub(super) async fn read(
-    state: &AdminState,
-    look: impl FnOnce(&Chat) -> Result<Value, AdminError>,
-) -> Response {
-    let Some(admin) = state.node() else {
-        return AdminError::unavailable("this server is not ready yet").into();
-    };
+/// The node after a quorum read or, without a majority, with what it knows.
+pub(super) async fn recent_node(state: &AdminState) -> Result<Arc<AdminServices>, AdminError> {
+    let admin = state.ready()?;
     if !matches!(
         tokio::time::timeout(BARRIER_TIMEOUT, admin.server.node.read_barrier()).await,
         Ok(Ok(_))
     ) {
         tracing::debug!("no majority answered: the list may be out of date");
     }
-    admin.server.state.read(|r| look(&r.state)).map_or_else(Response::from, done)
+    Ok(admin)
 }
 
-fn listed(chat: &Chat, query: &ListQuery) -> Result<Value, AdminError> {
-    let after = query.after.as_str();
-    if let Some(name) = &query.name {
-        return Ok(json!({ "user": user(chat, named(chat, name)?) }));
-    }
-    if let Some(name) = &query.devices {
-        let rows = chat.devices_of(named(chat, name)?.id).map(|known| &known.row);
-        let rows = rows.skip_while(|row| row.id.to_string().as_str() <= after);
-        return Ok(page("devices", "id", rows.map(|row| device(chat, row))));
-    }
-    if let Some(name) = &query.conversations {
-        let user = named(chat, name)?.id;
-        let after = ConversationId::parse(after);
-        let ids = chat.conversations_ever_used_by(user).into_iter().filter(|id| Some(*id) > after);
-        return Ok(page(
-            "conversations",
-            "conversation",
-            ids.map(|id| conversation(chat, user, id)),
-        ));
-    }
-    let users = chat.local_users().skip_while(|row| row.name.as_str() <= after);
-    Ok(page("users", "name", users.map(|row| user(chat, row))))
+fn devices(chat: &Chat, name: &str, after: &str) -> Result<Page<DeviceEntry>, AdminError> {
+    let rows = chat.devices_of(named(chat, name)?.id).map(|known| &known.row);
+    let rows = rows.skip_while(|row| row.id.to_string().as_str() <= after);
+    Ok(Page::of(rows, PAGE, |row| Some(row.id.to_string()), |row| device(chat, row)))
 }
 
-/// The first entries of a list that is sorted by the field `key`.
-fn page(list: &str, key: &str, entries: impl Iterator<Item = Value>) -> Value {
-    let entries: Vec<Value> = entries.take(PAGE).collect();
-    let next = entries.get(PAGE - 1).map(|last| &last[key]);
-    json!({ list: entries, "next": next })
+fn conversations(
+    chat: &Chat,
+    name: &str,
+    after: &str,
+) -> Result<Page<ConversationEntry>, AdminError> {
+    let user = named(chat, name)?.id;
+    let after = ConversationId::parse(after);
+    let ids = chat.conversations_ever_used_by(user).into_iter().filter(|id| Some(*id) > after);
+    Ok(Page::of(ids, PAGE, |id| Some(id.to_string()), |id| conversation(chat, user, id)))
+}
+
+fn users(chat: &Chat, after: &str) -> Page<UserEntry> {
+    let rows = chat.local_users().skip_while(|row| row.name.as_str() <= after);
+    Page::of(rows, PAGE, |row| Some(row.name.as_str().to_owned()), |row| user(chat, row))
 }
 
 fn time(ms: u64) -> Option<String> {
     (ms > 0).then(|| rfc3339(ms))
 }
 
-fn user(chat: &Chat, user: &User) -> Value {
+fn user(chat: &Chat, user: &User) -> UserEntry {
     let devices = || chat.devices_of(user.id).map(|known| &known.row);
-    json!({
-        "bot": user.account.bot,
-        "bytes": chat.bytes_of(user.id),
-        "devices": devices().filter(|row| !row.revoked).count(),
-        "id": user.id.to_string(),
-        "name": user.name.as_str(),
-        "operator": user.account.operator,
-        "quota": chat.quota_of(user.id),
-        "registered_at": time(user.registered_at_ms),
-        "seen_at": devices().map(|row| row.seen_at_ms).max().and_then(time),
-        "status": user.account.status.word(),
-    })
+    UserEntry {
+        bot: user.account.bot,
+        bytes: chat.bytes_of(user.id),
+        devices: devices().filter(|row| !row.revoked).count(),
+        id: user.id.to_string(),
+        name: user.name.as_str().to_owned(),
+        operator: user.account.operator,
+        quota: chat.quota_of(user.id),
+        registered_at: time(user.registered_at_ms),
+        seen_at: devices().map(|row| row.seen_at_ms).max().and_then(time),
+        status: user.account.status.word().to_owned(),
+    }
 }
 
-fn device(chat: &Chat, row: &Device) -> Value {
+fn device(chat: &Chat, row: &Device) -> DeviceEntry {
     let kind = match &row.token {
         Some(token) if token.hook.is_some() => "hook",
         Some(_) => "token",
         None => "login",
     };
-    json!({
-        "added_at": time(row.added_at_ms),
-        "id": row.id.to_string(),
-        "kind": kind,
-        "label": row.label(),
-        "revoked": row.revoked,
-        "room": row.hook().map(|room| title(chat, row.user, room)),
-        "seen_at": time(row.seen_at_ms),
-    })
+    DeviceEntry {
+        added_at: time(row.added_at_ms),
+        id: row.id.to_string(),
+        kind: kind.to_owned(),
+        label: row.label().to_owned(),
+        revoked: row.revoked,
+        room: row.hook().map(|room| title(chat, row.user, room)),
+        seen_at: time(row.seen_at_ms),
+    }
 }
 
-fn conversation(chat: &Chat, user: UserId, id: ConversationId) -> Value {
-    json!({
-        "conversation": id.to_string(),
-        "name": title(chat, user, id),
-        "read": chat.markers(user, id).map(|markers| markers.read),
-        "role": chat.room(id).map(|room| role_word(room.role(user))),
-    })
+fn conversation(chat: &Chat, user: UserId, id: ConversationId) -> ConversationEntry {
+    ConversationEntry {
+        conversation: id.to_string(),
+        name: title(chat, user, id),
+        read: chat.markers(user, id).map(|markers| markers.read),
+        role: chat.room(id).map(|room| role_word(room.role(user)).to_owned()),
+    }
 }
 
 /// The name of a room with its `#`, or that of the other user in a direct conversation.
@@ -166,10 +150,9 @@ mod tests {
         let mut seen = Vec::new();
         let mut next = Some(String::new());
         while let Some(after) = next {
-            let query = ListQuery { name: None, devices: None, conversations: None, after };
-            let page = listed(&chat, &query).unwrap();
-            seen.extend(page["users"].as_array().unwrap().iter().map(|user| user["name"].clone()));
-            next = page["next"].as_str().map(str::to_owned);
+            let page = users(&chat, &after);
+            seen.extend(page.entries.0.into_iter().map(|user| user.name));
+            next = page.next;
         }
         assert_eq!(seen, names);
     }

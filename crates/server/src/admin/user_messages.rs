@@ -1,7 +1,9 @@
 //! Finds a user's messages in the history, to export or delete them. Each request does a bounded
 //! part and returns where the next one continues.
 
-use super::reply::AdminError;
+use super::api::users::{Erased, Exported, MessageEntry};
+use super::api::{Answer, List, Page};
+use super::reply::{AdminError, Reply};
 use super::user_changes::{change, refused, submit, version};
 use super::user_lists::title;
 use crate::handle::ServerHandle;
@@ -18,7 +20,7 @@ use rustchat_chat::text::printable_json;
 use rustchat_chat::time::rfc3339;
 use rustchat_chat::visibility::Visibility;
 use rustchat_wire::stored;
-use serde_json::{Value, json};
+use serde_json::json;
 use std::collections::{BTreeSet, VecDeque};
 use std::time::Duration;
 use tokio::time::Instant;
@@ -135,10 +137,11 @@ pub(super) async fn export(
     history: &History,
     user: UserId,
     after: Option<&str>,
-) -> Result<Value, AdminError> {
-    let answer = |messages: Vec<Value>, next: Option<String>, incomplete: bool| {
+) -> Reply<Exported> {
+    let answer = |messages: Vec<MessageEntry>, next: Option<String>, incomplete: bool| {
         let text = format!("messages read: {}", messages.len());
-        json!({ "incomplete": incomplete, "messages": messages, "next": next, "text": text })
+        Answer::done(text)
+            .with(Exported { page: Page { entries: List(messages), next }, incomplete })
     };
     let mut scan = Scan::new(server, history, user, after)?;
     let mut messages = Vec::new();
@@ -157,7 +160,7 @@ pub(super) async fn export(
                     ));
                 }
                 let message = server.state.read(|r| message(&r.state, run, offset, body));
-                bytes += printable_json(&message.to_string()).len();
+                bytes += printable_json(&json!(message).to_string()).len();
                 messages.push(message);
             }
         }
@@ -165,7 +168,7 @@ pub(super) async fn export(
     Ok(answer(messages, scan.next_position(), scan.is_incomplete))
 }
 
-fn message(chat: &Chat, run: &Run, offset: u64, body: &Body) -> Value {
+fn message(chat: &Chat, run: &Run, offset: u64, body: &Body) -> MessageEntry {
     let kind = match body.kind {
         _ if is_lost(run) => "lost",
         KIND_TEXT => "text",
@@ -176,17 +179,17 @@ fn message(chat: &Chat, run: &Run, offset: u64, body: &Body) -> Value {
         KIND_DELETED => "deleted",
         _ => "other",
     };
-    json!({
-        "at": rfc3339(run.at_ms),
-        "conversation": run.conversation.to_string(),
-        "from": chat.name_of(run.sender),
-        "id": run.id(offset).to_string(),
-        "kind": kind,
-        "refers_to": body.refers_to.map(|id| id.to_string()),
-        "seq": run.first() + offset,
-        "text": body.has_content().then(|| String::from_utf8_lossy(&body.data)),
-        "to": title(chat, run.sender, run.conversation),
-    })
+    MessageEntry {
+        at: rfc3339(run.at_ms),
+        conversation: run.conversation.to_string(),
+        from: chat.name_of(run.sender),
+        id: run.id(offset).to_string(),
+        kind: kind.to_owned(),
+        refers_to: body.refers_to.map(|id| id.to_string()),
+        seq: run.first() + offset,
+        text: body.has_content().then(|| String::from_utf8_lossy(&body.data).into_owned()),
+        to: title(chat, run.sender, run.conversation),
+    }
 }
 
 /// Disables a user, so that they cannot write, and deletes a page of their messages.
@@ -195,7 +198,7 @@ pub(super) async fn erase(
     history: &History,
     user: UserId,
     after: Option<&str>,
-) -> Result<Value, AdminError> {
+) -> Reply<Erased> {
     // Erase nothing if the user could not be deleted afterwards.
     server.state.read(|r| match r.state.link_without_renames() {
         Some(_) => Err(refused(&r.state, Refusal::NoRenamesThere)),
@@ -204,17 +207,17 @@ pub(super) async fn erase(
     change(server, user, UserAction::Disable).await?;
     // The state may be ahead of the store, and the scan must see the user's last messages.
     let current = server.node.read_barrier().await;
-    current.map_err(|_| AdminError::unavailable("no majority answered in time"))?;
+    current.map_err(|_| AdminError::no_majority())?;
     let mut scan = Scan::new(server, history, user, after)?;
     let mut deleted = 0;
-    let mut unerased_in = BTreeSet::new();
+    let mut kept_in = BTreeSet::new();
     while let Some((conversation, runs)) = scan.read().await? {
         let messages = server.state.read(|r| erasable(&r.state, &runs, user));
         if messages.is_empty() {
             continue;
         }
         if server.state.read(|r| r.state.may_erase(user, conversation)).is_err() {
-            unerased_in.insert(server.state.read(|r| title(&r.state, user, conversation)));
+            kept_in.insert(server.state.read(|r| title(&r.state, user, conversation)));
             continue;
         }
         deleted += messages.len();
@@ -226,14 +229,9 @@ pub(super) async fn erase(
         submit(server, AccountCommand::Erase(erase.clone()), |chat| chat.erase_outcome(&erase))
             .await?;
     }
-    let text = format!("messages deleted: {deleted}");
-    Ok(json!({
-        "deleted": deleted,
-        "incomplete": scan.is_incomplete,
-        "kept_in": unerased_in,
-        "next": scan.next_position(),
-        "text": text,
-    }))
+    let incomplete = scan.is_incomplete;
+    let erased = Erased { deleted, kept_in, incomplete, next: scan.next_position() };
+    Ok(Answer::done(format!("messages deleted: {deleted}")).with(erased))
 }
 
 /// The user's messages, edits and reactions that still have their content, and their notes with a

@@ -1,67 +1,25 @@
 //! Changes users on administrators' commands.
 
+use super::api::Answer;
+use super::api::users::{Order, UserRequest};
 use super::caller::Operator;
 use super::propose::{current_node, noting_no_change};
-use super::reply::{AdminError, done};
-use super::services::AdminServices;
+use super::reply::AdminError;
 use super::state::AdminState;
 use super::user_changes::{change, named, new_name, set_password, version};
 use super::user_messages;
 use axum::Json;
 use axum::extract::State;
-use axum::response::Response;
+use axum::response::{IntoResponse, Response};
 use rustchat_chat::command::{ChangeUser, UserAction};
 use rustchat_chat::ids::{DeviceId, UserId};
 use rustchat_chat::state::State as Chat;
 use rustchat_chat::write::{Device, User};
-use serde::Deserialize;
-use serde_json::{Value, json};
 
 /// Minimum length of the ID prefix of a device or an invitation, so that a typo selects none.
 const SHORTEST_PREFIX: usize = 4;
 /// Length of a device's ID. A longer text in its place is not recorded: it may be a token.
 const ID_DIGITS: usize = 32;
-
-/// The JSON body of a command.
-#[derive(Deserialize)]
-pub(super) struct UserRequest {
-    user: String,
-    #[serde(flatten)]
-    order: Order,
-}
-
-/// Variants without fields have braces, or unknown fields would pass.
-#[derive(Deserialize)]
-#[serde(tag = "order", rename_all = "snake_case", deny_unknown_fields)]
-enum Order {
-    Disable {},
-    Enable {},
-    Delete {},
-    Rename {
-        name: String,
-    },
-    ResetPassword {
-        password: String,
-        #[serde(default)]
-        keep_devices: bool,
-    },
-    /// `device` is a label or the start of an ID.
-    Revoke {
-        device: String,
-    },
-    RevokeAll {},
-    Operator {
-        on: bool,
-    },
-    /// Disables the user, and deletes a page of their messages.
-    Erase {
-        after: Option<String>,
-    },
-    /// Reads a page of the user's messages.
-    Export {
-        after: Option<String>,
-    },
-}
 
 impl UserRequest {
     /// The command as an administrator types it.
@@ -89,15 +47,11 @@ pub(super) async fn handle(
     operator: Operator,
     Json(request): Json<UserRequest>,
 ) -> Response {
-    let command = request.command_line();
-    let response = match current_node(&state).await {
-        Ok(admin) => execute(&admin, request).await.map_or_else(Response::from, done),
-        Err(answer) => answer,
-    };
-    operator.audited_as(&command, response)
+    operator.audited_as(&request.command_line(), execute(&state, request).await)
 }
 
-async fn execute(admin: &AdminServices, request: UserRequest) -> Result<Value, AdminError> {
+async fn execute(state: &AdminState, request: UserRequest) -> Result<Response, AdminError> {
+    let admin = current_node(state).await?;
     let user = admin.server.state.read(|r| named(&r.state, &request.user).cloned())?;
     let but_disabled = if user.is_active() { "" } else { ", but the account is disabled" };
     let User { id, name, .. } = user;
@@ -126,7 +80,7 @@ async fn execute(admin: &AdminServices, request: UserRequest) -> Result<Value, A
             set_password(&admin.server, &admin.passwords, id, password, keep_devices).await?;
             let devices = if keep_devices { "stay logged in" } else { "are logged out" };
             let text = format!("{name} has a new password{but_disabled}; all devices {devices}");
-            return Ok(json!({ "text": text }));
+            return Ok(Answer::done(text).into_response());
         }
         Order::Revoke { device } => revoke(Some(&device))?,
         Order::RevokeAll {} => revoke(None)?,
@@ -138,17 +92,18 @@ async fn execute(admin: &AdminServices, request: UserRequest) -> Result<Value, A
             (UserAction::SetOperator(on), text)
         }
         Order::Erase { after } => {
-            return user_messages::erase(&admin.server, &admin.history, id, after.as_deref()).await;
+            let page = user_messages::erase(&admin.server, &admin.history, id, after.as_deref());
+            return Ok(page.await?.into_response());
         }
         Order::Export { after } => {
-            return user_messages::export(&admin.server, &admin.history, id, after.as_deref())
-                .await;
+            let page = user_messages::export(&admin.server, &admin.history, id, after.as_deref());
+            return Ok(page.await?.into_response());
         }
     };
     let order = ChangeUser { user: id, version: version(&admin.server, id), action };
     let is_unchanged = admin.server.state.read(|r| r.state.user_change_outcome(&order)).is_some();
     change(&admin.server, id, order.action).await?;
-    Ok(json!({ "text": noting_no_change(format!("{name} {text}"), is_unchanged) }))
+    Ok(Answer::done(noting_no_change(format!("{name} {text}"), is_unchanged)).into_response())
 }
 
 /// Whether `typed` is a long enough prefix of this ID, ignoring case.

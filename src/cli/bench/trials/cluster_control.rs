@@ -1,14 +1,12 @@
 //! Lets a benchmark control the servers that it started.
 
-use crate::cli::operate::api::{self, AdminReply};
+use crate::cli::operate::api;
 use crate::cli::operate::args::AdminArgs;
 use crate::demo::servers::Servers;
-use anyhow::bail;
 use async_trait::async_trait;
 use rustchat_bench::trials::{ClusterControl, DiskUse};
 use rustchat_chat::ids::NodeId;
-use rustchat_wire::message::ServerAddress;
-use serde_json::{Value, json};
+use rustchat_server::admin::api::cluster::{OrderKind, OrderRequest};
 use std::fs::Metadata;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
@@ -31,7 +29,7 @@ impl ClusterControl for Servers {
     }
 
     async fn transfer(&mut self, to: NodeId) -> anyhow::Result<()> {
-        order(self.conf(), &json!({ "order": "transfer", "seat": to })).await
+        order(self.conf(), &OrderRequest::new(OrderKind::Transfer, to)).await
     }
 
     fn disk_bytes(&self, node_id: NodeId) -> anyhow::Result<u64> {
@@ -51,11 +49,15 @@ impl ClusterControl for Servers {
     async fn add(&mut self, capacity: u32) -> anyhow::Result<String> {
         let address = self.prepare(capacity)?;
         let node_id = address.node_id();
-        let ServerAddress { host, client, peer, .. } = &address;
-        let add = json!({ "order": "add", "seat": node_id, "host": host, "client": client, "peer": peer });
+        let add = OrderRequest {
+            host: Some(address.host.clone()),
+            client: Some(address.client),
+            peer: Some(address.peer),
+            ..OrderRequest::new(OrderKind::Add, node_id)
+        };
         order_until_done(self, &add).await?;
         self.join(node_id)?;
-        order_until_done(self, &json!({ "order": "promote", "seat": node_id })).await?;
+        order_until_done(self, &OrderRequest::new(OrderKind::Promote, node_id)).await?;
         Ok(address.for_clients())
     }
 
@@ -67,17 +69,13 @@ impl ClusterControl for Servers {
     }
 }
 
-async fn order(nodes: PathBuf, request: &Value) -> anyhow::Result<()> {
+async fn order(nodes: PathBuf, request: &OrderRequest) -> anyhow::Result<()> {
     let admin = AdminArgs { nodes: Some(nodes), ..AdminArgs::default() };
-    match api::send_order(&admin, request).await {
-        Ok(AdminReply::Done(_)) => Ok(()),
-        Ok(AdminReply::Failed(failure)) | Err(failure) => Err(failure.error),
-        Ok(AdminReply::Nobody(why) | AdminReply::Confirm { text: why, .. }) => bail!(why),
-    }
+    api::send_order(&admin, request, |_| ()).await.map(drop).map_err(|failure| failure.error)
 }
 
 /// Retries an admin command, which is refused until the server has caught up.
-async fn order_until_done(servers: &mut Servers, request: &Value) -> anyhow::Result<()> {
+async fn order_until_done(servers: &mut Servers, request: &OrderRequest) -> anyhow::Result<()> {
     let begin = Instant::now();
     loop {
         let result = order(servers.conf(), request).await;

@@ -1,0 +1,82 @@
+//! Requests and answers about retention and quotas.
+
+use super::{Entry, List};
+use rustchat_chat::ids::Seq;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use std::num::NonZeroU64;
+
+/// A limit in a request: a number, `"none"` or `"default"`.
+#[derive(Clone, Copy, Debug, Deserialize, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Limit {
+    None,
+    /// The cluster's limit applies.
+    Default,
+    #[serde(untagged)]
+    Number(NonZeroU64),
+}
+
+/// A limit that is left out stays as it is.
+#[derive(Debug, Deserialize, Serialize)]
+#[serde(deny_unknown_fields)]
+pub struct RetentionRequest {
+    pub room: Option<String>,
+    pub max_age_s: Option<Limit>,
+    pub max_bytes: Option<Limit>,
+    /// Confirms that existing messages are removed.
+    #[serde(default)]
+    pub yes: bool,
+}
+
+#[derive(Debug, Deserialize, Serialize)]
+#[serde(deny_unknown_fields)]
+pub struct QuotaRequest {
+    pub user: Option<String>,
+    pub max_bytes: Limit,
+}
+
+#[derive(Debug, Deserialize, Serialize)]
+pub struct UsageQuery {
+    /// Only this room or user.
+    pub name: Option<String>,
+}
+
+#[derive(Debug, Deserialize, Serialize)]
+#[serde(bound = "T: Entry")]
+pub struct Usage<T> {
+    /// The largest rooms or users.
+    #[serde(flatten)]
+    pub entries: List<T>,
+    pub left_out: usize,
+    /// As in the status: see [`rustchat_report::space::document`].
+    pub cluster: Value,
+    pub schema: u32,
+}
+
+#[derive(Debug, Deserialize, Serialize)]
+pub struct RoomUsage {
+    pub room: Option<String>,
+    pub bytes: u64,
+    pub max_bytes: Option<u64>,
+    pub max_age_s: Option<u64>,
+    /// The age is set for this room, not for the cluster.
+    pub own_age: bool,
+    pub removed_messages: Seq,
+}
+
+impl Entry for RoomUsage {
+    const LIST: &'static str = "rooms";
+}
+
+#[derive(Debug, Deserialize, Serialize)]
+pub struct UserUsage {
+    pub user: String,
+    pub bytes: u64,
+    pub quota_bytes: Option<u64>,
+    pub own_quota: bool,
+}
+
+impl Entry for UserUsage {
+    const LIST: &'static str = "users";
+}

@@ -1,0 +1,190 @@
+//! Requests and answers about registration, invitations and users. Times are in RFC 3339.
+
+use super::{Entry, Page};
+use rustchat_chat::ids::Seq;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
+
+/// Sets who may register. The answer to a GET has the same field.
+#[derive(Debug, Deserialize, Serialize)]
+#[serde(deny_unknown_fields)]
+pub struct PolicyRequest {
+    pub registration: PolicyName,
+}
+
+#[derive(Clone, Copy, Debug, Deserialize, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum PolicyName {
+    Open,
+    Invite,
+    Closed,
+}
+
+/// A request for an invitation. Its code stays with the administrator who made it.
+#[derive(Debug, Deserialize, Serialize)]
+#[serde(deny_unknown_fields)]
+pub struct InviteRequest {
+    /// BLAKE3 of the code, in hexadecimal.
+    pub code_hash: String,
+    pub valid_s: u64,
+}
+
+#[derive(Debug, Deserialize, Serialize)]
+#[serde(deny_unknown_fields)]
+pub struct RevokeRequest {
+    /// The ID, or its start.
+    pub id: String,
+}
+
+#[derive(Debug, Deserialize, Serialize)]
+pub struct InvitationEntry {
+    pub id: String,
+    pub expires_at: String,
+}
+
+impl Entry for InvitationEntry {
+    const LIST: &'static str = "invitations";
+}
+
+#[derive(Deserialize, Serialize)]
+pub struct UserRequest {
+    pub user: String,
+    #[serde(flatten)]
+    pub order: Order,
+}
+
+/// Variants without fields have braces, or unknown fields would pass.
+#[derive(Deserialize, Serialize)]
+#[serde(tag = "order", rename_all = "snake_case", deny_unknown_fields)]
+pub enum Order {
+    Disable {},
+    Enable {},
+    Delete {},
+    Rename {
+        name: String,
+    },
+    ResetPassword {
+        password: String,
+        #[serde(default)]
+        keep_devices: bool,
+    },
+    /// `device` is a label or the start of an ID.
+    Revoke {
+        device: String,
+    },
+    RevokeAll {},
+    Operator {
+        on: bool,
+    },
+    /// Disables the user, and deletes a page of their messages: see [`Erased`].
+    Erase {
+        after: Option<String>,
+    },
+    /// Reads a page of the user's messages: see [`Exported`].
+    Export {
+        after: Option<String>,
+    },
+}
+
+/// Without a user's name, all users are listed.
+#[derive(Debug, Default, Deserialize, Serialize)]
+#[serde(deny_unknown_fields)]
+pub struct UserQuery {
+    /// Describe this user.
+    pub name: Option<String>,
+    /// List the devices of this user.
+    pub devices: Option<String>,
+    /// List the conversations and rooms of this user.
+    pub conversations: Option<String>,
+    /// The `next` value of the previous page.
+    pub after: Option<String>,
+}
+
+/// The answer to [`UserQuery::name`].
+#[derive(Debug, Deserialize, Serialize)]
+pub struct Described {
+    pub user: UserEntry,
+}
+
+#[derive(Debug, Deserialize, Serialize)]
+pub struct UserEntry {
+    pub id: String,
+    pub name: String,
+    pub status: String,
+    pub bot: bool,
+    pub operator: bool,
+    /// Those that are not revoked.
+    pub devices: usize,
+    pub bytes: u64,
+    pub quota: Option<u64>,
+    pub registered_at: Option<String>,
+    pub seen_at: Option<String>,
+}
+
+impl Entry for UserEntry {
+    const LIST: &'static str = "users";
+}
+
+#[derive(Debug, Deserialize, Serialize)]
+pub struct DeviceEntry {
+    pub id: String,
+    /// `login`, `token` or `hook`.
+    pub kind: String,
+    pub label: String,
+    pub revoked: bool,
+    /// Where a hook posts.
+    pub room: Option<String>,
+    pub added_at: Option<String>,
+    pub seen_at: Option<String>,
+}
+
+impl Entry for DeviceEntry {
+    const LIST: &'static str = "devices";
+}
+
+#[derive(Debug, Deserialize, Serialize)]
+pub struct ConversationEntry {
+    pub conversation: String,
+    pub name: String,
+    pub read: Option<Seq>,
+    /// `None` in a direct conversation.
+    pub role: Option<String>,
+}
+
+impl Entry for ConversationEntry {
+    const LIST: &'static str = "conversations";
+}
+
+#[derive(Debug, Deserialize, Serialize)]
+pub struct Exported {
+    #[serde(flatten)]
+    pub page: Page<MessageEntry>,
+    /// Some messages were lost, so their senders are unknown.
+    pub incomplete: bool,
+}
+
+#[derive(Debug, Deserialize, Serialize)]
+pub struct MessageEntry {
+    pub id: String,
+    pub conversation: String,
+    pub seq: Seq,
+    pub at: String,
+    pub from: String,
+    pub to: String,
+    pub kind: String,
+    pub refers_to: Option<String>,
+    pub text: Option<String>,
+}
+
+impl Entry for MessageEntry {
+    const LIST: &'static str = "messages";
+}
+
+#[derive(Debug, Deserialize, Serialize)]
+pub struct Erased {
+    pub deleted: usize,
+    /// Conversations in which only another cluster can delete.
+    pub kept_in: BTreeSet<String>,
+    pub incomplete: bool,
+    pub next: Option<String>,
+}

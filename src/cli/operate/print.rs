@@ -1,0 +1,59 @@
+//! Prints the answers to admin commands, as text or as JSON.
+
+use crate::cli::outcome::{End, Outcome};
+use crate::cli::output::print_lines;
+use rustchat_chat::text::printable_json;
+use rustchat_server::admin::api::{Entry, List};
+use serde::Serialize;
+use serde_json::Value;
+use std::io;
+
+/// The document with the version of its format. As a [`Value`], it has its keys sorted.
+pub(super) fn versioned(document: &impl Serialize) -> io::Result<Value> {
+    #[derive(Serialize)]
+    struct Versioned<T> {
+        schema: u32,
+        #[serde(flatten)]
+        document: T,
+    }
+    Ok(serde_json::to_value(Versioned { schema: 1, document })?)
+}
+
+pub(super) fn print_json(document: &impl Serialize) -> Outcome {
+    print_text(&printable_json(&format!("{:#}", versioned(document)?)))
+}
+
+pub(super) fn print_text(text: &str) -> Outcome {
+    print_lines(text)?;
+    Ok(End::Done)
+}
+
+pub(super) fn print(as_json: bool, document: &impl Serialize, text: &str) -> Outcome {
+    if as_json { print_json(document) } else { print_text(text) }
+}
+
+pub(super) fn print_list<T: Entry>(
+    as_json: bool,
+    list: &List<T>,
+    table: fn(&[T]) -> Vec<String>,
+    if_empty: &str,
+) -> Outcome {
+    let text = if list.0.is_empty() { if_empty.to_owned() } else { table(&list.0).join("\n") };
+    print(as_json, list, &text)
+}
+
+/// A cell of a table, which is never blank.
+pub(super) fn or_dash(text: &str) -> String {
+    if text.is_empty() { "-" } else { text }.to_owned()
+}
+
+/// Date and minutes of a time in RFC 3339.
+pub(super) fn minute(time: Option<&str>) -> String {
+    time.unwrap_or("-").replace('T', " ").chars().take("2026-01-01 12:00".len()).collect()
+}
+
+/// The words that apply, as a cell of a table.
+pub(super) fn flags(words: &[(bool, &str)]) -> String {
+    let set: Vec<_> = words.iter().filter_map(|(is_set, word)| is_set.then_some(*word)).collect();
+    or_dash(&set.join(","))
+}
