@@ -62,11 +62,11 @@ async fn pump(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use tokio::net::{TcpListener, TcpStream};
+    use rustchat_net::socket::{self, TcpStream};
 
     async fn pair() -> (TcpStream, TcpStream) {
-        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let near = TcpStream::connect(listener.local_addr().unwrap()).await.unwrap();
+        let listener = socket::listen(([127, 0, 0, 1], 0).into()).unwrap();
+        let near = socket::connect(None, listener.local_addr().unwrap()).await.unwrap();
         (near, listener.accept().await.unwrap().0)
     }
 

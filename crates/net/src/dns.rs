@@ -113,6 +113,7 @@ pub async fn addresses(server: &str, time_limit: Duration) -> io::Result<Vec<Soc
 ///
 /// # Errors
 /// See [`NoAddress`].
+#[expect(clippy::disallowed_methods, reason = "a simulation uses no host names")]
 pub fn check(host: &str, time_limit: Duration) -> Result<(), NoAddress> {
     if host.parse::<IpAddr>().is_ok() {
         return Ok(());
@@ -240,6 +241,7 @@ impl Cache {
 
     /// The lookup has its own thread, so that neither the end of the program nor other blocking
     /// work waits for it. The caller holds the lock of `hosts` until it has stored the result.
+    #[expect(clippy::disallowed_methods, reason = "a simulation uses no host names")]
     fn start_lookup(
         self: &Arc<Self>,
         host: &str,

@@ -110,6 +110,7 @@ impl EventFiles {
     }
 
     /// Starts the thread that appends to the files in `dir`; `None` if it cannot be spawned.
+    #[expect(clippy::disallowed_methods, reason = "a simulated server has no event files")]
     pub(super) fn open(dir: &Path) -> Option<Self> {
         let (writes, queue) = sync_channel(QUEUE_LENGTH);
         let dir = dir.to_path_buf();

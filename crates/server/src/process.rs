@@ -39,6 +39,7 @@ fn read_own(name: &str) -> Option<String> {
 
 /// The first 16 digits of this executable's build ID or hash. Found once in a thread of its own;
 /// empty until then, and if the executable cannot be read.
+#[expect(clippy::disallowed_methods, reason = "a simulation starts no thread here")]
 pub(super) fn build() -> &'static str {
     static BUILD: OnceLock<String> = OnceLock::new();
     static BEGUN: OnceLock<()> = OnceLock::new();

@@ -11,6 +11,7 @@ use rustchat_chat::limits;
 use rustchat_chat::message::Body;
 use rustchat_chat::refusal::Refusal;
 use rustchat_net::connection::{Reader, Writer, frames};
+use rustchat_net::socket;
 use rustchat_raft::NodeConfig;
 use rustchat_store::Store;
 use rustchat_store::memory::Memory;
@@ -22,7 +23,6 @@ use rustchat_wire::stored;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::net::TcpStream;
 use tokio::sync::{oneshot, watch};
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, timeout};
@@ -109,7 +109,7 @@ struct RawClient {
 
 impl RawClient {
     async fn open(server: &Running) -> Self {
-        let stream = TcpStream::connect(server.address).await.unwrap();
+        let stream = socket::connect(None, server.address).await.unwrap();
         let (reader, writer) = frames(stream, limits::FRAME_SERVER).unwrap();
         Self { reader, writer }
     }

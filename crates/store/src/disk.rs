@@ -96,6 +96,7 @@ struct SeenDisk {
 
 impl Gauge {
     /// Measures the disk that holds `path` until closed.
+    #[expect(clippy::disallowed_methods, reason = "a simulation has no embedded store")]
     pub(super) fn start(path: &Path) -> std::io::Result<Self> {
         let seen = Arc::new(SeenDisk::default());
         seen.refresh(path);

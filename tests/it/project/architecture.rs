@@ -104,6 +104,15 @@ fn raft_knows_only_the_ids_and_limits_of_the_domain() {
     none("log items are opaque to raft", others.map(str::to_owned).collect());
 }
 
+/// clippy reads one file for each crate, and merges none.
+#[test]
+fn the_lints_for_simulated_crates_include_the_general_ones() {
+    let general = read("clippy.toml");
+    let strict = read("crates/clippy.toml");
+    let missing = general.lines().filter(|line| !strict.lines().any(|other| other == *line));
+    none("crates/clippy.toml repeats clippy.toml", missing.map(str::to_owned).collect());
+}
+
 #[test]
 fn every_queue_is_bounded() {
     none("every queue is bounded", uses_of(&sources(), &["unbounded"]));

@@ -131,6 +131,7 @@ fn no_hostile_sample_gets_through() {
 
 /// Tests all strings with `RUSTCHAT_TEST_LONG`, else as many as the time allows.
 #[test]
+#[expect(clippy::disallowed_methods, reason = "it limits the real time of the test")]
 fn fuzzed_strings_come_out_harmless() {
     let all = rustchat_testing::long::usual_or_long(false, true);
     let start = Instant::now();

@@ -114,6 +114,7 @@ fn used(state: &Path, count: usize) -> Vec<DeviceId> {
 }
 
 #[test]
+#[expect(clippy::disallowed_methods, reason = "threads compete for the locks")]
 fn processes_that_start_together_get_the_devices_that_there_are() {
     for _ in 0..20 {
         let state = tempfile::tempdir().unwrap();
@@ -190,6 +191,7 @@ fn a_directory_that_cannot_be_used_is_named() {
 }
 
 #[test]
+#[expect(clippy::disallowed_methods, reason = "threads compete for the locks")]
 fn many_processes_of_a_user_may_note_the_same_thing_at_once() {
     let state = tempfile::tempdir().unwrap();
     std::fs::create_dir(state.path().join("alice")).unwrap();

@@ -44,6 +44,7 @@ struct Server {
 }
 
 impl Server {
+    #[expect(clippy::disallowed_methods, reason = "it runs on real sockets")]
     async fn start() -> Arc<Self> {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let at = listener.local_addr().unwrap();
@@ -226,6 +227,7 @@ async fn a_server_that_dies_silently_is_noticed_while_something_waits() {
 
 /// Other servers can reach the leader, but this client's packets to it are lost.
 #[tokio::test]
+#[expect(clippy::disallowed_methods, reason = "it runs on real sockets")]
 async fn a_leader_that_is_silent_keeps_nobody_from_its_followers() {
     let server = Server::start().await;
     let silent = TcpListener::bind("127.0.0.1:0").await.unwrap();

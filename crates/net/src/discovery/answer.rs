@@ -109,6 +109,7 @@ fn reply(question: &Question, length: usize, announcement: Announcement) -> Opti
     encode_answer(&answer, length.min(limits::QUESTION_BYTES), hint).ok()
 }
 
+#[expect(clippy::disallowed_methods, reason = "a simulation has no discovery by UDP")]
 fn open(port: u16) -> io::Result<UdpSocket> {
     let socket = socket2::Socket::new(socket2::Domain::IPV4, socket2::Type::DGRAM, None)?;
     socket.set_reuse_address(true)?;

@@ -109,6 +109,7 @@ pub async fn ask(
 }
 
 /// Opens a socket that can send to the broadcast addresses of all interfaces.
+#[expect(clippy::disallowed_methods, reason = "a simulation has no discovery by UDP")]
 fn socket() -> io::Result<UdpSocket> {
     let socket = socket2::Socket::new(socket2::Domain::IPV4, socket2::Type::DGRAM, None)?;
     socket.set_reuse_address(true)?;

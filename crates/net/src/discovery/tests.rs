@@ -1,5 +1,7 @@
 //! Questions and answers over real sockets on loopback.
 
+#![expect(clippy::disallowed_methods, reason = "a simulation has no discovery by UDP")]
+
 use super::answer::{self, Announcement};
 use super::ask::{AnswerUse, ResponseTimeout, ask, broadcast_addresses};
 use crate::discovery::datagram::{Purpose, Question, decode_answer, encode_question};

@@ -20,6 +20,7 @@ pub(super) struct Handshakes {
 impl Handshakes {
     /// # Errors
     /// No thread can be started.
+    #[expect(clippy::disallowed_methods, reason = "a simulation starts no thread here")]
     pub(super) fn start() -> io::Result<Self> {
         let (open, closed) = oneshot::channel::<()>();
         if rustchat_os::simulation::is_active() {

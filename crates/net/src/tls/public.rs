@@ -102,6 +102,7 @@ mod tests {
     use rcgen::{CertificateParams, KeyPair, date_time_ymd};
 
     /// A certificate that expires in this year, and its key.
+    #[expect(clippy::disallowed_methods, reason = "public certificates have other kinds of keys")]
     fn issue(year: i32) -> (String, String) {
         let key = KeyPair::generate().unwrap();
         let mut params = CertificateParams::new(["chat.example".to_owned()]).unwrap();

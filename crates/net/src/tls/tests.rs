@@ -1,13 +1,13 @@
 //! Authorities, nodes and outsiders, over real sockets.
 
 use super::*;
+use crate::socket::{self, TcpStream};
 use rand::Rng;
 use rustchat_chat::ids::NodeId;
 use rustchat_chat::scripts::seeds;
 use std::path::Path;
 use std::time::{Duration, SystemTime};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
-use tokio::net::{TcpListener, TcpStream};
 
 const DAY: Duration = Duration::from_secs(24 * 3600);
 
@@ -24,8 +24,8 @@ fn identity(dir: &Path, authority: &Authority, node_id: NodeId) -> Arc<Identity>
 
 /// The two ends of a TCP connection.
 async fn pair() -> (TcpStream, TcpStream) {
-    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let near = TcpStream::connect(listener.local_addr().unwrap()).await.unwrap();
+    let listener = socket::listen(([127, 0, 0, 1], 0).into()).unwrap();
+    let near = socket::connect(None, listener.local_addr().unwrap()).await.unwrap();
     (near, listener.accept().await.unwrap().0)
 }
 
@@ -79,7 +79,7 @@ async fn a_borrowed_authority_proves_nothing() {
     let chain = parts.iter().filter(|part| part.tag() == "CERTIFICATE");
     let chain = chain.map(|part| part.contents().to_vec().into()).collect();
     let key = rustls::pki_types::PrivatePkcs8KeyDer::from(parts[0].contents().to_vec());
-    let config = rustls::ServerConfig::builder_with_provider(PROVIDER.clone())
+    let config = rustls::ServerConfig::builder_with_details(PROVIDER.clone(), Arc::new(WallClock))
         .with_protocol_versions(&[&rustls::version::TLS13])
         .unwrap()
         .with_no_client_auth()

@@ -15,6 +15,7 @@ fn location(node_id: NodeId, dir: &Path) -> DatabaseLocation {
     DatabaseLocation { url, cluster_name: "test".into(), cluster: None, node_id }
 }
 
+#[expect(clippy::disallowed_methods, reason = "it opens a real database")]
 pub(super) fn open(node_id: NodeId, dir: &Path) -> Arc<dyn Store> {
     let location = location(node_id, dir);
     let opened = tokio::task::block_in_place(|| {

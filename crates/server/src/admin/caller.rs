@@ -192,6 +192,7 @@ mod tests {
     use std::time::Duration;
 
     #[test]
+    #[expect(clippy::disallowed_methods, reason = "it needs the kernel's sockets")]
     fn the_owner_of_a_connection_is_found_and_of_no_other() {
         let cases = [
             ("127.0.0.1:0", "127.0.0.1"),

@@ -45,6 +45,7 @@ fn state(waiting: bool, beat: Instant) -> Fixture {
     }
 }
 
+#[expect(clippy::disallowed_methods, reason = "it needs the kernel's sockets")]
 async fn ask(fixture: &Fixture, peer: &str, request: Request<Body>) -> (StatusCode, String) {
     // The caller's user is looked up by its socket.
     let listener = TcpListener::bind((HERE, 0)).unwrap();

@@ -46,6 +46,7 @@ pub struct Merge {
     buffered: usize,
 }
 
+#[expect(clippy::disallowed_methods, reason = "it runs offline, outside a server")]
 fn wait<T>(future: impl Future<Output = T>) -> T {
     Handle::current().block_on(future)
 }

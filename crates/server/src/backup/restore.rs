@@ -42,6 +42,7 @@ pub struct NewCluster {
 /// # Errors
 /// The backup is damaged or cannot be read, or the store failed. The store shows none of the data
 /// then.
+#[expect(clippy::disallowed_methods, reason = "it runs offline, outside a server")]
 pub fn restore(
     from: impl Read,
     store: &dyn Store,

@@ -102,7 +102,7 @@ async fn a_server_that_waits_ends_when_it_is_told_to() {
     timeout(DEADLINE, alive).await.expect("it beats while it waits").unwrap();
     server.stop.cancel();
     timeout(DEADLINE, server.end).await.expect("an end in time").unwrap().unwrap();
-    TcpStream::connect(server.address).await.expect_err("nobody listens any more");
+    socket::connect(None, server.address).await.expect_err("nobody listens any more");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -241,7 +241,7 @@ async fn a_scrub_ends_the_server_only_if_the_disk_has_failed() {
     let (mut alice, alice_id, _) = registered(&server, "alice", 1).await;
     let scrub = async |kind| {
         store.fail_scrubs(kind);
-        let mut http = TcpStream::connect(admin).await.unwrap();
+        let mut http = socket::connect(None, admin).await.unwrap();
         let request = format!(
             "POST /v1/retention/scrub HTTP/1.1\r\nHost: {admin}\r\nConnection: close\r\n\r\n"
         );

@@ -44,6 +44,7 @@ struct GuardState {
 
 impl Guard {
     /// Takes over the open file; `promises` is its content.
+    #[expect(clippy::disallowed_methods, reason = "a simulation has no embedded store")]
     pub(super) fn start(
         file: SlotFile,
         promises: LogPromises,
@@ -155,6 +156,7 @@ impl GuardShared {
         file.write(&promises).map_err(|error| self.failure.note(error))
     }
 
+    #[expect(clippy::disallowed_methods, reason = "a simulation has no embedded store")]
     fn write_in_background(&self) {
         let mut written: Option<Instant> = None;
         loop {

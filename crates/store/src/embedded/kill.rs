@@ -81,6 +81,7 @@ fn start(dir: &Path) -> Child {
 }
 
 /// Runs the process until its first output plus a random time, then kills it.
+#[expect(clippy::disallowed_methods, reason = "it tests a real process")]
 fn kill_soon(dir: &Path, rng: &mut StdRng, printed: &mut Printed) {
     let mut child = start(dir);
     let (lines, received) = mpsc::sync_channel(100_000);

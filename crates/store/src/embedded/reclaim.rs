@@ -44,6 +44,7 @@ pub(super) fn release(state: &Keyspace) -> Result<(), StoreError> {
 }
 
 /// Writes the rows in memory to tables. Fails with `TimedOut` after [`FLUSH_TIME`].
+#[expect(clippy::disallowed_methods, reason = "a simulation has no embedded store")]
 pub(super) fn flush(keyspace: &Keyspace) -> Result<(), StoreError> {
     keyspace.rotate_memtable().map_err(failed)?;
     let until = Instant::now() + FLUSH_TIME;

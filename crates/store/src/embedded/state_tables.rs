@@ -97,6 +97,7 @@ pub(super) fn hash_key(index: LogIndex) -> Vec<u8> {
 
 impl StateTables {
     /// Opens the state in `dir` and discards what an unfinished snapshot left.
+    #[expect(clippy::disallowed_methods, reason = "a simulation has no embedded store")]
     pub(super) fn open(dir: &Path) -> Result<Self, StoreError> {
         if let Some(path) = layout::misplaced_directory(dir)? {
             return Err(corrupt_state(&format!("has an unexpected directory, {}", path.display())));
@@ -293,6 +294,7 @@ impl StateShared {
 
     /// Finds the cause of a failed write. After an error in its own threads `fjall` only reports
     /// that there was one; if the cause is damage, reading all rows finds it.
+    #[expect(clippy::disallowed_methods, reason = "a simulation has no embedded store")]
     fn explain(&self, error: StoreError) -> StoreError {
         let StoreError::Io(error) = error else { return error };
         if error.kind() != io::ErrorKind::Other {

@@ -33,6 +33,7 @@ pub(super) struct Inner {
 
 impl Embedded {
     /// Runs a function that may wait for the disk on the blocking pool.
+    #[expect(clippy::disallowed_methods, reason = "a simulation has no embedded store")]
     pub(super) async fn blocking<T: Send + 'static>(
         &self,
         act: impl FnOnce(&Inner) -> Result<T, StoreError> + Send + 'static,

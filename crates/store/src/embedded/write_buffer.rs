@@ -174,6 +174,7 @@ impl WriteBuffer {
     }
 
     /// For the writer: blocks until there is a layer to write; `None` if the buffer was stopped.
+    #[expect(clippy::disallowed_methods, reason = "a simulation has no embedded store")]
     pub(super) fn next(&self) -> Option<Arc<Layer>> {
         let mut inner = self.lock();
         loop {
@@ -340,6 +341,7 @@ mod tests {
     }
 
     #[test]
+    #[expect(clippy::disallowed_methods, reason = "it tests real threads")]
     fn waiters_wake_after_the_write_or_when_writing_ends() {
         let buffer = WriteBuffer::new(mark(0));
         std::thread::scope(|scope| {
@@ -367,6 +369,7 @@ mod tests {
     }
 
     #[test]
+    #[expect(clippy::disallowed_methods, reason = "it tests real threads")]
     fn there_is_no_capacity_while_too_much_waits() {
         let buffer = WriteBuffer::new(mark(0));
         let large = Bytes::from(vec![0; WRITE_BUFFER_BYTES]);

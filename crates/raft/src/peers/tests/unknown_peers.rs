@@ -5,8 +5,8 @@ use rand::rngs::StdRng;
 use rand::{Rng as _, SeedableRng as _};
 use rustchat_chat::limits::{FRAME_BEFORE_LOGIN, FRAME_PEER, UNKNOWN_PEERS};
 use rustchat_net::connection::{Reader, Writer, frames};
+use rustchat_net::socket::connect;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
-use tokio::net::TcpStream;
 
 /// Counts its calls, and refuses while told to.
 pub(super) fn reluctant() -> (Accept, watch::Sender<bool>, watch::Receiver<u32>) {
@@ -76,7 +76,7 @@ type Raw = (Reader, Writer);
 
 /// Sends `hello` to a mesh like a dialler, and returns the answer.
 async fn send_hello(at: SocketAddr, hello: &PeerHello) -> (Raw, PeerHello) {
-    let (mut read, mut write) = frames(TcpStream::connect(at).await.unwrap(), FRAME_PEER).unwrap();
+    let (mut read, mut write) = frames(connect(None, at).await.unwrap(), FRAME_PEER).unwrap();
     write.push(&hello.encode());
     write.flush_all().await.unwrap();
     let answer = read.next().await.unwrap().expect("an answer");
@@ -175,7 +175,7 @@ async fn garbage_does_no_harm() {
     let made = two.established();
     for seed in 0..100 {
         let mut rng = StdRng::seed_from_u64(seed);
-        let mut stream = TcpStream::connect(address(&nodes, NodeId(2))).await.unwrap();
+        let mut stream = connect(None, address(&nodes, NodeId(2))).await.unwrap();
         let mut bytes = vec![0; rng.random_range(1..3000)];
         rng.fill(&mut bytes[..]);
         match seed % 4 {
@@ -225,7 +225,7 @@ async fn silent_connections_do_not_keep_peers_out() {
     let two = start(NodeId(2), &nodes, gate.clone());
     let mut silent = Vec::new();
     for _ in 0..UNKNOWN_PEERS + 8 {
-        let mut stream = TcpStream::connect(address(&nodes, NodeId(2))).await.unwrap();
+        let mut stream = connect(None, address(&nodes, NodeId(2))).await.unwrap();
         stream.write_all(&[0, 0, 15, 0]).await.unwrap();
         silent.push(stream);
     }
