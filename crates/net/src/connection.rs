@@ -146,7 +146,7 @@ impl<R: AsyncRead + Unpin> FrameReader<R> {
         let count = match end {
             None => self.read_some().await?,
             // Polls the read before the timer, so that bytes that have arrived still count.
-            Some(end) => timeout_at(end.into(), self.read_some()).await??,
+            Some(end) => timeout_at(end, self.read_some()).await??,
         };
         if count > 0
             && let Some(rate) = &mut self.rate

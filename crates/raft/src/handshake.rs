@@ -207,11 +207,11 @@ pub(super) async fn review(ctx: Arc<NodeContext>) {
         tokio::select! {
             changed = peers.changed() => if changed.is_err() { return },
             changed = metrics.changed() => if changed.is_err() { return },
-            () = tokio::time::sleep_until(removed_deadline.into()), if !judged => {
+            () = tokio::time::sleep_until(removed_deadline), if !judged => {
                 judged = true;
                 mesh.recheck();
             }
-            () = tokio::time::sleep_until(forget.unwrap_or_else(Instant::now).into()),
+            () = tokio::time::sleep_until(forget.unwrap_or_else(Instant::now)),
                 if forget.is_some() =>
             {
                 forget = None;

@@ -251,7 +251,7 @@ pub(super) async fn campaign(consensus: Arc<Consensus>, events: Arc<Events>) {
                 }
                 peers.mark_unchanged();
             }
-            () = tokio::time::sleep_until(next.into()) => {}
+            () = tokio::time::sleep_until(next) => {}
         }
     }
 }

@@ -53,7 +53,7 @@ impl QuorumReader {
     pub(super) async fn barrier(&self) -> Result<LogIndex, ReadError> {
         let until = Instant::now() + limits::READ_TIME;
         let index = self.ask(false, until).await?.ok_or(ReadError::NoQuorum)?;
-        match tokio::time::timeout_at(until.into(), self.consensus.applied.wait(index)).await {
+        match tokio::time::timeout_at(until, self.consensus.applied.wait(index)).await {
             Ok(true) => Ok(index),
             Ok(false) => Err(ReadError::Stopped),
             Err(_) => Err(ReadError::NoQuorum),
@@ -68,7 +68,7 @@ impl QuorumReader {
     async fn ask(&self, only_leading: bool, until: Instant) -> Result<Option<LogIndex>, ReadError> {
         let (reply_tx, reply_rx) = oneshot::channel();
         let asked = self.waiting.send(ReadRequest { only_leading, until, reply_tx });
-        match tokio::time::timeout_at(until.into(), asked).await {
+        match tokio::time::timeout_at(until, asked).await {
             Err(_) => return Ok(None),
             Ok(Err(_)) => return Err(ReadError::Stopped),
             Ok(Ok(())) => {}

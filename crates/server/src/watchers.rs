@@ -46,7 +46,7 @@ pub(super) async fn marks(server: ServerHandle, markers: Arc<MarkerQueue>) {
                 Some(next) => {
                     tokio::select! {
                         () = wake.notified() => {}
-                        () = sleep_until(next.into()) => {}
+                        () = sleep_until(next) => {}
                     }
                 }
             }

@@ -209,7 +209,7 @@ impl Connection {
     async fn read(&self, mut frames: Reader, handler: &dyn Handler) -> ConnectionEnd {
         loop {
             let dead_at = self.lock().multiplexer.dead_at();
-            match tokio::time::timeout_at(dead_at.into(), frames.next()).await {
+            match tokio::time::timeout_at(dead_at, frames.next()).await {
                 Err(_) => return ConnectionEnd::Silent,
                 Ok(Err(error)) => return error.into(),
                 Ok(Ok(None)) => return ConnectionEnd::There,
@@ -259,7 +259,7 @@ impl Connection {
             if to.pending() == 0 {
                 tokio::select! {
                     () = self.write.notified() => {}
-                    () = tokio::time::sleep_until(next_ping.into()) => {}
+                    () = tokio::time::sleep_until(next_ping) => {}
                 }
             } else if let Err(error) = to.flush_some().await {
                 return error;

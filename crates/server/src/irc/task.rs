@@ -137,7 +137,7 @@ impl IrcTask {
                 Ok(()) = draining.changed() => if *draining.borrow_and_update() {
                     self.bridge.session.on_drain();
                 },
-                () = sleep_until(tick.into()) => {}
+                () = sleep_until(tick) => {}
                 () = std::future::ready(()), if has_more => {}
             }
         }

@@ -119,7 +119,7 @@ impl LoginPermit {
     pub(crate) async fn evicted(&self) -> Eviction {
         let slow = async {
             match self.deadline.deadline() {
-                Some(end) => sleep_until(end.into()).await,
+                Some(end) => sleep_until(end).await,
                 None => std::future::pending().await,
             }
         };

@@ -19,7 +19,7 @@ pub(crate) async fn run(server: ServerHandle, presence: Presence, hub: Hub) {
             tokio::select! {
                 Some(PresenceMessage { from, payload }) = received.recv() => on_message(&presence, from, payload),
                 () = presence.shared.wake.notified() => {}
-                () = sleep_until(next.into()) => {}
+                () = sleep_until(next) => {}
             }
         }
     };

@@ -171,7 +171,7 @@ impl SessionTask {
                     self.session.on_cluster(state, Instant::now());
                 }
                 Ok(()) = draining.changed() => leaves = *draining.borrow_and_update(),
-                () = sleep_until(tick.into()) => self.on_tick(has_capacity)?,
+                () = sleep_until(tick) => self.on_tick(has_capacity)?,
             }
             self.check_flags();
             self.act();
