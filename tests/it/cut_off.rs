@@ -1,7 +1,7 @@
 //! A server is cut off from its peers, but not from its clients. The clients move to the majority,
 //! even if they only listen. Without a majority anywhere, they stay and can read.
 
-use crate::harness::{Cluster, Path, wait_until, watch};
+use crate::harness::{Cluster, Flow, wait_until, watch};
 use std::time::Duration;
 
 const SOON: Duration = Duration::from_secs(10);
@@ -29,7 +29,7 @@ fn a_listener_leaves_a_server_that_is_cut_off_from_the_others() {
     let tail = bob.tail();
     alice.send("bob", &["before"]);
     tail.wait_for(1, SOON);
-    for (n, path) in [(2, Path::Swallow), (3, Path::Cut)] {
+    for (n, path) in [(2, Flow::Swallow), (3, Flow::Cut)] {
         let node_id = serving(&cluster);
         cluster.paths().part(&[node_id], 3, path);
         let rest: Vec<u32> =
@@ -37,7 +37,7 @@ fn a_listener_leaves_a_server_that_is_cut_off_from_the_others() {
         cluster.leader_among(&rest);
         alice.send("bob", &["during"]);
         tail.wait_for(n, SOON);
-        cluster.paths().part(&[node_id], 3, Path::Open);
+        cluster.paths().part(&[node_id], 3, Flow::Open);
         cluster.healthy();
     }
 }

@@ -1,7 +1,7 @@
 //! Leader elections. A minority of the configured servers never holds one, whether the cluster is
 //! new or was restarted.
 
-use crate::harness::{Cluster, LEADER, Path, Stores, over_every_store, wait_until, watch};
+use crate::harness::{Cluster, Flow, LEADER, Stores, over_every_store, wait_until, watch};
 use crate::support::long::usual_or_long;
 use rustchat::wire::peer::MessageKind;
 use std::time::Duration;
@@ -104,14 +104,14 @@ fn a_leader_that_dies_or_stops_is_replaced(stores: Stores) {
 
 fn a_leader_that_is_cut_off_is_replaced_and_comes_back_as_a_follower(stores: Stores) {
     let cluster = stores.setup().proxied().start(3);
-    for path in [Path::Cut, Path::Swallow] {
+    for path in [Flow::Cut, Flow::Swallow] {
         let old = cluster.leader();
         cluster.paths().part(&[old.node_id], 3, path);
         let others: Vec<_> = cluster.node_ids().into_iter().filter(|s| *s != old.node_id).collect();
         let new = wait_until(LEADER, &format!("another leader ({path:?})"), || {
             cluster.agreed_among(&others).filter(|new| new.term > old.term)
         });
-        cluster.paths().part(&[old.node_id], 3, Path::Open);
+        cluster.paths().part(&[old.node_id], 3, Flow::Open);
         let now = cluster.leader();
         assert_eq!(
             (now.node_id, now.term),

@@ -1,6 +1,6 @@
 //! The connections between servers, seen from outside.
 
-use crate::harness::{Cluster, Path, wait_until, watch};
+use crate::harness::{Cluster, Flow, wait_until, watch};
 use std::time::Duration;
 
 #[test]
@@ -39,11 +39,11 @@ fn a_black_holed_path_is_noticed_and_used_again() {
         )
     };
     wait_until(Duration::from_secs(5), "the link is up", || hears(&cluster).filter(|up| *up));
-    cluster.paths().link(leader.node_id, other, Path::Swallow);
+    cluster.paths().link(leader.node_id, other, Flow::Swallow);
     wait_until(Duration::from_secs(2), "the silence is noticed", || {
         hears(&cluster).filter(|up| !*up)
     });
-    cluster.paths().link(leader.node_id, other, Path::Open);
+    cluster.paths().link(leader.node_id, other, Flow::Open);
     wait_until(Duration::from_secs(2), "the link is used again", || {
         hears(&cluster).filter(|up| *up)
     });

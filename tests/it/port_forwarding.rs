@@ -1,7 +1,9 @@
 //! Clients are served even if they reach a cluster only by other addresses than its servers
 //! announce, or reach only one server.
 
-use crate::harness::{Cluster, Forward, Person, wait_until};
+use crate::harness::{Cluster, Person, wait_until};
+use crate::support::listener::Port;
+use crate::support::tcp_proxy::TcpProxy;
 use std::net::SocketAddr;
 use std::time::Duration;
 
@@ -13,7 +15,7 @@ const TUNNEL: u16 = 17101;
 
 /// Three servers that announce addresses which only work between themselves, and the forwarded
 /// ports for these addresses.
-fn behind_a_gateway() -> (Cluster, Vec<Forward>) {
+fn behind_a_gateway() -> (Cluster, Vec<TcpProxy>) {
     let mut cluster = Cluster::of(3);
     let mut conf = std::fs::read_to_string(cluster.conf()).unwrap();
     let mut ways = Vec::new();
@@ -21,7 +23,7 @@ fn behind_a_gateway() -> (Cluster, Vec<Forward>) {
         let own = cluster.host(node_id);
         let told = cluster.elsewhere(u8::try_from(node_id).unwrap());
         conf = conf.replace(&format!("host = \"{own}\""), &format!("host = \"{told}\""));
-        ways.push(Forward::start((told, PEER).into(), (own, PEER).into()));
+        ways.push(TcpProxy::on(Port::at((told, PEER).into()), (own, PEER).into()));
     }
     std::fs::write(cluster.conf(), conf).unwrap();
     cluster.start_all();
@@ -29,9 +31,9 @@ fn behind_a_gateway() -> (Cluster, Vec<Forward>) {
     (cluster, ways)
 }
 
-fn tunnel(cluster: &Cluster, node_id: u32) -> (SocketAddr, Forward) {
+fn tunnel(cluster: &Cluster, node_id: u32) -> (SocketAddr, TcpProxy) {
     let at = (cluster.elsewhere(10 + u8::try_from(node_id).unwrap()), TUNNEL).into();
-    (at, Forward::start(at, cluster.address(node_id)))
+    (at, TcpProxy::on(Port::at(at), cluster.address(node_id)))
 }
 
 fn send_by(person: &Person, to: &str, ways: &[SocketAddr], line: &str) {
@@ -60,7 +62,7 @@ fn one_announced_address_is_enough_whichever_server_has_it() {
     for node_id in cluster.node_ids() {
         let server = cluster.address(node_id);
         let announced = (cluster.elsewhere(u8::try_from(node_id).unwrap()), server.port()).into();
-        let _open = Forward::start(announced, server);
+        let _open = TcpProxy::on(Port::at(announced), server);
         send_by(&eve, "eve", &[announced], "through the firewall");
     }
 }

@@ -1,6 +1,6 @@
 //! Reads that must be current ask a majority; scrolling back does not.
 
-use crate::harness::{Path, Raw, Stores, over_every_store};
+use crate::harness::{Flow, Raw, Stores, over_every_store};
 use rustchat::chat::command::Target;
 use rustchat::chat::event::Outcome;
 use rustchat::chat::ids::DeviceId;
@@ -33,7 +33,7 @@ fn a_server_that_is_cut_off_answers_no_current_read(stores: Stores) {
         })
     };
     assert_eq!(fetch(1, true).unwrap().len(), 1, "with a majority there is an answer");
-    cluster.paths().part(&[alone], 3, Path::Swallow);
+    cluster.paths().part(&[alone], 3, Flow::Swallow);
     assert!(fetch(2, true).is_err(), "nobody confirmed that this is current");
     assert_eq!(fetch(3, false).unwrap().len(), 1, "scroll-back needs nobody");
 }

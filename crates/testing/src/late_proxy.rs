@@ -1,28 +1,26 @@
 //! A proxy for MongoDB's wire protocol, between a client and one server. It treats writes like a
 //! network treats those that the client has given up: they arrive late, more than once, or out of
-//! order. It can also slow down the connection, and refuse logins.
+//! order. It can also slow down the connection, refuse logins, and report a full disk.
 
-use super::scripted::{LARGEST_ANSWER, Script, WRITES, answer, error, hello, message, question};
-use super::subnet::Subnet;
+use super::listener::{Listener, Port};
+use super::scripted::{Script, answer, disk_full, error, hello, message, question};
 use mongodb::bson::{Document, doc};
 use parking_lot::{Mutex, MutexGuard, RwLock};
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
 use std::collections::VecDeque;
 use std::io::Write;
-use std::net::{SocketAddr, TcpListener, TcpStream};
+use std::net::{SocketAddr, TcpStream};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-/// The port of the proxy, which has an address of its own.
-const PORT: u16 = 27020;
+/// The largest message that is forwarded, in bytes.
+const LARGEST_ANSWER: usize = 48 * 1024 * 1024;
+const WRITES: [&str; 5] = ["insert", "update", "delete", "findAndModify", "createIndexes"];
 /// Bytes that pass a slow connection at once.
 const PIECE: usize = 16 * 1024;
 /// Maximum number of writes kept.
 const KEPT: usize = 500;
-/// The longest delay of a write while the connection is disturbed.
-const TICK: Duration = Duration::from_millis(10);
 
 /// Errors that leave the outcome of a write open: it took too long, or the server is no longer
 /// primary.
@@ -59,13 +57,13 @@ struct ProxyState {
     refusals: VecDeque<i32>,
     /// The error code for every login.
     locked: Option<i32>,
+    is_disk_full: bool,
     /// Incremented to end all connections.
     cuts: usize,
 }
 
 struct ProxyShared {
     target: SocketAddr,
-    ended: AtomicBool,
     state: Mutex<ProxyState>,
     /// Held for reading while late writes are chosen and delivered.
     delivering: RwLock<()>,
@@ -102,46 +100,31 @@ impl ProxyShared {
 
 /// The proxy. When dropped, it stops listening. Its connections end with the client's.
 pub struct LateProxy {
-    address: SocketAddr,
+    listener: Listener,
     shared: Arc<ProxyShared>,
-    _subnet: Subnet,
 }
 
 impl LateProxy {
     /// Starts in front of a server that needs no login.
     pub fn start(target: SocketAddr) -> Self {
-        let subnet = Subnet::take();
-        let listener = TcpListener::bind((subnet.host(1), PORT)).unwrap();
-        listener.set_nonblocking(true).unwrap();
-        let address = listener.local_addr().unwrap();
-        let ended = AtomicBool::new(false);
         let shared = Arc::new(ProxyShared {
             target,
-            ended,
             state: Mutex::default(),
             delivering: RwLock::default(),
         });
         let keeper = Arc::clone(&shared);
-        std::thread::spawn(move || {
-            while !keeper.ended.load(Ordering::Relaxed) {
-                let Ok((near, _)) = listener.accept() else {
-                    std::thread::park_timeout(TICK);
-                    continue;
-                };
-                let Ok(far) = TcpStream::connect(keeper.target) else { continue };
-                near.set_nonblocking(false).unwrap();
-                near.set_nodelay(true).unwrap();
-                far.set_nodelay(true).unwrap();
-                let cuts = keeper.state().cuts;
-                let mut link = Link { shared: Arc::clone(&keeper), near, far, cuts };
-                std::thread::spawn(move || while link.converse().is_some() {});
-            }
+        let listener = Listener::start(Port::anywhere(), move |near| {
+            let Ok(far) = TcpStream::connect(target) else { return };
+            far.set_nodelay(true).unwrap();
+            let cuts = keeper.state().cuts;
+            let mut link = Link { shared: Arc::clone(&keeper), near, far, cuts };
+            while link.converse().is_some() {}
         });
-        Self { address, shared, _subnet: subnet }
+        Self { listener, shared }
     }
 
     pub fn address(&self) -> SocketAddr {
-        self.address
+        self.listener.address()
     }
 
     /// From now on, writes fail, and arrive late, again and out of order, as decided by `seed`.
@@ -186,17 +169,16 @@ impl LateProxy {
         self.shared.state().refusals = codes.iter().copied().collect();
     }
 
+    /// While the disk is full, writes are refused and reads work.
+    pub fn fill(&self, is_disk_full: bool) {
+        self.shared.state().is_disk_full = is_disk_full;
+    }
+
     /// Ends all connections. Logins fail with this code until this is called with `None`.
     pub fn lock(&self, code: Option<i32>) {
         let mut state = self.shared.state();
         state.locked = code;
         state.cuts += usize::from(code.is_some());
-    }
-}
-
-impl Drop for LateProxy {
-    fn drop(&mut self) {
-        self.shared.ended.store(true, Ordering::Relaxed);
     }
 }
 
@@ -240,7 +222,7 @@ impl Link {
         Some(())
     }
 
-    /// What the proxy answers itself: the handshake and logins.
+    /// What the proxy answers itself: the handshake, logins, and writes to a full disk.
     fn own(&self, command: &str, question: &Document) -> Option<Document> {
         match command {
             "hello" | "isMaster" | "ismaster" => Some(hello(Script::NotPrimary, question)),
@@ -252,7 +234,7 @@ impl Link {
                     doc! { "conversationId": 1, "done": true, "payload": payload, "ok": 1.0 };
                 Some(code.map_or(welcome, |code| error(code, "Refused", "Login failed.")))
             }
-            _ => None,
+            _ => (WRITES.contains(&command) && self.shared.state().is_disk_full).then(disk_full),
         }
     }
 

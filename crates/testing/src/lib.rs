@@ -14,6 +14,7 @@ pub mod fuzz;
 pub mod hostile;
 #[cfg(feature = "mongodb")]
 pub mod late_proxy;
+pub mod listener;
 pub mod long;
 pub mod mongod;
 #[cfg(feature = "mongodb")]

@@ -1,17 +1,12 @@
 //! A server that speaks just enough of MongoDB's wire protocol to refuse requests, for errors that
 //! a real server in a test does not produce. It has no database.
 
-use super::subnet::Subnet;
+use super::listener::{Listener, Port};
 use mongodb::bson::spec::BinarySubtype;
 use mongodb::bson::{Binary, Bson, Document, doc};
 use std::io::{Cursor, Read, Write};
-use std::net::{SocketAddr, TcpListener, TcpStream};
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::Duration;
+use std::net::{SocketAddr, TcpStream};
 
-/// The port of the server, which has an address of its own.
-const PORT: u16 = 27019;
 /// The largest message that the server reads, in bytes.
 const LARGEST: usize = 1024 * 1024;
 pub(super) const HEADER: usize = 16;
@@ -19,10 +14,6 @@ pub(super) const HEADER: usize = 16;
 const OP_REPLY: i32 = 1;
 const OP_QUERY: i32 = 2004;
 pub(super) const OP_MSG: i32 = 2013;
-/// The largest answer that is forwarded, in bytes.
-pub(super) const LARGEST_ANSWER: usize = 48 * 1024 * 1024;
-pub(super) const WRITES: [&str; 5] =
-    ["insert", "update", "delete", "findAndModify", "createIndexes"];
 
 /// How the server answers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -39,88 +30,25 @@ pub enum Script {
 
 /// A server that follows one script until it is dropped.
 pub struct ScriptedServer {
-    address: SocketAddr,
-    ended: Arc<AtomicBool>,
-    full: Arc<AtomicBool>,
-    _subnet: Subnet,
+    listener: Listener,
 }
 
 impl ScriptedServer {
     pub fn start(script: Script) -> Self {
-        Self::run(script, None)
-    }
-
-    /// Starts in front of a working server, which answers everything but writes while the disk is
-    /// full. [`Self::fill`] sets that state.
-    pub fn before(target: SocketAddr) -> Self {
-        Self::run(Script::DiskFull, Some(target))
-    }
-
-    /// Sets whether the disk is full. Only for a server that [`Self::before`] started.
-    pub fn fill(&self, full: bool) {
-        self.full.store(full, Ordering::Relaxed);
-    }
-
-    fn run(script: Script, target: Option<SocketAddr>) -> Self {
-        let subnet = Subnet::take();
-        let listener = TcpListener::bind((subnet.host(1), PORT)).unwrap();
-        listener.set_nonblocking(true).unwrap();
-        let address = listener.local_addr().unwrap();
-        let ended = Arc::new(AtomicBool::new(false));
-        let full = Arc::new(AtomicBool::new(false));
-        let end = Arc::clone(&ended);
-        let filled = Arc::clone(&full);
-        std::thread::spawn(move || {
-            while !end.load(Ordering::Relaxed) {
-                let Ok((stream, _)) = listener.accept() else {
-                    std::thread::park_timeout(Duration::from_millis(10));
-                    continue;
-                };
-                stream.set_nonblocking(false).unwrap();
-                let behind = target.map(TcpStream::connect).transpose();
-                // If the other server is down, this one appears to be down, too.
-                let Ok(behind) = behind else { continue };
-                let mut talk = Talk { script, stream, behind, full: Arc::clone(&filled) };
-                std::thread::spawn(move || while talk.converse().is_some() {});
-            }
-        });
-        Self { address, ended, full, _subnet: subnet }
+        let serve = move |mut stream| while converse(script, &mut stream).is_some() {};
+        Self { listener: Listener::start(Port::anywhere(), serve) }
     }
 
     pub fn address(&self) -> SocketAddr {
-        self.address
+        self.listener.address()
     }
 }
 
-impl Drop for ScriptedServer {
-    fn drop(&mut self) {
-        self.ended.store(true, Ordering::Relaxed);
-    }
-}
-
-struct Talk {
-    script: Script,
-    stream: TcpStream,
-    /// The connection to the server behind this one.
-    behind: Option<TcpStream>,
-    full: Arc<AtomicBool>,
-}
-
-impl Talk {
-    /// Handles one request and its answer. Returns `None` once the connection has ended or is not
-    /// understood.
-    fn converse(&mut self) -> Option<()> {
-        let asked = message(&mut self.stream, LARGEST)?;
-        let question = question(&asked)?;
-        if let Some(behind) = &mut self.behind
-            && !own(&question, &self.full)
-        {
-            behind.write_all(&asked).ok()?;
-            let answer = message(behind, LARGEST_ANSWER)?;
-            return self.stream.write_all(&answer).ok();
-        }
-        self.stream.write_all(&answer(&asked, &reply(self.script, &question))?).ok()
-    }
+/// Handles one request and its answer. Returns `None` once the connection has ended or is not
+/// understood.
+fn converse(script: Script, stream: &mut TcpStream) -> Option<()> {
+    let asked = message(stream, LARGEST)?;
+    stream.write_all(&answer(&asked, &reply(script, &question(&asked)?))?).ok()
 }
 
 /// Wraps a document as the answer to a request.
@@ -161,14 +89,6 @@ pub(super) fn question(asked: &[u8]) -> Option<Document> {
     Document::from_reader(&mut Cursor::new(question)).ok()
 }
 
-/// Whether this server answers itself instead of the one behind it: handshakes, and writes while
-/// the disk is full.
-fn own(question: &Document, full: &AtomicBool) -> bool {
-    let command = question.keys().next().map_or("", |name| name.as_str());
-    let hello = matches!(command, "hello" | "isMaster" | "ismaster");
-    hello || (WRITES.contains(&command) && full.load(Ordering::Relaxed))
-}
-
 /// A number in the header of a message.
 pub(super) fn number(message: &[u8], at: usize) -> i32 {
     i32::from_le_bytes(message[at..at + 4].try_into().unwrap())
@@ -203,7 +123,7 @@ fn reply(script: Script, question: &Document) -> Document {
             let cursor = doc! { "id": 0_i64, "ns": "any.any", "firstBatch": [] };
             doc! { "cursor": cursor, "ok": 1.0 }
         }
-        (Script::DiskFull, _) => error(14031, "OutOfDiskSpace", "No space left on device"),
+        (Script::DiskFull, _) => disk_full(),
         (Script::OldVersion, _) => error(59, "CommandNotFound", "no such command"),
     }
 }
@@ -238,6 +158,10 @@ fn challenge(question: &Document) -> Document {
     let payload = format!("r={nonce}more,s=c2l4dGVlbiBieXRlcyEhIQ==,i=4096");
     let payload = Binary { subtype: BinarySubtype::Generic, bytes: payload.into_bytes() };
     doc! { "conversationId": 1, "done": false, "payload": Bson::Binary(payload), "ok": 1.0 }
+}
+
+pub(super) fn disk_full() -> Document {
+    error(14031, "OutOfDiskSpace", "No space left on device")
 }
 
 pub(super) fn error(code: i32, name: &str, message: &str) -> Document {

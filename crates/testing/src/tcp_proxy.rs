@@ -1,29 +1,32 @@
 //! A proxy in front of one TCP server, for any protocol. It can cut connections, also in the middle
-//! of a message, and it can slow them down or forward nothing.
+//! of a message, and it can slow them down or forward nothing. A [`Tap`] adds knowledge of a
+//! protocol.
 
-use super::subnet::Subnet;
-use parking_lot::{Mutex, MutexGuard};
+use super::listener::{Listener, Port};
+use parking_lot::Mutex;
 use std::io::{ErrorKind, Read, Write};
-use std::net::{Shutdown, SocketAddr, TcpListener, TcpStream};
-use std::sync::Arc;
+use std::net::{Shutdown, SocketAddr, TcpStream};
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 
-/// How often a blocked connection checks whether it may continue.
-const TICK: Duration = Duration::from_millis(10);
-/// The port of the proxy, which has an address of its own.
-const PORT: u16 = 27018;
+/// How often an idle or blocked connection checks whether its flow has changed.
+const TICK: Duration = Duration::from_millis(20);
+/// The most bytes that are forwarded at once.
+const CHUNK: usize = 16 * 1024;
 
 /// What happens to the bytes in one direction.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub enum Flow {
     /// They are forwarded.
+    #[default]
     Open,
     /// Connections are closed, both existing and new ones.
     Cut,
-    /// Connections stay open, but nothing is forwarded.
+    /// Connections stay open, but nothing is forwarded. If that holds for both directions of a
+    /// proxy, it accepts no new ones.
     Swallow,
-    /// They are forwarded with this delay.
+    /// Each chunk of up to 16 KiB is forwarded with this delay.
     Slow(Duration),
 }
 
@@ -48,6 +51,15 @@ pub enum Trap {
     Answer(Vec<u8>),
 }
 
+/// Reads along on one connection, and may hold or cut it. It is dropped when the connection ends.
+pub trait Tap: Send + Sync {
+    /// Gets all bytes before they are forwarded.
+    fn read(&self, from: From, bytes: &[u8]);
+
+    /// The flow of this connection, while that of the proxy is open.
+    fn flow(&self, from: From) -> Flow;
+}
+
 struct Set {
     trap: Trap,
     /// How often the bytes pass before the trap cuts the connection.
@@ -56,72 +68,71 @@ struct Set {
     then: Flow,
 }
 
+#[derive(Default)]
 struct ProxyState {
     forth: Flow,
     back: Flow,
     trap: Option<Set>,
     sprung: usize,
-    open: usize,
-}
-
-struct ProxyShared {
-    target: SocketAddr,
-    ended: AtomicBool,
-    state: Mutex<ProxyState>,
-}
-
-impl ProxyShared {
-    fn state(&self) -> MutexGuard<'_, ProxyState> {
-        self.state.lock()
-    }
+    links: Vec<Weak<Link>>,
 }
 
 /// The proxy. When dropped, it stops listening and closes its connections.
 pub struct TcpProxy {
-    address: SocketAddr,
-    shared: Arc<ProxyShared>,
-    _subnet: Subnet,
+    listener: Listener,
+    state: Arc<Mutex<ProxyState>>,
 }
 
 impl TcpProxy {
-    /// Starts in front of `target`, which may start later.
+    /// Starts on an address of its own, in front of `target`, which may start later. Until then,
+    /// connections are accepted and closed, as by `ssh -L`.
     pub fn start(target: SocketAddr) -> Self {
-        let subnet = Subnet::take();
-        let listener = TcpListener::bind((subnet.host(1), PORT)).unwrap();
-        listener.set_nonblocking(true).unwrap();
-        let state =
-            ProxyState { forth: Flow::Open, back: Flow::Open, trap: None, sprung: 0, open: 0 };
-        let shared = Arc::new(ProxyShared {
-            target,
-            ended: AtomicBool::new(false),
-            state: Mutex::new(state),
-        });
-        let address = listener.local_addr().unwrap();
-        let keeper = Arc::clone(&shared);
-        std::thread::spawn(move || {
-            while !keeper.ended.load(Ordering::Relaxed) {
-                match listener.accept() {
-                    Ok((stream, _)) => let_in(&keeper, stream),
-                    Err(_) => std::thread::park_timeout(TICK),
-                }
-            }
-        });
-        Self { address, shared, _subnet: subnet }
+        Self::on(Port::anywhere(), target)
+    }
+
+    /// The same on this port.
+    pub fn on(port: Port, target: SocketAddr) -> Self {
+        Self::run(port, target, || None)
+    }
+
+    /// The same, with a new tap for each connection.
+    pub fn tapped<T: Tap + 'static>(
+        port: Port,
+        target: SocketAddr,
+        new_tap: impl Fn() -> T + Send + Sync + 'static,
+    ) -> Self {
+        Self::run(port, target, move || Some(Box::new(new_tap())))
+    }
+
+    fn run(
+        port: Port,
+        target: SocketAddr,
+        new_tap: impl Fn() -> Option<Box<dyn Tap>> + Send + Sync + 'static,
+    ) -> Self {
+        let state = Arc::new(Mutex::new(ProxyState::default()));
+        let shared = Arc::clone(&state);
+        let is_black_hole = move || {
+            let state = shared.lock();
+            state.forth == Flow::Swallow && state.back == Flow::Swallow
+        };
+        let shared = Arc::clone(&state);
+        let serve = move |near| forward(&shared, near, target, new_tap());
+        Self { listener: Listener::pausing(port, is_black_hole, serve), state }
     }
 
     pub fn address(&self) -> SocketAddr {
-        self.address
+        self.listener.address()
     }
 
     /// Changes both directions, and removes the trap.
     pub fn set(&self, delivery: Flow) {
-        let mut state = self.shared.state();
+        let mut state = self.state.lock();
         (state.forth, state.back, state.trap) = (delivery, delivery, None);
     }
 
     /// Changes one direction.
     pub fn set_from(&self, from: From, delivery: Flow) {
-        let mut state = self.shared.state();
+        let mut state = self.state.lock();
         match from {
             From::Client => state.forth = delivery,
             From::Server => state.back = delivery,
@@ -131,46 +142,73 @@ impl TcpProxy {
     /// Cuts one connection where the trap says, after its bytes have passed `skip` times. Then both
     /// directions change to `then`.
     pub fn trap(&self, trap: Trap, skip: usize, then: Flow) {
-        self.shared.state().trap = Some(Set { trap, skip, then });
+        self.state.lock().trap = Some(Set { trap, skip, then });
     }
 
     /// How many connections were cut by traps so far.
     pub fn sprung(&self) -> usize {
-        self.shared.state().sprung
+        self.state.lock().sprung
     }
 
     /// Number of open connections.
     pub fn connections(&self) -> usize {
-        self.shared.state().open
+        self.links().len()
+    }
+
+    /// Closes the open connections, and leaves the flow of new ones as it is.
+    pub fn close_connections(&self) {
+        self.links().iter().for_each(|link| link.close());
+    }
+
+    fn links(&self) -> Vec<Arc<Link>> {
+        self.state.lock().links.iter().filter_map(Weak::upgrade).collect()
     }
 }
 
 impl Drop for TcpProxy {
     fn drop(&mut self) {
-        self.shared.ended.store(true, Ordering::Relaxed);
+        self.set(Flow::Cut);
+        self.close_connections();
     }
 }
 
-fn let_in(shared: &Arc<ProxyShared>, near: TcpStream) {
-    let Ok(far) = TcpStream::connect(shared.target) else { return };
+fn forward(
+    state: &Arc<Mutex<ProxyState>>,
+    near: TcpStream,
+    target: SocketAddr,
+    tap: Option<Box<dyn Tap>>,
+) {
+    let Ok(far) = TcpStream::connect(target) else { return };
+    far.set_nodelay(true).unwrap();
     for stream in [&near, &far] {
-        stream.set_nonblocking(false).unwrap();
-        stream.set_nodelay(true).unwrap();
         stream.set_read_timeout(Some(TICK)).unwrap();
     }
-    shared.state().open += 1;
-    let link = Link { shared: Arc::clone(shared), near, far, mute: Mutex::new(None) };
-    let forth = Arc::new(link);
-    let back = Arc::clone(&forth);
-    std::thread::spawn(move || forth.pump(From::Client));
-    std::thread::spawn(move || back.pump(From::Server));
+    let link = Arc::new(Link {
+        state: Arc::clone(state),
+        near,
+        far,
+        tap,
+        is_closed: AtomicBool::new(false),
+        mute: Mutex::new(None),
+    });
+    {
+        let mut state = state.lock();
+        state.links.retain(|link| link.strong_count() > 0);
+        state.links.push(Arc::downgrade(&link));
+    }
+    std::thread::scope(|scope| {
+        scope.spawn(|| link.pump(From::Server));
+        link.pump(From::Client);
+    });
 }
 
-/// One connection through the proxy.
+/// One connection through the proxy. When one direction ends, both do.
 struct Link {
-    shared: Arc<ProxyShared>,
+    state: Arc<Mutex<ProxyState>>,
     near: TcpStream,
     far: TcpStream,
+    tap: Option<Box<dyn Tap>>,
+    is_closed: AtomicBool,
     /// If set, the next answer is dropped, and both directions change to this.
     mute: Mutex<Option<Flow>>,
 }
@@ -181,7 +219,7 @@ impl Link {
             From::Client => (&self.near, &self.far),
             From::Server => (&self.far, &self.near),
         };
-        let mut bytes = vec![0; 64 * 1024];
+        let mut bytes = vec![0; CHUNK];
         // The end of the previous chunk, because the bytes of a trap may arrive in two parts.
         let mut seen = Vec::new();
         while self.waits(from, Duration::ZERO) {
@@ -193,6 +231,9 @@ impl Link {
                 }
                 Err(_) => break,
             };
+            if let Some(tap) = &self.tap {
+                tap.read(from, &bytes[..count]);
+            }
             let delay = match self.flow(from) {
                 Flow::Slow(delay) => delay,
                 _ => Duration::ZERO,
@@ -205,40 +246,44 @@ impl Link {
                 break;
             }
         }
+        self.close();
+    }
+
+    fn close(&self) {
+        self.is_closed.store(true, Ordering::Relaxed);
         drop(self.near.shutdown(Shutdown::Both));
         drop(self.far.shutdown(Shutdown::Both));
-        if from == From::Client {
-            self.shared.state().open -= 1;
-        }
     }
 
     fn flow(&self, from: From) -> Flow {
-        let state = self.shared.state();
-        match from {
-            From::Client => state.forth,
-            From::Server => state.back,
+        let flow = match from {
+            From::Client => self.state.lock().forth,
+            From::Server => self.state.lock().back,
+        };
+        match &self.tap {
+            Some(tap) if flow == Flow::Open => tap.flow(from),
+            _ => flow,
         }
     }
 
     /// Waits for `delay`, and while nothing is forwarded. Returns false if the direction is cut.
     fn waits(&self, from: From, delay: Duration) -> bool {
         let start = Instant::now();
-        while !self.shared.ended.load(Ordering::Relaxed) {
-            let delivery = self.flow(from);
-            if delivery == Flow::Cut {
-                return false;
+        while !self.is_closed.load(Ordering::Relaxed) {
+            let left = delay.saturating_sub(start.elapsed());
+            match self.flow(from) {
+                Flow::Cut => return false,
+                Flow::Swallow => std::thread::park_timeout(TICK),
+                Flow::Open | Flow::Slow(_) if left.is_zero() => return true,
+                Flow::Open | Flow::Slow(_) => std::thread::park_timeout(left.min(TICK)),
             }
-            if delivery != Flow::Swallow && start.elapsed() >= delay {
-                return true;
-            }
-            std::thread::park_timeout(TICK);
         }
         false
     }
 
     /// If the connection is cut here, the number of bytes that are still forwarded.
     fn passing(&self, from: From, seen: &mut Vec<u8>, bytes: &[u8]) -> Option<usize> {
-        let mut state = self.shared.state();
+        let mut state = self.state.lock();
         let mut mute = self.mute.lock();
         if from == From::Server
             && let Some(then) = mute.take()
@@ -289,10 +334,10 @@ fn found(seen: &mut Vec<u8>, bytes: &[u8], needle: &[u8], skip: &mut usize) -> O
     let before = seen.len();
     seen.extend_from_slice(bytes);
     let mut places = seen.windows(needle.len()).enumerate().filter(|(_, part)| *part == needle);
-    let subnet = places.by_ref().find(|_| {
+    let place = places.by_ref().find(|_| {
         let last = *skip == 0;
         *skip = skip.saturating_sub(1);
         last
     });
-    subnet.map(|(at, _)| at + needle.len() - before)
+    place.map(|(at, _)| at + needle.len() - before)
 }

@@ -6,7 +6,6 @@ mod channel;
 mod cluster;
 #[cfg(feature = "mongodb")]
 mod database;
-mod forward;
 pub mod inside;
 mod node;
 pub mod nonblocking;
@@ -17,14 +16,13 @@ mod raw;
 mod stores;
 
 pub use crate::support::signal::signal;
+pub use crate::support::tcp_proxy::Flow;
 pub use crate::support::wait::{wait_until, watch};
 pub use cluster::{Cluster, LEADER, NodeStatus, Setup};
 #[cfg(feature = "mongodb")]
 pub use database::Documents;
-pub use forward::Forward;
 pub use node::{PROGRAM, copy, program, program_at};
 pub use person::{ChatProcess, Guard, Person, PrintedMessage, ends, texts};
-pub use proxy::Path;
 pub use pty::Terminal;
 pub use raw::Raw;
 pub use stores::Stores;

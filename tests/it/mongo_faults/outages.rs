@@ -2,9 +2,9 @@
 
 use super::fixture::{Chat, Servers};
 use crate::harness::{wait_until, watch};
+use crate::support::late_proxy::LateProxy;
 use crate::support::long::usual_or_long;
 use crate::support::mongod::{Server, host_of, mongo_uri};
-use crate::support::scripted::ScriptedServer;
 use crate::support::tcp_proxy::{Flow, From, Trap};
 use std::time::Duration;
 
@@ -111,7 +111,7 @@ fn a_short_outage_goes_unnoticed() {
 #[test]
 #[ignore = "needs a MongoDB server: tests/all"]
 fn a_leader_whose_database_is_full_steps_down_and_says_so() {
-    let full = ScriptedServer::before(host_of(mongo_uri()));
+    let full = LateProxy::start(host_of(mongo_uri()));
     let uri = format!("mongodb://{}", full.address());
     let mut servers = Servers::on([&uri, mongo_uri(), mongo_uri()]);
     servers.cluster.make_leader(1);

@@ -1,6 +1,6 @@
 //! Adding and removing members.
 
-use crate::harness::{Cluster, Path, wait_until};
+use crate::harness::{Cluster, Flow, wait_until};
 use std::time::Duration;
 
 const SOON: Duration = Duration::from_secs(20);
@@ -127,7 +127,7 @@ fn an_order_that_is_not_committed_is_not_called_done() {
     let old = cluster.healthy().node_id;
     let admin = cluster.admin(old).to_string();
     let host = cluster.host(1).to_string();
-    cluster.paths().part(&[old], 3, Path::Swallow);
+    cluster.paths().part(&[old], 3, Flow::Swallow);
     let order = ["member", "add", "7", &host, "--client", "1", "--peer", "2", "--admin", &admin];
     let printed = cluster.fails(75, &order);
     assert!(
@@ -137,7 +137,7 @@ fn an_order_that_is_not_committed_is_not_called_done() {
     let others: Vec<u32> =
         cluster.node_ids().into_iter().filter(|node_id| *node_id != old).collect();
     wait_until(SOON, "the other two have a leader", || cluster.agreed_among(&others));
-    cluster.paths().part(&[old], 3, Path::Open);
+    cluster.paths().part(&[old], 3, Flow::Open);
     let after = cluster.leader();
     cluster.same_state();
     assert_ne!(after.node_id, old);

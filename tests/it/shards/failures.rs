@@ -4,7 +4,7 @@
 use super::cluster::Settings;
 use super::disks::assert_as_planned;
 use super::{History, SOON, Sharded};
-use crate::harness::{Cluster, Path, wait_until};
+use crate::harness::{Cluster, Flow, wait_until};
 use rustchat::chat::ids::Seq;
 use rustchat::chat::shards::{Slots, slot_of};
 
@@ -95,13 +95,13 @@ fn a_leader_that_is_cut_off_is_replaced_and_gets_its_share_back() {
     let mut history = History::fill(&cluster, 16, 3);
     let alone = cluster.leader().node_id;
     let others = [alone % 3 + 1, (alone + 1) % 3 + 1];
-    cluster.paths().part(&[alone], 3, Path::Swallow);
+    cluster.paths().part(&[alone], 3, Flow::Swallow);
     cluster.leader_among(&others);
     history.delete_oldest(&cluster, others[0]);
     history.check(&cluster, others[1]);
     repair(&mut cluster, others);
     outgrow_the_log(&cluster, &mut history, others[0]);
-    cluster.paths().part(&[alone], 3, Path::Open);
+    cluster.paths().part(&[alone], 3, Flow::Open);
     history.check(&cluster, alone);
     assert!(cluster.settled().incomplete.is_empty());
     assert!(!cluster.part(alone).held.is_empty());

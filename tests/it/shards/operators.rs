@@ -1,7 +1,7 @@
 //! What an operator sees of a sharded history, and the commands that must not lose it.
 
 use super::{History, SOON, Sharded};
-use crate::harness::{Cluster, Path, wait_until};
+use crate::harness::{Cluster, Flow, wait_until};
 use crate::operators::get;
 use serde_json::{Value, json};
 use std::fs::{File, read_to_string};
@@ -112,7 +112,7 @@ fn a_running_server_hands_its_history_over_before_it_is_removed() {
 fn a_server_that_is_only_cut_off_from_the_asked_one_is_not_called_down() {
     let cluster = Sharded::start_with(Cluster::setup().proxied(), &[1, 1, 1], 1, &[]);
     cluster.make_leader(1);
-    cluster.paths().link(2, 3, Path::Swallow);
+    cluster.paths().link(2, 3, Flow::Swallow);
     wait_until(SOON, "the connection ends", || {
         cluster.status_of(3).filter(|status| !status.links.contains(&2))
     });

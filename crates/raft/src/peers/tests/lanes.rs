@@ -48,7 +48,8 @@ async fn urgent_messages_overtake_bulk_in_flight() {
     let gate = Gate::new(|_| false);
     let (one, _two, proxy) = pair(gate.clone());
     until_peers(&one, 1, DEADLINE).await;
-    proxy.set(Path::Slow);
+    // About 4 MiB/s.
+    proxy.set(Flow::Slow(Duration::from_millis(4)));
     let parts = 16;
     let rows = |n| one.call(NodeId(2), MessageKind::SnapshotRows, numbered(n, PART), 3 * DEADLINE);
     let mut bulk: FuturesUnordered<_> = (0..parts).map(rows).collect();

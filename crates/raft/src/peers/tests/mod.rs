@@ -2,7 +2,6 @@
 
 mod lanes;
 mod paths;
-mod proxy;
 mod review;
 mod unknown_peers;
 
@@ -10,8 +9,9 @@ use super::*;
 use crate::NodeConfig;
 use async_trait::async_trait;
 use bytes::Bytes;
-use proxy::{Path, Proxy};
 use rustchat_chat::limits::PEER_SILENCE;
+use rustchat_testing::listener::Port;
+use rustchat_testing::tcp_proxy::{Flow, TcpProxy};
 use rustchat_wire::message::ServerAddress;
 use rustchat_wire::peer::MessageKind;
 use std::net::SocketAddr;
@@ -149,9 +149,10 @@ fn start(node_id: NodeId, nodes: &[NodeConfig], handler: Arc<dyn Handler>) -> No
 }
 
 /// Two servers; what the first sends to the second goes through a proxy.
-fn pair(handler: Arc<dyn Handler>) -> (Node, Node, Proxy) {
+fn pair(handler: Arc<dyn Handler>) -> (Node, Node, TcpProxy) {
     let nodes = node_configs(3);
-    let proxy = Proxy::start(address(&nodes, NodeId(3)), address(&nodes, NodeId(2)));
+    let port = Port::at(address(&nodes, NodeId(3))).with_small_queues();
+    let proxy = TcpProxy::on(port, address(&nodes, NodeId(2)));
     let mut own = nodes[..2].to_vec();
     let other = nodes[..2].to_vec();
     own[1].host.clone_from(&nodes[2].host);

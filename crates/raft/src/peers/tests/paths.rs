@@ -1,6 +1,7 @@
 //! Network paths that break and recover.
 
 use super::*;
+use rustchat_testing::tcp_proxy::From;
 
 const RETURN: Duration = Duration::from_secs(1);
 
@@ -11,7 +12,7 @@ async fn a_black_hole_is_detected_and_the_connection_recovers() {
     until_usable(&one, NodeId(2), DEADLINE).await;
     until_peers(&two, 1, DEADLINE).await;
     for round in 0..3 {
-        proxy.set(Path::Hole);
+        proxy.set(Flow::Swallow);
         // Unsent data that piles up in the kernel must not hide the failure.
         while one.send(NodeId(2), MessageKind::Append, vec![0; 1 << 20].into()).is_ok() {}
         tokio::join!(
@@ -23,7 +24,7 @@ async fn a_black_hole_is_detected_and_the_connection_recovers() {
         peers.mark_unchanged();
         let back = tokio::time::timeout(RETURN + PEER_SILENCE / 4 * round, peers.changed()).await;
         assert!(back.is_err(), "connected through a hole");
-        proxy.set(Path::Open);
+        proxy.set(Flow::Open);
         until_usable(&one, NodeId(2), RETURN + SLACK).await;
         until_usable(&two, NodeId(1), RETURN + SLACK).await;
     }
@@ -35,7 +36,7 @@ async fn a_one_way_path_gives_no_connection() {
     let (one, two, proxy) = pair(gate);
     until_usable(&one, NodeId(2), DEADLINE).await;
     until_peers(&two, 1, DEADLINE).await;
-    proxy.set(Path::HalfHole);
+    proxy.set_from(From::Client, Flow::Swallow);
     tokio::join!(
         until_peers(&one, 0, PEER_SILENCE + SLACK),
         until_peers(&two, 0, PEER_SILENCE + SLACK),
@@ -51,7 +52,7 @@ async fn a_one_way_path_gives_no_connection() {
         }
     });
     assert_eq!(seen.await.ok(), None, "believes in a connection");
-    proxy.set(Path::Open);
+    proxy.set(Flow::Open);
     until_usable(&one, NodeId(2), RETURN + SLACK).await;
     until_usable(&two, NodeId(1), RETURN + SLACK).await;
 }
@@ -74,7 +75,7 @@ async fn a_lost_connection_fails_pending_calls_and_is_reestablished() {
                     all.iter().any(|(_, kind, _)| *kind == MessageKind::Append)
                 };
                 started.wait_for(begun).await.unwrap();
-                proxy.cut();
+                proxy.close_connections();
             };
             let (answer, ()) = tokio::join!(call, cut);
             answer
@@ -109,7 +110,7 @@ async fn nothing_leaks_when_connections_churn() {
     let first = Arc::downgrade(&first.unwrap());
     for _ in 0..20 {
         let made = one.established();
-        proxy.cut();
+        proxy.close_connections();
         let mut peers = one.peers();
         let again = async {
             while one.established() == made {
