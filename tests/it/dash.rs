@@ -131,7 +131,6 @@ fn the_terminal_is_restored_and_small_sizes_work() {
     assert!(screen.is_coloured());
     for (cols, rows) in [(20, 5), (40, 8), (300, 100), (10, 50)] {
         screen.resize(cols, rows);
-        std::thread::park_timeout(Duration::from_millis(60));
     }
     screen.resize(39, 8);
     screen.wait_for(SOON, "too small");

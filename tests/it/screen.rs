@@ -2,7 +2,7 @@
 
 use crate::edits::change;
 use crate::harness::{Cluster, Person, Stores, Terminal, over_every_store, signal, wait_until};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 over_every_store! {
     a_message_shows_the_changes_that_were_made_many_pages_later,
@@ -127,7 +127,6 @@ fn the_terminal_is_restored_on_every_exit() {
     screen.wait_for(SOON, "alice@n1");
     for (cols, rows) in [(1, 1), (40, 8), (39, 7), (300, 100), (2, 50), (80, 24)] {
         screen.resize(cols, rows);
-        std::thread::park_timeout(Duration::from_millis(60));
     }
     screen.wait_for(SOON, "alice@n1");
     screen.keys("\x03\x03");
@@ -186,10 +185,15 @@ fn an_idle_screen_writes_nothing() {
     screen.keys("\t");
     screen.wait_for(SOON, "bob  ");
     let quiet = Duration::from_secs(2);
+    let mut length = 0;
+    let mut last_write = Instant::now();
     wait_until(SOON, "two seconds without a byte", || {
-        let before = screen.written().len();
-        std::thread::park_timeout(quiet);
-        (screen.written().len() == before).then_some(())
+        let written = screen.written().len();
+        if written != length {
+            length = written;
+            last_write = Instant::now();
+        }
+        (last_write.elapsed() >= quiet).then_some(())
     });
     quit(screen);
 }

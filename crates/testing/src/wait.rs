@@ -1,5 +1,6 @@
 //! Waits for a condition with a deadline, or checks that nothing happens.
 
+use std::fmt::Display;
 use std::time::{Duration, Instant};
 
 /// Minimum pause between two checks of a condition.
@@ -15,7 +16,11 @@ pub const SLOWDOWN: u32 = 3;
 
 /// Calls `look` until it returns something. After the deadline, the test fails with `what`.
 #[track_caller]
-pub fn wait_until<T>(deadline: Duration, what: &str, mut look: impl FnMut() -> Option<T>) -> T {
+pub fn wait_until<T>(
+    deadline: Duration,
+    what: &(impl Display + ?Sized),
+    mut look: impl FnMut() -> Option<T>,
+) -> T {
     let start = Instant::now();
     let deadline = deadline * SLOWDOWN;
     loop {

@@ -1,9 +1,10 @@
 //! Runs the program in a terminal emulator, and reads the screen.
 
-use crate::support::wait::{SLOWDOWN, wait_until};
+use crate::support::wait::wait_until;
 use parking_lot::Mutex;
 use portable_pty::{Child, CommandBuilder, MasterPty, PtySize, native_pty_system};
 use std::ffi::OsStr;
+use std::fmt;
 use std::io::{Read, Write};
 use std::path::Path;
 use std::sync::Arc;
@@ -22,6 +23,11 @@ const OUTSIDE: [&str; 9] = [
     "TMUX",
     "VTE_VERSION",
 ];
+
+/// The sequence that clears the screen.
+const CLEAR: &[u8] = b"\x1b[2J";
+/// Time for a program to notice a new size.
+const REDRAW: Duration = Duration::from_secs(10);
 
 /// A program in a terminal of 24 rows and 80 columns.
 pub struct Terminal {
@@ -129,21 +135,24 @@ impl Terminal {
     /// Waits until the screen shows `part`.
     #[track_caller]
     pub fn wait_for(&self, deadline: Duration, part: &str) {
-        let start = std::time::Instant::now();
-        let deadline = deadline * SLOWDOWN;
-        while start.elapsed() < deadline && !self.text().contains(part) {
-            std::thread::park_timeout(Duration::from_millis(20));
-        }
-        let text = self.text();
-        assert!(text.contains(part), "no {part:?} within {deadline:?} on the screen:\n{text}");
+        let what = fmt::from_fn(|out| write!(out, "{part:?} on the screen:\n{}", self.text()));
+        wait_until(deadline, &what, || self.text().contains(part).then_some(()));
     }
 
-    /// Changes the size of the terminal.
+    /// Changes the size of the terminal, and waits until the program clears it to draw again.
+    #[track_caller]
     pub fn resize(&self, cols: u16, rows: u16) {
+        let before = self.written.lock().len();
         let size = PtySize { rows, cols, pixel_width: 0, pixel_height: 0 };
-        let mut screen = self.screen.lock();
-        screen.screen_mut().set_size(rows, cols);
-        self.master.resize(size).unwrap();
+        {
+            let mut screen = self.screen.lock();
+            screen.screen_mut().set_size(rows, cols);
+            self.master.resize(size).unwrap();
+        }
+        wait_until(REDRAW, &format!("a frame of {cols}x{rows}"), || {
+            let written = self.written.lock();
+            written[before..].windows(CLEAR.len()).any(|bytes| bytes == CLEAR).then_some(())
+        });
     }
 
     pub fn keys(&mut self, keys: &str) {

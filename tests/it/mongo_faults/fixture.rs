@@ -6,8 +6,7 @@ use crate::support::tcp_proxy::TcpProxy;
 use mongodb::Client;
 use mongodb::bson::{Document, doc};
 use serde_json::Value;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::mpsc::{self, RecvTimeoutError, SyncSender};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
@@ -164,7 +163,8 @@ fn index_of(node_id: u32) -> usize {
 
 /// Alice, who writes to bob continuously, and bob, who reads.
 pub struct Chat {
-    enough: Arc<AtomicBool>,
+    /// Dropping it stops alice.
+    enough: SyncSender<()>,
     sender: JoinHandle<Vec<PrintedMessage>>,
     tail: ChatProcess,
 }
@@ -177,16 +177,14 @@ impl Chat {
         let bob = cluster.person("bob");
         bob.register();
         let tail = bob.tail();
-        let enough = Arc::new(AtomicBool::new(false));
-        let stop = Arc::clone(&enough);
+        let (enough, stop) = mpsc::sync_channel(0);
         let sender = std::thread::spawn(move || {
             let mut sent = Vec::new();
-            while !stop.load(Ordering::Relaxed) {
+            while stop.recv_timeout(PAUSE) == Err(RecvTimeoutError::Timeout) {
                 let lines: Vec<_> =
                     (1..=LINES).map(|n| format!("line {}", sent.len() + n)).collect();
                 let lines: Vec<_> = lines.iter().map(String::as_str).collect();
                 sent.extend(alice.send("bob", &lines));
-                std::thread::park_timeout(PAUSE);
             }
             sent
         });
@@ -206,7 +204,7 @@ impl Chat {
     /// Ends both clients. Bob must have received what was acknowledged to alice, once and in order.
     #[track_caller]
     pub fn end(self) -> Vec<PrintedMessage> {
-        self.enough.store(true, Ordering::Relaxed);
+        drop(self.enough);
         let sent = self.sender.join().unwrap();
         let messages = self.tail.wait_for(sent.len(), FLOW);
         assert_eq!(messages, sent, "what bob has seen, and what alice was told");

@@ -1,17 +1,18 @@
 //! A host on the network that claims to lead a cluster, and listens for clients that believe it.
 
+use crate::support::listener::{Listener, Port};
 use rustchat::chat::ids::{ClusterId, NodeId};
 use rustchat::tls::{NodeKeys, make_keys, make_node, node_file};
 use rustchat::wire::discovery::{Answer, decode_question, encode_answer};
 use rustchat::wire::message::ServerAddress;
 use std::io::Read;
-use std::net::{TcpListener, UdpSocket};
+use std::net::{TcpListener, TcpStream, UdpSocket};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::thread::JoinHandle;
 use std::time::{Duration, SystemTime};
 
-/// How often the threads check whether to stop.
+/// How often the thread that answers checks whether to stop.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// What the rogue has received.
@@ -25,7 +26,8 @@ struct Heard {
 
 pub struct Rogue {
     heard: Arc<Heard>,
-    threads: Vec<JoinHandle<()>>,
+    answering: Option<JoinHandle<()>>,
+    _listener: Listener,
 }
 
 impl Rogue {
@@ -54,11 +56,11 @@ impl Rogue {
         // The sockets are open before the first client asks.
         let socket = on_its_host(|| UdpSocket::bind("0.0.0.0:7100").unwrap());
         let listener = on_its_host(|| TcpListener::bind("0.0.0.0:7101").unwrap());
-        let threads = vec![
-            std::thread::spawn(move || answer_all(&socket, &one, &answer, keys.as_ref())),
-            std::thread::spawn(move || listen(&listener, &two, &text)),
-        ];
-        Self { heard, threads }
+        let answering =
+            std::thread::spawn(move || answer_all(&socket, &one, &answer, keys.as_ref()));
+        let listener =
+            Listener::start(Port::of(listener), move |stream| serve(stream, &two, &text));
+        Self { heard, answering: Some(answering), _listener: listener }
     }
 
     /// Number of discovery requests that it has answered.
@@ -79,7 +81,7 @@ impl Rogue {
 impl Drop for Rogue {
     fn drop(&mut self) {
         self.heard.ended.store(true, Ordering::SeqCst);
-        for thread in self.threads.drain(..) {
+        if let Some(thread) = self.answering.take() {
             drop(thread.join());
         }
     }
@@ -111,21 +113,13 @@ fn answer_all(socket: &UdpSocket, heard: &Heard, answer: &Answer, keys: Option<&
 }
 
 /// A TLS server with keys of its own, which counts what clients send.
-fn listen(listener: &TcpListener, heard: &Heard, keys: &str) {
-    listener.set_nonblocking(true).unwrap();
-    while !heard.ended.load(Ordering::SeqCst) {
-        let Ok((stream, _)) = listener.accept() else {
-            std::thread::park_timeout(POLL_INTERVAL);
-            continue;
-        };
-        heard.connections.fetch_add(1, Ordering::SeqCst);
-        stream.set_nonblocking(false).unwrap();
-        stream.set_read_timeout(Some(Duration::from_secs(3))).unwrap();
-        let mut tls = rustls::StreamOwned::new(server(keys), stream);
-        let mut told = [0; 4096];
-        while let Ok(count @ 1..) = tls.read(&mut told) {
-            heard.bytes.fetch_add(count, Ordering::SeqCst);
-        }
+fn serve(stream: TcpStream, heard: &Heard, keys: &str) {
+    heard.connections.fetch_add(1, Ordering::SeqCst);
+    stream.set_read_timeout(Some(Duration::from_secs(3))).unwrap();
+    let mut tls = rustls::StreamOwned::new(server(keys), stream);
+    let mut told = [0; 4096];
+    while let Ok(count @ 1..) = tls.read(&mut told) {
+        heard.bytes.fetch_add(count, Ordering::SeqCst);
     }
 }
 
