@@ -47,7 +47,7 @@ use rustchat_wire::message::{CERTIFIES, ServerAddress};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{oneshot, watch};
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, sleep_until, timeout};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
@@ -180,7 +180,7 @@ struct Supervisor {
     started: Instant,
     /// The last node was drained, and so the next one is.
     draining: bool,
-    /// Backoff before the store is opened again.
+    /// Backoff between the starts of two attempts to open the store.
     pause: Duration,
     /// This process created the store.
     fresh: bool,
@@ -239,18 +239,22 @@ impl Supervisor {
         mut why: String,
     ) -> Result<Option<Arc<dyn Store>>, ServeError> {
         tracing::warn!(%why, "the database is unavailable: clients must use other servers");
+        let mut next_attempt = Instant::now() + self.pause;
         loop {
             if let Some(responder) = &self.responder {
                 responder.set_why(&why);
             }
+            self.pause = (self.pause * 2).min(limits::REOPEN_MAX);
             let again = async {
-                sleep(self.pause).await;
+                sleep_until(next_attempt).await;
+                // An attempt waits for the database, and notices its return at once. A pause after
+                // it would not, so the time of the attempt counts as part of the pause.
+                next_attempt = Instant::now() + self.pause;
                 // Boxed, because it holds the whole opening of a database.
                 Box::pin(open(&self.config, true)).await
             };
             let again = liveness::alive_during(&self.liveness, self.gateways.refuse_during(again));
             let Some(opened) = self.stop.run_until_cancelled(again).await else { return Ok(None) };
-            self.pause = (self.pause * 2).min(limits::REOPEN_MAX);
             match opened {
                 Ok(opened) => {
                     tracing::info!("the database is back");

@@ -132,6 +132,10 @@ impl Db {
         self.known.store(true, Ordering::Relaxed);
     }
 
+    pub(super) fn is_known(&self) -> bool {
+        self.known.load(Ordering::Relaxed)
+    }
+
     pub(super) fn name(&self) -> &str {
         self.database.name()
     }
@@ -173,7 +177,7 @@ impl Db {
             }
             if start.elapsed() + wait >= STORE_TIMEOUT {
                 if let Some(error) = refused
-                    && !self.known.load(Ordering::Relaxed)
+                    && !self.is_known()
                 {
                     return Err(error);
                 }

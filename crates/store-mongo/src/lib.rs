@@ -87,8 +87,9 @@ pub async fn open(location: &DatabaseLocation) -> Result<Arc<dyn Store>, StoreEr
     Ok(Arc::new(open_with(Db::new(options, &database_name(location))?, location).await?))
 }
 
-/// Opens a database that this process has used before. A refused login, or an unreadable file named
-/// in the URL, then counts as a temporary failure.
+/// Opens a database that this process has used before. The earlier store must be closed, whether or
+/// not that succeeded: its claim is taken over without waiting. A refused login, or an unreadable
+/// file named in the URL, counts as a temporary failure.
 ///
 /// # Errors
 /// As [`open`], but `Unavailable` in these two cases.

@@ -7,6 +7,9 @@
 //! [`STORE_CLAIM_WATCH`], or the owner's process is known to have ended, it takes over. What the
 //! previous owner wrote is then complete: the same document says how far the log reaches, and only
 //! the owner of the current epoch can change it.
+//!
+//! A process that reopens the database after an outage finds its own claim, which it could not
+//! release. It takes that over at once, with a new epoch, so its late writes are refused too.
 
 use super::db::Db;
 use super::fields::{self, FieldReader, NODE, NODE_KEY, int};
@@ -17,10 +20,18 @@ use rustchat_store::{Identity, StoreError};
 use rustix::io::Errno;
 use rustix::process::{Pid, test_kill_process};
 use std::collections::BTreeSet;
+use std::sync::LazyLock;
 use tokio::time::{Instant, sleep};
 
 /// The format of the documents; raised when older versions could not read them.
 const FORMAT: u64 = 1;
+
+/// Identifies this process in all its claims. Random, because a PID is not unique among machines.
+static PROCESS_TOKEN: LazyLock<String> = LazyLock::new(random_token);
+
+fn random_token() -> String {
+    hex::encode(rand::random::<[u8; 16]>())
+}
 
 /// The process that owns the database.
 #[derive(Debug)]
@@ -72,7 +83,7 @@ impl Holder {
             namespace: namespace.map(|ns| ns.display().to_string()).unwrap_or_default(),
             pid,
             started: started(pid),
-            token: hex::encode(rand::random::<[u8; 16]>()),
+            token: random_token(),
         }
     }
 
@@ -83,6 +94,7 @@ impl Holder {
             "pid_namespace": &self.namespace,
             "pid": int(self.pid.into()),
             "process_started": &self.started,
+            "process_token": &*PROCESS_TOKEN,
             "token": &self.token,
             "since": DateTime::now(),
         }
@@ -99,6 +111,10 @@ impl Holder {
                 == (&*self.host, &*self.boot, &*self.namespace);
         here && pid.is_some_and(|pid| ended(exists(pid), &started(pid), text("process_started")))
     }
+}
+
+fn is_this_process(holder: &Document) -> bool {
+    holder.get_str("process_token").is_ok_and(|token| token == *PROCESS_TOKEN)
 }
 
 /// Whether the owner is alive, judged by the changes of `beat`.
@@ -164,7 +180,9 @@ pub(super) async fn claim(
         if holder.get_str("token").is_ok_and(|token| token == me.token) {
             return Ok(found);
         }
-        let free = fields::flag(&found, "released") || me.knows_ended(holder);
+        // Only when reopening: otherwise another store of this process may still use its claim.
+        let is_given_up = db.is_known() && is_this_process(holder);
+        let free = fields::flag(&found, "released") || is_given_up || me.knows_ended(holder);
         if !free {
             match watch.observe((epoch, beat), Instant::now()) {
                 SeenOwner::Alive => return Err(in_use(db, holder)),

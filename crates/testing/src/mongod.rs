@@ -99,7 +99,7 @@ fn shared() -> &'static SharedServer {
         let home = in_memory().or_else(|_| TempDir::new()).map_err(|why| why.to_string())?.keep();
         let subnet = Subnet::take();
         let address = (subnet.host(1), PORT).into();
-        let running = run(address, &home, true)?;
+        let running = run(address, &home, true, None)?;
         Ok(SharedServer { uri: uri(address), _process: Some((subnet, running)) })
     });
     shared.as_ref().unwrap_or_else(|why| panic!("{why}"))
@@ -115,16 +115,26 @@ pub struct Server {
     address: SocketAddr,
     _subnet: Subnet,
     home: TempDir,
+    replica_set: Option<&'static str>,
     running: Option<Running>,
 }
 
 impl Server {
     /// Starts a new server, never the one in `MONGODB_URI`.
     pub fn private() -> Self {
+        Self::new(None)
+    }
+
+    /// Starts a new server that waits to be made a member of this replica set.
+    pub fn for_replica_set(name: &'static str) -> Self {
+        Self::new(Some(name))
+    }
+
+    fn new(replica_set: Option<&'static str>) -> Self {
         let subnet = Subnet::take();
         let address = (subnet.host(1), PORT).into();
         let home = TempDir::new().unwrap();
-        let mut server = Self { address, _subnet: subnet, home, running: None };
+        let mut server = Self { address, _subnet: subnet, home, replica_set, running: None };
         server.start();
         server
     }
@@ -142,7 +152,7 @@ impl Server {
     /// Starts the server again, with its old address and data.
     pub fn start(&mut self) {
         assert!(self.running.is_none(), "it runs already");
-        let running = run(self.address, self.home.path(), false);
+        let running = run(self.address, self.home.path(), false, self.replica_set);
         self.running = Some(running.unwrap_or_else(|why| panic!("{why}")));
     }
 
@@ -201,7 +211,12 @@ fn uri(address: SocketAddr) -> String {
 }
 
 /// Starts a server and waits until it listens.
-fn run(address: SocketAddr, home: &Path, remove: bool) -> Result<Running, String> {
+fn run(
+    address: SocketAddr,
+    home: &Path,
+    remove: bool,
+    replica_set: Option<&str>,
+) -> Result<Running, String> {
     let data = home.join("data");
     std::fs::create_dir_all(&data).map_err(|why| why.to_string())?;
     let log = home.join("log");
@@ -218,6 +233,9 @@ fn run(address: SocketAddr, home: &Path, remove: bool) -> Result<Running, String
     keeper.args(["--setParameter", "diagnosticDataCollectionEnabled=false", "--bind_ip"]);
     keeper.arg(address.ip().to_string()).args(["--port", &address.port().to_string()]);
     keeper.arg("--dbpath").arg(data);
+    if let Some(name) = replica_set {
+        keeper.args(["--replSet", name]);
+    }
     // In a process group of its own, so that Ctrl+C in the terminal does not stop the script before
     // it has cleaned up.
     keeper.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null()).process_group(0);

@@ -75,6 +75,18 @@ impl Servers {
         Self { cluster, ways, databases }
     }
 
+    /// With databases on one replica set, and without proxies: the driver finds the primary.
+    pub fn on_replica_set(uri: &str) -> Self {
+        let databases: Vec<_> = (0..3).map(|_| in_database(uri, &fresh_name("set"))).collect();
+        let mut setup = Cluster::setup();
+        for (node_id, uri) in (1..).zip(&databases) {
+            setup = setup.store(node_id, uri);
+        }
+        let cluster = setup.start(3);
+        cluster.leader();
+        Self { cluster, ways: Vec::new(), databases }
+    }
+
     /// The proxy between a server and its database.
     pub fn way(&self, node_id: u32) -> &TcpProxy {
         &self.ways[index_of(node_id)]
@@ -133,7 +145,7 @@ impl Servers {
     }
 
     /// Checks that all three servers have the same state, that every database has every message,
-    /// and that no server has panicked.
+    /// and that no server has panicked or waited for its own claim on its database to expire.
     #[track_caller]
     pub fn hold(&mut self, sent: &[PrintedMessage]) {
         for node_id in self.cluster.node_ids() {
@@ -153,6 +165,8 @@ impl Servers {
             });
             let log = self.cluster.node(node_id).wrote("log");
             assert!(!log.contains("panicked"), "{log}");
+            let has_waited = log.contains("taking over the database");
+            assert!(!has_waited, "{node_id} has waited for itself: {log}");
         }
     }
 }

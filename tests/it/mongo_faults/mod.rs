@@ -5,4 +5,5 @@ mod late;
 mod login;
 mod outages;
 mod refused;
+mod replica_set;
 mod takeover;

@@ -152,11 +152,4 @@ fn killed_servers_come_back_at_once_with_everything() {
     chat.flows();
     let sent = chat.end();
     servers.hold(&sent);
-    for node_id in servers.cluster.node_ids() {
-        let log = servers.cluster.node(node_id).wrote("log");
-        assert!(
-            !log.contains("taking over the database"),
-            "{node_id} has waited for itself: {log}"
-        );
-    }
 }
