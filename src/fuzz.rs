@@ -90,7 +90,10 @@ fn a_devices_files() {
         .collect();
     assert!(names.len() >= 4, "{names:?}");
     fuzz("fuzz::a_devices_files", |rng| {
+        // After damage, the last round may have left its messages here, behind a link.
+        drop(fs::remove_file(files.join("outbox.journal")));
         for (path, whole) in &names {
+            drop(fs::remove_file(path));
             let damaged = rng.random_bool(0.5);
             let bytes = if damaged { bytes(rng, |_| whole.clone()) } else { whole.clone() };
             fs::write(path, bytes).unwrap();

@@ -34,7 +34,8 @@ fn logging_modules() -> BTreeSet<String> {
     let project = rustchat_testing::project();
     let mut found = BTreeSet::new();
     collect_logging_modules(&project.join("src"), "rustchat", &mut found);
-    for entry in std::fs::read_dir(project.join("crates")).unwrap().map(Result::unwrap) {
+    let entries = std::fs::read_dir(project.join("crates")).unwrap().map(Result::unwrap);
+    for entry in entries.filter(|entry| entry.path().is_dir()) {
         let name = format!("rustchat_{}", entry.file_name().display()).replace('-', "_");
         collect_logging_modules(&entry.path().join("src"), &name, &mut found);
     }
