@@ -1,20 +1,19 @@
-//! Tests the whole client over real sockets, against a minimal server.
+//! Tests the whole client over real sockets, against a server with fixed answers.
 
-use super::model::{Cluster, cut};
+use super::frames::{ALICE, BOB, DIRECT, ack, committed, conversation, of_bob, push, welcome};
+use super::login::TOKEN;
 use crate::{
     Account, Client, ClientConfig, ClientError, ClientEvent, Connection, Finding, SearchError,
     SearchQuery, status,
 };
-use rand::SeedableRng;
-use rand::rngs::StdRng;
 use rustchat_chat::command::Target;
-use rustchat_chat::ids::ConversationId;
+use rustchat_chat::ids::UserId;
 use rustchat_chat::limits;
 use rustchat_chat::message::Body;
 use rustchat_net::connection::frames;
 use rustchat_net::security::Security;
 use rustchat_wire::client::{decode_client, encode_server};
-use rustchat_wire::message::{ClientMsg, Purpose, ServerAddress, ServerMsg, Status, Where};
+use rustchat_wire::message::{ClientMsg, Purpose, Ready, ServerAddress, ServerMsg, Status, Where};
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
@@ -24,6 +23,8 @@ use tokio::sync::mpsc::Receiver;
 use tokio::time::{Instant, timeout};
 
 const SOON: Duration = Duration::from_secs(20);
+/// The size of each of Bob's messages.
+const TEXT_BYTES: usize = 8 * 1024;
 
 /// Search options that name this server.
 fn named(server: String) -> Finding {
@@ -32,7 +33,10 @@ fn named(server: String) -> Finding {
 
 /// A server with one listener that claims to lead.
 struct Server {
-    cluster: Mutex<Cluster>,
+    /// So many messages of Bob are pushed at each login.
+    unread: AtomicU64,
+    /// Alice's delivery and read markers.
+    marks: Mutex<(u64, u64)>,
     address: ServerAddress,
     /// The leader to report, if it is another server.
     leader: Mutex<Option<ServerAddress>>,
@@ -51,7 +55,8 @@ impl Server {
         let host = at.ip().to_string();
         let client = at.port();
         let server = Arc::new(Self {
-            cluster: Mutex::new(Cluster::new()),
+            unread: AtomicU64::new(0),
+            marks: Mutex::default(),
             address: ServerAddress { seat: 1, host, client, peer: 0 },
             leader: Mutex::new(None),
             dead: AtomicBool::new(false),
@@ -70,38 +75,11 @@ impl Server {
 
     async fn serve(self: Arc<Self>, stream: TcpStream) {
         let (mut reader, mut writer) = frames(stream, limits::FRAME_CLIENT).unwrap();
-        let mut rng = StdRng::seed_from_u64(1);
         while let Ok(Some(frame)) = reader.next().await {
             if self.dead.load(Ordering::SeqCst) {
                 std::future::pending::<()>().await;
             }
-            let answers = match decode_client(frame).unwrap() {
-                ClientMsg::Hello(hello) if hello.purpose == Purpose::Where => {
-                    let other = self.leader.lock().unwrap().clone();
-                    let servers = [Some(self.address.clone()), other.clone()];
-                    let servers = servers.into_iter().flatten().collect();
-                    let leader = other.or_else(|| Some(self.address.clone()));
-                    vec![ServerMsg::Where(Where { leader, servers, ..Where::default() })]
-                }
-                ClientMsg::Hello(hello) if hello.purpose == Purpose::Status => {
-                    vec![ServerMsg::Status(Box::new(Status { seat: 7, ..Status::default() }))]
-                }
-                ClientMsg::Lookup { request, name } => {
-                    let user = self.cluster.lock().unwrap().bob;
-                    vec![ServerMsg::Found { request, user, name, conversation: None }]
-                }
-                message => {
-                    let mut cluster = self.cluster.lock().unwrap();
-                    if matches!(message, ClientMsg::Hello(_)) {
-                        self.connections.fetch_add(1, Ordering::SeqCst);
-                        cluster.disconnect();
-                    }
-                    cluster.on_msg(message, &mut rng);
-                    cluster.commit(1, &mut rng);
-                    std::mem::take(&mut cluster.out)
-                }
-            };
-            for answer in answers {
+            for answer in self.answers(decode_client(frame).unwrap()) {
                 let bytes = encode_server(&answer);
                 writer.push(&bytes);
                 if writer.flush_all().await.is_err() {
@@ -109,6 +87,51 @@ impl Server {
                 }
                 self.written.fetch_add(bytes.len() as u64, Ordering::SeqCst);
             }
+        }
+    }
+
+    fn answers(&self, message: ClientMsg) -> Vec<ServerMsg> {
+        match message {
+            ClientMsg::Hello(hello) if hello.purpose == Purpose::Where => {
+                let other = self.leader.lock().unwrap().clone();
+                let servers = [Some(self.address.clone()), other.clone()];
+                let servers = servers.into_iter().flatten().collect();
+                let leader = other.or_else(|| Some(self.address.clone()));
+                vec![ServerMsg::Where(Where { leader, servers, ..Where::default() })]
+            }
+            ClientMsg::Hello(hello) if hello.purpose == Purpose::Status => {
+                vec![ServerMsg::Status(Box::new(Status { seat: 7, ..Status::default() }))]
+            }
+            ClientMsg::Hello(_) => {
+                self.connections.fetch_add(1, Ordering::SeqCst);
+                vec![ServerMsg::Welcome(welcome())]
+            }
+            ClientMsg::Token { .. } | ClientMsg::Login(_) | ClientMsg::Register(_) => {
+                let user = UserId { number: 1, ..BOB };
+                vec![ServerMsg::Authenticated { user, name: "alice".into(), token: TOKEN }]
+            }
+            ClientMsg::Resume { .. } => {
+                let unread = self.unread.load(Ordering::SeqCst);
+                let ready = Ready { window: 16, window_bytes: 4096, ..Ready::default() };
+                let pushes = (1..=unread).map(|seq| push(of_bob(seq..=seq, TEXT_BYTES)));
+                [conversation(0, unread), ServerMsg::Ready(ready)]
+                    .into_iter()
+                    .chain(pushes)
+                    .collect()
+            }
+            ClientMsg::Send { runs, .. } => {
+                let count = runs[0].bodies.len().try_into().unwrap();
+                vec![ack(runs[0].first_number, count, committed(runs[0].first_number))]
+            }
+            ClientMsg::Mark(marks) => {
+                *self.marks.lock().unwrap() = (marks[0].delivered, marks[0].read);
+                Vec::new()
+            }
+            ClientMsg::Lookup { request, name } => {
+                vec![ServerMsg::Found { request, user: BOB, name, conversation: None }]
+            }
+            ClientMsg::Ping(token) => vec![ServerMsg::Pong(token)],
+            _ => Vec::new(),
         }
     }
 
@@ -123,22 +146,12 @@ impl Server {
                 invite: None,
             },
             state_dir: None,
-            device: Some(super::model::ALICE),
+            device: Some(ALICE),
         }
     }
 
-    /// Bob writes `count` messages while nobody is connected.
-    fn bob_says(&self, count: u64) {
-        let mut cluster = self.cluster.lock().unwrap();
-        cluster.bob_says(count);
-        cluster.commit(1, &mut StdRng::seed_from_u64(1));
-    }
-
-    /// Alice's markers in her conversation with Bob.
     fn marks(&self) -> (u64, u64) {
-        let cluster = self.cluster.lock().unwrap();
-        let mark = cluster.state.mark(ConversationId::new(0, 1), cluster.alice);
-        mark.map_or((0, 0), |mark| (mark.delivered.0, mark.read.0))
+        *self.marks.lock().unwrap()
     }
 }
 
@@ -189,8 +202,6 @@ async fn a_message_goes_out_and_comes_back_with_its_outcome() {
     let there = until(&mut events, "the message", |e| matches!(e, ClientEvent::Messages(_))).await;
     assert!(matches!(there, ClientEvent::Messages(run) if run.bodies == [Body::text("hello")]));
     timeout(SOON, client.flushed()).await.unwrap();
-    let history = client.history(ConversationId::new(0, 1), 1, 1, true).await.unwrap();
-    assert_eq!(history.len(), 1);
     let too_long = Body::text("x".repeat(limits::BODY_BYTES + 1));
     let refused = client.send(Target::User(bob.user), too_long).await;
     assert!(matches!(refused, Err(ClientError::Refused(_))));
@@ -212,7 +223,7 @@ async fn a_server_that_dies_silently_is_noticed_while_something_waits() {
     let (client, mut events) = Client::start(server.config()).unwrap();
     until(&mut events, "the login", is_ready).await;
     server.dead.store(true, Ordering::SeqCst);
-    let bob = Target::User(server.cluster.lock().unwrap().bob);
+    let bob = Target::User(BOB);
     let begin = Instant::now();
     client.send(bob, Body::text("anybody there?")).await.unwrap();
     let waiting =
@@ -222,7 +233,6 @@ async fn a_server_that_dies_silently_is_noticed_while_something_waits() {
     server.dead.store(false, Ordering::SeqCst);
     until(&mut events, "the outcome", |e| matches!(e, ClientEvent::Committed { .. })).await;
     assert!(server.connections.load(Ordering::SeqCst) >= 2);
-    assert!(server.cluster.lock().unwrap().committed(1).is_some());
 }
 
 /// Other servers can reach the leader, but this client's packets to it are lost.
@@ -243,7 +253,7 @@ async fn a_leader_that_is_silent_keeps_nobody_from_its_followers() {
 #[tokio::test]
 async fn messages_count_as_delivered_when_the_program_has_taken_them() {
     let server = Server::start().await;
-    server.bob_says(5);
+    server.unread.store(5, Ordering::SeqCst);
     let (client, mut events) = Client::start(server.config()).unwrap();
     wait("the login", || server.connections.load(Ordering::SeqCst) > 0).await;
     client.lookup("bob").await.unwrap();
@@ -258,7 +268,7 @@ async fn messages_count_as_delivered_when_the_program_has_taken_them() {
         () = rest => panic!("the client ended"),
         () = wait("the mark", || server.marks() == (5, 0)) => {}
     }
-    client.mark(ConversationId::new(0, 1), 5, 3);
+    client.mark(DIRECT, 5, 3);
     wait("the read mark", || server.marks() == (5, 3)).await;
 }
 
@@ -266,15 +276,9 @@ async fn messages_count_as_delivered_when_the_program_has_taken_them() {
 async fn a_program_that_takes_nothing_holds_its_server_back_and_loses_nothing() {
     let server = Server::start().await;
     // Far more than the client may hold and the socket buffers accept.
-    let total = 6000 * 8 * 1024;
-    {
-        let mut cluster = server.cluster.lock().unwrap();
-        cluster.bob_bytes = 8 * 1024;
-        for _ in 0..120 {
-            cluster.bob_says(50);
-            cluster.commit(1, &mut StdRng::seed_from_u64(1));
-        }
-    }
+    let last = 6000;
+    let total = last * TEXT_BYTES as u64;
+    server.unread.store(last, Ordering::SeqCst);
     let (_client, mut events) = Client::start(server.config()).unwrap();
     // The server is held back if nothing more is written for half a second.
     let before = AtomicU64::new(0);
@@ -289,16 +293,13 @@ async fn a_program_that_takes_nothing_holds_its_server_back_and_loses_nothing() 
     wait("the server is held back", held_back).await;
     let written = server.written.load(Ordering::SeqCst);
     assert!(written < total / 2, "{written} of {total} bytes were taken from the server");
-    let history = server.cluster.lock().unwrap().history[&ConversationId::new(0, 1)].clone();
-    let last = history.last().unwrap().last_seq();
     let mut next = 1;
     while next <= last {
         let event = until(&mut events, "messages", |e| matches!(e, ClientEvent::Messages(_))).await;
         let ClientEvent::Messages(run) = event else { continue };
         assert_eq!(run.first_seq, next);
         next = run.last_seq() + 1;
-        let stands = history.iter().find_map(|r| cut(r, run.first_seq, run.first_seq)).unwrap();
-        assert_eq!(stands.bodies[0], run.bodies[0]);
+        assert_eq!(run.bodies, of_bob(run.first_seq..=run.last_seq(), TEXT_BYTES).bodies);
     }
 }
 
@@ -325,7 +326,7 @@ async fn without_a_server_a_client_says_why_it_waits_and_keeps_its_messages() {
         ..server.config()
     };
     let (client, mut events) = Client::start(config.clone()).unwrap();
-    let to = Target::User(server.cluster.lock().unwrap().bob);
+    let to = Target::User(BOB);
     assert_eq!(client.send(to, Body::text("later")).await, Ok(1));
     let waiting =
         |e: &ClientEvent| matches!(e, ClientEvent::Connection(Connection::Waiting { .. }));

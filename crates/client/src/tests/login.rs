@@ -1,6 +1,6 @@
 //! Tests the session from the hello to the login, and what a client does when it is refused.
 
-use super::model::{ALICE, CLUSTER, Cluster};
+use super::frames::{ALICE, CLUSTER, welcome};
 use crate::key::DeviceKey;
 use crate::session::{Identity, Output, Session};
 use crate::{Account, ClientError, Outgoing, Via};
@@ -60,7 +60,7 @@ pub(super) fn outputs(session: &mut Session) -> Vec<Output> {
 fn login_frames(session: &mut Session) -> Vec<ClientMsg> {
     session.on_connected(0, "there:1".into(), false);
     assert!(matches!(sent(session).as_slice(), [ClientMsg::Hello(_)]));
-    session.on_msg(1, Cluster::new().welcome());
+    session.on_msg(1, ServerMsg::Welcome(welcome()));
     sent(session)
 }
 
@@ -92,7 +92,7 @@ fn without_token_and_password_there_is_no_way_in() {
     assert_eq!(login_frames(&mut session), []);
     let mut session = Session::new(identity(None, None, false));
     session.on_connected(0, "there:1".into(), false);
-    session.on_msg(1, Cluster::new().welcome());
+    session.on_msg(1, ServerMsg::Welcome(welcome()));
     assert_eq!(outputs(&mut session).last(), Some(&Output::Failed(ClientError::PasswordNeeded)));
 }
 
@@ -122,7 +122,7 @@ fn busy_servers_are_left_alone_for_as_long_as_they_say() {
         let mut session = Session::new(identity(Some(TOKEN), None, false));
         session.on_connected(0, "there:1".into(), false);
         if welcomed {
-            session.on_msg(1, Cluster::new().welcome());
+            session.on_msg(1, ServerMsg::Welcome(welcome()));
         }
         outputs(&mut session);
         session.on_msg(2, ServerMsg::Busy { retry_after_ms: 1234 });
@@ -186,8 +186,7 @@ fn a_device_tells_another_cluster_nothing() {
     let old = ClusterId([9; 16]);
     let mut session = of_first_generation(old, 3);
     session.on_connected(0, "there:1".into(), false);
-    let ServerMsg::Welcome(welcome) = Cluster::new().welcome() else { unreachable!() };
-    session.on_msg(1, ServerMsg::Welcome(Welcome { former: vec![old], ..welcome }));
+    session.on_msg(1, ServerMsg::Welcome(Welcome { former: vec![old], ..welcome() }));
     assert!(matches!(outputs(&mut session).as_slice(), [Output::Renew, Output::Close { .. }]));
 }
 
@@ -199,9 +198,8 @@ pub(super) fn of_first_generation(cluster: ClusterId, done: u64) -> Session {
 
 pub(super) fn welcomed(session: &mut Session, generation: u64, former: Vec<ClusterId>) {
     session.on_connected(0, "there:1".into(), false);
-    let ServerMsg::Welcome(welcome) = Cluster::new().welcome() else { unreachable!() };
     let features = if former.is_empty() { 0 } else { SUCCEEDS };
-    let restored = Welcome { generation, former, features, began_ms: 7, ..welcome };
+    let restored = Welcome { generation, former, features, began_ms: 7, ..welcome() };
     session.on_msg(1, ServerMsg::Welcome(restored));
 }
 
@@ -252,8 +250,7 @@ fn numbers_are_not_used_again(known: ClusterId, generation: u64, former: Vec<Clu
     session.renewed_keeping(DeviceId([5; 16]), None);
     drop(outputs(&mut session));
     session.on_connected(0, "there:1".into(), false);
-    let ServerMsg::Welcome(welcome) = Cluster::new().welcome() else { unreachable!() };
-    session.on_msg(1, ServerMsg::Welcome(Welcome { generation, ..welcome }));
+    session.on_msg(1, ServerMsg::Welcome(Welcome { generation, ..welcome() }));
     assert!(sent(&mut session).iter().any(|m| matches!(m, ClientMsg::Login(_))), "no old token");
     ready(&mut session, 0);
     let first = sent(&mut session).into_iter().find_map(|m| match m {
@@ -294,7 +291,7 @@ fn no_password_is_sent_through_another_cluster() {
     }
     let mut session = guest(None);
     session.on_connected(0, "there:1".into(), true);
-    session.on_msg(1, Cluster::new().welcome());
+    session.on_msg(1, ServerMsg::Welcome(welcome()));
     went_home(&mut session);
 }
 
@@ -306,8 +303,7 @@ fn a_certificate_is_asked_for_where_the_server_gives_any_and_the_device_has_a_ke
         let key = key.then(|| DeviceKey::generate().unwrap());
         let mut session = Session::new(Identity { key, ..identity(Some(TOKEN), None, false) });
         session.on_connected(0, "there:1".into(), false);
-        let ServerMsg::Welcome(welcome) = Cluster::new().welcome() else { unreachable!() };
-        session.on_msg(1, ServerMsg::Welcome(Welcome { features, ..welcome }));
+        session.on_msg(1, ServerMsg::Welcome(Welcome { features, ..welcome() }));
         let_in(&mut session);
         session.on_msg(4, ServerMsg::Ready(Ready::default()));
         drop(outputs(&mut session));

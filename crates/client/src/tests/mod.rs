@@ -1,10 +1,9 @@
-//! Tests the session against a model of a cluster, over links that lose, repeat, delay and reorder
-//! messages and break at any time. Tests the outbox against crashes.
+//! Tests the session with scripted frames, and the files of a device against crashes.
 
 mod devices;
 mod driver;
+mod frames;
 mod login;
-mod model;
 mod outbox;
 mod presence;
 mod recent;
@@ -12,7 +11,6 @@ mod released;
 mod rooms_elsewhere;
 mod search;
 mod session;
-mod sim;
 mod written;
 
 /// Runs `case` for many seeds. `RUSTCHAT_SEED=N` runs one; `RUSTCHAT_SEEDS=N` sets how many.

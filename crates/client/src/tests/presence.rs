@@ -1,7 +1,7 @@
 //! What a client shares, and what it knows of others.
 
+use super::frames::{BOB, CLUSTER, welcome};
 use super::login::{TOKEN, identity, let_in, sent};
-use super::model::{CLUSTER, Cluster};
 use crate::session::Session;
 use crate::{Presence, PresenceSettings};
 use rustchat_chat::ids::{ConversationId, DeviceId, UserId};
@@ -12,7 +12,6 @@ use rustchat_wire::message::{
 };
 
 const CHAT: ConversationId = ConversationId(1);
-const BOB: UserId = UserId { cluster: CLUSTER, number: 2 };
 const BOTH: PresenceSettings = PresenceSettings { visible: true, others: true };
 
 /// A session that became live at 4 ms. Returns the feature bits of its hello, and what it sent
@@ -23,8 +22,7 @@ fn live(server: u64, settings: PresenceSettings) -> (Session, u64, Vec<ClientMsg
     session.on_connected(0, "there:1".into(), false);
     let first = sent(&mut session);
     let [ClientMsg::Hello(hello)] = &first[..] else { panic!("{first:?}") };
-    let ServerMsg::Welcome(welcome) = Cluster::new().welcome() else { unreachable!() };
-    session.on_msg(1, ServerMsg::Welcome(Welcome { features: server, ..welcome }));
+    session.on_msg(1, ServerMsg::Welcome(Welcome { features: server, ..welcome() }));
     let_in(&mut session);
     session.on_msg(4, ServerMsg::Ready(Ready::default()));
     let frames = about_presence(&mut session);

@@ -1,7 +1,7 @@
 //! Messages for rooms of other clusters: accepted first, and appended or refused there later.
 
+use super::frames::{ALICE, CLUSTER};
 use super::login::{of_first_generation, outputs, ready, sent, waits, welcomed};
-use super::model::{ALICE, CLUSTER};
 use crate::session::{Output, Session, UnplacedMessages};
 use rustchat_chat::event::Outcome;
 use rustchat_chat::ids::{ConversationId, UserId};

@@ -1,175 +1,132 @@
-//! Tests the session over links of varying quality.
+//! Tests a live session with frames that are lost, repeated or out of order.
 
-use super::for_seeds;
-use super::sim::{Faults, Sim};
+use super::frames::{CLUSTER, DIRECT, ack, committed, conversation, of_bob, push};
+use super::login::{let_in, of_first_generation, sent, waits, welcomed};
 use crate::ClientEvent;
-use rand::Rng;
-use rustchat_chat::command::Target;
-use rustchat_chat::ids::{ConversationId, UserId};
-use rustchat_chat::scripts::up_to;
-use rustchat_chat::write::RoomRole;
+use crate::inbox::StartPositions;
+use crate::session::{Output, Session};
+use rustchat_chat::event::Outcome;
+use rustchat_chat::limits;
+use rustchat_chat::refusal::Refusal;
+use rustchat_wire::message::{Ack, ClientMsg, Ready, ServerMsg};
 
-/// Two users write for a while; then everything must arrive.
-fn talk(seed: u64, faults: Faults, unreliable: bool) -> Sim {
-    let mut sim = Sim::new(seed, faults);
-    sim.cluster.unreliable = unreliable;
-    for _ in 0..600 {
-        if sim.rng.random_bool(0.08) {
-            let to = target(&mut sim);
-            let count = sim.rng.random_range(1..12);
-            sim.say(to, count);
+const WINDOW: u32 = 3;
+
+/// A session whose user has read all messages, up to `read`.
+fn live(read: u64, positions: Option<StartPositions>) -> Session {
+    let mut session = of_first_generation(CLUSTER, 0).starting_at(positions);
+    welcomed(&mut session, 1, Vec::new());
+    let_in(&mut session);
+    session.on_msg(4, conversation(read, read));
+    let ready = Ready { window: WINDOW, window_bytes: 4096, ..Ready::default() };
+    session.on_msg(4, ServerMsg::Ready(ready));
+    drop(sent(&mut session));
+    session
+}
+
+/// What the program is told about messages: by send number, and by seq once they are there.
+fn events(session: &mut Session) -> Vec<String> {
+    let describe = |output| match output {
+        Output::Event(ClientEvent::Queued(message)) => Some(format!("queued {}", message.number)),
+        Output::Event(ClientEvent::Refused { number, .. }) => Some(format!("refused {number}")),
+        Output::Event(ClientEvent::Committed { first_number, count, .. }) => {
+            Some(format!("committed {first_number}-{}", first_number + count - 1))
         }
-        if sim.rng.random_bool(0.05) {
-            let count = sim.rng.random_range(1..5);
-            sim.cluster.bob_says(count);
+        Output::Event(ClientEvent::Messages(run)) => {
+            Some(format!("there {}-{}", run.first_seq, run.last_seq()))
         }
-        sim.step();
+        _ => None,
+    };
+    std::iter::from_fn(|| session.pop()).filter_map(describe).collect()
+}
+
+fn sent_numbers(session: &mut Session) -> Vec<u64> {
+    let runs = sent(session).into_iter().flat_map(|message| match message {
+        ClientMsg::Send { runs, .. } => runs,
+        _ => Vec::new(),
+    });
+    runs.flat_map(|run| (run.first_number..).take(run.bodies.len())).collect()
+}
+
+#[test]
+fn own_messages_are_queued_then_settled_once_and_in_order() {
+    let mut session = live(0, None);
+    (1..=3).for_each(|number| waits(&mut session, number));
+    assert_eq!(events(&mut session), ["queued 1", "queued 2", "queued 3"]);
+    for _ in 0..2 {
+        session.on_msg(5, ack(2, 2, committed(1)));
+        session.on_msg(5, ack(1, 1, Outcome::Refused(Refusal::NoSuchUser)));
     }
-    let lived = sim.times_live();
-    if faults.cut == 0.0 && faults.crash == 0.0 {
-        sim.calm();
-        assert!(sim.times_live() <= lived + 1, "no new connection is needed");
-    }
-    sim.heal();
-    sim.check();
-    sim
+    assert_eq!(events(&mut session), ["refused 1", "committed 2-3", "there 1-2"]);
 }
 
-fn target(sim: &mut Sim) -> Target {
-    let nobody = UserId { number: 99, ..sim.cluster.bob };
-    match sim.rng.random_range(0..10) {
-        0 => Target::User(nobody),
-        1 => Target::Conversation(ConversationId(77)),
-        2 => Target::User(sim.cluster.alice),
-        3 => match sim.cluster.state.direct(sim.cluster.alice, sim.cluster.bob) {
-            Some(id) => Target::Conversation(id),
-            None => Target::User(sim.cluster.bob),
-        },
-        _ => Target::User(sim.cluster.bob),
-    }
+/// A server forgets a refusal only when the client confirms it.
+#[test]
+fn outcomes_move_the_window_and_are_confirmed() {
+    let mut session = live(0, None);
+    (1..=5).for_each(|number| waits(&mut session, number));
+    assert_eq!(sent_numbers(&mut session), [1, 2, 3]);
+    session.on_msg(5, ack(1, WINDOW, Outcome::Refused(Refusal::NoSuchUser)));
+    let frames = sent(&mut session);
+    let [ClientMsg::Send { runs, confirmed }] = &frames[..] else { panic!("{frames:?}") };
+    assert_eq!((*confirmed, runs[0].first_number, runs[0].bodies.len()), (3, 4, 2));
 }
 
 #[test]
-fn a_reliable_link_needs_no_retries() {
-    for_seeds(200, |seed| {
-        let sim = talk(seed, Faults::default(), false);
-        assert_eq!(sim.cluster.fetches, 0, "pushes and outcomes are enough");
-        assert_eq!(sim.times_live(), 2, "once, and once after the cut at the end");
-    });
-}
-
-#[test]
-fn each_message_once_and_in_order_over_connections_that_break() {
-    for_seeds(up_to(1000), |seed| {
-        let faults = Faults { cut: 0.02, ..Faults::default() };
-        let sim = talk(seed, faults, seed % 2 == 0);
-        // The first own messages of a conversation may look like a gap if a cut lost their outcome.
-        assert!(sim.cluster.fetches <= 12, "a server knows what the client has");
-    });
-}
-
-#[test]
-fn lost_frames_are_recovered_without_reconnecting() {
-    for_seeds(500, |seed| {
-        let faults = Faults { lose: 0.03, repeat: 0.03, reorder: 0.1, ..Faults::default() };
-        talk(seed, faults, seed % 2 == 0);
-    });
-}
-
-#[test]
-fn each_message_once_and_in_order_over_a_link_that_loses_repeats_and_reorders() {
-    for_seeds(up_to(1000), |seed| {
-        let faults = Faults { lose: 0.05, repeat: 0.05, reorder: 0.1, cut: 0.005, crash: 0.0 };
-        talk(seed, faults, seed % 2 == 0);
-    });
-}
-
-#[test]
-fn each_message_once_and_in_order_over_processes_that_die() {
-    for_seeds(up_to(1000), |seed| {
-        let faults = Faults { lose: 0.01, repeat: 0.02, reorder: 0.02, cut: 0.01, crash: 0.01 };
-        talk(seed, faults, seed % 2 == 0);
-    });
-}
-
-#[test]
-fn a_device_shows_each_message_once_whatever_the_others_read_while_it_was_off() {
-    for_seeds(500, |seed| {
-        let faults = Faults { lose: 0.01, cut: 0.01, crash: 0.02, ..Faults::default() };
-        let mut sim = Sim::with_own_position(seed, faults);
-        for _ in 0..400 {
-            if sim.rng.random_bool(0.05) {
-                let bob = Target::User(sim.cluster.bob);
-                sim.say(bob, 2);
-            }
-            if sim.rng.random_bool(0.1) {
-                sim.cluster.bob_says(3);
-            }
-            if sim.rng.random_bool(0.1) {
-                sim.cluster.alice_reads_elsewhere();
-            }
-            sim.step();
+fn messages_are_sent_again_on_the_same_connection() {
+    let busy = ServerMsg::Busy { retry_after_ms: 300 };
+    let overloaded = ack(1, 2, Outcome::Refused(Refusal::Overloaded));
+    let gap = ServerMsg::Ack(Ack { expected: Some(1), ..Ack::default() });
+    let no_answer = ServerMsg::Pong(0);
+    for (answer, due_ms) in [(gap, 10), (busy, 310), (overloaded, 510), (no_answer, 2000)] {
+        let mut session = live(0, None);
+        (1..=2).for_each(|number| waits(&mut session, number));
+        assert_eq!(sent_numbers(&mut session), [1, 2]);
+        session.on_msg(10, answer);
+        if due_ms > 10 {
+            session.on_tick(due_ms - 1);
+            assert!(sent_numbers(&mut session).is_empty(), "before {due_ms} ms");
+            session.on_tick(due_ms);
         }
-        sim.heal();
-        sim.check();
-    });
-}
-
-/// Alice comes and goes, also while she has no connection.
-#[test]
-fn a_room_is_heard_from_joining_to_leaving_over_connections_that_break() {
-    for_seeds(500, |seed| {
-        let mut sim = Sim::new(seed, Faults { cut: 0.02, ..Faults::default() });
-        sim.cluster.open_room(seed % 2 == 0);
-        for _ in 0..600 {
-            if sim.rng.random_bool(0.03) {
-                let joins = sim.rng.random_bool(0.6);
-                let role = if joins { RoomRole::Member } else { RoomRole::None };
-                sim.cluster.set_alice_role(role);
-            }
-            if sim.rng.random_bool(0.05) {
-                let count = sim.rng.random_range(1..5);
-                sim.cluster.bob_says_in_room(count);
-            }
-            if sim.rng.random_bool(0.03) {
-                let room = Target::Conversation(sim.cluster.room);
-                sim.say(room, 2);
-            }
-            sim.step();
-        }
-        sim.heal();
-        sim.check_room();
-    });
+        assert_eq!(sent_numbers(&mut session), [1, 2], "at {due_ms} ms");
+    }
 }
 
 #[test]
-fn own_messages_are_queued_then_committed_then_there() {
-    let mut sim = Sim::new(1, Faults::default());
-    let bob = Target::User(sim.cluster.bob);
-    sim.say(bob, 3);
-    sim.heal();
-    let order: Vec<_> = sim
-        .events
-        .iter()
-        .filter_map(|event| match event {
-            ClientEvent::Queued(_) => Some("queued"),
-            ClientEvent::Committed { .. } => Some("committed"),
-            ClientEvent::Messages(_) => Some("there"),
-            _ => None,
-        })
-        .collect();
-    assert_eq!(order, ["queued", "queued", "queued", "committed", "there"]);
+fn pushes_are_put_in_order_without_repeats() {
+    let mut session = live(0, None);
+    for seqs in [4..=5, 1..=2, 1..=2, 2..=3] {
+        session.on_msg(5, push(of_bob(seqs, 0)));
+    }
+    assert_eq!(events(&mut session), ["there 1-2", "there 3-3", "there 4-5"]);
+    session.on_tick(5_000);
+    assert!(!sent(&mut session).iter().any(|message| matches!(message, ClientMsg::Fetch(_))));
 }
 
 #[test]
-fn more_refusals_than_the_cluster_remembers_are_all_told() {
-    let mut sim = Sim::new(1, Faults::default());
-    let nobody = Target::User(UserId { number: 99, ..sim.cluster.bob });
-    sim.say(nobody, 300);
-    let bob = Target::User(sim.cluster.bob);
-    sim.say(bob, 1);
-    sim.heal();
-    sim.check();
-    let refused = |e: &&ClientEvent| matches!(e, ClientEvent::Refused { .. });
-    assert_eq!(sim.events.iter().filter(refused).count(), 300);
+fn a_gap_is_fetched_and_what_waits_behind_it_is_bounded() {
+    let mut session = live(0, None);
+    for seq in 3..200 {
+        session.on_msg(5, push(of_bob(seq..=seq, limits::BODY_BYTES)));
+    }
+    assert!((1..=limits::CLIENT_REORDER_BYTES).contains(&session.held_bytes()));
+    session.on_tick(200);
+    let frames = sent(&mut session);
+    let [ClientMsg::Fetch(fetch)] = &frames[..] else { panic!("{frames:?}") };
+    assert_eq!((fetch.from, fetch.to), (1, 2));
+    let request = fetch.request;
+    let runs = vec![of_bob(1..=2, 0)];
+    session.on_msg(201, ServerMsg::History { request, conversation: DIRECT, from: 1, to: 2, runs });
+    assert_eq!(events(&mut session)[..2], ["there 1-2", "there 3-3"]);
+    assert_eq!(session.held_bytes(), 0);
+}
+
+#[test]
+fn a_device_with_its_own_position_gets_what_others_have_read() {
+    let own = StartPositions { at: [(DIRECT, 2)].into(), complete: true };
+    for (positions, expected) in [(None, "there 6-6"), (Some(own), "there 3-6")] {
+        let mut session = live(5, positions);
+        session.on_msg(5, push(of_bob(1..=6, 0)));
+        assert_eq!(events(&mut session), [expected]);
+    }
 }

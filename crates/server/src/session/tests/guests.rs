@@ -1,8 +1,8 @@
 //! What relayed connections may be used for: those of guests here, and those of local users who
 //! connect through another cluster.
 
+use super::fixture::Server;
 use super::login::{hello, server};
-use super::world::Server;
 use crate::placement::Destination;
 use crate::session::{Output, PeerKind, Query, QueryResult, Session};
 use bytes::Bytes;

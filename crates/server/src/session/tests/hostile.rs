@@ -1,7 +1,7 @@
 //! Clients that send any message in any order.
 
+use super::fixture::{Server, block_on};
 use super::login::{hello, register, server};
-use super::world::{Server, block_on};
 use crate::placement::Destination;
 use crate::session::queries;
 use crate::session::{Failure, Output, PasswordChange, Query, QueryResult, Session, Verified};

@@ -1,7 +1,7 @@
 //! IRC clients on real translators, sessions, hubs and stores, with a log that loses and repeats
 //! commands and with connections that break. One client sends nonsense.
 
-use super::world::{Server, block_on};
+use super::fixture::{Server, block_on};
 use crate::hub::Mailbox;
 use crate::irc::bridge::Bridge;
 use crate::irc::history;

@@ -1,6 +1,6 @@
 //! The login: what is refused, what is repeated, and that only unread messages are pushed.
 
-use super::world::{Server, block_on};
+use super::fixture::{Server, block_on};
 use crate::hub::{SessionEvent, SessionEvents};
 use crate::placement::Destination;
 use crate::session::{Failure, Output, PeerKind, Query, QueryResult, Session, Verified, queries};

@@ -1,8 +1,8 @@
 //! The presence updates that a client gets, and what it may share.
 
+use super::fixture::Server;
 use super::login::{hello, let_in, register, server, welcomed_after};
 use super::reads::talk;
-use super::world::Server;
 use crate::session::{Output, Session};
 use rustchat_chat::command::{ChangeRoom, Command, Requester, RoomAction, SessionRef};
 use rustchat_chat::ids::{ChangeId, ClusterId, ConversationId, DeviceId, UserId};

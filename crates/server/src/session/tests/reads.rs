@@ -1,7 +1,7 @@
 //! Access rights: every request of a client, in every state of login and membership.
 
+use super::fixture::{Server, block_on};
 use super::login::{hello, let_in, register, server, welcomed, welcomed_after};
-use super::world::{Server, block_on};
 use crate::session::{Output, Query, Session, queries};
 use rustchat_chat::command::{
     ChangeRoom, Command, Requester, RoomAction, Send, SessionRef, Target,

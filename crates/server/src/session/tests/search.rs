@@ -1,8 +1,8 @@
 //! Searches: that they find everything and, above all, nothing that the user may not read.
 
+use super::fixture::{Server, block_on};
 use super::login::server;
 use super::reads::{Caller, session, with_a_room};
-use super::world::{Server, block_on};
 use crate::search::{Finder, Reader, SearchOrder, Searches};
 use crate::session::Output;
 use bytes::Bytes;

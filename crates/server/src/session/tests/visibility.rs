@@ -1,7 +1,7 @@
 //! What members see of edits and reactions on each path, and which of them a session lets pass.
 
+use super::fixture::{Server, block_on};
 use super::login::{hello, let_in, register, welcomed_after};
-use super::world::{Server, block_on};
 use crate::hub::Mailbox;
 use crate::irc;
 use crate::session::futile::futile;

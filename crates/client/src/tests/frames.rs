@@ -1,0 +1,79 @@
+//! What a server says in these tests.
+
+use rustchat_chat::event::Outcome;
+use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, UserId};
+use rustchat_chat::message::{Body, Run};
+use rustchat_chat::write::{Kind, RoomRole};
+use rustchat_wire::message::{
+    Ack, ConversationInfo, Member, OutcomeRun, ServerAddress, ServerMsg, Welcome,
+};
+use std::ops::RangeInclusive;
+
+pub(super) const CLUSTER: ClusterId = ClusterId([1; 16]);
+/// The device under test.
+pub(super) const ALICE: DeviceId = DeviceId([0xa; 16]);
+pub(super) const BOB: UserId = UserId { cluster: CLUSTER, number: 2 };
+/// The conversation of Alice and Bob.
+pub(super) const DIRECT: ConversationId = ConversationId(1);
+
+pub(super) fn welcome() -> Welcome {
+    Welcome {
+        version: 1,
+        cluster: CLUSTER,
+        cluster_name: "west".into(),
+        generation: 1,
+        seat: 1,
+        servers: vec![ServerAddress::default()],
+        ..Welcome::default()
+    }
+}
+
+/// Announces [`DIRECT`], which both have read up to `read`.
+pub(super) fn conversation(read: u64, last_seq: u64) -> ServerMsg {
+    let member = |(number, name): (u64, &str)| Member {
+        user: UserId { cluster: CLUSTER, number },
+        name: name.to_owned(),
+        delivered: read,
+        read,
+        role: RoomRole::None,
+    };
+    ServerMsg::Conversations(vec![ConversationInfo {
+        id: DIRECT,
+        kind: Kind::Direct,
+        members: [(1, "alice"), (2, "bob")].map(member).into(),
+        last_seq,
+        title: String::new(),
+        last_at_ms: 1,
+        room: None,
+    }])
+}
+
+/// Messages of Bob. Each has its seq as its text, padded to `bytes`.
+pub(super) fn of_bob(seqs: RangeInclusive<u64>, bytes: usize) -> Run {
+    Run {
+        conversation: DIRECT,
+        first_seq: *seqs.start(),
+        at_ms: 1,
+        sender: BOB,
+        sender_name: "bob".into(),
+        origin: CLUSTER,
+        device: DeviceId([0xb; 16]),
+        group: 0,
+        first_number: *seqs.start(),
+        bodies: seqs.map(|seq| Body::text(format!("{seq:bytes$}"))).collect(),
+    }
+}
+
+pub(super) fn push(run: Run) -> ServerMsg {
+    ServerMsg::Push { runs: vec![run], index: 1 }
+}
+
+pub(super) fn ack(first_number: u64, count: u32, outcome: Outcome) -> ServerMsg {
+    let outcomes = vec![OutcomeRun { first_number, count, outcome }];
+    let upto = first_number + u64::from(count) - 1;
+    ServerMsg::Ack(Ack { upto, outcomes, ..Ack::default() })
+}
+
+pub(super) const fn committed(first_seq: u64) -> Outcome {
+    Outcome::Committed { conversation: DIRECT, first_seq, at_ms: 1 }
+}
