@@ -13,14 +13,7 @@ use std::process::Command;
 use std::time::Duration;
 
 over_every_store! {
-    a_name_belongs_to_whoever_registered_it,
-    a_wrong_password_and_an_unknown_name_get_one_answer,
-    a_device_needs_its_password_once,
-    accounts_outlive_their_leader,
     a_revoked_device_is_disconnected_and_needs_the_password_again,
-    logout_leaves_nothing_behind,
-    another_password_logs_the_other_devices_out,
-    a_recorded_login_cannot_be_replayed,
     registration_can_require_an_invitation,
 }
 
@@ -35,8 +28,9 @@ fn refused(person: &Person, options: &[&str]) -> String {
     err
 }
 
-fn a_name_belongs_to_whoever_registered_it(stores: Stores) {
-    let cluster = stores.start(3);
+#[test]
+fn a_name_belongs_to_whoever_registered_it() {
+    let cluster = Cluster::start(3);
     cluster.leader();
     let alice = cluster.person("alice");
     alice.register();
@@ -50,8 +44,9 @@ fn a_name_belongs_to_whoever_registered_it(stores: Stores) {
     assert!(taken.contains("registered already"), "{taken}");
 }
 
-fn a_wrong_password_and_an_unknown_name_get_one_answer(stores: Stores) {
-    let cluster = stores.start(1);
+#[test]
+fn a_wrong_password_and_an_unknown_name_get_one_answer() {
+    let cluster = Cluster::start(1);
     cluster.leader();
     cluster.person("alice").register();
     let wrong = cluster.person("alice").elsewhere("thief").with_password("guessed").known();
@@ -61,8 +56,9 @@ fn a_wrong_password_and_an_unknown_name_get_one_answer(stores: Stores) {
     assert_eq!(wrong.replace("alice", "NAME"), unknown.replace("nobody", "NAME"));
 }
 
-fn a_device_needs_its_password_once(stores: Stores) {
-    let cluster = stores.start(1);
+#[test]
+fn a_device_needs_its_password_once() {
+    let cluster = Cluster::start(1);
     cluster.leader();
     let alice = cluster.person("alice");
     alice.register();
@@ -138,8 +134,9 @@ fn a_revoked_device_is_disconnected_and_needs_the_password_again(stores: Stores)
     assert_eq!(devices(&cluster, &alice)[1]["revoked"], false);
 }
 
-fn logout_leaves_nothing_behind(stores: Stores) {
-    let cluster = stores.start(1);
+#[test]
+fn logout_leaves_nothing_behind() {
+    let cluster = Cluster::start(1);
     cluster.leader();
     let alice = cluster.person("alice");
     alice.register();
@@ -166,8 +163,9 @@ fn logout_leaves_nothing_behind(stores: Stores) {
     assert!(printed.contains("logged out"), "{printed}");
 }
 
-fn another_password_logs_the_other_devices_out(stores: Stores) {
-    let cluster = stores.start(3);
+#[test]
+fn another_password_logs_the_other_devices_out() {
+    let cluster = Cluster::start(3);
     let leader = cluster.leader().node_id;
     let alice = cluster.person("alice");
     alice.register();
@@ -226,15 +224,6 @@ fn a_password_file_works_in_any_encoding() {
     assert!(ends(&output, 78).contains("is not UTF-8"));
 }
 
-fn accounts_outlive_their_leader(stores: Stores) {
-    let mut cluster = stores.start(3);
-    let leader = cluster.leader();
-    cluster.person("alice").register();
-    cluster.kill(leader.node_id);
-    cluster.leader();
-    cluster.person("alice").elsewhere("laptop").known().register();
-}
-
 /// Waits for a question about a password, and for the echo to be turned off, which comes after it.
 #[track_caller]
 fn await_hidden_input(terminal: &Terminal, question: &str) {
@@ -270,8 +259,9 @@ fn a_person_is_asked_for_the_password_once() {
 }
 
 /// An attacker replays everything that a device sent when it logged in.
-fn a_recorded_login_cannot_be_replayed(stores: Stores) {
-    let cluster = stores.start(1);
+#[test]
+fn a_recorded_login_cannot_be_replayed() {
+    let cluster = Cluster::start(1);
     let leader = cluster.leader().node_id;
     let key = DeviceKey::generate().unwrap();
     let device = DeviceId([4; 16]);

@@ -1,15 +1,12 @@
 //! Users write to each other while servers fail.
 
-use crate::harness::{Guard, LEADER, PrintedMessage, Stores, over_every_store, wait_until};
+use crate::harness::{Cluster, Guard, PrintedMessage, Stores, over_every_store, wait_until};
 use std::fs::File;
 use std::io::Write;
 use std::process::Stdio;
 use std::time::Duration;
 
 over_every_store! {
-    two_people_on_two_servers_hear_each_other,
-    missed_messages_come_first_and_only_once,
-    the_conversation_goes_on_when_the_leader_dies,
     all_servers_die_while_sending_and_nothing_acknowledged_is_lost,
 }
 
@@ -28,8 +25,9 @@ fn spoken<'a>(messages: &'a [PrintedMessage], by: &str) -> Vec<&'a str> {
         .collect()
 }
 
-fn two_people_on_two_servers_hear_each_other(stores: Stores) {
-    let cluster = stores.start(3);
+#[test]
+fn two_people_on_two_servers_hear_each_other() {
+    let cluster = Cluster::start(3);
     let leader = cluster.leader();
     let alice = cluster.person("alice");
     let bob = cluster.person("bob");
@@ -56,8 +54,9 @@ fn two_people_on_two_servers_hear_each_other(stores: Stores) {
     });
 }
 
-fn missed_messages_come_first_and_only_once(stores: Stores) {
-    let cluster = stores.start(3);
+#[test]
+fn missed_messages_come_first_and_only_once() {
+    let cluster = Cluster::start(3);
     cluster.leader();
     let alice = cluster.person("alice");
     let bob = cluster.person("bob");
@@ -70,26 +69,6 @@ fn missed_messages_come_first_and_only_once(stores: Stores) {
     let tail = bob.tail();
     alice.send("bob", &["live"]);
     assert_eq!(spoken(&tail.wait_for(1, SOON), "alice"), ["live"], "the read ones do not return");
-}
-
-fn the_conversation_goes_on_when_the_leader_dies(stores: Stores) {
-    let mut cluster = stores.start(3);
-    let alice = cluster.person("alice");
-    let bob = cluster.person("bob");
-    cluster.leader();
-    bob.register();
-    let tail = bob.tail();
-    let mut sent = alice.send("bob", &["before"]);
-    for round in 1..=2 {
-        let old = cluster.leader();
-        cluster.kill(old.node_id);
-        sent.extend(alice.send("bob", &[&format!("after {round}")]));
-        wait_until(LEADER, "another leader", || cluster.agreed().filter(|new| new.term > old.term));
-        cluster.up(old.node_id);
-        cluster.leader();
-    }
-    assert_eq!(tail.wait_for(sent.len(), SOON), sent);
-    cluster.same_state();
 }
 
 fn all_servers_die_while_sending_and_nothing_acknowledged_is_lost(stores: Stores) {

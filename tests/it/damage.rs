@@ -1,7 +1,7 @@
 //! Data directories that are damaged, emptied, foreign, in use or full. The server exits with a
 //! clear error and exit code. It never starts with less data than it had, and never votes.
 
-use crate::harness::{Cluster, Flow, copy, program, texts, wait_until};
+use crate::harness::{Cluster, copy, program, texts, wait_until};
 use std::fs::{File, OpenOptions};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
@@ -252,21 +252,4 @@ fn a_foreign_or_locked_directory_is_refused() {
     std::fs::write(&other, format!("cluster_id = \"{}\"\n{text}", "ab".repeat(16))).unwrap();
     let (code, why) = serve("1", &data, &other);
     assert_eq!(code, Some(FOREIGN_DATA), "of another cluster: {why}");
-}
-
-#[test]
-fn a_leader_that_is_cut_off_is_replaced_and_comes_back_as_follower() {
-    let cluster = Cluster::setup().proxied().start(3);
-    let old = cluster.leader();
-    cluster.paths().part(&[old.node_id], 3, Flow::Swallow);
-    let new = wait_until(Duration::from_secs(5), "the others elect a leader", || {
-        let all = cluster.status();
-        all.into_iter()
-            .find(|n| n.role == "leader" && n.node_id != old.node_id && n.term > old.term)
-    });
-    cluster.paths().part(&[old.node_id], 3, Flow::Open);
-    wait_until(Duration::from_secs(5), "the old leader follows", || {
-        let leader = cluster.agreed()?;
-        (leader.node_id == new.node_id && leader.term == new.term).then_some(())
-    });
 }

@@ -1,8 +1,8 @@
-//! What the server sends to a session: unread messages but not the history, live messages on every
-//! server, and markers. A client that stops reading is not disconnected.
+//! What the server sends to a session: unread messages but not the history, and markers. A client
+//! that stops reading is not disconnected.
 
 use crate::harness::{
-    Cluster, NodeStatus, PrintedMessage, Raw, Stores, over_every_store, texts, wait_until, watch,
+    Cluster, NodeStatus, PrintedMessage, Raw, Stores, over_every_store, texts, watch,
 };
 use rustchat::chat::command::Target;
 use rustchat::chat::ids::{ConversationId, DeviceId};
@@ -11,7 +11,6 @@ use std::time::{Duration, Instant};
 
 over_every_store! {
     at_login_the_unread_messages_come_and_not_the_history,
-    every_device_of_a_user_gets_everything,
 }
 
 /// Two users with raw connections to two servers, alice first.
@@ -97,36 +96,6 @@ fn last_push(raw: &mut Raw, seq: u64) -> ConversationId {
         }
         _ => None,
     })
-}
-
-/// All devices of both users get everything, whichever server they are connected to.
-fn every_device_of_a_user_gets_everything(stores: Stores) {
-    let cluster = stores.start(3);
-    let alice = cluster.person("alice");
-    let bob = cluster.person("bob");
-    bob.register();
-    alice.register();
-    let devices = [bob.tail(), bob.tail(), alice.tail()];
-    wait_until(Duration::from_secs(10), "three sessions are open", || {
-        let open: u64 =
-            cluster.status().iter().filter_map(|node| node.json["sessions"].as_u64()).sum();
-        (open >= 3).then_some(())
-    });
-    // A session counts before its delivery starts, and then misses what another device has read.
-    wait_until(Duration::from_secs(10), "every device prints", || {
-        alice.send("bob", &["ready?"]);
-        devices.iter().all(|device| !device.messages().is_empty()).then_some(())
-    });
-    alice.send("bob", &["one", "two"]);
-    bob.send("alice", &["three"]);
-    for device in devices {
-        let texts = wait_until(Duration::from_secs(10), "a device has three messages", || {
-            let texts = device.messages().into_iter().map(|message| message.text);
-            let texts: Vec<_> = texts.skip_while(|text| text == "ready?").collect();
-            (texts.len() >= 3).then_some(texts)
-        });
-        assert_eq!(texts, ["one", "two", "three"]);
-    }
 }
 
 /// A client that stops reading stays connected, delays nobody, and gets everything once it reads

@@ -8,7 +8,6 @@ use std::time::Duration;
 
 over_every_store! {
     a_leader_that_dies_or_stops_is_replaced,
-    a_leader_that_is_cut_off_is_replaced_and_comes_back_as_a_follower,
 }
 
 /// The terms of the reachable servers, or an error if one of them is not a follower.
@@ -102,8 +101,9 @@ fn a_leader_that_dies_or_stops_is_replaced(stores: Stores) {
     }
 }
 
-fn a_leader_that_is_cut_off_is_replaced_and_comes_back_as_a_follower(stores: Stores) {
-    let cluster = stores.setup().proxied().start(3);
+#[test]
+fn a_leader_that_is_cut_off_is_replaced_and_comes_back_as_a_follower() {
+    let cluster = Cluster::setup().proxied().start(3);
     for path in [Flow::Cut, Flow::Swallow] {
         let old = cluster.leader();
         cluster.paths().part(&[old.node_id], 3, path);

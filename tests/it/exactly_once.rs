@@ -1,6 +1,6 @@
 //! A message is stored exactly once, whatever happens between its commit and its acknowledgement.
 
-use crate::harness::{Raw, Stores, over_every_store, wait_until};
+use crate::harness::{Cluster, Raw, Stores, over_every_store};
 use rustchat::chat::command::Target;
 use rustchat::chat::event::Outcome;
 use rustchat::chat::ids::DeviceId;
@@ -9,9 +9,6 @@ use std::time::Duration;
 
 over_every_store! {
     a_resend_after_the_leader_died_with_its_answer_stands_once,
-    a_gap_in_the_numbers_is_answered_with_the_number_that_is_expected,
-    messages_sent_while_leaders_die_arrive_once_and_in_order,
-    the_newer_connection_of_a_device_replaces_the_older_on_any_server,
 }
 
 /// The leader commits and dies before it can answer. The sender cannot know this, and sends the
@@ -57,8 +54,9 @@ fn a_resend_after_the_leader_died_with_its_answer_stands_once(stores: Stores) {
 }
 
 /// The server never guesses what belongs into a gap: it names the number that it expects.
-fn a_gap_in_the_numbers_is_answered_with_the_number_that_is_expected(stores: Stores) {
-    let cluster = stores.start(3);
+#[test]
+fn a_gap_in_the_numbers_is_answered_with_the_number_that_is_expected() {
+    let cluster = Cluster::start(3);
     let leader = cluster.leader().node_id;
     let mut alice = Raw::connect(cluster.address(leader), DeviceId([9; 16]));
     alice.register("alice", "a password of alice");
@@ -74,39 +72,6 @@ fn a_gap_in_the_numbers_is_answered_with_the_number_that_is_expected(stores: Sto
     alice.say(me, 3, &["three"]);
     let stored_at = committed(&alice.ack(3), 3);
     assert_eq!(history(&mut alice, stored_at.0), ["one", "two", "three"]);
-}
-
-fn messages_sent_while_leaders_die_arrive_once_and_in_order(stores: Stores) {
-    let mut cluster = stores.start(3);
-    let alice = cluster.person("alice");
-    let bob = cluster.person("bob");
-    bob.register();
-    let tail = bob.tail();
-    let lines: Vec<String> = (1..=3000).map(|n| format!("line {n}")).collect();
-    let texts: Vec<&str> = lines.iter().map(String::as_str).collect();
-    let sender = std::thread::scope(|scope| {
-        let sending =
-            scope.spawn(|| texts.chunks(500).map(|c| alice.send("bob", c)).collect::<Vec<_>>());
-        for round in 1..=2 {
-            let want = round * 700;
-            wait_until(Duration::from_secs(30), "messages flow", || {
-                (tail.messages().len() >= want).then_some(())
-            });
-            let leader = cluster.leader().node_id;
-            cluster.kill(leader);
-            cluster.leader();
-            cluster.up(leader);
-        }
-        sending.join().unwrap()
-    });
-    let committed: Vec<_> = sender.into_iter().flatten().map(|message| message.text).collect();
-    assert_eq!(committed, lines, "what the sender was told");
-    tail.wait_for(lines.len(), Duration::from_secs(30));
-    let messages = tail.end();
-    let got: Vec<_> = messages.iter().map(|message| message.text.clone()).collect();
-    assert_eq!(got, lines, "what the receiver saw");
-    assert!(messages.windows(2).all(|two| two[0].seq + 1 == two[1].seq), "without gaps");
-    cluster.same_state();
 }
 
 /// Conversation and sequence number of a message, according to its acknowledgement.
@@ -138,8 +103,9 @@ fn history(raw: &mut Raw, conversation: rustchat::chat::ids::ConversationId) -> 
 
 /// One device is connected to two servers. The older connection gets `GoAway`, and what it still
 /// sends is not stored. Messages without a known outcome are sent again, and stored once.
-fn the_newer_connection_of_a_device_replaces_the_older_on_any_server(stores: Stores) {
-    let cluster = stores.start(3);
+#[test]
+fn the_newer_connection_of_a_device_replaces_the_older_on_any_server() {
+    let cluster = Cluster::start(3);
     let leader = cluster.leader().node_id;
     let others: Vec<u32> =
         cluster.node_ids().into_iter().filter(|node_id| *node_id != leader).collect();

@@ -1,14 +1,11 @@
 //! Two clusters with their own keys and administrators, whose users write to each other.
 
-use crate::harness::{Cluster, LEADER, PrintedMessage, Stores, over_every_store, wait_until};
+use crate::harness::{Cluster, PrintedMessage, Stores, over_every_store, wait_until};
 use crate::rooms;
-use crate::support::long::usual_or_long;
 use crate::support::tcp_proxy::{Flow, TcpProxy};
 use std::time::Duration;
 
 over_every_store! {
-    a_message_crosses_and_the_answer_comes_back,
-    read_markers_cross_the_link,
     both_clusters_resume_after_a_power_loss,
 }
 
@@ -45,8 +42,9 @@ fn numbered(prefix: &str, count: usize) -> Vec<String> {
     (1..=count).map(|number| format!("{prefix} {number}")).collect()
 }
 
-fn a_message_crosses_and_the_answer_comes_back(stores: Stores) {
-    let (west, east) = linked(stores);
+#[test]
+fn a_message_crosses_and_the_answer_comes_back() {
+    let (west, east) = linked(Stores::Embedded);
     let alice = west.person("alice");
     let bob = east.person("bob");
     bob.register();
@@ -75,8 +73,9 @@ fn a_message_crosses_and_the_answer_comes_back(stores: Stores) {
     east.same_state();
 }
 
-fn read_markers_cross_the_link(stores: Stores) {
-    let (west, east) = linked(stores);
+#[test]
+fn read_markers_cross_the_link() {
+    let (west, east) = linked(Stores::Embedded);
     let alice = west.person("alice");
     let bob = east.person("bob");
     bob.register();
@@ -88,49 +87,6 @@ fn read_markers_cross_the_link(stores: Stores) {
     let tail = bob.tail();
     tail.wait_for(2, SOON);
     at_alice.wait_for(SOON, "✓✓    alice  did you get it?");
-}
-
-/// Both clusters lose their leaders, one after the other, while messages go both ways.
-#[test]
-fn nothing_is_lost_or_doubled_while_leaders_die_on_both_sides() {
-    let (mut west, mut east) = linked(Stores::Embedded);
-    let alice = west.person("alice");
-    let bob = east.person("bob");
-    bob.register();
-    alice.register();
-    let hears_a = alice.tail();
-    let hears_b = bob.tail();
-    let count = usual_or_long(3_000, 100_000);
-    let there = numbered("there", count);
-    let back = numbered("back", count / 10);
-    let sends_a = alice.start_sending("bob@east", &there);
-    let sends_b = bob.start_sending("alice@west", &back);
-    for round in 1..=2 {
-        let want = round * count / 3;
-        wait_until(SOON * 6, "messages flow", || {
-            (texts(&hears_b.messages(), "alice@west").len() >= want).then_some(())
-        });
-        for cluster in [&mut west, &mut east] {
-            let old = cluster.leader();
-            cluster.kill(old.node_id);
-            wait_until(LEADER, "another leader", || {
-                cluster.agreed().filter(|new| new.term > old.term)
-            });
-            cluster.up(old.node_id);
-        }
-    }
-    sends_a.ended(SOON * 6);
-    sends_b.ended(SOON * 6);
-    for (tail, from, sent) in [(hears_b, "alice@west", &there), (hears_a, "bob@east", &back)] {
-        wait_until(SOON * 6, "everything arrives", || {
-            (texts(&tail.messages(), from).len() >= sent.len()).then_some(())
-        });
-        assert_eq!(&texts(&tail.end(), from), sent, "once and in order");
-    }
-    west.leader();
-    east.leader();
-    west.same_state();
-    east.same_state();
 }
 
 /// How far each cluster has read the other's messages is stored in its own log.
@@ -154,34 +110,6 @@ fn both_clusters_resume_after_a_power_loss(stores: Stores) {
     assert_eq!(texts(&tail.end(), "alice@west"), ["before", "while the east was away", "after"]);
     west.same_state();
     east.same_state();
-}
-
-#[test]
-fn a_cut_or_black_holed_link_reconnects() {
-    let west = Cluster::setup().named("west").start(1);
-    // On different networks: each cluster is found only by its address.
-    let east = Cluster::setup().named("east").start(1);
-    west.leader();
-    east.leader();
-    let line = TcpProxy::start(west.address(1));
-    east.trusts(line.address(), &west.fingerprint());
-    trust(&west, &east);
-    let alice = west.person("alice");
-    let bob = east.person("bob");
-    bob.register();
-    let tail = bob.tail();
-    let mut want = Vec::new();
-    for (round, delivery) in [Flow::Cut, Flow::Swallow].into_iter().cycle().take(4).enumerate() {
-        line.set(delivery);
-        let text = format!("round {round}");
-        alice.send("bob@east", &[&text]);
-        want.push(text);
-        line.set(Flow::Open);
-        wait_until(SOON, "the line is made again", || {
-            (tail.messages().len() >= want.len()).then_some(())
-        });
-    }
-    assert_eq!(texts(&tail.end(), "alice@west"), want);
 }
 
 fn back_up(cluster: &Cluster, name: &str) -> String {

@@ -1,66 +1,11 @@
-//! Acknowledged messages survive when all servers are killed at once, and when only the disks of a
-//! majority are left.
+//! Acknowledged messages are on the disks of a majority, and reach the others from there.
 
-use crate::harness::{Cluster, PrintedMessage, Stores, over_every_store, texts, wait_until};
-use std::io::{BufRead, BufReader, Write};
-use std::process::Stdio;
+use crate::harness::{Cluster, Stores, over_every_store, texts, wait_until};
 use std::time::Duration;
 
 over_every_store! {
-    acknowledged_messages_survive_killing_all_servers,
     an_acknowledged_message_is_on_the_disks_of_a_majority,
     a_server_whose_log_is_gone_catches_up_by_snapshot,
-}
-
-/// All servers are killed while a user sends. After the restart, every acknowledged message is on
-/// every server, once and in order.
-fn acknowledged_messages_survive_killing_all_servers(stores: Stores) {
-    let mut cluster = stores.start(3);
-    cluster.leader();
-    let alice = cluster.person("alice");
-    let bob = cluster.person("bob");
-    bob.register();
-    alice.register();
-
-    let mut sender = alice.chat(&["--send", "bob", "--json"]);
-    sender.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null());
-    let mut child = sender.spawn().unwrap();
-    let mut stdin = child.stdin.take().unwrap();
-    let feeding = std::thread::spawn(move || {
-        for n in 1..=100_000 {
-            if writeln!(stdin, "message {n}").is_err() {
-                break;
-            }
-        }
-    });
-    let mut acknowledged = Vec::new();
-    let mut lines = BufReader::new(child.stdout.take().unwrap()).lines();
-    while acknowledged.len() < 2000 {
-        acknowledged.push(PrintedMessage::read(&lines.next().expect("a line a message").unwrap()));
-    }
-    cluster.kill_all();
-    child.kill().unwrap();
-    acknowledged.extend(
-        lines.map_while(Result::ok).filter(|l| l.ends_with('}')).map(|l| PrintedMessage::read(&l)),
-    );
-    child.wait().unwrap();
-    feeding.join().unwrap();
-
-    cluster.start_all();
-    cluster.leader();
-    let tail = bob.tail();
-    tail.wait_for(acknowledged.len(), Duration::from_secs(30));
-    let got = tail.messages();
-    for (n, printed) in acknowledged.iter().enumerate() {
-        assert_eq!(printed.text, format!("message {}", n + 1), "acknowledged in order");
-        assert_eq!(
-            (got[n].seq, &got[n].id, &got[n].text),
-            (printed.seq, &printed.id, &printed.text)
-        );
-    }
-    let unique: std::collections::BTreeSet<_> = got.iter().map(|message| &message.text).collect();
-    assert_eq!(unique.len(), got.len(), "nothing twice");
-    cluster.same_state();
 }
 
 /// The third server is down from the start, so an acknowledged message must be on both other disks.

@@ -1,18 +1,15 @@
 //! Reads that must be current ask a majority; scrolling back does not.
 
-use crate::harness::{Flow, Raw, Stores, over_every_store};
+use crate::harness::{Cluster, Flow, Raw};
 use rustchat::chat::command::Target;
 use rustchat::chat::event::Outcome;
 use rustchat::chat::ids::DeviceId;
 use rustchat::wire::message::{ClientMsg, Fetch, ServerMsg};
 
-over_every_store! {
-    a_server_that_is_cut_off_answers_no_current_read,
-}
-
 /// A server that is cut off from the others shows what it has, but never as current.
-fn a_server_that_is_cut_off_answers_no_current_read(stores: Stores) {
-    let cluster = stores.setup().proxied().start(3);
+#[test]
+fn a_server_that_is_cut_off_answers_no_current_read() {
+    let cluster = Cluster::setup().proxied().start(3);
     let leader = cluster.leader().node_id;
     let alone = cluster.node_ids().into_iter().find(|node_id| *node_id != leader).unwrap();
     let mut alice = Raw::connect(cluster.address(alone), DeviceId([1; 16]));

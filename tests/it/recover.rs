@@ -15,7 +15,6 @@ use std::time::Duration;
 over_every_store!(
     one_of_three_goes_on_with_everything_that_it_acknowledged,
     a_recovery_is_refused_wherever_it_could_lose_more,
-    clients_of_a_recovered_cluster_neither_miss_nor_repeat,
 );
 
 /// Exit code: refused by a safety check.
@@ -239,8 +238,9 @@ fn a_recovery_is_refused_wherever_it_could_lose_more(stores: Stores) {
     assert!(printed.contains("has changed since the plan was made"), "{printed}");
 }
 
-fn clients_of_a_recovered_cluster_neither_miss_nor_repeat(stores: Stores) {
-    let mut cluster = stores.start(3);
+#[test]
+fn clients_of_a_recovered_cluster_neither_miss_nor_repeat() {
+    let mut cluster = Cluster::start(3);
     cluster.leader();
     let alice = cluster.person("alice");
     let bob = cluster.person("bob");

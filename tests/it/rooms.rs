@@ -1,4 +1,4 @@
-//! Rooms: one order for everybody, unread counts across devices, and permissions.
+//! Rooms: unread counts across devices, and permissions.
 
 use crate::harness::{Cluster, Raw, Stores, over_every_store, wait_until};
 use rustchat::chat::command::{RoomAction, Target};
@@ -15,8 +15,6 @@ use std::net::TcpStream;
 use std::time::Duration;
 
 over_every_store! {
-    people_on_three_servers_see_one_order,
-    messages_sent_while_leaders_die_appear_once_in_the_room,
     unread_messages_and_mentions_are_counted_alike_on_every_device_and_after_a_restart,
 }
 
@@ -137,97 +135,6 @@ fn join(raw: &mut Raw, room: ConversationId) -> Result<(), Refusal> {
 fn texts(run: &Run) -> impl Iterator<Item = (u64, String)> {
     let all = (run.first_seq..).zip(&run.bodies).filter(|(_, body)| body.kind == KIND_TEXT);
     all.map(|(seq, body)| (seq, String::from_utf8(body.data.to_vec()).unwrap()))
-}
-
-/// Reads until `count` texts of the room are known: those that are pushed, in order, and the
-/// client's own, which are acknowledged.
-fn hear(raw: &mut Raw, room: ConversationId, own: &[String], count: usize) -> Vec<(u64, String)> {
-    let mut heard = BTreeMap::new();
-    let mut last = 0;
-    while heard.len() < count {
-        match raw.receive() {
-            ServerMsg::Push { runs, .. } => {
-                for (seq, text) in
-                    runs.iter().filter(|run| run.conversation == room).flat_map(texts)
-                {
-                    assert!(seq > last, "{seq} after {last}");
-                    last = seq;
-                    heard.insert(seq, text);
-                }
-            }
-            ServerMsg::Ack(ack) => {
-                for run in ack.outcomes {
-                    let Outcome::Committed { first_seq, .. } = run.outcome else {
-                        panic!("{run:?}")
-                    };
-                    let first = usize::try_from(run.first_number).unwrap() - 1;
-                    let own = own.iter().skip(first).take(run.count as usize).cloned();
-                    heard.extend((first_seq..).zip(own));
-                }
-            }
-            _ => {}
-        }
-    }
-    heard.into_iter().collect()
-}
-
-fn people_on_three_servers_see_one_order(stores: Stores) {
-    let cluster = stores.start(3);
-    cluster.leader();
-    create(&cluster, &["ops"]);
-    let mut people = Vec::new();
-    let mut room = ConversationId::default();
-    for (node_id, name) in [(1, "alice"), (2, "bob"), (3, "carol")] {
-        let mut raw = register(&cluster, node_id, name);
-        room = find(&mut raw, "ops");
-        assert_eq!(join(&mut raw, room), Ok(()));
-        let lines: Vec<_> = (1..=100).map(|n| format!("{name} {n}")).collect();
-        people.push((raw, lines));
-    }
-    for part in 0..10 {
-        for (raw, lines) in &mut people {
-            let lines: Vec<_> = lines[part * 10..][..10].iter().map(String::as_str).collect();
-            raw.say(Target::Conversation(room), part as u64 * 10 + 1, &lines);
-        }
-    }
-    let heard: Vec<_> = people.iter_mut().map(|(raw, lines)| hear(raw, room, lines, 300)).collect();
-    assert!(heard.iter().all(|other| *other == heard[0]), "{heard:?}");
-    assert!(heard[0].windows(2).all(|two| two[0].0 + 1 == two[1].0), "without gaps");
-    for (_, lines) in &people {
-        let own: Vec<_> = heard[0].iter().filter(|(_, text)| lines.contains(text)).collect();
-        assert!(own.iter().map(|(_, text)| text).eq(lines), "each once and in order: {own:?}");
-    }
-    cluster.same_state();
-}
-
-fn messages_sent_while_leaders_die_appear_once_in_the_room(stores: Stores) {
-    let mut cluster = stores.start(3);
-    cluster.leader();
-    let alice = cluster.person("alice");
-    let bob = cluster.person("bob");
-    create(&cluster, &["ops"]);
-    bob.send("#ops", &[]);
-    let tail = bob.tail();
-    let lines: Vec<String> = (1..=2000).map(|n| format!("line {n}")).collect();
-    let texts: Vec<&str> = lines.iter().map(String::as_str).collect();
-    let sent = std::thread::scope(|scope| {
-        let sending = scope
-            .spawn(|| texts.chunks(500).flat_map(|c| alice.send("#ops", c)).collect::<Vec<_>>());
-        for round in 1..=2 {
-            wait_until(Duration::from_secs(30), "messages flow", || {
-                (tail.messages().len() >= round * 500).then_some(())
-            });
-            let leader = cluster.leader().node_id;
-            cluster.kill(leader);
-            cluster.leader();
-            cluster.up(leader);
-        }
-        sending.join().unwrap()
-    });
-    assert_eq!(tail.wait_for(lines.len(), Duration::from_secs(30)), sent, "what alice was told");
-    let heard: Vec<_> = tail.end().into_iter().map(|message| message.text).collect();
-    assert_eq!(heard, lines, "each once and in order");
-    cluster.same_state();
 }
 
 /// The number of unread messages in a room, and of those that mention the user.

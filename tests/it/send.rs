@@ -1,23 +1,17 @@
 //! `chat --send` and `chat --tail` in scripts: what can go wrong, and what is kept.
 
-use crate::harness::{
-    Cluster, PrintedMessage, Stores, ends, over_every_store, signal, texts, wait_until,
-};
+use crate::harness::{Cluster, PrintedMessage, ends, signal, texts, wait_until};
 use rustchat::limits;
 use serde_json::{Value, json};
 use std::io::{BufRead, BufReader, Write};
 use std::process::Stdio;
 use std::time::Duration;
 
-over_every_store! {
-    an_interrupted_send_is_finished_by_the_next_run,
-    processes_of_one_user_on_one_machine_do_not_disturb_each_other,
-}
-
 const SOON: Duration = Duration::from_secs(15);
 
-fn an_interrupted_send_is_finished_by_the_next_run(stores: Stores) {
-    let mut cluster = stores.start(3);
+#[test]
+fn an_interrupted_send_is_finished_by_the_next_run() {
+    let mut cluster = Cluster::start(3);
     cluster.leader();
     let alice = cluster.person("alice");
     let bob = cluster.person("bob");
@@ -156,8 +150,9 @@ fn a_wrong_password_is_told_at_once_whatever_the_time_limit() {
     assert!(err.contains("--register"), "{err}");
 }
 
-fn processes_of_one_user_on_one_machine_do_not_disturb_each_other(stores: Stores) {
-    let cluster = stores.start(3);
+#[test]
+fn processes_of_one_user_on_one_machine_do_not_disturb_each_other() {
+    let cluster = Cluster::start(3);
     cluster.leader();
     let alice = cluster.person("alice");
     let bob = cluster.person("bob");

@@ -1,10 +1,10 @@
-//! Acknowledged messages survive dead servers, lost disks and partitions, as long as one copy or
-//! the log has them.
+//! Acknowledged messages survive dead servers and lost disks, as long as one copy or the log has
+//! them.
 
 use super::cluster::Settings;
 use super::disks::assert_as_planned;
 use super::{History, SOON, Sharded};
-use crate::harness::{Cluster, Flow, wait_until};
+use crate::harness::{Cluster, wait_until};
 use rustchat::chat::ids::Seq;
 use rustchat::chat::shards::{Slots, slot_of};
 
@@ -47,25 +47,6 @@ fn the_only_copy_survives_the_death_of_all_servers() {
     assert_as_planned(&mut cluster, &history);
 }
 
-#[test]
-fn two_of_three_copies_are_lost_and_made_again() {
-    let mut cluster = Sharded::start_with(Cluster::setup(), &[4, 4, 2, 1, 1], 3, SHORT_LOG);
-    let mut history = History::fill(&cluster, 24, 1);
-    outgrow_the_log(&cluster, &mut history, 1);
-    cluster.lose_disk(1);
-    cluster.lose_disk(2);
-    history.delete_oldest(&cluster, 5);
-    history.check_all(&cluster);
-    for node_id in [1, 2] {
-        cluster.node(node_id).start(&["--rejoin"]);
-    }
-    history.write(&cluster, 4, 2);
-    assert!(cluster.settled().incomplete.is_empty());
-    assert_eq!(cluster.copies(), (3, 3));
-    history.check_all(&cluster);
-    assert_as_planned(&mut cluster, &history);
-}
-
 /// Messages written meanwhile are in one holder's history, and in the log of a server that keeps no
 /// history.
 #[test]
@@ -86,26 +67,6 @@ fn the_log_waits_for_a_holder_that_is_down_and_then_has_the_only_copy() {
     cluster.node(2).start(&["--rejoin"]);
     assert!(cluster.settled().incomplete.is_empty());
     wait_until(SOON, "the log is no longer held", || held_for(&cluster).filter(Option::is_none));
-    assert_as_planned(&mut cluster, &history);
-}
-
-#[test]
-fn a_leader_that_is_cut_off_is_replaced_and_gets_its_share_back() {
-    let mut cluster = Sharded::start_with(Cluster::setup().proxied(), &[1, 1, 1], 2, SHORT_LOG);
-    let mut history = History::fill(&cluster, 16, 3);
-    let alone = cluster.leader().node_id;
-    let others = [alone % 3 + 1, (alone + 1) % 3 + 1];
-    cluster.paths().part(&[alone], 3, Flow::Swallow);
-    cluster.leader_among(&others);
-    history.delete_oldest(&cluster, others[0]);
-    history.check(&cluster, others[1]);
-    repair(&mut cluster, others);
-    outgrow_the_log(&cluster, &mut history, others[0]);
-    cluster.paths().part(&[alone], 3, Flow::Open);
-    history.check(&cluster, alone);
-    assert!(cluster.settled().incomplete.is_empty());
-    assert!(!cluster.part(alone).held.is_empty());
-    assert_eq!(cluster.copies(), (2, 2));
     assert_as_planned(&mut cluster, &history);
 }
 

@@ -6,6 +6,7 @@ mod cluster;
 mod disks;
 mod failures;
 mod history;
+#[cfg(feature = "mongodb")]
 mod moves;
 mod operators;
 mod placement;

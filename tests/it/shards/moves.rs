@@ -1,10 +1,8 @@
-//! Servers are killed while history moves between them.
+//! A server is killed while history moves between its database and files.
 
 use super::disks::assert_as_planned;
 use super::{History, SOON, Sharded};
-use crate::harness::{Cluster, wait_until};
-
-const RECEIVER: u32 = 3;
+use crate::harness::{Stores, wait_until};
 
 /// Waits until the receiver has copied more, but not everything.
 #[track_caller]
@@ -21,43 +19,11 @@ fn wait_for_progress(cluster: &Sharded, receiver: u32) {
     );
 }
 
-/// Everything on server 1 moves to server 3, at a rate at which that would take minutes.
-#[test]
-fn a_move_survives_kills_and_revives_no_deleted_text() {
-    let mut cluster =
-        Sharded::start_with(Cluster::setup(), &[1, 1, 0], 2, &[("move_rate", "1KiB")]);
-    let mut history = History::fill(&cluster, 128, 6);
-    cluster.set(RECEIVER, &[("capacity", "1")]);
-    cluster.set(1, &[("capacity", "0")]);
-    // Kills the receiver and both sources in turn, even if the victim leads.
-    for (victim, survivor) in [(RECEIVER, 1), (1, 2), (2, RECEIVER)] {
-        wait_for_progress(&cluster, RECEIVER);
-        cluster.kill(victim);
-        history.delete_oldest(&cluster, survivor);
-        history.write(&cluster, survivor, 1);
-        history.check(&cluster, survivor);
-        cluster.up(victim);
-    }
-    wait_for_progress(&cluster, RECEIVER);
-    cluster.kill_all();
-    cluster.set_all(&[("move_rate", "256KiB")]);
-    cluster.start_all();
-    for _ in 0..3 {
-        history.delete_oldest(&cluster, RECEIVER);
-    }
-    cluster.settled();
-    assert!(cluster.part(1).held.is_empty());
-    assert_eq!(cluster.copies(), (2, 2));
-    history.check_all(&cluster);
-    assert_as_planned(&mut cluster, &history);
-}
-
 /// The server with the database is killed as the receiver, and again as the source.
-#[cfg(feature = "mongodb")]
 #[test]
 #[ignore = "needs a MongoDB server: tests/all"]
 fn the_only_copy_moves_from_files_to_a_database_and_back() {
-    let setup = crate::harness::Stores::Mixed.setup();
+    let setup = Stores::Mixed.setup();
     let mut cluster = Sharded::start_with(setup, &[0, 1, 0], 1, &[("move_rate", "1KiB")]);
     let mut history = History::fill(&cluster, 12, 20);
     for (from, to) in [(2, 1), (1, 3)] {

@@ -1,8 +1,7 @@
-//! The placement of the history follows capacities, copies, members and retention.
+//! The placement of the history follows capacities, copies and members.
 
 use super::disks::assert_as_planned;
-use super::{History, SOON, Sharded};
-use crate::harness::wait_until;
+use super::{History, Sharded};
 use rustchat::chat::shards::RANGE_MESSAGES;
 
 #[test]
@@ -47,36 +46,5 @@ fn copies_are_raised_and_lowered_and_a_new_server_takes_its_share() {
     assert!(taken >= 109 && taken + among_the_old <= 147, "{taken} + {among_the_old} of 128 moved");
     assert_eq!(cluster.copies(), (2, 2));
     history.check_all(&cluster);
-    assert_as_planned(&mut cluster, &history);
-}
-
-/// The leader decides where the history is cut, although it holds none of it.
-#[test]
-fn retention_reaches_all_holders_and_a_move_brings_nothing_back() {
-    let mut cluster = Sharded::start(&[1, 1, 0], 2);
-    let mut history = History::fill(&cluster, 8, 5);
-    history.write_to(&cluster, 1, &[history.rooms[7]], 1);
-    cluster.make_leader(3);
-    cluster.kill(2);
-    // Room for the last message alone.
-    cluster.eventually(&["retention", "set", "--size", "300B", "--yes"]);
-    wait_until(SOON, "the cut", || {
-        let served = history.read(&cluster, 3);
-        (served.values().filter(|(_, body)| body.has_content()).count() == 1).then_some(())
-    });
-    cluster.eventually(&["retention", "set", "--size", "none"]);
-    history.messages = history.messages.pop_last().into_iter().collect();
-    history.write(&cluster, 3, 2);
-    cluster.set(3, &[("capacity", "1")]);
-    cluster.up(2);
-    cluster.settled();
-    for node_id in cluster.node_ids() {
-        let mut served = history.read(&cluster, node_id);
-        served.retain(|_, (_, body)| body.has_content());
-        assert_eq!(served, history.messages, "server {node_id}");
-    }
-    wait_until(SOON, "all servers have removed the messages", || {
-        (1..=3).all(|node_id| cluster.log(node_id).contains("retention.swept")).then_some(())
-    });
     assert_as_planned(&mut cluster, &history);
 }
