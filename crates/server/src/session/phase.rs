@@ -90,8 +90,8 @@ pub(super) struct Live {
 impl Live {
     pub(super) fn next_tick(&self) -> Option<Instant> {
         [
-            self.sends.next(),
-            self.paused_until,
+            // Nothing is submitted during a pause, however overdue it is.
+            self.paused_until.or(self.sends.next()),
             self.look_again,
             self.read_again,
             self.ask_holders_again,

@@ -9,4 +9,5 @@ mod presence;
 mod reads;
 mod rooms_cost;
 mod search;
+mod timers;
 mod visibility;
