@@ -1,4 +1,4 @@
-//! Discovery of other clusters on the leader, without I/O: which addresses it checks, and which of
+//! Discovery of other clusters, without I/O: which addresses the leader checks, and which of
 //! its findings enter the log. Unchanged clusters are logged rarely, and the load that unknown
 //! clusters can cause is bounded.
 
@@ -49,7 +49,7 @@ pub struct Announcement {
     pub others: Vec<String>,
 }
 
-/// Decides about discovery. Recreated whenever this node becomes the leader.
+/// Decides about discovery.
 #[derive(Debug)]
 pub struct ClusterDiscovery {
     /// `host:port` of other clusters, from the settings.
@@ -66,7 +66,6 @@ pub struct ClusterDiscovery {
 }
 
 impl ClusterDiscovery {
-    /// `now` is when this node became the leader.
     #[must_use]
     pub fn new(configured: Vec<String>, trust_new: bool, now: Instant) -> Self {
         Self {
@@ -79,7 +78,25 @@ impl ClusterDiscovery {
         }
     }
 
-    /// The addresses to check now: configured ones, and those of trusted clusters that cannot be
+    /// This node has become the leader. It keeps the servers that it has learned as a follower.
+    pub fn on_elected(&mut self, now: Instant) {
+        self.begun = now;
+        self.probed.clear();
+    }
+
+    /// The addresses that a follower checks now. It only learns the servers of trusted clusters,
+    /// since the log has one address of each, which may be gone by the time it leads.
+    pub fn probes_of_follower(&mut self, view: &LocalView, now: Instant) -> Vec<Probe> {
+        let open = view.links.iter().filter(|link| link.is_open() && !link.address.is_empty());
+        let probes = open.map(|link| Probe {
+            address: link.address.clone(),
+            expected: Some((link.cluster, Fingerprint::from(link.key))),
+            urgent: false,
+        });
+        self.due_of(probes.collect(), now)
+    }
+
+    /// The addresses that the leader checks now: configured ones, and those of trusted clusters that cannot be
     /// reached, have been silent for a while or have not announced their servers. No other address
     /// is ever connected to.
     pub fn probes(&mut self, view: &LocalView, now: Instant) -> Vec<Probe> {
@@ -107,6 +124,10 @@ impl ClusterDiscovery {
             expected: None,
             urgent: false,
         }));
+        self.due_of(probes, now)
+    }
+
+    fn due_of(&mut self, mut probes: Vec<Probe>, now: Instant) -> Vec<Probe> {
         let addresses: BTreeSet<&String> = probes.iter().map(|probe| &probe.address).collect();
         self.probed.retain(|address, _| addresses.contains(address));
         probes.retain(|probe| self.is_due(probe, now));

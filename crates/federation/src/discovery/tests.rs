@@ -244,3 +244,21 @@ fn nothing_grows_without_bounds() {
         }
     });
 }
+
+#[test]
+fn a_new_leader_tries_the_servers_that_it_has_learned_as_a_follower() {
+    let (mut discovery, now) = seeker();
+    let addresses = |probes: &[Probe]| Vec::from_iter(probes.iter().map(|it| it.address.clone()));
+    let mut view = known(vec![row(1, Trust::Seen, SECOND), row(2, Trust::Trusted, SECOND)]);
+    let probes = discovery.probes_of_follower(&view, now);
+    assert_eq!(addresses(&probes), ["h2:1"]);
+    discovery.on_probe(&probes[0], true, now);
+    discovery.on_round(view.clone(), vec![probed(2, "h2:1")], now);
+    assert_eq!(discovery.probes_of_follower(&view, now + SECOND), []);
+
+    discovery.on_elected(now);
+    view.down.insert(2);
+    let probes = discovery.probes(&view, now);
+    discovery.on_probe(&probes[0], false, now);
+    assert_eq!(addresses(&discovery.probes(&view, now)), ["other:1"]);
+}

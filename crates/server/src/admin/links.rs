@@ -110,7 +110,10 @@ async fn commit_trust(
     let stopped = server.state.read(|r| r.state.link(cluster).is_some_and(is_stopped));
     let then = if stopped { "; the link is stopped: see `rustchat link resume`" } else { "" };
     let text = format!("{alias} ({cluster}) is trusted: users there are NAME@{alias}{then}");
-    let is_applied = |chat: &Chat| is_trusted_as(chat, &observed, &alias).then_some(Ok(()));
+    let is_applied = |chat: &Chat| {
+        let has_address = chat.link(cluster).is_some_and(|link| link.address == observed.address);
+        (is_trusted_as(chat, &observed, &alias) && (has_address || !has_answered)).then_some(Ok(()))
+    };
     commit(server, &commands, is_applied).await.map(|()| Answer::done(text))
 }
 

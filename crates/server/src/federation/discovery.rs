@@ -1,4 +1,4 @@
-//! Discovers other clusters while this node leads, by UDP and at configured addresses.
+//! Discovers other clusters, by UDP and at configured addresses while this node leads.
 //! [`rustchat_federation::discovery`] decides what to do with the answers.
 
 use super::links::Federation;
@@ -37,9 +37,21 @@ pub(crate) async fn run(federation: Arc<Federation>, config: DiscoveryConfig) {
     let stop = federation.server.stop.clone();
     stop.run_until_cancelled(async {
         let mut status = federation.server.node.status();
-        while status.wait_for(|status| status.leads_with_quorum).await.is_ok() {
-            let mut discovery =
-                ClusterDiscovery::new(config.addresses.clone(), config.trust_new, Instant::now());
+        let mut discovery =
+            ClusterDiscovery::new(config.addresses, config.trust_new, Instant::now());
+        loop {
+            while !status.borrow().leads_with_quorum {
+                let elected = status.wait_for(|status| status.leads_with_quorum);
+                let follow = async {
+                    learn_servers(&federation, &mut discovery).await;
+                    sleep(limits::DISCOVERY_INTERVAL).await;
+                };
+                tokio::select! {
+                    has_stopped = async { elected.await.is_err() } => if has_stopped { return },
+                    () = follow => {}
+                }
+            }
+            discovery.on_elected(Instant::now());
             while status.borrow().leads_with_quorum {
                 round(&federation, &mut discovery, config.port).await;
                 sleep(limits::DISCOVERY_INTERVAL).await;
@@ -67,6 +79,17 @@ fn local_view(federation: &Federation) -> Option<LocalView> {
     };
     known.down = known.links.iter().map(|link| link.number).filter(is_down).collect();
     Some(known)
+}
+
+async fn learn_servers(federation: &Federation, discovery: &mut ClusterDiscovery) {
+    let Some(view) = local_view(federation) else { return };
+    let probes = discovery.probes_of_follower(&view, Instant::now());
+    let probed = join_all(probes.iter().map(probe)).await;
+    for (probe, announcement) in probes.iter().zip(&probed) {
+        discovery.on_probe(probe, announcement.is_some(), Instant::now());
+    }
+    // Only the leader proposes what it finds.
+    discovery.on_round(view, probed.into_iter().flatten().collect(), Instant::now());
 }
 
 async fn round(federation: &Federation, discovery: &mut ClusterDiscovery, port: Option<u16>) {
