@@ -16,6 +16,8 @@
 pub mod admin;
 pub mod audit;
 pub mod backup;
+#[cfg(feature = "simulation")]
+pub mod probe;
 pub mod stopped_store;
 
 mod bind;

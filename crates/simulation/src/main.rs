@@ -1,3 +1,38 @@
-//! Whole clusters in a deterministic simulation.
+//! Runs whole clusters with their clients on one thread, with simulated network, clocks, randomness
+//! and disks. A seed decides everything, so a failure repeats exactly. `tests/simulate` starts it.
+//!
+//! ```text
+//! runner    one process for each seed
+//! story     rounds of work and faults, each followed by healing and an audit
+//! plan      what the seed chooses
+//! machines  turmoil's hosts and network; cluster: the servers on them
+//! workload  users, IRC clients, webhooks, administrators
+//! faults    what goes wrong
+//! observer  the order of the log → model ← what readers get: reader
+//! audit     what must hold once the faults have ended
+//! ```
 
-fn main() {}
+#![expect(clippy::unwrap_used, clippy::print_stdout, clippy::print_stderr, reason = "it is a test")]
+
+#[macro_use]
+mod trace;
+#[macro_use]
+mod chance;
+
+mod audit;
+mod cluster;
+mod faults;
+mod http;
+mod machines;
+mod model;
+mod observer;
+mod plan;
+mod reader;
+mod runner;
+mod story;
+mod workload;
+mod world;
+
+fn main() -> std::process::ExitCode {
+    runner::main()
+}

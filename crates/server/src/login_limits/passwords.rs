@@ -211,11 +211,16 @@ async fn work(queue: Arc<JobQueue>, hashing: impl Hashing) {
     }
 }
 
+/// A simulation would spend a quarter of its time on hashes.
+fn memory_kib() -> u32 {
+    if rustchat_os::simulation::is_active() { Params::MIN_M_COST } else { MEMORY_KIB }
+}
+
 /// A hash that costs as much to check as a user's.
 fn hash_of_nobody() -> String {
     let salt = "A".repeat(22);
     let output = "A".repeat(43);
-    format!("$argon2id$v=19$m={MEMORY_KIB},t={PASSES},p=1${salt}${output}")
+    format!("$argon2id$v=19$m={},t={PASSES},p=1${salt}${output}", memory_kib())
 }
 
 /// Checks each form of the password against the hash. Most passwords have one form.
@@ -244,7 +249,7 @@ fn compute(argon2: &Argon2<'_>, password: &[u8], salt: Salt<'_>, length: usize) 
 }
 
 fn hash(password: &[u8]) -> Option<String> {
-    let params = Params::new(MEMORY_KIB, PASSES, 1, None).ok()?;
+    let params = Params::new(memory_kib(), PASSES, 1, None).ok()?;
     let algorithm = Algorithm::Argon2id;
     let version = Version::V0x13;
     let salt = SaltString::encode_b64(&rand::random::<[u8; 16]>()).ok()?;

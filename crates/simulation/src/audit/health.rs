@@ -1,0 +1,162 @@
+//! `status` says that all is well exactly when it is, and soon after the faults have ended.
+
+use crate::chance::{around, pick};
+use crate::cluster::{Cluster, Margin, Standing};
+use crate::faults::order;
+use crate::machines;
+use crate::world::{World, until};
+use rustchat_report::judge::{Judgement, Verdict, judge};
+use rustchat_report::links::{self, LinkState};
+use rustchat_report::reason::Reason;
+use rustchat_report::{NodeReport, shards};
+use serde_json::{Value, json};
+use std::time::Duration;
+use tokio::time::sleep;
+
+/// The time to heal. An interrupted removal keeps a server without slots for three minutes.
+pub(crate) const HEALING: Duration = Duration::from_secs(240);
+const STATUS_TIME: Duration = Duration::from_millis(900);
+/// These reasons stay for 15 minutes after the event.
+const PAST_EVENTS: [Reason; 2] = [Reason::Flapping, Reason::LinkTurnedDown];
+
+/// What `rustchat status` gets, on a machine that reaches every server.
+pub(super) async fn status(cluster: &Cluster) -> (Vec<NodeReport>, Judgement) {
+    let rows =
+        rustchat_net::survey::ask_all(cluster.addresses(), STATUS_TIME, None, cluster.security())
+            .await;
+    let judgement = judge(&rows);
+    (rows, judgement)
+}
+
+/// Asks for the status now and then, during the faults.
+pub(crate) async fn watch(world: &'static World, cluster: &'static Cluster) {
+    loop {
+        drop(world.turn(around(Duration::from_secs(2))).await);
+        let begin = machines::now();
+        if cluster.trouble_since(begin).is_none() {
+            continue;
+        }
+        let (_, judgement) = status(cluster).await;
+        if let Some(trouble) = cluster.trouble_since(begin) {
+            ensure!(
+                judgement.verdict != Verdict::Healthy,
+                "status says that all is well, but {trouble}"
+            );
+        }
+    }
+}
+
+/// Does what the manual asks of an administrator, until all is well.
+pub(crate) async fn heal(world: &'static World) {
+    for cluster in &world.clusters {
+        // A slow move is no fault, and would take long.
+        let move_rate = cluster.settings.get().move_rate;
+        cluster.change_settings(|settings| settings.move_rate = 8 << 20);
+        until(HEALING, async || mend(cluster).await).await;
+        cluster.change_settings(|settings| settings.move_rate = move_rate);
+    }
+    if world.is_linked.get() {
+        link(world).await;
+    }
+    for cluster in &world.clusters {
+        until(HEALING, async || problem(cluster, &PAST_EVENTS).await).await;
+        let voters = u32::try_from(cluster.servers().len()).unwrap();
+        cluster.margin.set(Margin { copies: u32::MAX, voters, lost_disks: 0 });
+        cluster.narrow_margin();
+        note!("{} has healed", cluster.site);
+    }
+}
+
+/// Completes the changes of members. Returns what is still wrong with the cluster itself.
+async fn mend(cluster: &Cluster) -> Option<String> {
+    let (rows, judgement) = status(cluster).await;
+    let Some(leader) = judgement.leader.and_then(|index| rows[index].fresh()) else {
+        return Some(format!("{} has no leader: {:?}", cluster.site, judgement.reasons));
+    };
+    for server in cluster.servers() {
+        let member = leader.members.iter().rfind(|member| member.server.node_id() == server.id);
+        let own = rows.iter().filter_map(NodeReport::fresh).find(|it| it.node_id() == server.id);
+        match (server.standing.get(), member) {
+            (Standing::Leaving, None) => {
+                server.standing.set(Standing::Removed);
+                server.power_off().await;
+            }
+            // The cluster may need it: then it stays.
+            (Standing::Leaving, Some(_)) => {
+                let removal = json!({ "order": "remove", "seat": server.id.0 });
+                if let Some((409, _)) = cluster.request("/v1/orders", Some(removal)).await {
+                    server.standing.set(Standing::Joining);
+                }
+            }
+            (Standing::Joining, None) => {
+                order(cluster, "add", server).await;
+            }
+
+            (_, Some(member)) if member.held && !member.voter => {
+                order(cluster, "promote", server).await;
+            }
+
+            (_, Some(member))
+                if member.voter && own.is_some_and(|own| own.raft_id == member.raft_id) =>
+            {
+                server.standing.set(Standing::Member);
+            }
+            _ => {}
+        }
+        if own.is_some_and(|own| own.draining) {
+            order(cluster, "undrain", server).await;
+        }
+    }
+    if let Some(server) = cluster.servers().iter().find(|it| it.standing.get() != Standing::Member)
+    {
+        return Some(format!("{} is still {:?}", server.machine.name, server.standing.get()));
+    }
+    let of_links = [Reason::LinkDown, Reason::LinkStopped];
+    problem_in(cluster, &rows, &judgement, &[&PAST_EVENTS[..], &of_links].concat())
+}
+
+pub(super) async fn problem(cluster: &Cluster, excused: &[Reason]) -> Option<String> {
+    let (rows, judgement) = status(cluster).await;
+    problem_in(cluster, &rows, &judgement, excused)
+}
+
+fn problem_in(
+    cluster: &Cluster,
+    rows: &[NodeReport],
+    judgement: &Judgement,
+    excused: &[Reason],
+) -> Option<String> {
+    let site = cluster.site;
+    let reasons: Vec<_> =
+        judgement.reasons.iter().filter(|reason| !excused.contains(reason)).collect();
+    if !reasons.is_empty() || judgement.leader.is_none() {
+        let links = Vec::from_iter(links::links(rows).into_iter().filter(LinkState::is_down));
+        return Some(format!("{site} is not well: {reasons:?} {links:?}"));
+    }
+    (!shards::is_settled(rows))
+        .then(|| format!("the history of {site} still moves: {:?}", shards::sharded(rows)))
+}
+
+/// Makes the clusters trust each other, also again after a restore.
+pub(crate) async fn link(world: &'static World) {
+    for cluster in &world.clusters {
+        let problem = || format!("{} cannot trust the other cluster", cluster.site);
+        until(HEALING, async || trust(world, cluster).await.is_none().then(problem)).await;
+    }
+    sleep(Duration::from_secs(1)).await;
+}
+
+pub(crate) async fn trust(world: &World, cluster: &Cluster) -> Option<Value> {
+    let other = world.clusters[cluster.site.other() as usize];
+    let key = other.keys.as_ref()?.1.to_string();
+    let request = json!({ "order": "trust", "who": pick(other.addresses())?, "fingerprint": key });
+    cluster.command("/v1/links", request).await
+}
+
+/// Runs `rustchat verify`, which must never find a difference. True if all servers took part.
+pub(crate) async fn verify(cluster: &Cluster) -> Option<bool> {
+    let answer = cluster.command("/v1/verify", json!({})).await?;
+    let verdict = &answer["verification"]["verdict"];
+    ensure!(verdict != "diverged", "verify: {}", answer["text"]);
+    Some(verdict == "equal")
+}

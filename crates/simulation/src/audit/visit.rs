@@ -1,0 +1,240 @@
+//! One person reads everything through one server, on a device that is used for nothing else.
+
+use crate::chance::{one_in, pick};
+use crate::cluster::{Cluster, Server};
+use crate::model::{Conversation, Kind, Person, Sight, Token};
+use crate::observer;
+use crate::reader::Reader;
+use crate::workload::{WORDS, client_config, read_over_irc};
+use crate::world::World;
+use rustchat_client::{Client, ClientEvent, Connection, RoomInfo};
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+use tokio::task::spawn_local;
+use tokio::time::timeout;
+
+const LOGIN_TIME: Duration = Duration::from_secs(60);
+/// The most results of a search, and the most messages of a page over IRC.
+const SEARCH_RESULTS: usize = 1000;
+const IRC_PAGE: u64 = 200;
+
+/// For each reader, conversation and seq, whether the message had its content.
+pub(super) type Seen = BTreeMap<(Person, u64, u64), bool>;
+
+pub(super) struct Visit {
+    reader: Reader,
+    server: &'static Server,
+    client: Client,
+    /// The first seq of each conversation that the person may read.
+    readable: BTreeMap<u64, u64>,
+    seen: Seen,
+}
+
+impl Visit {
+    pub(super) async fn run(
+        world: &'static World,
+        cluster: &'static Cluster,
+        server: &'static Server,
+        person: Person,
+        is_thorough: bool,
+    ) -> Seen {
+        let reader =
+            Reader { world, site: cluster.site, person, floor: Default::default() }.up_to_date();
+        let name = world.model.borrow().at(cluster.site).accounts[&person].name.clone();
+        let mut config = client_config(
+            cluster,
+            name,
+            format!("auditor-{}-{}", cluster.id.get(), reader.floor.era),
+        );
+        config.finding.servers = vec![server.address()];
+        let (client, mut events) = Client::start(config).unwrap();
+        client.mark_by_hand();
+        let login = async {
+            loop {
+                match events.recv().await.unwrap() {
+                    ClientEvent::Connection(Connection::Ready { seat, .. }) => return seat,
+                    ClientEvent::Connection(Connection::Failed(error)) => {
+                        fail!("{person} cannot log in: {error}")
+                    }
+                    ClientEvent::Connection(other) => note!("{person} audits: {other:?}"),
+                    _ => {}
+                }
+            }
+        };
+        let seat = timeout(LOGIN_TIME, login).await;
+        ensure!(seat == Ok(server.id.0), "{person} is not served by {}", server.machine.name);
+        spawn_local(async move {
+            while let Some(event) = events.recv().await {
+                if let ClientEvent::Messages(run) = event {
+                    reader.check_run("push at a login", &run);
+                }
+            }
+        });
+        let mut visit =
+            Self { reader, server, client, readable: BTreeMap::new(), seen: Seen::new() };
+        visit.list().await;
+        visit.read_histories().await;
+        if is_thorough {
+            visit.search().await;
+            visit.export().await;
+            if one_in(3) {
+                visit.irc().await;
+            }
+        }
+        visit.client.close().await;
+        visit.seen
+    }
+
+    fn with<T>(&self, id: u64, read: impl FnOnce(&Conversation) -> T) -> T {
+        read(&self.reader.world.model.borrow().at(self.reader.site).conversations[&id])
+    }
+
+    fn path(&self, name: &str) -> String {
+        format!("{name} of {} through {}", self.reader.person, self.server.machine.name)
+    }
+
+    /// The server and the model agree on the person's rooms, and on what is unread there.
+    async fn list(&mut self) {
+        let Reader { world, site, person, .. } = self.reader;
+        let path = self.path("the rooms");
+        let listed = self.client.rooms("").await.unwrap_or_else(|why| fail!("{path}: {why}"));
+        let listed: BTreeMap<u64, RoomInfo> =
+            listed.into_iter().filter_map(|it| Some((it.id.0, it.room?))).collect();
+        let model = world.model.borrow();
+        for (id, conversation) in &model.at(site).conversations {
+            let info = listed.get(id).filter(|info| info.role.is_present());
+            let from = conversation.readable(person, u64::MAX).first().map(|seqs| *seqs.start());
+            let told = info.map(|info| info.visible_from);
+            let from = if conversation.is_copy() { told } else { from };
+            self.readable.extend(from.map(|from| (*id, from)));
+            let Some(room) = &conversation.room else { continue };
+            // Retention moves it on.
+            let seqs = |from: u64| from..=from.max(conversation.cut_upto(u64::MAX) + 1);
+            let is_right =
+                told.zip(from).map_or(told == from, |(told, from)| seqs(from).contains(&told));
+            ensure!(is_right, "{path}: #{} is readable from {told:?}, not {from:?}", room.name);
+            let is_secret = room.is_private
+                && from.is_none()
+                && !room.is_invited(person)
+                && !conversation.is_copy();
+            ensure!(
+                !(is_secret && listed.contains_key(id)),
+                "{path} has the private #{}",
+                room.name
+            );
+            let Some(info) = info else { continue };
+            // A cut may reach the server between the login and the answer.
+            if conversation.cut_upto(self.reader.floor.index) == conversation.cut_upto(u64::MAX) {
+                let read = info.read.max(info.visible_from.saturating_sub(1));
+                let (unread, mentions) =
+                    (conversation.unread(read), conversation.mentions(person, read));
+                ensure!(
+                    unread.contains(&info.unread) && mentions == info.mentions,
+                    "{path}: c{id} #{} has {unread:?} unread and {mentions} mentions, not {info:?}",
+                    room.name
+                );
+            }
+        }
+    }
+
+    async fn read_histories(&mut self) {
+        let path = self.path("the history");
+        for (id, mut from) in self.readable.clone() {
+            let last = self.with(id, Conversation::last_seq);
+            let sees_all = from == 1 && !self.with(id, Conversation::is_copy);
+            while from <= last {
+                let page = self.reader.history(&self.client, id, from, last, false).await;
+                let page = page.unwrap_or_else(|why| fail!("{path}: c{id}#{from}: {why}"));
+                ensure!(
+                    page.first().is_some_and(|run| run.first_seq == from),
+                    "{path} lacks c{id}#{from}"
+                );
+                for message in page.iter().flat_map(observer::messages) {
+                    from = message.seq + 1;
+                    // Who sees only a part gets the changes of a message until its server has
+                    // carried out the cut of that message.
+                    let is_orphan = self.with(id, |it| {
+                        it.is_cut(it.subject_of(it.at(message.seq).unwrap()).seq, u64::MAX)
+                    });
+                    if sees_all || !is_orphan {
+                        self.seen.insert(
+                            (self.reader.person, id, message.seq),
+                            message.kind != Kind::Tombstone,
+                        );
+                    }
+                }
+            }
+        }
+    }
+
+    /// The texts of a conversation that the person must get, from this seq on.
+    fn owed(&self, id: u64, from: u64) -> Vec<(u64, String)> {
+        let Reader { world, site, person, floor } = self.reader;
+        let model = world.model.borrow();
+        let conversation = &model.at(site).conversations[&id];
+        let is_there = |seq| self.seen.get(&(person, id, seq)) == Some(&true);
+        let texts = conversation
+            .messages
+            .iter()
+            .filter(|it| it.kind == Kind::Text && it.seq >= from && is_there(it.seq));
+        let shown =
+            texts.filter(|message| model.sight(site, person, message, floor) == Sight::Shown);
+        shown.map(|message| (message.seq, message.text.clone())).collect()
+    }
+
+    fn check_has_all(&self, path: &str, id: u64, from: u64, got: &str) {
+        let got: BTreeSet<Token> = Token::all_in(got).collect();
+        for token in self.owed(id, from).iter().filter_map(|(_, text)| Token::of(text)) {
+            ensure!(got.contains(&token), "{path} lacks {token} of c{id}");
+        }
+    }
+
+    async fn search(&self) {
+        let path = self.path("a search");
+        let word = pick(WORDS).unwrap();
+        let found = self
+            .reader
+            .search(&self.client, word)
+            .await
+            .unwrap_or_else(|why| fail!("{path}: {why}"));
+        let distinct = BTreeSet::from_iter(&found);
+        ensure!(distinct.len() == found.len(), "{path} finds a message twice");
+        for id in self.readable.keys().copied().filter(|_| found.len() < SEARCH_RESULTS) {
+            for (seq, _) in self.owed(id, 1) {
+                let has_word = self
+                    .with(id, |it| it.present_text(it.at(seq).unwrap()).unwrap().contains(word));
+                let is_found = distinct.contains(&(id, seq));
+                // An edit may be among the lost messages.
+                let may_differ =
+                    self.reader.world.model.borrow().at(self.reader.site).may_have_lost;
+                ensure!(
+                    has_word == is_found || may_differ,
+                    "{path} for {word}: c{id}#{seq} found: {is_found}"
+                );
+            }
+        }
+    }
+
+    fn rooms(&self) -> Vec<(u64, String)> {
+        let name = |id| self.with(id, |it| it.own_room().map(|room| room.name.clone()));
+        self.readable.keys().filter_map(|id| Some((*id, name(*id)?))).collect()
+    }
+
+    async fn export(&self) {
+        let Some((id, name)) = pick(self.rooms()) else { return };
+        let path = self.path("an export");
+        let text = self.reader.export(&self.client, format!("#{name}")).await;
+        self.check_has_all(&path, id, 1, &text.unwrap_or_else(|why| fail!("{path}: {why}")));
+    }
+
+    async fn irc(&self) {
+        let path = self.path("CHATHISTORY");
+        let (ids, names): (Vec<_>, Vec<_>) = self.rooms().into_iter().unzip();
+        let lines = read_over_irc(self.reader, self.server, &names).await;
+        let lines = lines.unwrap_or_else(|why| fail!("{path}: {why}"));
+        for id in ids {
+            let from = (self.with(id, Conversation::last_seq) + 1).saturating_sub(IRC_PAGE);
+            self.check_has_all(&path, id, from, &lines);
+        }
+    }
+}

@@ -1,0 +1,393 @@
+//! A cluster's servers: their disks and processes, and the commands of an administrator.
+
+use crate::chance::{around, pick};
+use crate::http;
+use crate::machines::{self, Machine};
+use crate::model::Site;
+use crate::plan::ClusterPlan;
+use bytes::Bytes;
+use rustchat_chat::ids::{ClusterId, NodeId};
+use rustchat_net::security::Security;
+use rustchat_net::tls::{self, Fingerprint, Identity};
+use rustchat_os::clock::system_time;
+use rustchat_raft::{Founders, NodeConfig};
+use rustchat_server::{ServeError, ServerConfig, ShardSettings, StoreSpec};
+use rustchat_store::LogStore;
+use rustchat_store::memory::Memory;
+use serde_json::Value;
+use std::cell::{Cell, RefCell};
+use std::net::{Ipv4Addr, SocketAddr};
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::{oneshot, watch};
+use tokio::time::sleep;
+use tokio_util::sync::CancellationToken;
+
+pub(crate) const CLIENT_PORT: u16 = 7101;
+pub(crate) const PEER_PORT: u16 = 7201;
+pub(crate) const IRC_PORT: u16 = 6667;
+pub(crate) const HOOK_PORT: u16 = 7443;
+const ADMIN_PORT: u16 = 7301;
+const ADMIN_TIME: Duration = Duration::from_secs(60);
+
+pub(crate) struct Cluster {
+    pub site: Site,
+    pub id: Cell<ClusterId>,
+    /// The directory of its keys, and their fingerprint.
+    pub keys: Option<(PathBuf, Fingerprint)>,
+    pub snapshot_log_bytes: u64,
+    pub settings: Cell<ShardSettings>,
+    pub sync_time: Duration,
+    pub is_founded: Cell<bool>,
+    /// A fault is waiting for all servers, so no other one gets any.
+    pub is_reserved: Cell<bool>,
+    /// What may still be lost, until the cluster has healed.
+    pub margin: Cell<Margin>,
+    /// The faults that `status` must report, each with its beginning.
+    pub troubles: RefCell<Vec<(String, Duration)>>,
+    /// Backups of the present data, the oldest first.
+    pub backups: RefCell<Vec<Bytes>>,
+    servers: RefCell<Vec<&'static Server>>,
+}
+
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Margin {
+    /// The fewest copies that any message may have.
+    pub copies: u32,
+    /// The fewest voters that the cluster may have.
+    pub voters: u32,
+    pub lost_disks: u32,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Standing {
+    Member,
+    /// It is to become a member, or to become one again.
+    Joining,
+    /// Its removal was ordered, with any outcome.
+    Leaving,
+    Removed,
+}
+
+pub(crate) struct Server {
+    pub id: NodeId,
+    pub machine: &'static Machine,
+    pub disk: RefCell<Arc<Memory>>,
+    pub settings: watch::Sender<ShardSettings>,
+    pub standing: Cell<Standing>,
+    /// A fault decides when it runs.
+    pub is_claimed: Cell<bool>,
+    pub sync_time: Cell<Duration>,
+    pub is_full: Cell<bool>,
+    /// Its disk was told to fail.
+    pub is_failing: Cell<bool>,
+    /// Stops the running process.
+    process: RefCell<Option<CancellationToken>>,
+}
+
+impl Cluster {
+    pub(crate) async fn new(site: Site, plan: &ClusterPlan, has_keys: bool) -> &'static Self {
+        let directory = PathBuf::from(format!("{site}-keys"));
+        let keys = has_keys.then(|| {
+            let key = tls::make_keys(&directory, &site.to_string(), system_time()).unwrap();
+            (directory.clone(), key)
+        });
+        let id = tls::origin_of(&directory).map_or_else(rand::random, |origin| origin.cluster);
+        let cluster = Self::without_servers(site, ClusterId(id), keys, plan);
+        for capacity in &plan.capacities {
+            cluster.add_server(*capacity).await.standing.set(Standing::Member);
+        }
+        cluster
+    }
+
+    pub(crate) fn without_servers(
+        site: Site,
+        id: ClusterId,
+        keys: Option<(PathBuf, Fingerprint)>,
+        plan: &ClusterPlan,
+    ) -> &'static Self {
+        let ClusterPlan { copies, repair_after, move_rate, .. } = *plan;
+        Box::leak(Box::new(Self {
+            site,
+            id: Cell::new(id),
+            keys,
+            snapshot_log_bytes: plan.snapshot_log_bytes,
+            settings: Cell::new(ShardSettings { capacity: 1, copies, repair_after, move_rate }),
+            sync_time: plan.sync_time,
+            is_founded: Cell::new(false),
+            is_reserved: Cell::new(false),
+            margin: Cell::default(),
+            troubles: RefCell::default(),
+            backups: RefCell::default(),
+            servers: RefCell::default(),
+        }))
+    }
+
+    /// Sets up a machine for one more server, and does not start it.
+    pub(crate) async fn add_server(&self, capacity: u32) -> &'static Server {
+        let number = u8::try_from(self.servers.borrow().len() + 1).unwrap();
+        let id = NodeId(number.into());
+        let name = format!("{}{number}", self.site);
+        let machine = Machine::new(name, [10, self.site as u8 + 1, 0, number]).await;
+        let server = Box::leak(Box::new(Server {
+            id,
+            machine,
+            disk: RefCell::new(Arc::new(Memory::new(id))),
+            settings: watch::Sender::new(ShardSettings { capacity, ..self.settings.get() }),
+            standing: Cell::new(Standing::Joining),
+            is_claimed: Cell::new(false),
+            sync_time: Cell::new(self.sync_time),
+            is_full: Cell::new(false),
+            is_failing: Cell::new(false),
+            process: RefCell::default(),
+        }));
+        self.servers.borrow_mut().push(server);
+        server
+    }
+
+    /// The servers in `nodes.conf`.
+    pub(crate) fn servers(&self) -> Vec<&'static Server> {
+        let all = self.servers.borrow();
+        all.iter().copied().filter(|server| server.standing.get() != Standing::Removed).collect()
+    }
+
+    pub(crate) fn addresses(&self) -> Vec<String> {
+        self.servers().iter().map(|server| server.address()).collect()
+    }
+
+    /// Also those of removed servers.
+    pub(crate) fn all_addresses(&self) -> Vec<std::net::IpAddr> {
+        self.servers.borrow().iter().map(|server| server.machine.ip).collect()
+    }
+
+    /// A fault that `status` must have reported since this time. While members come and go, a
+    /// server may be none.
+    pub(crate) fn trouble_since(&self, time: Duration) -> Option<String> {
+        let is_steady =
+            self.servers.borrow().iter().all(|it| it.standing.get() == Standing::Member);
+        let troubles = self.troubles.borrow();
+        let due = troubles.iter().find(|(_, since)| is_steady && *since <= time);
+        due.map(|(text, _)| text.clone())
+    }
+
+    /// Takes into account that the present settings may ask for fewer copies.
+    pub(crate) fn narrow_margin(&self) {
+        let servers = self.servers();
+        let holders = servers.iter().filter(|server| server.settings.borrow().capacity > 0);
+        let holders = match holders.clone().count() {
+            0 => servers.len(),
+            // One that joins or leaves may have no copies.
+            _ => holders.filter(|it| it.standing.get() == Standing::Member).count().max(1),
+        };
+        let copies = self.settings.get().copies.min(u32::try_from(holders).unwrap());
+        self.margin.update(|margin| Margin { copies: copies.min(margin.copies), ..margin });
+    }
+
+    pub(crate) fn security(&self) -> Security {
+        self.keys.as_ref().map_or(Security::PLAIN, |(_, key)| Security::of(Some(*key)))
+    }
+
+    pub(crate) fn change_settings(&self, change: impl Fn(&mut ShardSettings)) {
+        let mut settings = self.settings.get();
+        change(&mut settings);
+        self.settings.set(settings);
+        self.servers().iter().for_each(|server| server.settings.send_modify(&change));
+    }
+
+    /// Starts the servers that should run and do not, as a service manager does.
+    pub(crate) async fn supervise(&'static self) {
+        loop {
+            for server in self.servers() {
+                if !server.is_claimed.get() && !server.is_running() {
+                    self.start(server);
+                }
+            }
+            sleep(Duration::from_millis(300)).await;
+        }
+    }
+
+    pub(crate) fn start(&self, server: &'static Server) {
+        let disk = Arc::new(server.disk.borrow().reopen());
+        server.disk.replace(Arc::clone(&disk));
+        server.set_full(server.is_full.get());
+        let config = self.config(server, &disk);
+        let stop = CancellationToken::new();
+        server.process.replace(Some(stop.clone()));
+        server.machine.spawn(async move {
+            note!("starts{}", if config.rejoin { " with --rejoin" } else { "" });
+            let (ready, _) = oneshot::channel();
+            let run = rustchat_server::run(config, stop, ready, watch::Sender::default());
+            let result = tokio::select! {
+                result = Box::pin(run) => result,
+                never = server.run_disk(&disk) => never,
+            };
+            note!("exits: {result:?}");
+            match result {
+                Ok(()) => {}
+                Err(ServeError::Disk(_)) if server.is_failing.get() => server.lose_unsynced(),
+                Err(ServeError::Data(_)) if server.standing.get() != Standing::Member => {
+                    server.on_refused();
+                }
+                Err(error) => fail!("the server has failed: {error}"),
+            }
+            server.process.take();
+        });
+    }
+
+    fn config(&self, server: &Server, disk: &Arc<Memory>) -> ServerConfig {
+        // On loopback, gateways speak no TLS. A simulated listener accepts on all addresses.
+        let local = |port| SocketAddr::from((Ipv4Addr::LOCALHOST, port));
+        let keys = self.keys.as_ref().map(|(directory, _)| {
+            let file = tls::node_file(directory, server.id);
+            if !file.exists() {
+                tls::make_node(directory, server.id, false, system_time()).unwrap();
+            }
+            Identity::load(&file, server.id).unwrap()
+        });
+        let is_founded = self.is_founded.get();
+        ServerConfig {
+            cluster_name: self.site.to_string(),
+            cluster: Some(self.id.get()),
+            founders: if is_founded { Founders::Nobody } else { Founders::All },
+            founding_id: Some(self.id.get()),
+            first_commands: Vec::new(),
+            node_id: server.id,
+            nodes: self.servers().iter().map(|server| server.node()).collect(),
+            client_listen: (server.machine.ip, CLIENT_PORT).into(),
+            peer_listen: (server.machine.ip, PEER_PORT).into(),
+            admin_listen: Some(local(ADMIN_PORT)),
+            irc_listen: Some(local(IRC_PORT)),
+            irc_name: "irc".to_owned(),
+            hooks_listen: Some(local(HOOK_PORT)),
+            public_certificate: None,
+            audit_days: 30,
+            keys,
+            discovery_port: None,
+            links: Vec::new(),
+            trust_new_links: false,
+            data: PathBuf::from(&server.machine.name),
+            store: StoreSpec::Open(Arc::clone(disk) as _),
+            rejoin: is_founded && disk.bounds().last.is_none(),
+            snapshot_log_bytes: self.snapshot_log_bytes,
+            log_file_bytes: 0,
+            shards: server.settings.subscribe(),
+        }
+    }
+
+    /// Sends a request to the admin port of any running server, from its own machine.
+    pub(crate) async fn request(&self, path: &str, body: Option<Value>) -> Option<(u16, Bytes)> {
+        let server = pick(self.servers().into_iter().filter(|server| server.is_running()))?;
+        server.request(path, body).await
+    }
+
+    /// Gives a command. Returns the answer if it was carried out.
+    pub(crate) async fn command(&self, path: &str, body: Value) -> Option<Value> {
+        let (status, answer) = self.request(path, Some(body)).await?;
+        (status == 200).then(|| serde_json::from_slice(&answer).unwrap())
+    }
+}
+
+impl Server {
+    pub(crate) fn node(&self) -> NodeConfig {
+        let host = self.machine.ip.to_string();
+        NodeConfig { node_id: self.id, host, peer: PEER_PORT, client: CLIENT_PORT }
+    }
+
+    pub(crate) fn address(&self) -> String {
+        format!("{}:{CLIENT_PORT}", self.machine.ip)
+    }
+
+    pub(crate) fn is_running(&self) -> bool {
+        self.process.borrow().is_some()
+    }
+
+    pub(crate) async fn request(&self, path: &str, body: Option<Value>) -> Option<(u16, Bytes)> {
+        let method = if body.is_some() { "POST" } else { "GET" };
+        let request = hyper::Request::builder().method(method).uri(path);
+        let request = request.header("content-type", "application/json");
+        let path = path.to_owned();
+        let body = body.map(|body| body.to_string()).unwrap_or_default();
+        let job = async move {
+            note!("admin: {path} {body}");
+            let to = (Ipv4Addr::LOCALHOST, ADMIN_PORT).into();
+            let answer = http::request(to, request, body.into_bytes(), ADMIN_TIME).await;
+            let parsed = |bytes: &Bytes| serde_json::from_slice(bytes).unwrap_or(Value::Null);
+            match &answer {
+                Some((status, bytes)) => note!("admin: {path} {status} {}", parsed(bytes)["text"]),
+                None => note!("admin: {path} has no answer"),
+            }
+            answer
+        };
+        self.machine.run(job).await?
+    }
+
+    async fn run_disk(&self, disk: &Memory) -> Result<(), ServeError> {
+        disk.hold_syncs();
+        loop {
+            disk.sync_wanted().await;
+            sleep(around(self.sync_time.get())).await;
+            disk.sync_held();
+        }
+    }
+
+    pub(crate) fn set_full(&self, is_full: bool) {
+        self.is_full.set(is_full);
+        self.disk.borrow().set_free_bytes(if is_full { 1 << 20 } else { 1 << 40 });
+    }
+
+    fn on_refused(&self) {
+        if self.standing.get() == Standing::Leaving {
+            self.standing.set(Standing::Removed);
+        }
+        self.replace_disk(Memory::new(self.id));
+    }
+
+    fn lose_unsynced(&self) {
+        let disk = self.disk.borrow().crash(&mut rand::rng());
+        self.replace_disk(disk);
+    }
+
+    pub(crate) fn replace_disk(&self, disk: Memory) {
+        self.disk.replace(Arc::new(disk));
+        self.is_failing.set(false);
+    }
+
+    /// Stops the process as a service manager does.
+    pub(crate) async fn stop(&self) {
+        self.process.borrow().iter().for_each(CancellationToken::cancel);
+        let problem = || format!("{} does not stop", self.machine.name);
+        crate::world::until(Duration::from_secs(60), async || self.is_running().then(problem))
+            .await;
+    }
+
+    /// Ends the process at once. What it had not synced may be lost.
+    pub(crate) async fn kill(&self) {
+        self.machine.kill().await;
+        self.process.take();
+        self.lose_unsynced();
+    }
+
+    pub(crate) async fn power_off(&self) {
+        self.machine.power_off().await;
+        self.process.take();
+        self.lose_unsynced();
+    }
+}
+
+/// A fault that `status` must report while this value lives.
+pub(crate) struct Trouble(&'static Cluster, String);
+
+impl Trouble {
+    /// `notice` is the time that the servers have to notice it.
+    pub(crate) fn new(cluster: &'static Cluster, text: String, notice: Duration) -> Self {
+        cluster.troubles.borrow_mut().push((text.clone(), machines::now() + notice));
+        Self(cluster, text)
+    }
+}
+
+impl Drop for Trouble {
+    fn drop(&mut self) {
+        self.0.troubles.borrow_mut().retain(|(text, _)| *text != self.1);
+    }
+}

@@ -1,0 +1,259 @@
+//! What goes wrong. Each fault ends by itself, at the latest with the round.
+
+mod backups;
+mod servers;
+
+pub(crate) use backups::{back_up, restore_into};
+pub(crate) use servers::order;
+
+use crate::chance::{around, one_in, pick, seconds};
+use crate::cluster::{Cluster, Server, Standing, Trouble};
+use crate::machines;
+use crate::workload;
+use crate::world::World;
+use futures::future::join_all;
+use std::net::IpAddr;
+use std::time::Duration;
+use tokio::task::spawn_local;
+
+choices! {
+    Fault {
+        Stop,
+        Kill,
+        PowerOff,
+        /// A server is away while much happens.
+        Absence,
+        PowerOffAll,
+        KillLaptop,
+        /// Of any two groups of machines, in one or both directions.
+        Partition,
+        CutOnePair,
+        Delay,
+        SlowDisk,
+        FullDisk,
+        FailingDisk,
+        LoseDisk,
+        WrongClock,
+        Capacity,
+        Copies,
+        Transfer,
+        Drain,
+        AddServer,
+        RemoveServer,
+        /// Adds a server and removes another.
+        ReplaceServer,
+        Backup,
+        Restore,
+        Recover,
+    }
+}
+
+impl Fault {
+    pub(crate) const fn weight(self) -> u32 {
+        match self {
+            Self::PowerOffAll
+            | Self::Restore
+            | Self::Recover
+            | Self::AddServer
+            | Self::RemoveServer => 1,
+            Self::Kill | Self::Stop | Self::Partition | Self::Capacity => 4,
+            _ => 2,
+        }
+    }
+}
+
+/// Keeps other faults and the service manager away from a server.
+struct Claim(&'static Server);
+
+impl Claim {
+    fn any(cluster: &Cluster) -> Option<Self> {
+        let free = cluster.servers().into_iter().filter(|server| !server.is_claimed.get());
+        pick(free.filter(|_| !cluster.is_reserved.get())).map(Self::of)
+    }
+
+    fn of(server: &'static Server) -> Self {
+        server.is_claimed.set(true);
+        Self(server)
+    }
+
+    /// Waits for all servers; `None` if another fault does.
+    async fn all(cluster: &Cluster) -> Option<Vec<Self>> {
+        if cluster.is_reserved.replace(true) {
+            return None;
+        }
+        while cluster.servers().iter().any(|server| server.is_claimed.get()) {
+            tokio::time::sleep(Duration::from_millis(100)).await;
+        }
+        cluster.is_reserved.set(false);
+        Some(cluster.servers().into_iter().map(Self::of).collect())
+    }
+
+    /// What `status` must report about the server, unless it may not be a member.
+    fn trouble(&self, cluster: &'static Cluster, what: &str, notice_s: u64) -> Option<Trouble> {
+        let text = format!("{} {what}", self.0.machine.name);
+        note!("fault: {text}");
+        let is_member = self.0.standing.get() == Standing::Member;
+        is_member.then(|| Trouble::new(cluster, text, Duration::from_secs(notice_s)))
+    }
+}
+
+impl Drop for Claim {
+    fn drop(&mut self) {
+        self.0.is_claimed.set(false);
+    }
+}
+
+pub(crate) async fn run(world: &'static World) {
+    loop {
+        let busy = world.turn(around(world.plan.fault_pause)).await;
+        let Some(fault) = world.plan.faults.next() else { return };
+        let cluster = if one_in(3) { pick(&world.clusters).unwrap() } else { &world.clusters[0] };
+        spawn_local(async move {
+            inject(world, cluster, fault).await;
+            drop(busy);
+        });
+    }
+}
+
+/// `None` if the fault is not possible now.
+async fn inject(world: &'static World, cluster: &'static Cluster, fault: Fault) -> Option<()> {
+    let a_while = || world.last(seconds(0.2, 12.0));
+    match fault {
+        Fault::Stop | Fault::Kill | Fault::PowerOff | Fault::Absence => {
+            let claim = Claim::any(cluster)?;
+            note!("fault: {fault:?} of {}", claim.0.machine.name);
+            match fault {
+                Fault::Stop => claim.0.stop().await,
+                Fault::Kill => claim.0.kill().await,
+                _ => claim.0.power_off().await,
+            }
+            let _trouble = claim.trouble(cluster, "is down", 0);
+            if fault == Fault::Absence {
+                world.last(seconds(10.0, 60.0)).await
+            } else {
+                a_while().await
+            }
+            claim.0.machine.power_on().await;
+        }
+        Fault::PowerOffAll => {
+            let claims = Claim::all(cluster).await?;
+            note!("fault: all of {} loses power", cluster.site);
+            join_all(claims.iter().map(|claim| claim.0.power_off())).await;
+            join_all(claims.into_iter().map(async |claim| {
+                world.last(seconds(0.1, 4.0)).await;
+                claim.0.machine.power_on().await;
+            }))
+            .await;
+        }
+        Fault::KillLaptop => {
+            let laptop = pick(&world.laptops)?;
+            note!("fault: {} crashes", laptop.name);
+            laptop.kill().await;
+            workload::start_on(world, laptop);
+        }
+        Fault::Partition | Fault::CutOnePair => partition(world, cluster, fault).await,
+        Fault::Delay => {
+            let server = pick(cluster.servers())?.machine;
+            let others: Vec<_> =
+                addresses(world).into_iter().filter(|ip| *ip != server.ip).collect();
+            let most = seconds(0.02, 0.8);
+            note!("fault: packets of {} take up to {most:?}", server.name);
+            machines::set_delay(server.ip, others.clone(), most / 10, most).await;
+            a_while().await;
+            machines::set_delay(server.ip, others, Duration::ZERO, world.plan.tick * 2).await;
+        }
+        Fault::SlowDisk => {
+            let server = pick(cluster.servers())?;
+            server.sync_time.set(seconds(0.05, 3.0));
+            note!("fault: syncs of {} take {:?}", server.machine.name, server.sync_time.get());
+            a_while().await;
+            server.sync_time.set(cluster.sync_time);
+        }
+        Fault::FullDisk => {
+            let claim = Claim::any(cluster)?;
+            claim.0.set_full(true);
+            let _trouble = claim.trouble(cluster, "has a full disk", 3);
+            a_while().await;
+            claim.0.set_full(false);
+        }
+        Fault::FailingDisk => {
+            let claim = Claim::any(cluster)?;
+            note!("fault: the disk of {} fails", claim.0.machine.name);
+            claim.0.is_failing.set(true);
+            let disk = claim.0.disk.borrow().clone();
+            if one_in(2) {
+                disk.fail_next_append()
+            } else {
+                disk.fail_next_commit()
+            }
+            a_while().await;
+            claim.0.kill().await;
+        }
+        Fault::WrongClock => {
+            let server = pick(cluster.servers())?.machine;
+            // The log's time waits for clocks that a majority had ahead. They must catch up soon.
+            let skew = i64::try_from(seconds(0.5, 30.0).as_millis()).ok()?;
+            server.skew_ms.set(if one_in(2) { skew } else { -skew * pick([1, 100])? });
+            note!("fault: the clock of {} is off by {} ms", server.name, server.skew_ms.get());
+            a_while().await;
+            server.skew_ms.set(0);
+        }
+        Fault::LoseDisk => servers::lose_disk(world, cluster).await?,
+        Fault::Capacity | Fault::Copies => servers::change_settings(cluster, fault)?,
+        Fault::Transfer => servers::order(cluster, "transfer", pick(cluster.servers())?).await?,
+        Fault::Drain => {
+            let server = pick(cluster.servers())?;
+            servers::order(cluster, "drain", server).await;
+            a_while().await;
+            servers::order(cluster, "undrain", server).await?;
+        }
+        Fault::AddServer => servers::add(world, cluster).await?,
+        Fault::RemoveServer => servers::remove(world, cluster).await?,
+        Fault::ReplaceServer => {
+            servers::add(world, cluster).await?;
+            servers::remove(world, cluster).await?;
+        }
+        Fault::Backup => drop(back_up(cluster).await?),
+        Fault::Restore => backups::restore(world, cluster).await?,
+        Fault::Recover => backups::recover(world, cluster).await?,
+    }
+    Some(())
+}
+
+fn addresses(world: &World) -> Vec<IpAddr> {
+    let servers = world.clusters.iter().flat_map(|cluster| cluster.servers());
+    servers
+        .map(|server| server.machine)
+        .chain(world.laptops.iter().copied())
+        .map(|it| it.ip)
+        .collect()
+}
+
+async fn partition(world: &'static World, cluster: &'static Cluster, fault: Fault) {
+    let servers = cluster.servers();
+    let first = pick(&servers).unwrap();
+    let mut all = addresses(world);
+    all.retain(|ip| *ip != first.machine.ip);
+    let (mut near, far): (Vec<_>, Vec<_>) = match fault {
+        Fault::CutOnePair => (Vec::new(), Vec::from_iter(pick(all))),
+        _ => all.into_iter().partition(|_| one_in(3)),
+    };
+    near.push(first.machine.ip);
+    let (is_out_cut, is_in_cut) =
+        pick([(true, true), (true, true), (true, false), (false, true)]).unwrap();
+    let pairs = near.iter().flat_map(|a| far.iter().map(|b| (*a, *b)));
+    let outward = pairs.clone().filter(|_| is_out_cut);
+    let directions: Vec<_> =
+        outward.chain(pairs.map(|(a, b)| (b, a)).filter(|_| is_in_cut)).collect();
+    note!("fault: cut between {near:?} and {far:?}: out {is_out_cut}, in {is_in_cut}");
+    machines::set_cut(directions.clone(), true).await;
+    let is_member = |server: &&&Server| server.standing.get() == Standing::Member;
+    let second = servers.iter().filter(is_member).find(|server| far.contains(&server.machine.ip));
+    let _trouble = second.filter(|_| is_member(&first)).map(|second| {
+        let text = format!("{} is cut off from {}", first.machine.name, second.machine.name);
+        Trouble::new(cluster, text, Duration::from_secs(5))
+    });
+    world.last(seconds(0.3, 20.0)).await;
+    note!("the cut between {near:?} and {far:?} ends");
+    machines::set_cut(directions, false).await;
+}

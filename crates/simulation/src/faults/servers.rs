@@ -1,0 +1,100 @@
+//! Changes of the servers, their disks and their shares of the history. They stay within what the
+//! manual promises to survive.
+
+use super::{Claim, Fault};
+use crate::chance::{pick, seconds};
+use crate::cluster::{CLIENT_PORT, Cluster, Margin, PEER_PORT, Server, Standing};
+use crate::plan::CAPACITIES;
+use crate::world::World;
+use rustchat_store::memory::Memory;
+use serde_json::json;
+use std::time::Duration;
+use tokio::time::sleep;
+
+const MOST_SERVERS: usize = 7;
+const RETRY: Duration = Duration::from_millis(500);
+
+/// Gives a command about a server. `None` unless it was carried out.
+pub(crate) async fn order(cluster: &Cluster, order: &str, server: &Server) -> Option<()> {
+    let mut body = json!({ "order": order, "seat": server.id.0 });
+    if order == "add" {
+        body["host"] = json!(server.machine.ip);
+        body["client"] = json!(CLIENT_PORT);
+        body["peer"] = json!(PEER_PORT);
+    }
+    cluster.command("/v1/orders", body).await.map(drop)
+}
+
+/// Repeats a command until it is carried out or is outdated.
+async fn insist(world: &World, cluster: &Cluster, what: &str, server: &Server) -> Option<()> {
+    let standing = server.standing.get();
+    while order(cluster, what, server).await.is_none() {
+        sleep(RETRY).await;
+        if !world.is_active() || server.standing.get() != standing {
+            return None;
+        }
+    }
+    Some(())
+}
+
+pub(super) async fn lose_disk(world: &World, cluster: &'static Cluster) -> Option<()> {
+    let margin = cluster.margin.get();
+    let lost_disks = margin.lost_disks + 1;
+    let is_covered = lost_disks < margin.copies;
+    if 2 * lost_disks >= margin.voters || !(is_covered || world.plan.is_reckless) {
+        return None;
+    }
+    let claim = Claim::any(cluster)?;
+    cluster.margin.set(Margin { lost_disks, ..margin });
+    world.model.borrow_mut().at_mut(cluster.site).may_have_lost |= !is_covered;
+    claim.0.power_off().await;
+    claim.0.replace_disk(Memory::new(claim.0.id));
+    let _trouble = claim.trouble(cluster, "has lost its disk", 0);
+    world.last(seconds(0.2, 10.0)).await;
+    claim.0.machine.power_on().await;
+    Some(())
+}
+
+pub(super) fn change_settings(cluster: &Cluster, fault: Fault) -> Option<()> {
+    if fault == Fault::Copies {
+        let copies = pick([1, 2, 2, 3, 9])?;
+        note!("{} gets copies = {copies}", cluster.site);
+        cluster.change_settings(|settings| settings.copies = copies);
+    } else {
+        let server = pick(cluster.servers())?;
+        let capacity = pick(CAPACITIES)?;
+        note!("{} gets capacity = {capacity}", server.machine.name);
+        server.settings.send_modify(|settings| settings.capacity = capacity);
+    }
+    cluster.narrow_margin();
+    Some(())
+}
+
+pub(super) async fn add(world: &World, cluster: &'static Cluster) -> Option<()> {
+    if cluster.servers().len() >= MOST_SERVERS || cluster.is_reserved.get() {
+        return None;
+    }
+    let server = cluster.add_server(pick(CAPACITIES)?).await;
+    cluster.narrow_margin();
+    insist(world, cluster, "add", server).await?;
+    insist(world, cluster, "promote", server).await
+}
+
+pub(super) async fn remove(world: &World, cluster: &'static Cluster) -> Option<()> {
+    let members = cluster.servers().into_iter().filter(|it| it.standing.get() == Standing::Member);
+    let members: Vec<_> = members.collect();
+    let margin = cluster.margin.get();
+    // A server that is removed while it is down takes its copies along.
+    let margin = Margin {
+        voters: margin.voters.saturating_sub(1),
+        copies: margin.copies.saturating_sub(1),
+        ..margin
+    };
+    if members.len() < 2 || margin.lost_disks > 0 {
+        return None;
+    }
+    let server = pick(members)?;
+    cluster.margin.set(margin);
+    server.standing.set(Standing::Leaving);
+    insist(world, cluster, "remove", server).await
+}

@@ -1,0 +1,253 @@
+//! Machines, their clocks, and the network between them, on turmoil.
+
+use futures::FutureExt;
+use futures::future::LocalBoxFuture;
+use rustchat_os::simulation::{self, Clocks};
+use std::cell::{Cell, RefCell};
+use std::collections::{BTreeMap, HashMap};
+use std::net::IpAddr;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::{Duration, SystemTime};
+use tokio::runtime::{self, Handle};
+use tokio::sync::{Notify, oneshot};
+use tokio::time::Instant;
+use turmoil::Sim;
+
+/// The wall clock at the start: a day in 2030.
+const EPOCH: Duration = Duration::from_secs(1_900_000_000);
+/// Segments in flight on a connection, and connections that wait to be accepted.
+const TCP_CAPACITY: usize = 512;
+
+pub(crate) struct Machine {
+    pub name: String,
+    pub ip: IpAddr,
+    /// How far its wall clock is ahead.
+    pub skew_ms: Cell<i64>,
+    is_on: Cell<bool>,
+    jobs: RefCell<Vec<LocalBoxFuture<'static, ()>>>,
+    has_jobs: Notify,
+}
+
+/// A machine since its last start.
+#[derive(Clone, Copy)]
+struct Boot {
+    machine: &'static Machine,
+    at: Duration,
+    instant: Instant,
+}
+
+type Order = Box<dyn FnOnce(&mut Sim<'static>)>;
+
+static STEPS: AtomicU64 = AtomicU64::new(0);
+
+thread_local! {
+    static STEP_BEGIN: Cell<Duration> = Cell::default();
+    static BOOTS: RefCell<HashMap<runtime::Id, Boot>> = RefCell::default();
+    static ADDRESSES: RefCell<Vec<IpAddr>> = RefCell::default();
+    static ORDERS: RefCell<Vec<Order>> = RefCell::default();
+    /// For each direction, the number of faults that hold its packets back.
+    static CUTS: RefCell<BTreeMap<(IpAddr, IpAddr), u32>> = RefCell::default();
+}
+
+fn current() -> Option<Boot> {
+    let id = Handle::try_current().ok()?.id();
+    BOOTS.with_borrow(|boots| boots.get(&id).copied())
+}
+
+pub(crate) fn current_name() -> &'static str {
+    current().map_or("", |boot| &boot.machine.name)
+}
+
+/// The time since the simulation began.
+pub(crate) fn now() -> Duration {
+    current().map_or_else(|| STEP_BEGIN.get(), |boot| boot.at + boot.instant.elapsed())
+}
+
+fn clocks() -> Clocks {
+    let skew_ms = current().map_or(0, |boot| boot.machine.skew_ms.get());
+    let skew = Duration::from_millis(skew_ms.unsigned_abs());
+    let steady = now();
+    let right = SystemTime::UNIX_EPOCH + EPOCH + steady;
+    Clocks { wall: if skew_ms < 0 { right - skew } else { right + skew }, steady }
+}
+
+/// Runs the simulation until the process ends. Packets move once each `tick`.
+pub(crate) fn run(seed: u64, tick: Duration, story: impl Future<Output = ()> + 'static) -> ! {
+    simulation::activate(clocks);
+    let mut sim = turmoil::Builder::new()
+        .rng_seed(seed)
+        .tick_duration(tick)
+        .simulation_duration(Duration::MAX)
+        .min_message_latency(Duration::ZERO)
+        .max_message_latency(tick * 2)
+        .tcp_capacity(TCP_CAPACITY)
+        .enable_random_order()
+        .build();
+    Machine::add(&mut sim, String::new(), [10, 0, 0, 1].into()).spawn(story);
+    loop {
+        STEP_BEGIN.set(sim.elapsed());
+        for order in ORDERS.take() {
+            order(&mut sim);
+        }
+        pass_open_directions(&sim);
+        sim.step().unwrap();
+        STEPS.fetch_add(1, Ordering::Relaxed);
+    }
+}
+
+/// The steps so far, for any thread.
+pub(crate) fn steps() -> u64 {
+    STEPS.load(Ordering::Relaxed)
+}
+
+/// Runs `order` between two steps, outside every machine.
+pub(crate) async fn between_steps<T: 'static>(
+    order: impl FnOnce(&mut Sim<'static>) -> T + 'static,
+) -> T {
+    let (result, receiver) = oneshot::channel();
+    ORDERS.with_borrow_mut(|orders| orders.push(Box::new(|sim| drop(result.send(order(sim))))));
+    receiver.await.unwrap()
+}
+
+impl Machine {
+    pub(crate) async fn new(name: String, ip: [u8; 4]) -> &'static Self {
+        between_steps(move |sim| Self::add(sim, name, ip.into())).await
+    }
+
+    fn add(sim: &mut Sim<'static>, name: String, ip: IpAddr) -> &'static Self {
+        let machine: &'static Self = Box::leak(Box::new(Self {
+            name,
+            ip,
+            skew_ms: Cell::new(0),
+            is_on: Cell::new(true),
+            jobs: RefCell::default(),
+            has_jobs: Notify::new(),
+        }));
+        ADDRESSES.with_borrow_mut(|addresses| addresses.push(ip));
+        sim.host(ip, move || machine.serve());
+        machine
+    }
+
+    async fn serve(&'static self) -> turmoil::Result {
+        let boot = Boot { machine: self, at: STEP_BEGIN.get(), instant: Instant::now() };
+        BOOTS.with_borrow_mut(|boots| boots.insert(Handle::current().id(), boot));
+        loop {
+            for job in self.jobs.take() {
+                tokio::task::spawn_local(job);
+            }
+            self.has_jobs.notified().await;
+        }
+    }
+
+    pub(crate) fn spawn(&self, job: impl Future<Output = ()> + 'static) {
+        if self.is_on.get() {
+            self.jobs.borrow_mut().push(job.boxed_local());
+            self.has_jobs.notify_one();
+        }
+    }
+
+    /// The result of a job on this machine; `None` if the machine fails first.
+    pub(crate) async fn run<T: 'static>(
+        &self,
+        job: impl Future<Output = T> + 'static,
+    ) -> Option<T> {
+        let (result, receiver) = oneshot::channel();
+        self.spawn(async move { drop(result.send(job.await)) });
+        receiver.await.ok()
+    }
+
+    /// Ends all its processes at once. The kernel closes their connections.
+    pub(crate) async fn kill(&'static self) {
+        between_steps(move |sim| {
+            self.jobs.take();
+            sim.crash(self.ip);
+            sim.bounce(self.ip);
+            self.is_on.set(true);
+        })
+        .await;
+    }
+
+    /// Ends all its processes and loses the packets in flight. Nobody is told.
+    pub(crate) async fn power_off(&'static self) {
+        between_steps(move |sim| {
+            let others = ADDRESSES.with_borrow(Vec::clone).into_iter().filter(|ip| *ip != self.ip);
+            others.clone().for_each(|other| sim.partition(self.ip, other));
+            self.is_on.set(false);
+            self.jobs.take();
+            sim.crash(self.ip);
+            for other in others {
+                sim.repair(self.ip, other);
+                apply_cuts(sim, self.ip, other);
+            }
+        })
+        .await;
+    }
+
+    pub(crate) async fn power_on(&'static self) {
+        if !self.is_on.get() {
+            self.kill().await;
+        }
+    }
+}
+
+/// Begins or ends to hold back the packets in these directions, as TCP would by retransmitting.
+pub(crate) async fn set_cut(directions: Vec<(IpAddr, IpAddr)>, is_cut: bool) {
+    between_steps(move |sim| {
+        for (from, to) in directions {
+            CUTS.with_borrow_mut(|cuts| {
+                let count = cuts.entry((from, to)).or_default();
+                *count = if is_cut { *count + 1 } else { *count - 1 };
+                cuts.retain(|_, count| *count > 0);
+            });
+            apply_cuts(sim, from, to);
+        }
+    })
+    .await;
+}
+
+fn is_cut(from: IpAddr, to: IpAddr) -> bool {
+    CUTS.with_borrow(|cuts| cuts.contains_key(&(from, to)))
+}
+
+fn apply_cuts(sim: &Sim<'_>, a: IpAddr, b: IpAddr) {
+    if is_cut(a, b) || is_cut(b, a) { sim.hold(a, b) } else { sim.release(a, b) }
+}
+
+/// turmoil holds both directions of a link.
+fn pass_open_directions(sim: &Sim<'_>) {
+    if CUTS.with_borrow(|cuts| cuts.keys().all(|(from, to)| cuts.contains_key(&(*to, *from)))) {
+        return;
+    }
+    sim.links(|links| {
+        for link in links {
+            let (a, b) = link.pair();
+            let open = match (is_cut(a, b), is_cut(b, a)) {
+                (true, false) => b,
+                (false, true) => a,
+                _ => continue,
+            };
+            link.filter(|sent| sent.pair().0.ip() == open).for_each(turmoil::SentRef::deliver);
+        }
+    });
+}
+
+/// Refuses or allows connections between a machine and others.
+pub(crate) async fn set_firewall(own: IpAddr, others: Vec<IpAddr>, is_closed: bool) {
+    between_steps(move |sim| {
+        for other in others {
+            if is_closed { sim.partition(own, other) } else { sim.repair(own, other) }
+        }
+    })
+    .await;
+}
+
+/// Sets the delay of the packets between a machine and others: from `least` to `most`.
+pub(crate) async fn set_delay(own: IpAddr, others: Vec<IpAddr>, least: Duration, most: Duration) {
+    between_steps(move |sim| {
+        for other in others {
+            sim.set_link_latency(own, other, least);
+            sim.set_link_max_message_latency(own, other, most);
+        }
+    })
+    .await;
+}

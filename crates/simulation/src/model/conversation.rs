@@ -1,0 +1,266 @@
+//! The messages of a room or of two people, and what a reader may see of them.
+
+use super::room::Room;
+use super::{Person, Verdict};
+use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
+
+/// What a message counts besides its text, for retention by size.
+const OVERHEAD_BYTES: u64 = 100;
+/// The most mentions that are counted.
+const MENTIONS: usize = 16;
+/// With more runs of notes among the unread messages, some of the notes may count, too.
+const EXACT_NOTE_RUNS: usize = 15;
+/// Changes of changes are followed this far, and hidden beyond.
+const CHAIN: usize = 4;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Id {
+    pub origin: [u8; 16],
+    pub device: [u8; 16],
+    pub group: u16,
+    pub number: u64,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Kind {
+    Text,
+    Note,
+    Edit,
+    Deletion,
+    Reaction,
+    Tombstone,
+}
+
+#[derive(Clone, PartialEq, Eq)]
+pub(crate) struct Message {
+    pub conversation: u64,
+    pub seq: u64,
+    pub index: u64,
+    pub at_ms: u64,
+    pub id: Id,
+    /// `None` for an administrator or a bot.
+    pub sender: Option<Person>,
+    pub kind: Kind,
+    pub text: String,
+    pub refers_to: Option<Id>,
+}
+
+impl std::fmt::Debug for Message {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let Self { conversation, seq, index, kind, text, .. } = self;
+        let sender = self.sender.map_or("nobody".to_owned(), |person| person.to_string());
+        let text: String = text.chars().take(60).collect();
+        write!(f, "c{conversation}#{seq} (entry {index}) {kind:?} of {sender} {text:?}")
+    }
+}
+
+impl Message {
+    /// Whether it changes another message.
+    pub(crate) const fn is_change(&self) -> bool {
+        !matches!(self.kind, Kind::Text | Kind::Note) && self.refers_to.is_some()
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Sight {
+    Shown,
+    Hidden(&'static str),
+    /// It depends on how far the reader's server is.
+    Either,
+}
+
+#[derive(Clone, Default)]
+pub(crate) struct Conversation {
+    /// The two people, if it is not a room.
+    pub pair: [Option<Person>; 2],
+    pub room: Option<Room>,
+    pub messages: Vec<Message>,
+    /// The log index and the last seq of each cut.
+    pub(super) cuts: Vec<(u64, u64)>,
+    seqs: BTreeMap<Id, u64>,
+    /// For each deleted message, the seq of its first deletion.
+    deletions: BTreeMap<u64, u64>,
+    mentions: Vec<(u64, Person)>,
+}
+
+impl Conversation {
+    pub(crate) fn at(&self, seq: u64) -> Option<&Message> {
+        self.messages.get(usize::try_from(seq.checked_sub(1)?).ok()?)
+    }
+
+    pub(crate) fn find(&self, id: Id) -> Option<&Message> {
+        self.at(*self.seqs.get(&id)?)
+    }
+
+    /// The message that this one changes, or else itself.
+    pub(crate) fn subject_of<'a>(&'a self, message: &'a Message) -> &'a Message {
+        let changed = message.refers_to.filter(|_| message.is_change());
+        changed.and_then(|id| self.find(id)).unwrap_or(message)
+    }
+
+    pub(crate) const fn last_seq(&self) -> u64 {
+        self.messages.len() as u64
+    }
+
+    /// Whether it is the copy of another cluster's room.
+    pub(crate) fn is_copy(&self) -> bool {
+        self.room.as_ref().is_some_and(|room| room.is_copy)
+    }
+
+    pub(crate) fn own_room(&self) -> Option<&Room> {
+        self.room.as_ref().filter(|_| !self.is_copy())
+    }
+
+    pub(crate) fn has_member(&self, person: Person) -> bool {
+        self.pair.contains(&Some(person)) || self.room.as_ref().is_some_and(|it| it.has(person))
+    }
+
+    pub(crate) fn cut_upto(&self, index: u64) -> u64 {
+        self.cuts.iter().rfind(|(at, _)| *at <= index).map_or(0, |(_, upto)| *upto)
+    }
+
+    pub(crate) fn is_cut(&self, seq: u64, index: u64) -> bool {
+        seq <= self.cut_upto(index)
+    }
+
+    pub(crate) fn deletion_of(&self, seq: u64) -> Option<&Message> {
+        self.at(*self.deletions.get(&seq)?)
+    }
+
+    /// The size of what is kept, if nothing was deleted.
+    pub(super) fn bytes(&self) -> u64 {
+        let kept = self.messages.iter().filter(|message| !self.is_cut(message.seq, u64::MAX));
+        kept.map(|message| message.text.len() as u64 + OVERHEAD_BYTES).sum()
+    }
+
+    /// `is_unchecked`: a server may have accepted a change without looking at its message.
+    pub(super) fn append(
+        &mut self,
+        message: Message,
+        mentioned: Vec<Person>,
+        is_unchecked: bool,
+    ) -> Verdict {
+        if message.seq != self.last_seq() + 1 {
+            return Err(format!("it follows seq {}", self.last_seq()));
+        }
+        // The cluster that owns a room decides who writes there.
+        if !self.is_copy() {
+            self.check_permission(&message, is_unchecked)?;
+        }
+        let is_copy = self.is_copy();
+        if let Some(room) = self.room.as_mut().filter(|_| message.kind == Kind::Note) {
+            room.note(&message).or_else(|why| if is_copy { Ok(()) } else { Err(why) })?;
+        }
+        if let Some(target) = message.refers_to.and_then(|id| self.seqs.get(&id))
+            && message.kind == Kind::Deletion
+        {
+            self.deletions.entry(*target).or_insert(message.seq);
+        }
+        self.mentions.extend(mentioned.into_iter().map(|person| (message.seq, person)));
+        self.seqs.insert(message.id, message.seq);
+        self.messages.push(message);
+        Ok(())
+    }
+
+    fn check_permission(&self, message: &Message, is_unchecked: bool) -> Verdict {
+        let Some(sender) = message.sender else { return Ok(()) };
+        // The deletion of an account also reaches rooms that its user has left.
+        if !matches!(message.kind, Kind::Note | Kind::Deletion) && !self.has_member(sender) {
+            return Err("its sender is not a member".to_owned());
+        }
+        if !message.is_change() {
+            return Ok(());
+        }
+        let may_moderate = message.kind == Kind::Deletion
+            && self.room.as_ref().is_some_and(|room| room.may_moderate(sender));
+        // With a restore or a link in between, its message may be missing on this side.
+        let origins = [message.refers_to, self.messages.first().map(|first| first.id)];
+        let may_be_elsewhere =
+            is_unchecked || origins.iter().flatten().any(|id| id.origin != message.id.origin);
+        match message.refers_to.and_then(|id| self.find(id)) {
+            None if may_be_elsewhere => Ok(()),
+            // The server cannot tell whether retention has removed it from here.
+            None if message.kind == Kind::Deletion && !self.cuts.is_empty() => Ok(()),
+            None => Err("it changes no message of this conversation".to_owned()),
+            Some(target) if target.sender == Some(sender) || may_moderate => Ok(()),
+            Some(_) if matches!(message.kind, Kind::Reaction | Kind::Tombstone) => Ok(()),
+            Some(target) => Err(format!("it changes another's message, {target:?}")),
+        }
+    }
+
+    /// What a reader gets of a message, from a server that has applied at least `floor`.
+    pub(super) fn sight(&self, person: Person, message: &Message, floor: u64) -> Sight {
+        if self.is_cut(message.seq, floor) {
+            return Sight::Hidden("retention has removed it");
+        }
+        let mut is_certain = true;
+        let mut subject = message;
+        for depth in 0.. {
+            is_certain &= depth < CHAIN && !self.is_cut(subject.seq, u64::MAX);
+            if let Some(deletion) = self.deletion_of(subject.seq) {
+                let is_known = deletion.index <= floor || deletion.seq < message.seq;
+                // A server forgets a deletion with the message.
+                if is_known && !self.is_cut(subject.seq, message.index.max(deletion.index)) {
+                    return Sight::Hidden("it, or the message that it changes, was deleted");
+                }
+                is_certain = false;
+            }
+            if !matches!(subject.kind, Kind::Edit | Kind::Reaction) {
+                is_certain &= subject.kind != Kind::Tombstone;
+                break;
+            }
+            match subject.refers_to.and_then(|id| self.find(id)) {
+                Some(next) if next.seq < subject.seq => subject = next,
+                _ => {
+                    is_certain = false;
+                    break;
+                }
+            }
+        }
+        let readable = self.readable(person, floor);
+        let covers =
+            |seqs: &RangeInclusive<u64>| seqs.contains(&subject.seq) && seqs.contains(&message.seq);
+        if !readable.iter().any(covers) {
+            return Sight::Hidden("it is not of their time in the conversation");
+        }
+        if is_certain && readable.iter().all(covers) { Sight::Shown } else { Sight::Either }
+    }
+
+    /// The seqs that a person may read, for each membership that had not ended at `floor`.
+    pub(crate) fn readable(&self, person: Person, floor: u64) -> Vec<RangeInclusive<u64>> {
+        match &self.room {
+            Some(_) if self.is_copy() => vec![1..=u64::MAX],
+            Some(room) => room.readable(person, floor),
+            None if self.has_member(person) => vec![1..=u64::MAX],
+            None => Vec::new(),
+        }
+    }
+
+    /// The text of a message after its edits; `None` if it is deleted.
+    pub(crate) fn present_text<'a>(&'a self, message: &'a Message) -> Option<&'a str> {
+        let is_kept = |it: &&Message| self.deletion_of(it.seq).is_none();
+        let edits = self.messages.iter().rev().filter(|it| it.kind == Kind::Edit);
+        let last = edits.filter(|edit| edit.refers_to == Some(message.id)).find(is_kept);
+        is_kept(&message).then(|| last.unwrap_or(message).text.as_str())
+    }
+
+    /// The possible numbers of unread messages, if those up to this seq are read or hidden.
+    pub(crate) fn unread(&self, read: u64) -> RangeInclusive<u64> {
+        let later = |read: u64| self.messages.iter().filter(move |message| message.seq > read);
+        let is_quiet = |message: &Message| message.kind == Kind::Note || message.is_change();
+        let unread = later(read.max(self.cut_upto(u64::MAX)));
+        let count = unread.clone().filter(|message| !is_quiet(message)).count() as u64;
+        let quiet: Vec<bool> = later(read).map(is_quiet).collect();
+        let runs = quiet.chunk_by(bool::eq).filter(|run| run[0]).count();
+        count..=if runs > EXACT_NOTE_RUNS { unread.count() as u64 } else { count }
+    }
+
+    pub(crate) fn mentions(&self, person: Person, read: u64) -> u32 {
+        let read = read.max(self.cut_upto(u64::MAX));
+        let mut seqs: Vec<_> =
+            self.mentions.iter().filter(|it| it.0 > read && it.1 == person).collect();
+        seqs.dedup();
+        u32::try_from(seqs.len().min(MENTIONS)).unwrap()
+    }
+}

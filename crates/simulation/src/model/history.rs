@@ -1,0 +1,211 @@
+//! What one cluster has applied.
+
+use super::conversation::{Conversation, Kind, Message};
+use super::room::Room;
+use super::{Person, Token, Verdict, room_number};
+use std::collections::BTreeMap;
+
+/// The retention limit "forever", or "none".
+const UNLIMITED: u64 = u64::MAX;
+
+/// What a log entry did, as far as the model is told.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Entry {
+    pub commands: usize,
+    pub messages: Vec<Message>,
+    /// The conversations of these messages, with their present names.
+    pub opened: BTreeMap<u64, Opened>,
+    /// All accounts, if one may have changed.
+    pub accounts: Option<BTreeMap<Person, Account>>,
+    pub cuts: Vec<Cut>,
+    /// It sets a limit, so its cuts may follow an earlier one.
+    pub sets_limit: bool,
+    /// Servers may lack history, and then accept a change without looking at its message.
+    pub is_sharded: bool,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Opened {
+    Direct([Option<Person>; 2]),
+    /// `is_private` is what this entry asked for, if it creates the room.
+    Room {
+        name: String,
+        is_private: bool,
+    },
+    /// Of a room of another cluster.
+    Copy {
+        name: String,
+    },
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Account {
+    pub name: String,
+    pub is_active: bool,
+    pub is_deleted: bool,
+}
+
+/// Retention has removed the messages up to a seq.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Cut {
+    pub conversation: u64,
+    pub upto: u64,
+    pub at_ms: u64,
+    pub of_cluster: Limits,
+    pub of_room: Limits,
+}
+
+/// As an administrator set them; 0 if not.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Limits {
+    pub age_s: u64,
+    pub bytes: u64,
+}
+
+/// A position that a reader's server has surely applied. It may be anywhere after it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Floor {
+    /// Counts restores and recoveries, after which log indexes are used again.
+    pub era: u32,
+    pub index: u64,
+}
+
+#[derive(Clone, Default)]
+pub(crate) struct History {
+    pub conversations: BTreeMap<u64, Conversation>,
+    pub accounts: BTreeMap<Person, Account>,
+    /// More disks were lost than the copies cover.
+    pub may_have_lost: bool,
+    era: u32,
+    entries: BTreeMap<u64, Entry>,
+    /// The conversation and seq of each text.
+    tokens: BTreeMap<Token, (u64, u64)>,
+}
+
+impl History {
+    pub(crate) fn floor(&self) -> Floor {
+        Floor { era: self.era, index: self.entries.keys().next_back().copied().unwrap_or(0) }
+    }
+
+    pub(crate) const fn index_of(&self, floor: Floor) -> u64 {
+        if floor.era == self.era { floor.index } else { 0 }
+    }
+
+    pub(crate) fn was_sharded(&self) -> bool {
+        self.entries.values().any(|entry| entry.is_sharded)
+    }
+
+    pub(super) fn entry(&self, index: u64) -> Option<&Entry> {
+        self.entries.get(&index)
+    }
+
+    pub(crate) fn message(&self, conversation: u64, seq: u64) -> Option<&Message> {
+        self.conversations.get(&conversation)?.at(seq)
+    }
+
+    pub(crate) fn find(&self, token: Token) -> Option<&Message> {
+        self.tokens.get(&token).and_then(|(conversation, seq)| self.message(*conversation, *seq))
+    }
+
+    /// The history of a cluster that continues from this index.
+    pub(crate) fn continued_from(&self, index: u64) -> Self {
+        let era = self.era + 1;
+        let mut history = Self { era, may_have_lost: self.may_have_lost, ..Self::default() };
+        for (index, entry) in self.entries.range(..=index) {
+            history.append(*index, entry.clone()).unwrap();
+        }
+        history
+    }
+
+    pub(super) fn append(&mut self, index: u64, entry: Entry) -> Verdict {
+        if let Some(accounts) = &entry.accounts {
+            self.accounts.values_mut().for_each(|account| account.is_deleted = true);
+            self.accounts.extend(accounts.clone());
+        }
+        for message in &entry.messages {
+            self.add(message, &entry).map_err(|why| format!("{why}: {message:?}"))?;
+        }
+        let all_bytes =
+            entry.cuts.first().map(|_| self.conversations.values().map(Conversation::bytes).sum());
+        for cut in &entry.cuts {
+            self.cut(index, cut, all_bytes.unwrap_or(0), entry.sets_limit)?;
+        }
+        self.entries.insert(index, entry);
+        Ok(())
+    }
+
+    fn add(&mut self, message: &Message, entry: &Entry) -> Verdict {
+        let id = message.conversation;
+        if let Some(token) = Token::of(&message.text)
+            && let Some(first) = self.tokens.insert(token, (id, message.seq))
+        {
+            return Err(format!("it is at {first:?} already"));
+        }
+        let opened = &entry.opened[&id];
+        let is_creation = message.kind == Kind::Note && message.text == "created";
+        if let Opened::Room { name, is_private: false } = opened
+            && is_creation
+            && self.rooms().any(|(_, room)| room.reserves(name))
+        {
+            return Err(format!("a public room got #{name}, the former name of a private one"));
+        }
+        if let Opened::Room { name, .. } = opened {
+            let rooms = self.conversations.values_mut().filter_map(|it| it.room.as_mut());
+            rooms.for_each(|room| room.release_name(name));
+        }
+        let mentioned = self.mentioned(message);
+        let is_imported = message.sender.is_some_and(|sender| !self.accounts.contains_key(&sender));
+        let conversation = self.conversations.entry(id).or_default();
+        match opened {
+            Opened::Direct(pair) if conversation.messages.is_empty() => conversation.pair = *pair,
+            Opened::Room { name, is_private } if is_creation || conversation.room.is_none() => {
+                conversation.room = Some(Room::new(name, *is_private, message.seq));
+            }
+            Opened::Copy { name } => {
+                let room = conversation.room.get_or_insert_default();
+                room.is_copy = true;
+                room.name.clone_from(name);
+                room.number = room_number(name).unwrap_or(0);
+            }
+            Opened::Direct(_) | Opened::Room { .. } => {}
+        }
+        conversation.append(message.clone(), mentioned, entry.is_sharded || is_imported)
+    }
+
+    pub(crate) fn rooms(&self) -> impl Iterator<Item = (u64, &Room)> {
+        self.conversations.iter().filter_map(|(id, it)| Some((*id, it.room.as_ref()?)))
+    }
+
+    fn mentioned(&self, message: &Message) -> Vec<Person> {
+        let words = message.text.split(' ').filter(|_| message.kind == Kind::Text);
+        let names = words.filter_map(|word| word.strip_prefix('@')?.split('@').next());
+        let is_meant = |name: &str, person: &Person, account: &Account| {
+            name == "all" || (name == account.name && Some(*person) != message.sender)
+        };
+        let meant = |name| self.accounts.iter().filter(move |(who, it)| is_meant(name, who, it));
+        names.flat_map(meant).map(|(person, _)| *person).collect()
+    }
+
+    /// A cut needs a limit that the messages exceed.
+    fn cut(&mut self, index: u64, cut: &Cut, all_bytes: u64, is_excused: bool) -> Verdict {
+        let Some(conversation) = self.conversations.get_mut(&cut.conversation) else {
+            return Ok(());
+        };
+        if cut.upto <= conversation.cut_upto(index) {
+            return Ok(());
+        }
+        let is_set = |limit: u64| limit != 0 && limit != UNLIMITED;
+        // A size is reached in several cuts, and somewhat undercut.
+        let is_near = |bytes: u64, limit: u64| is_set(limit) && bytes > limit / 2;
+        let age_s = if cut.of_room.age_s == 0 { cut.of_cluster.age_s } else { cut.of_room.age_s };
+        let last = conversation.at(cut.upto).ok_or(format!("{cut:?} is beyond the end"))?;
+        let is_due = (is_set(age_s) && last.at_ms + age_s * 1000 <= cut.at_ms)
+            || is_near(conversation.bytes(), cut.of_room.bytes)
+            || is_near(all_bytes, cut.of_cluster.bytes);
+        if !is_due && !is_excused {
+            return Err(format!("no limit asks for {cut:?} of {last:?}"));
+        }
+        conversation.cuts.push((index, cut.upto));
+        Ok(())
+    }
+}

@@ -1,0 +1,289 @@
+//! The judge. It is told what users wrote, and in which order each cluster put it. From that it
+//! works out who may see what, by the rules in the manual. It uses no code of rustchat.
+
+mod conversation;
+mod history;
+mod links;
+mod room;
+
+pub(crate) use conversation::{Conversation, Id, Kind, Message, Sight};
+pub(crate) use history::{Account, Cut, Entry, Floor, History, Limits, Opened};
+
+use room::Room;
+use std::collections::BTreeSet;
+use std::fmt;
+
+/// A cluster. `Copy` is a restored backup of one of the others.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Site {
+    West,
+    East,
+    Copy,
+}
+
+impl Site {
+    pub(crate) const fn other(self) -> Self {
+        match self {
+            Self::West => Self::East,
+            Self::East | Self::Copy => Self::West,
+        }
+    }
+}
+
+impl fmt::Display for Site {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(["west", "east", "copy"][*self as usize])
+    }
+}
+
+/// A user. Each of their names is `u`, this number, and maybe more.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Person(pub u32);
+
+impl Person {
+    /// West has the numbers below 10.
+    pub(crate) const fn new(site: Site, number: u32) -> Self {
+        Self(site as u32 * 10 + number)
+    }
+
+    pub(crate) const fn site(self) -> Site {
+        if self.0 < 10 { Site::West } else { Site::East }
+    }
+
+    pub(crate) fn named(name: &str) -> Option<Self> {
+        number_after('u', name).map(Self)
+    }
+}
+
+impl fmt::Display for Person {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "u{}", self.0)
+    }
+}
+
+/// The number in all names of a room: they are `r`, this number, and maybe more.
+pub(crate) fn room_number(name: &str) -> Option<u32> {
+    number_after('r', name)
+}
+
+fn number_after(letter: char, name: &str) -> Option<u32> {
+    name.strip_prefix(letter)?.split(|c: char| !c.is_ascii_digit()).next()?.parse().ok()
+}
+
+/// A word that only one text has, so that it can be recognised on any path.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Token(usize);
+
+impl Token {
+    pub(crate) fn all_in(text: &str) -> impl Iterator<Item = Self> {
+        text.split("zq").skip(1).filter_map(|rest| rest.split_once("qz")?.0.parse().ok().map(Self))
+    }
+
+    pub(crate) fn of(text: &str) -> Option<Self> {
+        Self::all_in(text).next()
+    }
+}
+
+impl fmt::Display for Token {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "zq{}qz", self.0)
+    }
+}
+
+/// Where a text was meant to go.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Destination {
+    Person(Person),
+    Room(u32),
+    /// By its ID.
+    Conversation(u64),
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Written {
+    /// `None` for a webhook.
+    author: Option<Person>,
+    site: Site,
+    to: Destination,
+    floor: Floor,
+    /// [`Model::link_breaks`] at that time.
+    link_breaks: u32,
+}
+
+/// A rule that was broken.
+pub(crate) type Verdict = Result<(), String>;
+
+#[derive(Default)]
+pub(crate) struct Model {
+    histories: [History; 3],
+    /// By token.
+    written: Vec<Written>,
+    /// The numbers of the rooms that somebody has asked to make public.
+    pub opened_rooms: BTreeSet<u32>,
+    /// The texts that were refused, and that their authors have sent again.
+    pub retried: BTreeSet<Token>,
+    /// The people whose account or devices were changed, so that a client may be logged out.
+    pub disturbed: BTreeSet<Person>,
+    /// Counts distrusts, restores and recoveries. Each excuses what was on its way.
+    pub link_breaks: u32,
+    last_number: u32,
+}
+
+impl Model {
+    pub(crate) const fn at(&self, site: Site) -> &History {
+        &self.histories[site as usize]
+    }
+
+    pub(crate) const fn at_mut(&mut self, site: Site) -> &mut History {
+        &mut self.histories[site as usize]
+    }
+
+    /// A number for a new name.
+    pub(crate) const fn next_number(&mut self) -> u32 {
+        self.last_number += 1;
+        self.last_number
+    }
+
+    /// Records that a text is about to be written. `floor` is what the author's server has applied.
+    pub(crate) fn write(
+        &mut self,
+        site: Site,
+        author: Option<Person>,
+        to: Destination,
+        floor: Floor,
+    ) -> Token {
+        self.written.push(Written { author, site, to, floor, link_breaks: self.link_breaks });
+        Token(self.written.len() - 1)
+    }
+
+    /// A server has applied an entry. All servers must agree on it, also after a crash.
+    pub(crate) fn applied(&mut self, site: Site, index: u64, entry: Entry) -> Verdict {
+        if let Some(known) = self.at(site).entry(index) {
+            return match *known == entry {
+                true => Ok(()),
+                false => Err(format!("entry {index} was {known:?}, and is now {entry:?}")),
+            };
+        }
+        let Entry { messages, is_sharded, .. } = entry.clone();
+        self.at_mut(site).append(index, entry)?;
+        messages.iter().try_for_each(|message| self.check_origin(site, message, is_sharded))
+    }
+
+    /// Checks that a message is what somebody has asked for.
+    fn check_origin(&self, site: Site, message: &Message, is_sharded: bool) -> Verdict {
+        let conversation = &self.at(site).conversations[&message.conversation];
+        if let Some(room) = conversation.own_room()
+            && message.kind == Kind::Note
+            && message.text == "set private off"
+            && !self.opened_rooms.contains(&room.number)
+        {
+            return Err(format!("#{} became public, and nobody asked for that", room.name));
+        }
+        let Some(token) = Token::of(&message.text) else { return Ok(()) };
+        let written = self.written[token.0];
+        let is_addressed = match written.to {
+            Destination::Person(person) => conversation.pair.contains(&Some(person)),
+            Destination::Room(number) => {
+                conversation.room.as_ref().is_some_and(|it| it.is_copy || it.number == number)
+            }
+            Destination::Conversation(id) => site != written.site || id == message.conversation,
+        };
+        if message.sender != written.author || !is_addressed {
+            return Err(format!("{written:?} became {message:?}"));
+        }
+        self.check_order(conversation, token, message)?;
+        if site != written.site {
+            return self.check_crossing(site, token, message);
+        }
+        let floor = self.at(site).index_of(written.floor);
+        match message.refers_to.and_then(|id| conversation.find(id)) {
+            Some(target)
+                if message.kind == Kind::Edit
+                    && !is_sharded
+                    && conversation.is_cut(target.seq, floor) =>
+            {
+                Err(format!("{token} edits a message that retention had removed"))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// What a device writes to one conversation keeps its order, unless the user sends it again.
+    fn check_order(&self, conversation: &Conversation, token: Token, message: &Message) -> Verdict {
+        let is_in_turn = |token: &Token| {
+            let by_id = matches!(self.written[token.0].to, Destination::Conversation(_));
+            by_id && !self.retried.contains(token)
+        };
+        let own = conversation.messages.iter().rev().filter(|it| it.id.device == message.id.device);
+        let mut earlier =
+            own.filter(|it| it.seq < message.seq).filter_map(|it| Token::of(&it.text));
+        match earlier.find(is_in_turn) {
+            Some(earlier) if earlier > token && is_in_turn(&token) => {
+                Err(format!("{earlier} has overtaken {message:?}"))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Whether a text is in a cluster, or is excused by a restore, a recovery or a broken link.
+    pub(crate) fn is_accounted_for(&self, token: Token) -> bool {
+        let written = self.written[token.0];
+        self.histories.iter().any(|history| history.find(token).is_some())
+            || written.link_breaks != self.link_breaks
+    }
+
+    /// A sender was told that its cluster has a text, maybe with its conversation and seq.
+    pub(crate) fn acknowledged(&self, token: Token, place: Option<(u64, u64)>) -> Verdict {
+        let written = self.written[token.0];
+        let found = self.at(written.site).find(token);
+        let found = found.map(|message| (message.conversation, message.seq));
+        let is_there = found.is_some() && place.is_none_or(|place| Some(place) == found);
+        match is_there || written.link_breaks != self.link_breaks {
+            true => Ok(()),
+            false => Err(format!("{token} was acknowledged at {place:?}, and is at {found:?}")),
+        }
+    }
+
+    /// What a reader gets of a message, from a server that has applied at least `floor`.
+    pub(crate) fn sight(
+        &self,
+        site: Site,
+        person: Person,
+        message: &Message,
+        floor: Floor,
+    ) -> Sight {
+        let history = self.at(site);
+        let conversation = &history.conversations[&message.conversation];
+        let is_second_reaction = conversation.subject_of(message).kind == Kind::Reaction
+            && conversation.subject_of(message).seq != message.seq;
+        match conversation.sight(person, message, history.index_of(floor)) {
+            // A limit of sharding: a server that lacks the first reaction pushes the second.
+            _ if is_second_reaction && history.was_sharded() => Sight::Either,
+            hidden @ Sight::Hidden(_) => hidden,
+            // The message that it changes may be lost.
+            _ if history.may_have_lost && message.is_change() => Sight::Either,
+            here if conversation.is_copy() => self.sight_in_copy(site, person, message, here),
+            here => here,
+        }
+    }
+
+    /// A reader was shown this, in any form.
+    pub(crate) fn shown(&self, site: Site, person: Person, text: &str, floor: Floor) -> Verdict {
+        for token in Token::all_in(text) {
+            let Some(message) = self.at(site).find(token) else {
+                // IRC echoes a message for another cluster's room before that has it.
+                let Written { author, to, .. } = self.written[token.0];
+                let is_copy =
+                    |(_, room): (u64, &Room)| room.is_copy && to == Destination::Room(room.number);
+                if author == Some(person) && self.at(site).rooms().any(is_copy) {
+                    continue;
+                }
+                return Err(format!("{person} was shown {token}, which {site} does not have"));
+            };
+            if let Sight::Hidden(why) = self.sight(site, person, message, floor) {
+                return Err(format!("{person} was shown {token}, although {why}"));
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,186 @@
+//! Who is in a room, and from where on they may read it. It follows from the room's notes.
+
+use super::conversation::Message;
+use super::{Person, Site, Verdict, room_number};
+use std::collections::BTreeSet;
+use std::ops::RangeInclusive;
+
+/// So many former names of a private room are kept from public ones.
+const FORMER_NAMES: usize = 8;
+
+/// One membership.
+#[derive(Clone, Debug)]
+pub(crate) struct Stay {
+    pub person: Person,
+    /// The seq of the note that began it.
+    pub joined: u64,
+    pub visible_from: u64,
+    /// The seq and log index of the note that ended it.
+    pub ended: Option<(u64, u64)>,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Room {
+    pub name: String,
+    pub number: u32,
+    pub is_private: bool,
+    /// Another cluster owns it.
+    pub is_copy: bool,
+    pub stays: Vec<Stay>,
+    /// The seq from which another cluster may have the messages.
+    pub shared_since: Option<u64>,
+    /// The seq from which new members read.
+    history_from: Option<u64>,
+    former_names: Vec<String>,
+    /// From each of these seqs on, who was in the room or could have entered it to read what was
+    /// written then; `None`: anybody.
+    audiences: Vec<(u64, Option<BTreeSet<Person>>)>,
+    invited: BTreeSet<Person>,
+    /// A cluster whose users are all invited.
+    invited_site: Option<Site>,
+    banned: BTreeSet<Person>,
+    moderators: BTreeSet<Person>,
+}
+
+impl Room {
+    pub(super) fn new(name: &str, is_private: bool, first_seq: u64) -> Self {
+        Self {
+            name: name.to_owned(),
+            number: room_number(name).unwrap_or(0),
+            is_private,
+            history_from: (!is_private).then_some(first_seq),
+            ..Self::default()
+        }
+    }
+
+    pub(crate) fn members(&self) -> impl Iterator<Item = &Stay> {
+        self.stays.iter().filter(|stay| stay.ended.is_none())
+    }
+
+    pub(crate) fn has(&self, person: Person) -> bool {
+        self.members().any(|stay| stay.person == person)
+    }
+
+    pub(crate) fn was_left_by(&self, person: Person) -> bool {
+        self.stays.iter().any(|stay| stay.person == person && stay.ended.is_some())
+    }
+
+    pub(crate) fn is_invited(&self, person: Person) -> bool {
+        self.invited.contains(&person) || self.invited_site == Some(person.site())
+    }
+
+    /// Whether the person was ever a moderator or an owner.
+    pub(crate) fn may_moderate(&self, person: Person) -> bool {
+        self.moderators.contains(&person)
+    }
+
+    pub(crate) fn names(&self) -> impl Iterator<Item = &String> {
+        self.former_names.iter().chain([&self.name])
+    }
+
+    pub(super) fn reserves(&self, name: &str) -> bool {
+        let mut kept = self.former_names.iter().rev().take(FORMER_NAMES);
+        self.is_private && self.members().next().is_some() && kept.any(|former| former == name)
+    }
+
+    pub(super) fn release_name(&mut self, name: &str) {
+        self.former_names.retain(|former| former != name);
+    }
+
+    pub(super) fn readable(&self, person: Person, floor: u64) -> Vec<RangeInclusive<u64>> {
+        let stays = self.stays.iter().filter(|stay| stay.person == person);
+        let stays = stays.filter(|stay| stay.ended.is_none_or(|(_, index)| index > floor));
+        stays.map(|stay| stay.visible_from..=stay.ended.map_or(u64::MAX, |(seq, _)| seq)).collect()
+    }
+
+    /// A copy lets its users join before the owner knows, so they may read from the invitation on.
+    pub(super) fn was_open_to(&self, person: Person, seq: u64) -> bool {
+        let audience = self.audiences.iter().rfind(|(from, _)| *from <= seq);
+        audience.is_some_and(|(_, people)| people.as_ref().is_none_or(|it| it.contains(&person)))
+    }
+
+    pub(super) fn note(&mut self, note: &Message) -> Verdict {
+        let words: Vec<&str> = note.text.lines().next().unwrap_or("").split(' ').collect();
+        let named = words.get(1).and_then(|name| Person::named(name));
+        let is_named = |site: &Site| words.get(1).is_some_and(|name| *name == format!("*@{site}"));
+        let everybody_at = [Site::West, Site::East].into_iter().find(is_named);
+        match (&words[..], note.sender, named) {
+            (["created"], Some(person), _) => self.admit(person, note),
+            (["joined"], Some(person), _) => {
+                let is_allowed = !self.is_private || self.is_invited(person);
+                let is_banned = self.banned.contains(&person);
+                self.admit(person, note);
+                if is_banned || !is_allowed {
+                    return Err(format!("{person} is banned from #{}, or not invited", self.name));
+                }
+            }
+            (["role", _, role], sender, Some(person)) => {
+                if sender.is_some() && !self.has(person) {
+                    return Err("only an administrator adds a member".to_owned());
+                }
+                self.admit(person, note);
+                self.moderators.extend((*role != "member").then_some(person));
+            }
+            (["invited", name], _, person) => {
+                self.invited.extend(person);
+                self.invited_site = everybody_at.or(self.invited_site);
+                self.banned.retain(|banned| Some(*banned) != person);
+                if name.contains('@') {
+                    self.shared_since.get_or_insert(note.seq);
+                }
+            }
+            (["left"], Some(person), _) | (["removed", _], _, Some(person)) => {
+                self.dismiss(person, note)
+            }
+            (["removed", _], ..) if everybody_at.is_some() => {
+                self.invited_site = None;
+                let people = self.members().map(|stay| stay.person).chain(self.invited.clone());
+                let guests = people.filter(|person| Some(person.site()) == everybody_at);
+                Vec::from_iter(guests).into_iter().for_each(|guest| self.dismiss(guest, note));
+            }
+            (["banned", _], _, Some(person)) => {
+                self.dismiss(person, note);
+                self.banned.insert(person);
+            }
+            (["unbanned", _], _, Some(person)) => drop(self.banned.remove(&person)),
+            (["renamed", name], ..) if !self.is_copy => {
+                let former = std::mem::replace(&mut self.name, (*name).to_owned());
+                self.former_names.push(former);
+            }
+            (["set", "private", on], ..) => {
+                self.is_private = *on == "on";
+                self.invited_site.take_if(|_| self.is_private);
+                self.history_from = (!self.is_private).then_some(note.seq);
+            }
+            (["set", "shared-history", on], ..) => {
+                self.history_from = (*on == "on").then_some(note.seq);
+            }
+            _ => {}
+        }
+        let people = self.members().map(|stay| stay.person).chain(self.invited.clone()).collect();
+        let is_closed = self.history_from.is_none() && self.invited_site.is_none();
+        self.audiences.push((note.seq, is_closed.then_some(people)));
+        Ok(())
+    }
+
+    fn admit(&mut self, person: Person, note: &Message) {
+        if self.has(person) {
+            return;
+        }
+        // Whoever is first in a room owns it.
+        if self.members().all(|stay| stay.person.site() != person.site()) {
+            self.moderators.insert(person);
+        }
+        self.invited.remove(&person);
+        self.banned.remove(&person);
+        let visible_from = self.history_from.unwrap_or(note.seq);
+        self.stays.push(Stay { person, joined: note.seq, visible_from, ended: None });
+    }
+
+    fn dismiss(&mut self, person: Person, note: &Message) {
+        self.invited.remove(&person);
+        for stay in self.stays.iter_mut().filter(|stay| stay.person == person) {
+            stay.ended.get_or_insert((note.seq, note.index));
+        }
+    }
+}

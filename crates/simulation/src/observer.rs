@@ -1,0 +1,158 @@
+//! Tells the model each entry that a server applies: the order of the messages, and the names and
+//! limits that were in force. Who may see what, the model works out by itself.
+
+use crate::model::{Account, Cut, Entry, Id, Kind, Limits, Message, Opened, Person, Site};
+use crate::trace;
+use crate::workload::cause_of;
+use crate::world::World;
+use rustchat_chat::command::{Command, RoomAction};
+use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, MessageId, UserId};
+use rustchat_chat::message::{self, Body, Run};
+use rustchat_chat::space::{Retention, SpaceCommand};
+use rustchat_chat::state::State;
+use rustchat_chat::write::Write;
+use rustchat_server::probe::{self, AppliedEntry};
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+
+thread_local! {
+    /// A deleted user has no name any more.
+    static PEOPLE: RefCell<BTreeMap<UserId, Person>> = RefCell::default();
+}
+
+pub(crate) fn begin(world: &'static World) {
+    probe::observe(move |applied| {
+        let name = &applied.state.meta().name;
+        let sites = [Site::West, Site::East, Site::Copy];
+        let Some(site) = sites.into_iter().find(|site| site.to_string() == *name) else { return };
+        let entry = entry(applied);
+        let mut model = world.model.borrow_mut();
+        if applied.index.0 > model.at(site).floor().index {
+            entry.messages.iter().for_each(|message| note!("applies {message:?}"));
+            for Cut { conversation, upto, .. } in &entry.cuts {
+                let known = model.at(site).conversations.get(conversation);
+                if known.is_some_and(|known| !known.is_cut(*upto, u64::MAX)) {
+                    note!("applies a cut up to c{conversation}#{upto}");
+                }
+            }
+            for command in applied.commands {
+                if let Command::Shards(_) | Command::StopLink { .. } = command {
+                    note!("applies {command:?}");
+                }
+                trace::record_cause(cause_of(command).to_string());
+            }
+        }
+        if let Err(why) = model.applied(site, applied.index.0, entry) {
+            fail!("{site}{}: {why}", applied.node_id);
+        }
+    });
+}
+
+fn entry(applied: &AppliedEntry<'_>) -> Entry {
+    let AppliedEntry { state, commands, .. } = applied;
+    let mut entry = Entry {
+        commands: commands.len(),
+        is_sharded: !state.shards().servers.is_empty(),
+        ..Entry::default()
+    };
+    if commands.iter().any(|it| matches!(it, Command::Register(_) | Command::Account(_))) {
+        entry.accounts = Some(accounts(state));
+    }
+    for write in applied.writes {
+        if let Write::History { conversation, runs } = write {
+            entry.opened.insert(conversation.0, opened(state, commands, *conversation));
+            for run in runs {
+                let sender = person(state, run.sender);
+                let index = applied.index.0;
+                entry.messages.extend(messages(run).map(|it| Message { sender, index, ..it }));
+            }
+        }
+    }
+    if commands.iter().any(|command| matches!(command, Command::Space(_))) {
+        entry.cuts = cuts(state);
+        let sets_limit =
+            |it: &Command| matches!(it, Command::Space(SpaceCommand::SetRetention { .. }));
+        entry.sets_limit = commands.iter().any(sets_limit);
+    }
+    entry
+}
+
+fn person(state: &State, user: UserId) -> Option<Person> {
+    PEOPLE.with_borrow_mut(|people| {
+        people.extend(Person::named(&state.name_of(user)).map(|person| (user, person)));
+        people.get(&user).copied()
+    })
+}
+
+fn accounts(state: &State) -> BTreeMap<Person, Account> {
+    let existing = state.local_users().filter(|user| state.exists(user.id));
+    let accounts = existing.filter_map(|user| {
+        let name = user.name.to_string();
+        let account = Account { name, is_active: user.is_active(), is_deleted: false };
+        Some((person(state, user.id)?, account))
+    });
+    accounts.collect()
+}
+
+fn opened(state: &State, commands: &[Command], id: ConversationId) -> Opened {
+    let Some(room) = state.room(id) else {
+        let members = &state.conversation(id).unwrap().row.members;
+        return Opened::Direct(
+            [members[0], members[members.len() - 1]].map(|it| person(state, it)),
+        );
+    };
+    let is_private = commands.iter().any(|command| {
+        matches!(command, Command::ChangeRoom(change) if change.change == room.row.created_by
+            && matches!(change.action, RoomAction::Create { private: true, .. }))
+    });
+    let name = room.row.name.as_ref().map(|name| name.as_str().to_owned()).unwrap_or_default();
+    if state.is_copy(id) { Opened::Copy { name } } else { Opened::Room { name, is_private } }
+}
+
+fn cuts(state: &State) -> Vec<Cut> {
+    let limits = |it: Retention| Limits { age_s: it.max_age_s, bytes: it.max_bytes };
+    let cuts = state.histories().map(|(id, _, space)| Cut {
+        conversation: id.0,
+        upto: space.removed_upto.0,
+        at_ms: state.meta().last_at_ms,
+        of_cluster: limits(state.meta().space.retention),
+        of_room: limits(space.retention),
+    });
+    cuts.filter(|cut| cut.upto > 0).collect()
+}
+
+/// The messages of a run, without their sender and log index.
+pub(crate) fn messages(run: &Run) -> impl Iterator<Item = Message> {
+    (0..).zip(run.messages()).map(|(offset, (seq, body))| Message {
+        conversation: run.conversation.0,
+        seq: seq.0,
+        index: 0,
+        at_ms: run.at_ms,
+        id: model_id(run.id(offset)),
+        sender: None,
+        kind: kind(body),
+        text: String::from_utf8_lossy(&body.data).into_owned(),
+        refers_to: body.refers_to.map(model_id),
+    })
+}
+
+fn kind(body: &Body) -> Kind {
+    match body.kind {
+        message::KIND_TEXT => Kind::Text,
+        message::KIND_NOTE => Kind::Note,
+        message::KIND_EDIT => Kind::Edit,
+        message::KIND_DELETION => Kind::Deletion,
+        message::KIND_REACTION => Kind::Reaction,
+        message::KIND_DELETED => Kind::Tombstone,
+        other => fail!("the model does not know messages of kind {other}"),
+    }
+}
+
+const fn model_id(id: MessageId) -> Id {
+    Id { origin: id.origin.0, device: id.device.0, group: id.group, number: id.number }
+}
+
+pub(crate) const fn message_id(id: Id) -> MessageId {
+    let Id { origin, device, group, number } = id;
+    MessageId { origin: ClusterId(origin), device: DeviceId(device), group, number }
+}

@@ -1,0 +1,103 @@
+//! What a seed chooses before the run begins.
+
+use crate::chance::Mix;
+use crate::faults::Fault;
+use crate::workload::{AdminOp, IrcOp, UserOp};
+use rand::Rng;
+use rand::seq::IndexedRandom;
+use std::time::Duration;
+
+pub(crate) const CAPACITIES: [u32; 6] = [0, 0, 1, 1, 1, 4];
+
+#[derive(Debug)]
+pub(crate) struct Plan {
+    /// With a second one, the two are linked.
+    pub clusters: Vec<ClusterPlan>,
+    pub has_keys: bool,
+    /// The administrators trust each other only after the first round.
+    pub links_late: bool,
+    pub tick: Duration,
+    /// How long each round of work and faults lasts.
+    pub rounds: Vec<Duration>,
+    /// The mean pause of a device between two operations, and so on.
+    pub user_pause: Duration,
+    pub admin_pause: Duration,
+    pub fault_pause: Duration,
+    /// The most bytes that a text is padded with.
+    pub padding: usize,
+    /// More disks may be lost than the copies cover.
+    pub is_reckless: bool,
+    pub faults: Mix<Fault>,
+    pub admin_ops: Mix<AdminOp>,
+    pub user_ops: Mix<UserOp>,
+    pub irc_ops: Mix<IrcOp>,
+}
+
+#[derive(Debug)]
+pub(crate) struct ClusterPlan {
+    /// One for each server.
+    pub capacities: Vec<u32>,
+    pub copies: u32,
+    pub snapshot_log_bytes: u64,
+    pub repair_after: Duration,
+    pub move_rate: u64,
+    pub sync_time: Duration,
+    pub people: u32,
+}
+
+fn one_of<T: Copy>(rng: &mut impl Rng, choices: &[T]) -> T {
+    *choices.choose(rng).unwrap()
+}
+
+fn millis(rng: &mut impl Rng, choices: &[u64]) -> Duration {
+    Duration::from_millis(one_of(rng, choices))
+}
+
+impl Plan {
+    pub(crate) fn new(rng: &mut impl Rng) -> Self {
+        let is_linked = rng.random_ratio(1, 3);
+        let mut clusters = vec![ClusterPlan::new(rng, &[1, 2, 3, 3, 3, 3, 4, 4, 5, 5, 6, 7])];
+        if is_linked {
+            clusters.push(ClusterPlan::new(rng, &[1, 1, 3]));
+        }
+        let fault_share = one_of(rng, &[0.1, 0.2, 0.2, 0.4, 0.4, 0.7]);
+        let admin_share = one_of(rng, &[0.2, 0.5, 0.9]);
+        let user_share = one_of(rng, &[0.5, 0.7, 1.0]);
+        let irc_share = one_of(rng, &[0.0, 0.7]);
+        let rounds = one_of(rng, &[1, 1, 2, 2, 3]);
+        Self {
+            clusters,
+            has_keys: is_linked || rng.random_ratio(1, 5),
+            links_late: rounds > 1 && rng.random_ratio(1, 3),
+            tick: millis(rng, &[2, 5, 10, 10, 10, 10, 20, 20]),
+            rounds: (0..rounds).map(|_| millis(rng, &[6_000, 12_000, 20_000, 40_000])).collect(),
+            user_pause: millis(rng, &[250, 500, 500, 1200]),
+            admin_pause: millis(rng, &[400, 1500]),
+            fault_pause: millis(rng, &[700, 2000, 4000]),
+            padding: one_of(rng, &[0, 0, 200, 3000]),
+            is_reckless: rng.random_ratio(1, 8),
+            faults: Mix::new(rng, Fault::ALL, fault_share, Fault::weight),
+            admin_ops: Mix::new(rng, AdminOp::ALL, admin_share, AdminOp::weight),
+            user_ops: Mix::new(rng, UserOp::ALL, user_share, UserOp::weight)
+                .with(UserOp::Write, 30)
+                .with(UserOp::CreateRoom, 2)
+                .with(UserOp::Join, 6),
+            irc_ops: Mix::new(rng, IrcOp::ALL, irc_share, IrcOp::weight),
+        }
+    }
+}
+
+impl ClusterPlan {
+    fn new(rng: &mut impl Rng, sizes: &[usize]) -> Self {
+        let servers = one_of(rng, sizes);
+        Self {
+            capacities: (0..servers).map(|_| one_of(rng, &CAPACITIES)).collect(),
+            copies: one_of(rng, &[1, 1, 2, 2, 2, 3, 3, 9]),
+            snapshot_log_bytes: one_of(rng, &[16 << 10, 64 << 10, 256 << 10, 64 << 20]),
+            repair_after: millis(rng, &[1000, 6000, 600_000]),
+            move_rate: one_of(rng, &[4 << 10, 64 << 10, 8 << 20]),
+            sync_time: millis(rng, &[1, 5, 30]),
+            people: rng.random_range(2..=4),
+        }
+    }
+}

@@ -1,0 +1,148 @@
+//! Reads through the client library, and has the model judge everything that comes back.
+
+use crate::model::{Floor, Kind, Message, Person, Sight, Site};
+use crate::observer;
+use crate::world::World;
+use rustchat_client::export::{ExportRequest, export};
+use rustchat_client::{
+    Client, ClientError, ConversationId, Run, SearchError, SearchPart, SearchQuery,
+};
+use rustchat_report::transcript::Format;
+
+/// The sender of what stands in for lost messages.
+const LOST: &str = "(lost)";
+
+#[derive(Clone, Copy)]
+pub(crate) struct Reader {
+    pub world: &'static World,
+    pub site: Site,
+    pub person: Person,
+    pub floor: Floor,
+}
+
+impl Reader {
+    /// The same reader, with a server that has applied everything so far.
+    pub(crate) fn up_to_date(self) -> Self {
+        Self { floor: self.world.model.borrow().at(self.site).floor(), ..self }
+    }
+
+    /// Whether a restore or a recovery has come since the floor was taken.
+    pub(crate) fn is_outdated(self) -> bool {
+        self.up_to_date().floor.era != self.floor.era
+    }
+
+    pub(crate) fn check_text(self, path: &str, text: &str) {
+        let verdict = self.world.model.borrow().shown(self.site, self.person, text, self.floor);
+        if let Err(why) = verdict {
+            fail!("{path}: {why}");
+        }
+    }
+
+    /// Compares each message with the one that was applied at its seq.
+    pub(crate) fn check_run(self, path: &str, run: &Run) {
+        let model = self.world.model.borrow();
+        let history = model.at(self.site);
+        let person = self.person;
+        for got in observer::messages(run) {
+            let Some(known) = history.message(got.conversation, got.seq) else {
+                fail!("{path}: {person} got {got:?}, which was never applied");
+            };
+            let problem = if run.sender_name == LOST {
+                (!history.may_have_lost).then_some("it is lost, although enough disks survived")
+            } else if run.is_placeholder() {
+                let is_cut = history.conversations[&got.conversation].is_cut(got.seq, u64::MAX);
+                (!is_cut).then_some("retention has not removed it")
+            } else {
+                difference(&got, known, model.sight(self.site, person, known, self.floor))
+            };
+            if let Some(problem) = problem {
+                fail!("{path}: {person} got {got:?} for {known:?}: {problem}");
+            }
+        }
+    }
+
+    /// Reads a page, which must have no gap. Returns its runs, without later changes.
+    pub(crate) async fn history(
+        self,
+        client: &Client,
+        conversation: u64,
+        from: u64,
+        to: u64,
+        is_current: bool,
+    ) -> Result<Vec<Run>, ClientError> {
+        let reader = if is_current { self.up_to_date() } else { self };
+        let id = ConversationId(conversation);
+        let mut runs = client.history_with_changes(id, from, to, is_current).await?;
+        if reader.is_outdated() {
+            return Err(ClientError::Closed);
+        }
+        runs.iter().for_each(|run| reader.check_run("history", run));
+        runs.retain(|run| run.first_seq <= to);
+        for pair in runs.windows(2) {
+            let (last, next) = (pair[0].last_seq(), pair[1].first_seq);
+            ensure!(next == last + 1, "history: c{conversation}#{next} follows #{last}");
+        }
+        Ok(runs)
+    }
+
+    /// Returns the conversation and seq of each result.
+    pub(crate) async fn search(
+        self,
+        client: &Client,
+        word: &str,
+    ) -> Result<Vec<(u64, u64)>, SearchError> {
+        let query =
+            SearchQuery { words: vec![word.to_owned()], limit: 1000, ..SearchQuery::default() };
+        let mut search = client.search(query).await?;
+        let mut found = Vec::new();
+        while let Some(part) = search.next().await {
+            let SearchPart::Found { runs, .. } = part? else { break };
+            for message in runs.iter().flat_map(observer::messages) {
+                if !self.is_outdated() {
+                    self.check_text("search", &message.text);
+                }
+                found.push((message.conversation, message.seq));
+            }
+        }
+        Ok(found)
+    }
+
+    /// Exports the conversation of this name.
+    pub(crate) async fn export(
+        self,
+        client: &Client,
+        conversation: String,
+    ) -> Result<String, String> {
+        let own_name = self.person.to_string();
+        let request = ExportRequest {
+            conversation,
+            own_name,
+            from_ms: 0,
+            to_ms: u64::MAX,
+            format: Format::Json,
+        };
+        let mut output = Vec::new();
+        let result = export(client, &request, &mut output).await;
+        let text = String::from_utf8(output).unwrap();
+        if !self.is_outdated() {
+            self.check_text("export", &text);
+        }
+        result.map(|_| text).map_err(|error| error.to_string())
+    }
+}
+
+fn difference(got: &Message, known: &Message, sight: Sight) -> Option<&'static str> {
+    if got.id != known.id {
+        return Some("it is another message");
+    }
+    let is_same =
+        (got.kind, &got.text, got.refers_to) == (known.kind, &known.text, known.refers_to);
+    match sight {
+        Sight::Shown if !is_same => Some("they may see it"),
+        _ if got.kind == Kind::Tombstone => None,
+        _ if !is_same => Some("it has changed"),
+        // A deletion has no content.
+        Sight::Hidden(why) if got.kind != Kind::Deletion => Some(why),
+        _ => None,
+    }
+}

@@ -1,0 +1,91 @@
+//! The course of one run: rounds of work and faults. After each, the clusters must heal and pass an
+//! audit.
+
+use crate::audit::{self, health};
+use crate::cluster::Cluster;
+use crate::machines::{self, Machine};
+use crate::model::Site;
+use crate::plan::Plan;
+use crate::world::{World, until};
+use crate::{faults, observer, trace, workload};
+use rand::SeedableRng;
+use rand::rngs::StdRng;
+use std::time::Duration;
+use tokio::task::spawn_local;
+use tokio::time::sleep;
+
+/// Real time after which a single step counts as one that never ends.
+const STEP_LIMIT: Duration = Duration::from_secs(120);
+/// Longer than the time limit of any operation.
+const ENDING: Duration = Duration::from_secs(300);
+
+pub(crate) fn run(seed: u64) -> ! {
+    // From here on, the process's `getrandom` is seeded: `rand`, hash maps, and tokio's `select!`.
+    // The clocks of std always read zero in this program, since it links mad-turmoil.
+    mad_turmoil::rand::set_rng(rand_core::SeedableRng::seed_from_u64(seed));
+    // A new thread has drawn nothing yet. Unoptimised futures need a large stack.
+    let thread = std::thread::Builder::new().stack_size(64 << 20).spawn(move || {
+        trace::begin(seed);
+        let plan = Plan::new(&mut StdRng::seed_from_u64(seed));
+        note!("{plan:?}");
+        machines::run(seed, plan.tick, tell(plan))
+    });
+    thread.unwrap();
+    loop {
+        let before = machines::steps();
+        #[expect(clippy::disallowed_methods, reason = "a deadline would need a clock")]
+        std::thread::sleep(STEP_LIMIT);
+        if machines::steps() == before {
+            eprintln!("Seed {seed}: step {before} never ends: a task spins, or blocks the thread");
+            std::process::exit(1);
+        }
+    }
+}
+
+async fn tell(plan: Plan) {
+    let world = set_up(plan).await;
+    let auditor = Machine::new("auditor".to_owned(), [10, 0, 0, 2]).await;
+    for (round, length) in world.plan.rounds.iter().enumerate() {
+        if world.clusters.len() > 1 && round == usize::from(world.plan.links_late) {
+            world.is_linked.set(true);
+            health::link(world).await;
+        }
+        note!("== round {}", round + 1);
+        world.set_active(true);
+        sleep(*length).await;
+        note!("== the faults end");
+        world.set_active(false);
+        until(ENDING, async || (!world.is_idle()).then(|| "an operation hangs".to_owned())).await;
+        health::heal(world).await;
+        note!("== audit");
+        audit::run(world, auditor).await;
+    }
+    audit::of_backup(world, auditor).await;
+    trace::finish(None)
+}
+
+async fn set_up(plan: Plan) -> &'static World {
+    let mut clusters = Vec::new();
+    for (site, cluster) in [Site::West, Site::East].into_iter().zip(&plan.clusters) {
+        clusters.push(Cluster::new(site, cluster, plan.has_keys).await);
+    }
+    let mut laptops = Vec::new();
+    for number in 1..=2 {
+        laptops.push(Machine::new(format!("laptop{number}"), [10, 0, 1, number]).await);
+    }
+    let devices = workload::devices(&plan, &clusters, &laptops);
+    let world = World::new(plan, clusters, laptops, devices);
+    observer::begin(world);
+    for cluster in &world.clusters {
+        spawn_local(cluster.supervise());
+    }
+    world.laptops.iter().for_each(|laptop| workload::start_on(world, laptop));
+    health::heal(world).await;
+    for cluster in &world.clusters {
+        cluster.is_founded.set(true);
+        spawn_local(workload::administer(world, cluster));
+        spawn_local(health::watch(world, cluster));
+    }
+    spawn_local(faults::run(world));
+    world
+}

@@ -1,0 +1,337 @@
+//! A user's device: the real client, with its files, started again whenever it ends.
+
+use super::{PASSWORD, name_at, user};
+use crate::chance::{around, one_in, seconds};
+use crate::cluster::Cluster;
+use crate::machines::Machine;
+use crate::model::{Floor, Person, Token};
+use crate::reader::Reader;
+use crate::world::World;
+use rustchat_client::{
+    Account, Client, ClientConfig, ClientError, ClientEvent, Connection, Finding, Outgoing,
+    PresenceSettings, Refusal, Run, StartOptions, WaitingState,
+};
+use std::cell::{Cell, RefCell};
+use std::collections::{BTreeMap, BTreeSet};
+use std::pin::pin;
+use std::time::Duration;
+use tokio::sync::{Notify, mpsc};
+use tokio::task::JoinSet;
+use tokio::time::sleep;
+
+/// The code of every invitation, before its number.
+pub(super) const INVITATION: &str = "invitation";
+/// A device begins no operation while so many are waiting for an answer.
+const OPERATIONS: usize = 8;
+
+pub(crate) struct Device {
+    pub cluster: &'static Cluster,
+    pub person: Person,
+    /// Among the person's devices.
+    pub position: usize,
+    pub laptop: &'static Machine,
+    pub(super) process: RefCell<Option<Process>>,
+    /// The texts that it has stored to send, and for which it has reported no outcome.
+    pub(super) unsent: RefCell<BTreeSet<Token>>,
+    pub(super) restart: Notify,
+    /// The name whose directory has the unsent texts.
+    name: RefCell<String>,
+    /// What its server has surely applied.
+    floor: Cell<Floor>,
+}
+
+pub(super) struct Process {
+    pub client: Client,
+    is_ready: bool,
+    /// What had been applied when the process began, and when its connection did.
+    started: Floor,
+    connecting: Floor,
+    /// By send number.
+    queued: BTreeMap<u64, Token>,
+    /// The last seq that was pushed in each conversation.
+    pushed: BTreeMap<u64, u64>,
+}
+
+/// Releases the client when its machine crashes.
+struct Running(&'static Device);
+
+impl Drop for Running {
+    fn drop(&mut self) {
+        self.0.process.take();
+    }
+}
+
+/// The configuration of a client that has its files in `directory`.
+pub(crate) fn client_config(cluster: &Cluster, name: String, directory: String) -> ClientConfig {
+    ClientConfig {
+        finding: Finding {
+            servers: cluster.addresses(),
+            security: cluster.security(),
+            ..Finding::default()
+        },
+        account: Account {
+            name,
+            password: Some(PASSWORD.to_owned()),
+            register: false,
+            invite: None,
+        },
+        state_dir: Some(directory.into()),
+        device: None,
+    }
+}
+
+impl Device {
+    pub(super) fn new(
+        cluster: &'static Cluster,
+        person: Person,
+        position: usize,
+        laptop: &'static Machine,
+    ) -> &'static Self {
+        Box::leak(Box::new(Self {
+            cluster,
+            person,
+            position,
+            laptop,
+            process: RefCell::default(),
+            unsent: RefCell::default(),
+            restart: Notify::new(),
+            name: RefCell::default(),
+            floor: Cell::default(),
+        }))
+    }
+
+    pub(crate) fn label(&self) -> String {
+        format!("{}.{}", self.person, self.position)
+    }
+
+    pub(super) fn reader(&self, world: &'static World) -> Reader {
+        Reader { world, site: self.cluster.site, person: self.person, floor: self.floor.get() }
+    }
+
+    pub(super) async fn run(&'static self, world: &'static World) {
+        // Some join late, when rooms and settings exist.
+        if self.person.0 % 10 > 2 && self.name.borrow().is_empty() && one_in(2) {
+            drop(world.turn(seconds(2.0, 20.0)).await);
+        }
+        loop {
+            let account =
+                world.model.borrow().at(self.cluster.site).accounts.get(&self.person).cloned();
+            let pause = match account {
+                Some(account) if account.is_active && !account.is_deleted => {
+                    self.use_client(world, false).await
+                }
+                None if self.position == 0 => self.use_client(world, true).await,
+                _ => Duration::from_millis(500),
+            };
+            sleep(pause).await;
+        }
+    }
+
+    /// Runs one process of the client. Returns the time until the next.
+    async fn use_client(&'static self, world: &'static World, registers: bool) -> Duration {
+        let name = name_at(world, self.cluster.site, self.person);
+        if self.name.replace(name.clone()) != name {
+            self.unsent.take();
+        }
+        let mut config = client_config(self.cluster, name, self.label());
+        config.account.register = registers;
+        config.account.invite =
+            (registers && one_in(2)).then(|| format!("{INVITATION}{}", self.person));
+        let options =
+            StartOptions::new().presence(PresenceSettings { visible: true, others: one_in(2) });
+        let (client, mut events) = Client::start_with(config, &options).unwrap();
+        note!("{} starts", self.label());
+        self.floor.take();
+        let started = self.reader(world).up_to_date().floor;
+        let _running = Running(self);
+        self.process.replace(Some(Process {
+            client: client.clone(),
+            is_ready: false,
+            started,
+            connecting: started,
+            queued: BTreeMap::new(),
+            pushed: BTreeMap::new(),
+        }));
+        let pause = self.work(world, &client, &mut events, registers).await;
+        drop(events);
+        client.close().await;
+        pause
+    }
+
+    async fn work(
+        &'static self,
+        world: &'static World,
+        client: &Client,
+        events: &mut mpsc::Receiver<ClientEvent>,
+        registers: bool,
+    ) -> Duration {
+        let mut operations = JoinSet::new();
+        let next_turn = || world.turn(around(world.plan.user_pause));
+        let mut turn = pin!(next_turn());
+        let pause = loop {
+            tokio::select! {
+                event = events.recv() => match event.unwrap() {
+                    ClientEvent::Connection(Connection::Failed(error)) => {
+                        self.on_failure(world, &error, registers);
+                        break seconds(1.0, 5.0);
+                    }
+                    // A client that may register would do so again under a name that was given up.
+                    ClientEvent::Connection(Connection::Ready { .. }) if registers => {
+                        break Duration::ZERO;
+                    }
+                    event => self.on_event(world, event),
+                },
+                busy = &mut turn, if !registers => {
+                    turn.set(next_turn());
+                    while operations.try_join_next().is_some() {}
+                    if operations.len() < OPERATIONS {
+                        let operation = user::operate(world, self, client.clone());
+                        operations.spawn_local(async move {
+                            operation.await;
+                            drop(busy);
+                        });
+                    }
+                }
+                () = self.restart.notified() => break seconds(0.1, 8.0),
+            }
+        };
+        operations.shutdown().await;
+        pause
+    }
+
+    fn on_failure(&self, world: &World, error: &ClientError, registers: bool) {
+        note!("{} ends: {error}", self.label());
+        let is_not_admitted = matches!(
+            error,
+            ClientError::Refused(
+                Refusal::RegistrationClosed
+                    | Refusal::InvitationNeeded
+                    | Refusal::InvitationInvalid
+            )
+        );
+        let is_disturbed = world.model.borrow().disturbed.contains(&self.person);
+        ensure!(
+            is_disturbed || (registers && is_not_admitted),
+            "{} gives up: {error}",
+            self.label()
+        );
+        self.unsent.take();
+    }
+
+    fn on_event(&self, world: &'static World, event: ClientEvent) {
+        let mut process = self.process.borrow_mut();
+        let process = process.as_mut().unwrap();
+        let reader = self.reader(world);
+        match event {
+            ClientEvent::Connection(connection) => {
+                process.is_ready = matches!(connection, Connection::Ready { .. });
+                match connection {
+                    Connection::Connecting { .. } => process.connecting = reader.up_to_date().floor,
+                    // A login passes through the log.
+                    Connection::Ready { seat, .. } => {
+                        note!("{} is ready at server {seat}", self.label());
+                        self.floor.set(process.connecting);
+                    }
+                    _ => {}
+                }
+            }
+            ClientEvent::Messages(run) => self.on_push(reader, process, &run),
+            ClientEvent::Queued(outgoing) => process.queued.extend(numbered(&outgoing)),
+            ClientEvent::Renumbered(all) => {
+                process.queued = all.iter().filter_map(numbered).collect()
+            }
+            ClientEvent::Committed { first_number, count, conversation, first_seq, .. } => {
+                for offset in 0..count {
+                    let Some(token) = process.queued.remove(&(first_number + offset)) else {
+                        continue;
+                    };
+                    note!("{} has {token} acknowledged", self.label());
+                    // Without a seq, the cluster that owns the room has the last word.
+                    if first_seq > 0 {
+                        let place = Some((conversation.0, first_seq + offset));
+                        world
+                            .model
+                            .borrow()
+                            .acknowledged(token, place)
+                            .unwrap_or_else(|why| fail!("{why}"));
+                        self.unsent.borrow_mut().remove(&token);
+                    }
+                }
+            }
+            ClientEvent::Refused { number, refusal } => {
+                let token = process.queued.remove(&number);
+                note!("{} has {token:?} refused: {refusal:?}", self.label());
+                self.unsent.borrow_mut().retain(|unsent| Some(*unsent) != token);
+            }
+            ClientEvent::Restored { .. } => {
+                note!("{} is told of a restore", self.label());
+                process.pushed.clear();
+                process.client.reset_positions().unwrap();
+            }
+            ClientEvent::Cluster(_) | ClientEvent::Conversation(_) | ClientEvent::Marked(_) => {}
+        }
+    }
+
+    fn on_push(&self, reader: Reader, process: &mut Process, run: &Run) {
+        let id = run.conversation.0;
+        note!("{} is pushed c{id}#{}-{}", self.label(), run.first_seq, run.last_seq());
+        // A client takes the messages that it has sent from its outbox.
+        if run.device != process.client.device() {
+            Reader { floor: process.started, ..reader }.check_run("push", run);
+        }
+        let Some(last) = process.pushed.insert(id, run.last_seq()) else { return };
+        let model = reader.world.model.borrow();
+        let conversation = &model.at(reader.site).conversations[&id];
+        let has_left = conversation.room.iter().any(|room| room.was_left_by(self.person));
+        let may_skip = run.first_seq > last && conversation.is_cut(run.first_seq - 1, u64::MAX);
+        ensure!(
+            run.first_seq == last + 1 || may_skip || has_left || conversation.is_copy(),
+            "push: {} got c{id}#{} after #{last}",
+            self.label(),
+            run.first_seq
+        );
+    }
+
+    /// What the device still waits for, once nothing happens any more.
+    pub(crate) fn backlog(&self, world: &World) -> Option<String> {
+        let model = world.model.borrow();
+        let history = model.at(self.cluster.site);
+        let label = self.label();
+        history.accounts.get(&self.person).filter(|it| it.is_active && !it.is_deleted)?;
+        if self.name.borrow().is_empty() {
+            return None;
+        }
+        let process = self.process.borrow();
+        let Some(process) = process.as_ref().filter(|process| process.is_ready) else {
+            return Some(format!("{label} is not connected"));
+        };
+        let mut unsent = self.unsent.borrow_mut();
+        // Only a member is told that a message has its place in a room of another cluster.
+        let mut copies = history.rooms().filter(|(_, room)| room.is_copy);
+        let has_left = copies.any(|(_, room)| room.was_left_by(self.person));
+        for message in process.client.waiting() {
+            if has_left && matches!(message.state, WaitingState::Accepted { .. }) {
+                continue;
+            }
+            let token = Token::of(&String::from_utf8_lossy(&message.body.data));
+            if !matches!(message.state, WaitingState::Failed(_)) {
+                return Some(format!("{label} has not sent {token:?}: {:?}", message.state));
+            }
+            unsent.retain(|unsent| Some(*unsent) != token);
+        }
+        unsent.retain(|token| !model.is_accounted_for(*token));
+        if let Some(token) = unsent.first() {
+            return Some(format!("{label} has lost {token}"));
+        }
+        process.pushed.iter().find_map(|(id, seq)| {
+            let conversation = history.conversations.get(id).filter(|it| !it.is_copy())?;
+            let has_more = conversation.last_seq() > conversation.cut_upto(u64::MAX).max(*seq);
+            let is_behind = has_more && conversation.has_member(self.person);
+            is_behind.then(|| format!("{label} is pushed nothing after c{id}#{seq}"))
+        })
+    }
+}
+
+fn numbered(outgoing: &Outgoing) -> Option<(u64, Token)> {
+    Some((outgoing.number, Token::of(&String::from_utf8_lossy(&outgoing.body.data))?))
+}

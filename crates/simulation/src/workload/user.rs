@@ -1,0 +1,327 @@
+//! What a user does with the client. Users know all rooms and messages here, also those that are
+//! hidden from them, and often try what they may not do.
+
+use super::{Device, PASSWORD, WORDS, anybody, name_at, new_room_name, text};
+use crate::chance::{one_in, pick};
+use crate::model::{Conversation, Destination, Kind, Message, Token};
+use crate::observer::{self, message_id};
+use crate::reader::Reader;
+use crate::world::World;
+use rustchat_client::{
+    Body, Client, ClientError, ConversationId, NewPassword, Notify, Recipient, Refusal, RoomAction,
+    RoomRole, RoomSetting, Target, UserId, WaitingState, Withdrawal,
+};
+
+choices! {
+    UserOp {
+        Write,
+        WriteMany,
+        Reply,
+        Edit,
+        Delete,
+        React,
+        Withdraw,
+        Retry,
+        Mark,
+        Typing,
+        History,
+        Quote,
+        Search,
+        Export,
+        CreateRoom,
+        Join,
+        Leave,
+        Invite,
+        InviteCluster,
+        SetRole,
+        Kick,
+        Voice,
+        Notify,
+        Privacy,
+        RenameRoom,
+        SetRoom,
+        Reconnect,
+        Restart,
+        RevokeDevice,
+        ChangePassword,
+    }
+}
+
+impl UserOp {
+    pub(crate) const fn weight(self) -> u32 {
+        match self {
+            Self::Write => 24,
+            Self::Edit | Self::Delete | Self::Join | Self::Invite | Self::History => 8,
+            Self::Reply | Self::React | Self::Mark | Self::Privacy | Self::SetRole => 4,
+            Self::Export | Self::Restart | Self::RevokeDevice | Self::ChangePassword => 1,
+            _ => 2,
+        }
+    }
+}
+
+/// More rooms would leave too few messages in each.
+const ROOMS: usize = 5;
+
+struct User {
+    world: &'static World,
+    device: &'static Device,
+    client: Client,
+    reader: Reader,
+}
+
+pub(super) async fn operate(world: &'static World, device: &'static Device, client: Client) {
+    let op = world.plan.user_ops.next().unwrap();
+    let user = User { world, device, client, reader: device.reader(world) };
+    if let Some(Err(error)) = user.perform(op).await {
+        note!("{}: {op:?}: {error}", device.label());
+        ensure!(error != ClientError::Refused(Refusal::Protocol), "{op:?} breaks the protocol");
+    }
+}
+
+impl User {
+    /// `None` if there is nothing to do it to.
+    async fn perform(&self, op: UserOp) -> Option<Result<(), ClientError>> {
+        let Self { world, device, client, reader } = self;
+        match op {
+            UserOp::Write => return Some(self.write(1).await),
+            UserOp::WriteMany => return Some(self.write(rand::random_range(2..30)).await),
+            UserOp::Reply | UserOp::Edit | UserOp::Delete | UserOp::React => {
+                return self.refer(op).await;
+            }
+            UserOp::Withdraw => {
+                let message = pick(client.waiting())?;
+                let token = Token::of(&String::from_utf8_lossy(&message.body.data))?;
+                // The process may end before it has the answer.
+                let was_unsent = device.unsent.borrow_mut().remove(&token);
+                match client.withdraw(message.id).await.ok()? {
+                    Withdrawal::Withdrawn(_) => note!("{} withdraws {token}", device.label()),
+                    Withdrawal::TooLate => {
+                        device.unsent.borrow_mut().extend(was_unsent.then_some(token))
+                    }
+                }
+            }
+            UserOp::Retry => {
+                let failed = client
+                    .waiting()
+                    .into_iter()
+                    .filter(|it| matches!(it.state, WaitingState::Failed(_)));
+                let message = pick(failed)?;
+                let token = Token::of(&String::from_utf8_lossy(&message.body.data));
+                // After a restore, a message that has failed may have arrived all the same.
+                if token.is_some_and(|token| world.model.borrow().is_accounted_for(token)) {
+                    return None;
+                }
+                world.model.borrow_mut().retried.extend(token);
+                return Some(client.retry(message.id).await.map(drop));
+            }
+            UserOp::Mark => {
+                let message = self.message(|_| true)?;
+                client.mark(ConversationId(message.conversation), message.seq, message.seq);
+            }
+            UserOp::Typing => client.writing(ConversationId(self.conversation(|_| true)?)),
+            UserOp::History => {
+                let Message { conversation, seq, .. } = self.message(|_| true)?;
+                let from = seq.saturating_sub(rand::random_range(0..40)).max(1);
+                return Some(
+                    reader.history(client, conversation, from, seq, one_in(2)).await.map(drop),
+                );
+            }
+            UserOp::Quote => {
+                let message = self.message(|message| message.kind == Kind::Text)?;
+                let id = ConversationId(message.conversation);
+                let runs = client.message_with_changes(id, message_id(message.id)).await.ok()?;
+                for message in
+                    runs.iter().flat_map(observer::messages).filter(|_| !reader.is_outdated())
+                {
+                    reader.check_text("quote", &message.text);
+                }
+            }
+            UserOp::Search => drop(reader.search(client, pick(WORDS)?).await),
+            UserOp::Export => drop(reader.export(client, self.named().0).await),
+            UserOp::CreateRoom => {
+                if world.model.borrow().at(reader.site).rooms().count() >= ROOMS && !one_in(10) {
+                    return None;
+                }
+                let name = new_room_name(world, reader.site);
+                return Some(client.create_room(&name, "", one_in(2)).await);
+            }
+            UserOp::Join => {
+                let (_, name) =
+                    self.room(|it| !it.has_member(device.person) || it.is_copy(), true)?;
+                return Some(client.join_room(&format!("#{name}")).await.map(drop));
+            }
+            UserOp::Leave
+            | UserOp::Invite
+            | UserOp::InviteCluster
+            | UserOp::SetRole
+            | UserOp::Kick
+            | UserOp::Voice
+            | UserOp::Notify
+            | UserOp::Privacy
+            | UserOp::RenameRoom
+            | UserOp::SetRoom => {
+                let moderates =
+                    |it: &Conversation| it.room.iter().any(|it| it.may_moderate(device.person));
+                let (id, name) = self.room(|it| op == UserOp::Leave || moderates(it), false)?;
+                let action = self.room_action(op, &name).await?;
+                note!("{} asks in #{name}: {action:?}", device.label());
+                return Some(client.change_room(ConversationId(id), action).await);
+            }
+            UserOp::Reconnect => client.reconnect().await,
+            UserOp::Restart => device.restart.notify_one(),
+            UserOp::RevokeDevice if one_in(4) => {
+                let revoked = pick(client.devices().await.ok()?)?.id;
+                world.model.borrow_mut().disturbed.insert(device.person);
+                return Some(client.revoke(revoked).await);
+            }
+            UserOp::ChangePassword if one_in(4) => {
+                world.model.borrow_mut().disturbed.insert(device.person);
+                let password = || PASSWORD.to_owned();
+                let change =
+                    NewPassword { old: password(), new: password(), keep_devices: one_in(2) };
+                return Some(client.change_password(change).await);
+            }
+            // They are rare, because they excuse a client that gives up.
+            UserOp::RevokeDevice | UserOp::ChangePassword => {}
+        }
+        None
+    }
+
+    async fn room_action(&self, op: UserOp, room: &str) -> Option<RoomAction> {
+        let site = self.reader.site;
+        let look_up = async |name: String| Some(self.client.lookup(&name).await.ok()?.user);
+        let other = || look_up(name_at(self.world, site, anybody(self.world, site)));
+        let setting = match op {
+            UserOp::Leave => {
+                return Some(RoomAction::SetRole { user: UserId::default(), role: RoomRole::None });
+            }
+            UserOp::Invite => {
+                return Some(RoomAction::SetRole { user: other().await?, role: RoomRole::Invited });
+            }
+            UserOp::InviteCluster if self.world.is_linked.get() => {
+                let role = if one_in(4) { RoomRole::None } else { RoomRole::Invited };
+                return Some(RoomAction::SetRole {
+                    user: look_up(format!("*@{}", site.other())).await?,
+                    role,
+                });
+            }
+            UserOp::SetRole => {
+                use RoomRole::{Banned, Member, Moderator, Owner};
+                let role = pick([Banned, RoomRole::None, Member, Moderator, Owner])?;
+                return Some(RoomAction::SetRole { user: other().await?, role });
+            }
+            UserOp::Kick => {
+                return Some(RoomAction::Remove { user: other().await?, reason: "bye".to_owned() });
+            }
+            UserOp::Voice => {
+                return Some(RoomAction::SetVoice { user: other().await?, on: one_in(2) });
+            }
+            UserOp::Notify => {
+                return Some(RoomAction::SetNotify(pick([Notify::All, Notify::Nothing])?));
+            }
+            UserOp::Privacy if one_in(3) => RoomSetting::SharedHistory(one_in(2)),
+            UserOp::Privacy => RoomSetting::Private(super::choose_privacy(self.world, room)),
+            UserOp::RenameRoom => RoomSetting::Name(super::other_name(self.world, room)),
+            UserOp::SetRoom => pick([
+                RoomSetting::Topic(format!("topic {}", rand::random::<u8>())),
+                RoomSetting::Moderated(one_in(3)),
+                RoomSetting::OpenTopic(one_in(2)),
+            ])?,
+            _ => return None,
+        };
+        let listed = self.client.rooms(room).await.ok()?.into_iter().find(|it| it.title == room)?;
+        Some(RoomAction::Set { setting, version: listed.room?.version })
+    }
+
+    /// Mostly one that is wanted and that the user is in, sometimes any.
+    fn conversation(&self, is_wanted: impl Fn(&Conversation) -> bool) -> Option<u64> {
+        let model = self.world.model.borrow();
+        let is_any = one_in(8);
+        let all = model.at(self.reader.site).conversations.iter();
+        let is_own = |it: &Conversation| it.has_member(self.device.person);
+        pick(all.filter(|(_, it)| is_any || (is_own(it) && is_wanted(it)))).map(|(id, _)| *id)
+    }
+
+    /// The ID and name of a room that is mostly wanted. The user need not be in a `foreign` one.
+    fn room(
+        &self,
+        is_wanted: impl Fn(&Conversation) -> bool,
+        is_foreign: bool,
+    ) -> Option<(u64, String)> {
+        let model = self.world.model.borrow();
+        let history = model.at(self.reader.site);
+        let rooms = history.rooms().filter(|(id, room)| {
+            let is_near = is_foreign || room.has(self.device.person);
+            one_in(10) || (is_near && is_wanted(&history.conversations[id]))
+        });
+        pick(rooms).map(|(id, room)| (id, room.name.clone()))
+    }
+
+    fn message(&self, is_wanted: impl Fn(&Message) -> bool) -> Option<Message> {
+        let id = self.conversation(|it| it.messages.iter().any(&is_wanted))?;
+        let model = self.world.model.borrow();
+        let messages = model.at(self.reader.site).conversations[&id].messages.iter();
+        let recent = if one_in(2) { 3 } else { usize::MAX };
+        pick(messages.rev().filter(|message| is_wanted(message)).take(recent)).cloned()
+    }
+
+    /// A room or a person, by name.
+    fn named(&self) -> (String, Destination) {
+        let site = self.reader.site;
+        if let Some((_, name)) = self.room(|_| true, false).filter(|_| !one_in(3))
+            && let Some(number) = crate::model::room_number(&name)
+        {
+            return (format!("#{name}"), Destination::Room(number));
+        }
+        let person = anybody(self.world, site);
+        (name_at(self.world, site, person), Destination::Person(person))
+    }
+
+    async fn write(&self, count: usize) -> Result<(), ClientError> {
+        let (to, destination) = match self.conversation(|_| true).filter(|_| !one_in(3)) {
+            Some(id) => (by_id(id), Destination::Conversation(id)),
+            None => {
+                let (name, destination) = self.named();
+                (Recipient::Named(name), destination)
+            }
+        };
+        let tokens: Vec<Token> = (0..count).map(|_| self.token(destination)).collect();
+        let bodies =
+            tokens.iter().map(|token| Body::text(text(self.world, self.reader.site, *token)));
+        note!("{} writes {} and {} more to {to:?}", self.device.label(), tokens[0], count - 1);
+        self.client.write_many(to, bodies.collect()).await?;
+        self.device.unsent.borrow_mut().extend(tokens);
+        Ok(())
+    }
+
+    async fn refer(&self, op: UserOp) -> Option<Result<(), ClientError>> {
+        let is_any = one_in(6);
+        let needs_own = matches!(op, UserOp::Edit | UserOp::Delete);
+        let is_usual = |it: &Message| {
+            it.kind == Kind::Text && (!needs_own || it.sender == Some(self.device.person))
+        };
+        let target = self.message(|message| is_any || is_usual(message))?;
+        let conversation =
+            if one_in(20) { self.conversation(|_| true)? } else { target.conversation };
+        let token = self.token(Destination::Conversation(conversation));
+        let text = text(self.world, self.reader.site, token);
+        let id = message_id(target.id);
+        let body = match op {
+            UserOp::Reply => Body::reply(text, id),
+            UserOp::Edit => Body::edit(text, id),
+            UserOp::React => Body::reaction(token.to_string(), id),
+            _ => Body::deletion(id),
+        };
+        note!("{}: {op:?} {token} in c{conversation} of {target:?}", self.device.label());
+        Some(self.client.write(by_id(conversation), body).await.map(drop))
+    }
+
+    fn token(&self, to: Destination) -> Token {
+        let Reader { site, person, floor, .. } = self.reader;
+        self.world.model.borrow_mut().write(site, Some(person), to, floor)
+    }
+}
+
+const fn by_id(conversation: u64) -> Recipient {
+    Recipient::Known(Target::Conversation(ConversationId(conversation)))
+}

@@ -1,0 +1,94 @@
+//! What the parts of a run share.
+
+use crate::cluster::Cluster;
+use crate::machines::Machine;
+use crate::model::Model;
+use crate::plan::Plan;
+use crate::workload::Device;
+use std::cell::{Cell, RefCell};
+use std::time::Duration;
+use tokio::sync::watch;
+use tokio::time::{sleep, timeout};
+
+pub(crate) struct World {
+    pub plan: Plan,
+    pub model: RefCell<Model>,
+    pub clusters: Vec<&'static Cluster>,
+    /// The machines of users and of programs that post to webhooks.
+    pub laptops: Vec<&'static Machine>,
+    pub devices: Vec<&'static Device>,
+    /// The administrators have linked the clusters.
+    pub is_linked: Cell<bool>,
+    /// A round is going on: new operations and faults may begin.
+    is_active: watch::Sender<bool>,
+    /// Operations and faults that have not ended.
+    busy: Cell<u32>,
+}
+
+/// Keeps the round from ending.
+pub(crate) struct Busy(&'static World);
+
+impl Drop for Busy {
+    fn drop(&mut self) {
+        self.0.busy.update(|count| count - 1);
+    }
+}
+
+impl World {
+    pub(crate) fn new(
+        plan: Plan,
+        clusters: Vec<&'static Cluster>,
+        laptops: Vec<&'static Machine>,
+        devices: Vec<&'static Device>,
+    ) -> &'static Self {
+        Box::leak(Box::new(Self {
+            plan,
+            model: RefCell::default(),
+            clusters,
+            laptops,
+            devices,
+            is_linked: Cell::new(false),
+            is_active: watch::Sender::new(false),
+            busy: Cell::new(0),
+        }))
+    }
+
+    pub(crate) fn set_active(&self, is_active: bool) {
+        self.is_active.send_replace(is_active);
+    }
+
+    pub(crate) fn is_active(&self) -> bool {
+        *self.is_active.borrow()
+    }
+
+    pub(crate) fn is_idle(&self) -> bool {
+        self.busy.get() == 0
+    }
+
+    pub(crate) fn busy(&'static self) -> Busy {
+        self.busy.update(|count| count + 1);
+        Busy(self)
+    }
+
+    /// Waits this long, and then for a round.
+    pub(crate) async fn turn(&'static self, pause: Duration) -> Busy {
+        sleep(pause).await;
+        self.is_active.subscribe().wait_for(|is_active| *is_active).await.unwrap();
+        self.busy()
+    }
+
+    /// Waits this long, or until the round ends.
+    pub(crate) async fn last(&self, time: Duration) {
+        drop(timeout(time, self.is_active.subscribe().wait_for(|is_active| !is_active)).await);
+    }
+}
+
+/// Waits until `problem` finds none, and fails with the last one after `limit`.
+pub(crate) async fn until(limit: Duration, mut problem: impl AsyncFnMut() -> Option<String>) {
+    let begin = tokio::time::Instant::now();
+    while let Some(problem) = problem().await {
+        ensure!(begin.elapsed() < limit, "after {limit:?}: {problem}");
+        sleep((begin.elapsed() / 5).clamp(Duration::from_millis(400), Duration::from_secs(5)))
+            .await;
+    }
+}
