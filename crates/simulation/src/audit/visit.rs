@@ -123,6 +123,7 @@ impl Visit {
                 room.name
             );
             let Some(info) = info else { continue };
+            ensure!(!(info.private && info.default), "new users join the private #{}", room.name);
             // A cut may reach the server between the login and the answer.
             if conversation.cut_upto(self.reader.floor.index) == conversation.cut_upto(u64::MAX) {
                 let read = info.read.max(info.visible_from.saturating_sub(1));
