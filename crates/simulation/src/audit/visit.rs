@@ -125,7 +125,10 @@ impl Visit {
             let Some(info) = info else { continue };
             ensure!(!(info.private && info.default), "new users join the private #{}", room.name);
             // A cut may reach the server between the login and the answer.
-            if conversation.cut_upto(self.reader.floor.index) == conversation.cut_upto(u64::MAX) {
+            let cut = conversation.cut_upto(u64::MAX);
+            // Retention cannot tell which of the lost messages were notes.
+            let is_countable = cut == 0 || !model.at(site).may_have_lost;
+            if is_countable && conversation.cut_upto(self.reader.floor.index) == cut {
                 let read = info.read.max(info.visible_from.saturating_sub(1));
                 let (unread, mentions) =
                     (conversation.unread(read), conversation.mentions(person, read));
