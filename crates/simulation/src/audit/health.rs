@@ -73,6 +73,12 @@ async fn mend(cluster: &Cluster) -> Option<String> {
     let Some(leader) = judgement.leader.and_then(|index| rows[index].fresh()) else {
         return Some(format!("{} has no leader: {:?}", cluster.site, judgement.reasons));
     };
+    // A recovery from an earlier entry brings back members that were removed since.
+    for id in leader.members.iter().map(|member| member.server.node_id()) {
+        if cluster.servers().iter().all(|server| server.id != id) {
+            cluster.command("/v1/orders", json!({ "order": "remove", "seat": id.0 })).await;
+        }
+    }
     for server in cluster.servers() {
         let member = leader.members.iter().rfind(|member| member.server.node_id() == server.id);
         let own = rows.iter().filter_map(NodeReport::fresh).find(|it| it.node_id() == server.id);

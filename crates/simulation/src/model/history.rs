@@ -202,7 +202,8 @@ impl History {
         let is_due = (is_set(age_s) && last.at_ms + age_s * 1000 <= cut.at_ms)
             || is_near(conversation.bytes(), cut.of_room.bytes)
             || is_near(all_bytes, cut.of_cluster.bytes);
-        if !is_due && !is_excused {
+        // The time of a lost message is a guess.
+        if !is_due && !is_excused && !self.may_have_lost {
             return Err(format!("no limit asks for {cut:?} of {last:?}"));
         }
         conversation.cuts.push((index, cut.upto));
