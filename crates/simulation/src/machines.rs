@@ -158,11 +158,17 @@ impl Machine {
 
     /// Ends all its processes at once. The kernel closes their connections.
     pub(crate) async fn kill(&'static self) {
+        self.restart(|| ()).await;
+    }
+
+    /// Like [`Self::kill`], and calls `start` before anything else can happen to the machine.
+    pub(crate) async fn restart(&'static self, start: impl FnOnce() + 'static) {
         between_steps(move |sim| {
             self.jobs.take();
             sim.crash(self.ip);
             sim.bounce(self.ip);
             self.is_on.set(true);
+            start();
         })
         .await;
     }

@@ -148,8 +148,7 @@ async fn inject(world: &'static World, cluster: &'static Cluster, fault: Fault) 
         Fault::KillLaptop => {
             let laptop = pick(&world.laptops)?;
             note!("fault: {} crashes", laptop.name);
-            laptop.kill().await;
-            workload::start_on(world, laptop);
+            laptop.restart(move || workload::start_on(world, laptop)).await;
         }
         Fault::Partition | Fault::CutOnePair => partition(world, cluster, fault).await,
         Fault::Delay => {
