@@ -1,7 +1,7 @@
 //! Tells the model each entry that a server applies: the order of the messages, and the names and
 //! limits that were in force. Who may see what, the model works out by itself.
 
-use crate::model::{Account, Cut, Entry, Id, Kind, Limits, Message, Opened, Person, Site};
+use crate::model::{Account, Cut, Entry, Id, Kind, Limits, Message, Opened, Person, Site, Token};
 use crate::trace;
 use crate::workload::cause_of;
 use crate::world::World;
@@ -134,6 +134,10 @@ pub(crate) fn messages(run: &Run) -> impl Iterator<Item = Message> {
         text: String::from_utf8_lossy(&body.data).into_owned(),
         refers_to: body.refers_to.map(model_id),
     })
+}
+
+pub(crate) fn token_of(body: &Body) -> Option<Token> {
+    Token::of(&String::from_utf8_lossy(&body.data))
 }
 
 fn kind(body: &Body) -> Kind {

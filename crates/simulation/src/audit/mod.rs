@@ -48,8 +48,10 @@ pub(crate) async fn run(world: &'static World, auditor: &'static Machine) {
 fn backlog(world: &World) -> Option<String> {
     let of_links = |cluster: &&Cluster| world.model.borrow().undelivered(cluster.site);
     let of_devices = world.devices.iter().find_map(|device| device.backlog(world));
-    of_devices
-        .or_else(|| world.clusters.iter().filter(|_| world.is_linked.get()).find_map(of_links))
+    if of_devices.is_some() || !world.is_linked.get() {
+        return of_devices;
+    }
+    world.clusters.iter().find_map(of_links)
 }
 
 /// Restores a backup as a copy beside the cluster, and audits that.

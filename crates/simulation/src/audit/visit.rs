@@ -203,7 +203,10 @@ impl Visit {
             .unwrap_or_else(|why| fail!("{path}: {why}"));
         let distinct = BTreeSet::from_iter(&found);
         ensure!(distinct.len() == found.len(), "{path} finds a message twice");
-        for id in self.readable.keys().copied().filter(|_| found.len() < SEARCH_RESULTS) {
+        if found.len() >= SEARCH_RESULTS {
+            return;
+        }
+        for id in self.readable.keys().copied() {
             for (seq, _) in self.owed(id, 1) {
                 let has_word = self
                     .with(id, |it| it.present_text(it.at(seq).unwrap()).unwrap().contains(word));

@@ -91,7 +91,10 @@ pub(super) async fn recover(world: &'static World, cluster: &'static Cluster) ->
             && disk.identity().cluster.is_some()
     };
     let is_whole = cluster.margin.get().lost_disks == 0 && claims.len() > 1;
-    let first = pick(claims.iter().map(|claim| claim.0).filter(has_data)).filter(|_| is_whole)?;
+    let first = pick(claims.iter().map(|claim| claim.0).filter(has_data))?;
+    if !is_whole {
+        return None;
+    }
     note!("fault: only {} is left, and is recovered", first.machine.name);
     destroy(world, cluster, &claims, first).await;
     let disk = first.disk.borrow().clone();
@@ -103,7 +106,9 @@ pub(super) async fn recover(world: &'static World, cluster: &'static Cluster) ->
     let items = commands.iter().map(encode_command).collect();
     recovery::recover(&*disk, generation, items, now_ms()).await.unwrap();
     world.model.borrow_mut().at_mut(cluster.site).may_have_lost |= is_sharded;
-    if let Some(file) = cluster.backups.take().pop().filter(|_| !one_in(4)) {
+    if let Some(file) = cluster.backups.take().pop()
+        && !one_in(4)
+    {
         note!("merge: {:?}", offline(move || merge(disk, &file)).await);
     }
     start_again(world, cluster, claims, first).await;

@@ -67,8 +67,11 @@ struct Claim(&'static Server);
 
 impl Claim {
     fn any(cluster: &Cluster) -> Option<Self> {
+        if cluster.is_reserved.get() {
+            return None;
+        }
         let free = cluster.servers().into_iter().filter(|server| !server.is_claimed.get());
-        pick(free.filter(|_| !cluster.is_reserved.get())).map(Self::of)
+        pick(free).map(Self::of)
     }
 
     fn of(server: &'static Server) -> Self {
@@ -241,9 +244,13 @@ async fn partition(world: &'static World, cluster: &'static Cluster, fault: Faul
     let (is_out_cut, is_in_cut) =
         pick([(true, true), (true, true), (true, false), (false, true)]).unwrap();
     let pairs = near.iter().flat_map(|a| far.iter().map(|b| (*a, *b)));
-    let outward = pairs.clone().filter(|_| is_out_cut);
-    let directions: Vec<_> =
-        outward.chain(pairs.map(|(a, b)| (b, a)).filter(|_| is_in_cut)).collect();
+    let mut directions = Vec::new();
+    if is_out_cut {
+        directions.extend(pairs.clone());
+    }
+    if is_in_cut {
+        directions.extend(pairs.map(|(a, b)| (b, a)));
+    }
     note!("fault: cut between {near:?} and {far:?}: out {is_out_cut}, in {is_in_cut}");
     machines::set_cut(directions.clone(), true).await;
     let is_member = |server: &&&Server| server.standing.get() == Standing::Member;

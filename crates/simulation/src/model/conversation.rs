@@ -95,8 +95,10 @@ impl Conversation {
 
     /// The message that this one changes, or else itself.
     pub(crate) fn subject_of<'a>(&'a self, message: &'a Message) -> &'a Message {
-        let changed = message.refers_to.filter(|_| message.is_change());
-        changed.and_then(|id| self.find(id)).unwrap_or(message)
+        if !message.is_change() {
+            return message;
+        }
+        message.refers_to.and_then(|id| self.find(id)).unwrap_or(message)
     }
 
     pub(crate) const fn last_seq(&self) -> u64 {
@@ -109,7 +111,7 @@ impl Conversation {
     }
 
     pub(crate) fn own_room(&self) -> Option<&Room> {
-        self.room.as_ref().filter(|_| !self.is_copy())
+        self.room.as_ref().filter(|room| !room.is_copy)
     }
 
     pub(crate) fn has_member(&self, person: Person) -> bool {
@@ -149,7 +151,9 @@ impl Conversation {
             self.check_permission(&message, is_unchecked)?;
         }
         let is_copy = self.is_copy();
-        if let Some(room) = self.room.as_mut().filter(|_| message.kind == Kind::Note) {
+        if message.kind == Kind::Note
+            && let Some(room) = &mut self.room
+        {
             room.note(&message).or_else(|why| if is_copy { Ok(()) } else { Err(why) })?;
         }
         if let Some(target) = message.refers_to.and_then(|id| self.seqs.get(&id))

@@ -177,7 +177,10 @@ impl History {
     }
 
     fn mentioned(&self, message: &Message) -> Vec<Person> {
-        let words = message.text.split(' ').filter(|_| message.kind == Kind::Text);
+        if message.kind != Kind::Text {
+            return Vec::new();
+        }
+        let words = message.text.split(' ');
         let names = words.filter_map(|word| word.strip_prefix('@')?.split('@').next());
         let is_meant = |name: &str, person: &Person, account: &Account| {
             name == "all" || (name == account.name && Some(*person) != message.sender)

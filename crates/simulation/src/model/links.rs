@@ -29,9 +29,12 @@ impl Model {
         message: &Message,
         here: Sight,
     ) -> Sight {
-        let counterpart = self.counterpart(site, message).filter(|_| site != Site::Copy);
+        if site == Site::Copy || self.link_breaks > 0 {
+            return Sight::Either;
+        }
+        let counterpart = self.counterpart(site, message);
         let Some((conversation, original)) = counterpart else { return Sight::Either };
-        let Some(room) = conversation.own_room().filter(|_| self.link_breaks == 0) else {
+        let Some(room) = conversation.own_room() else {
             return Sight::Either;
         };
         let subject = conversation.subject_of(original);

@@ -5,6 +5,7 @@ use crate::chance::{around, one_in, seconds};
 use crate::cluster::Cluster;
 use crate::machines::Machine;
 use crate::model::{Floor, Person, Token};
+use crate::observer;
 use crate::reader::Reader;
 use crate::world::World;
 use rustchat_client::{
@@ -313,7 +314,7 @@ impl Device {
             if has_left && matches!(message.state, WaitingState::Accepted { .. }) {
                 continue;
             }
-            let token = Token::of(&String::from_utf8_lossy(&message.body.data));
+            let token = observer::token_of(&message.body);
             if !matches!(message.state, WaitingState::Failed(_)) {
                 return Some(format!("{label} has not sent {token:?}: {:?}", message.state));
             }
@@ -333,5 +334,5 @@ impl Device {
 }
 
 fn numbered(outgoing: &Outgoing) -> Option<(u64, Token)> {
-    Some((outgoing.number, Token::of(&String::from_utf8_lossy(&outgoing.body.data))?))
+    Some((outgoing.number, observer::token_of(&outgoing.body)?))
 }

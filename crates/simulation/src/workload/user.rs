@@ -90,7 +90,7 @@ impl User {
             }
             UserOp::Withdraw => {
                 let message = pick(client.waiting())?;
-                let token = Token::of(&String::from_utf8_lossy(&message.body.data))?;
+                let token = observer::token_of(&message.body)?;
                 // The process may end before it has the answer.
                 let was_unsent = device.unsent.borrow_mut().remove(&token);
                 match client.withdraw(message.id).await.ok()? {
@@ -106,7 +106,7 @@ impl User {
                     .into_iter()
                     .filter(|it| matches!(it.state, WaitingState::Failed(_)));
                 let message = pick(failed)?;
-                let token = Token::of(&String::from_utf8_lossy(&message.body.data));
+                let token = observer::token_of(&message.body);
                 // After a restore, a message that has failed may have arrived all the same.
                 if token.is_some_and(|token| world.model.borrow().is_accounted_for(token)) {
                     return None;
