@@ -33,6 +33,8 @@ pub(super) fn hello(ctx: &Arc<NodeContext>) -> MakeHello {
         let config = ctx.config();
         let (cluster, generation) = generation(&ctx);
         let address = ctx.config().own_address().unwrap_or_default();
+        let (to_raft_id, acknowledged) =
+            ctx.peer_checks.acknowledged_by(to_node_id).unwrap_or_default();
         PeerHello {
             min: wire::PEER_VERSION,
             max: wire::PEER_VERSION,
@@ -49,7 +51,8 @@ pub(super) fn hello(ctx: &Arc<NodeContext>) -> MakeHello {
             pristine: pristine(ctx.store.as_ref()),
             cluster_name: config.cluster_name.clone(),
             to_node_id,
-            acknowledged: ctx.peer_checks.acknowledged_by(to_node_id),
+            acknowledged,
+            to_raft_id,
             rejoin: ctx.consensus.asks_admission(),
             refusal: None,
             address,
@@ -225,7 +228,9 @@ pub(super) async fn review(ctx: Arc<NodeContext>) {
 /// Refuses if the other server remembers that this node acknowledged more entries than it has.
 fn lost_entries(ctx: &NodeContext, theirs: &PeerHello) -> Result<(), HelloRefusal> {
     let last = ctx.store.bounds().last.map_or(LogIndex::ZERO, |id| id.index);
-    if theirs.acknowledged <= last || ctx.consensus.asks_admission() {
+    // A server that has missed this one's admission remembers the data directory before it.
+    let is_outdated = (1..ctx.consensus.raft_id()).contains(&theirs.to_raft_id);
+    if theirs.acknowledged <= last || is_outdated || ctx.consensus.asks_admission() {
         return Ok(());
     }
     if !ctx.store.owns_data() {

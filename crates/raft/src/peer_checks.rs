@@ -59,14 +59,13 @@ impl PeerChecks {
         *known = index.max(*known);
     }
 
-    /// The highest committed index that the newest member with this node ID acknowledged to this
-    /// node.
-    pub(super) fn acknowledged_by(&self, node_id: NodeId) -> LogIndex {
-        let Some(membership) = self.consensus.membership() else { return LogIndex::ZERO };
-        let newest =
-            membership.nodes().map(|(id, _)| *id).filter(|id| node_id_of(*id) == node_id).max();
-        let all = self.acknowledged.lock();
-        newest.and_then(|id| all.get(&id)).copied().unwrap_or_default()
+    /// The Raft ID of the newest member with this node ID, and the highest committed index that it
+    /// has acknowledged to this node.
+    pub(super) fn acknowledged_by(&self, node_id: NodeId) -> Option<(u64, LogIndex)> {
+        let membership = self.consensus.membership()?;
+        let ids = membership.nodes().map(|(id, _)| *id);
+        let newest = ids.filter(|id| node_id_of(*id) == node_id).max()?;
+        Some((newest, *self.acknowledged.lock().get(&newest)?))
     }
 
     /// Remembers the first data directory seen under each Raft ID: only that one can hold the votes

@@ -370,7 +370,8 @@ impl Cluster {
         index: LogIndex,
     ) {
         let ctx = &self.node(leader).inner.ctx;
-        let remembers = || ctx.peer_checks.acknowledged_by(node_id) >= index;
+        let remembers =
+            || ctx.peer_checks.acknowledged_by(node_id).is_some_and(|(_, upto)| upto >= index);
         self.wait("the acknowledgement is not remembered", remembers).await;
     }
 

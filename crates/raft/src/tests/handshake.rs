@@ -184,6 +184,26 @@ async fn an_earlier_peer_detects_an_emptied_directory_before_the_log_records_it(
     emptied.stop().await;
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn what_an_earlier_data_directory_has_acknowledged_is_no_rollback() {
+    let mut cluster = Cluster::new(Backend::Memory, 3);
+    let store = Arc::clone(cluster.store(NodeId(2)));
+    store.save_identity(Identity { raft_id: 1002, ..store.identity() }).await.unwrap();
+    cluster.start(NodeId(2)).await;
+    let outdated = Fake::start(&cluster, &[NodeId(2)], |hello| {
+        (hello.to_raft_id, hello.acknowledged) = (2, LogIndex(9));
+    });
+    outdated.until_connected(NodeId(2)).await;
+    outdated.stop().await;
+
+    let informed = Fake::start(&cluster, &[NodeId(2)], |hello| {
+        (hello.to_raft_id, hello.acknowledged) = (1002, LogIndex(9));
+    });
+    let stopped = tokio::time::timeout(DEADLINE, cluster.node(NodeId(2)).stopped()).await;
+    assert!(matches!(&stopped, Ok(StopReason::Refused(why)) if why.contains("rolled back")));
+    informed.stop().await;
+}
+
 /// Another process may own the data by now, and the other server may remember what that process
 /// acknowledged.
 #[tokio::test(flavor = "multi_thread")]

@@ -156,6 +156,7 @@ fn peer_hello(rng: &mut StdRng) -> PeerHello {
         cluster_name: random::text(rng),
         to_node_id: random::node_id(rng),
         acknowledged: LogIndex(rng.random()),
+        to_raft_id: rng.random(),
         rejoin: rng.random(),
         refusal: random::some(rng, |_| "no".into()),
         address: random::addresses(rng, 1).remove(0),

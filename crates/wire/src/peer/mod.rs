@@ -103,6 +103,8 @@ pub struct PeerHello {
     pub to_node_id: NodeId,
     /// Highest log index that the receiver has acknowledged to it.
     pub acknowledged: LogIndex,
+    /// The Raft ID under which the receiver did so; 0 if unknown.
+    pub to_raft_id: u64,
     /// Asks to be admitted as a learner under a new Raft ID.
     pub rejoin: bool,
     /// Why it refuses the connection; `None` if it accepts.
@@ -316,6 +318,7 @@ conversion!(struct PeerHello = pb::PeerHello {
     cluster_name,
     to_node_id as to_seat: _,
     acknowledged: _,
+    to_raft_id,
     rejoin,
     refusal + refusal_code: _,
     address: or_default,
@@ -407,6 +410,7 @@ mod tests {
             cluster_name: "west".into(),
             to_node_id: NodeId(8),
             acknowledged: LogIndex(9),
+            to_raft_id: 1008,
             rejoin: true,
             refusal: Some("no".into()),
             address: ServerAddress { seat: 6, host: "h".into(), client: 10, peer: 11 },
