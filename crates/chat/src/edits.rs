@@ -159,7 +159,8 @@ impl Body {
             KIND_DELETION if is_note => Note::has_free_text(self),
             KIND_DELETION => self.has_content() || self.is_deleted(),
             KIND_EDIT => self.has_content() && !self.is_change(),
-            _ => self.has_content(),
+            // Only its holders know a reaction's message, and so who may see a reaction to it.
+            _ => self.has_content() && !(self.kind == KIND_REACTION && self.is_change()),
         }
     }
 }

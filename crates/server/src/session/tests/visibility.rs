@@ -308,6 +308,7 @@ fn changes_without_an_effect_are_refused() {
     let elsewhere = chat.post(BOARD, &[Body::text("in another room")]);
     let here = chat.post(OPS, &[Body::text("helo")]);
     let edit = chat.post(OPS, &[Body::edit("hello", here)]);
+    let reaction = chat.post(OPS, &[Body::reaction("👍", here)]);
     let deleted = chat.post(OPS, &[Body::text("oops")]);
     let deletion = chat.post(OPS, &[Body::deletion(deleted)]);
     let refused = chat.post(OPS, &[Body::text("")]);
@@ -323,6 +324,7 @@ fn changes_without_an_effect_are_refused() {
     assert_eq!(send(Target::User(user(BOB)), &changes(here)), [missing; 3]);
     assert_eq!(send(ops, &changes(deleted)), [missing, missing, Ok(())]);
     assert_eq!(send(ops, &changes(edit)), [missing, Ok(()), Ok(())]);
+    assert_eq!(send(ops, &changes(reaction)), [missing, missing, Ok(())]);
     assert_eq!(send(ops, &changes(here)), [Ok(()); 3]);
 }
 
