@@ -77,9 +77,10 @@ async fn add_invitation(state: &AdminState, request: &InviteRequest) -> Reply {
     let hash = blake3::Hash::from_hex(&request.code_hash).map(|hash| *hash.as_bytes());
     let valid = Duration::from_secs(request.valid_s);
     let is_valid = !valid.is_zero() && valid <= limits::INVITATION_TIME;
-    let code_hash = hash.ok().filter(|_| is_valid).ok_or_else(|| {
-        AdminError::malformed("an invitation needs a hash, and a validity from 1 s to 365 days")
-    })?;
+    let (Ok(code_hash), true) = (hash, is_valid) else {
+        let text = "an invitation needs a hash, and a validity from 1 s to 365 days";
+        return Err(AdminError::malformed(text));
+    };
     let admin = current_node(state).await?;
     let expires_at_ms = admin.server.node.now_ms() + request.valid_s * 1000;
     let invitation = Invitation { code_hash, expires_at_ms, used: false };

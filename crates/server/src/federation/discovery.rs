@@ -84,23 +84,17 @@ fn local_view(federation: &Federation) -> Option<LocalView> {
 async fn learn_servers(federation: &Federation, discovery: &mut ClusterDiscovery) {
     let Some(view) = local_view(federation) else { return };
     let probes = discovery.probes_of_follower(&view, Instant::now());
-    let probed = join_all(probes.iter().map(probe)).await;
-    for (probe, announcement) in probes.iter().zip(&probed) {
-        discovery.on_probe(probe, announcement.is_some(), Instant::now());
-    }
+    let found = probe_all(discovery, &probes).await;
     // Only the leader proposes what it finds.
-    discovery.on_round(view, probed.into_iter().flatten().collect(), Instant::now());
+    discovery.on_round(view, found, Instant::now());
 }
 
 async fn round(federation: &Federation, discovery: &mut ClusterDiscovery, port: Option<u16>) {
     let Some(before) = local_view(federation) else { return };
     let probes = discovery.probes(&before, Instant::now());
-    let probed = join_all(probes.iter().map(probe));
-    let (mut all, probed) = tokio::join!(announced_clusters(&before, port), probed);
-    for (probe, announcement) in probes.iter().zip(probed) {
-        discovery.on_probe(probe, announcement.is_some(), Instant::now());
-        all.extend(announcement);
-    }
+    let (mut all, probed) =
+        tokio::join!(announced_clusters(&before, port), probe_all(discovery, &probes));
+    all.extend(probed);
     // The state may have changed meanwhile.
     let Some(now) = local_view(federation) else { return };
     for command in discovery.on_round(now, all, Instant::now()) {
@@ -129,6 +123,14 @@ async fn announced_clusters(known: &LocalView, port: Option<u16>) -> Vec<Announc
         Some(Announcement { cluster, by_answer: true, others: addresses(&answer.members) })
     };
     answers.unwrap_or_default().into_iter().filter_map(read).collect()
+}
+
+async fn probe_all(discovery: &mut ClusterDiscovery, probes: &[Probe]) -> Vec<Announcement> {
+    let probed = join_all(probes.iter().map(probe)).await;
+    for (probe, announcement) in probes.iter().zip(&probed) {
+        discovery.on_probe(probe, announcement.is_some(), Instant::now());
+    }
+    probed.into_iter().flatten().collect()
 }
 
 /// Finds out which cluster is at an address. Sends it only a hello.
