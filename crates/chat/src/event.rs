@@ -56,8 +56,9 @@ pub enum Event {
         first_number: u64,
         count: u64,
     },
-    /// Messages that were accepted for a room of another cluster were refused there.
-    Unplaced { device: DeviceId, first_number: u64, count: u64, refusal: Refusal },
+    /// The cluster that owns a room has refused accepted messages, or has placed those of a user
+    /// who has left. A member gets placed ones as [`Self::Posted`].
+    Answered { device: DeviceId, first_number: u64, count: u64, outcome: Outcome },
     /// The device must resend from `next`: it has skipped numbers, or it has to confirm refusals
     /// first.
     Expected {

@@ -181,6 +181,13 @@ impl Run {
         self.bodies.get(usize::try_from(seq.0.checked_sub(self.first_seq)?).ok()?)
     }
 
+    /// Whether this body of the run is a note, or the tombstone of one.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn is_note(&self, body: &Body) -> bool {
+        body.kind == KIND_NOTE || (self.group == Group::MAX && body.is_deleted())
+    }
+
     /// Whether there is an edit or a reaction.
     #[must_use]
     #[doc(hidden)]

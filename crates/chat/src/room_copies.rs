@@ -191,7 +191,7 @@ impl State {
         if !is_valid {
             return Err(Rejected);
         }
-        let is_note = received.bodies.iter().all(|body| body.kind == KIND_NOTE);
+        let is_note = received.bodies.iter().all(|body| self.is_note(received, body));
         let is_own = !is_note && self.is_local(received.sender);
         if is_own && !self.take_unplaced(changes, id, received) {
             // Not sent from here, or already placed. The latter happens when the owner has lost the
@@ -221,6 +221,16 @@ impl State {
             run.first_number = first_seq;
         }
         self.refer_to_copied_notes(&mut run, received.first());
+        if is_own && self.visibility(run.sender, id).is_err() {
+            let outcome = Outcome::committed(id, run.first(), run.at_ms);
+            let Run { device, first_number, .. } = run;
+            changes.events.push(Event::Answered {
+                device,
+                first_number,
+                count: run.count(),
+                outcome,
+            });
+        }
         self.append_to_room(changes, run);
         Ok(())
     }
@@ -434,7 +444,8 @@ impl State {
             sent.is_some_and(|sent| sent.refuse_unplaced(id, first_number, count, refusal));
         if was_pending {
             changes.sent.insert((device, 0));
-            changes.events.push(Event::Unplaced { device, first_number, count, refusal });
+            let outcome = Outcome::Refused(refusal);
+            changes.events.push(Event::Answered { device, first_number, count, outcome });
         }
         was_pending
     }

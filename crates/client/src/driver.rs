@@ -532,6 +532,7 @@ fn room_outcome(reported: &UnplacedMessages, number: u64) -> RoomOutcome {
     // The ranges of refused messages come first, and may have others between them.
     match reported.outcomes.iter().rfind(has).map(|run| run.outcome) {
         Some(Outcome::Refused(refusal)) => RoomOutcome::Refused(refusal),
+        Some(Outcome::Committed { .. }) => RoomOutcome::Appended,
         None if reported.is_complete => RoomOutcome::Appended,
         _ => RoomOutcome::Unknown,
     }

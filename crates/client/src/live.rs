@@ -172,13 +172,11 @@ impl Session {
             self.log_entries.on_ack(ack);
         }
         let acked = self.sends.acked();
-        // Finds late refusals of accepted messages, and repeated outcomes. Includes messages that
+        // Finds the final outcomes of accepted messages, and repeated ones. Includes messages that
         // still wait, because they may lie within a range of refused ones.
-        let is_late = |run: &&OutcomeRun| {
-            run.first_number <= acked && !matches!(run.outcome, Outcome::Committed { .. })
-        };
+        let is_late = |run: &&OutcomeRun| run.first_number <= acked;
         let outcomes: Vec<OutcomeRun> = ack.outcomes.iter().filter(is_late).copied().collect();
-        if outcomes.iter().any(|run| matches!(run.outcome, Outcome::Refused(_))) {
+        if outcomes.iter().any(|run| !matches!(run.outcome, Outcome::Accepted { .. })) {
             self.out.push_back(Output::Unplaced(UnplacedMessages { outcomes, is_complete: false }));
         }
         let settled = self.sends.ack(now, ack);

@@ -334,7 +334,7 @@ fn audiences(state: &State, events: Vec<Event>, notifications: &mut Vec<(Audienc
             Event::Changed { device, .. }
             | Event::Outcome { device, .. }
             | Event::Repeated { device, .. }
-            | Event::Unplaced { device, .. }
+            | Event::Answered { device, .. }
             | Event::Expected { device, .. } => Audience::Device(*device),
             Event::Opened { conversation }
             | Event::Posted { conversation, .. }

@@ -72,7 +72,8 @@ pub enum Output {
 /// Messages for rooms of other clusters, as the server describes them.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UnplacedMessages {
-    /// Messages that the other cluster has not appended to their room yet, and refused ones.
+    /// Messages that the other cluster has not appended to their room yet, refused ones, and those
+    /// that it appended after the user had left.
     pub outcomes: Vec<OutcomeRun>,
     /// All messages that are not listed were appended.
     pub is_complete: bool,

@@ -60,15 +60,17 @@ fn a_message_that_is_placed_before_its_outcome_arrives_is_fetched() {
 }
 
 #[test]
-fn a_refusal_after_the_acceptance_is_passed_on() {
-    let mut session = writing();
-    acknowledge(&mut session, accepted());
-    drop(outputs(&mut session));
-    let outcome = Outcome::Refused(Refusal::Banned);
-    let refused = OutcomeRun { first_number: 2, count: 1, outcome };
-    acknowledge(&mut session, refused);
-    let reported = UnplacedMessages { outcomes: vec![refused], is_complete: false };
-    assert_eq!(outputs(&mut session), [Output::Unplaced(reported)]);
+fn an_outcome_after_the_acceptance_is_passed_on() {
+    let placed = Outcome::Committed { conversation: ROOM, first_seq: 9, at_ms: 5 };
+    for outcome in [Outcome::Refused(Refusal::Banned), placed] {
+        let mut session = writing();
+        acknowledge(&mut session, accepted());
+        drop(outputs(&mut session));
+        let late = OutcomeRun { first_number: 2, count: 1, outcome };
+        acknowledge(&mut session, late);
+        let reported = UnplacedMessages { outcomes: vec![late], is_complete: false };
+        assert_eq!(outputs(&mut session), [Output::Unplaced(reported)]);
+    }
 }
 
 #[test]

@@ -3,8 +3,8 @@
 use super::ROWS_PER_COMMAND;
 use super::pages::{Pages, read};
 use crate::history::{HistoryError, is_lost};
-use rustchat_chat::ids::{ConversationId, DeviceId, Group, Seq, SeqRange};
-use rustchat_chat::message::{Body, KIND_NOTE, Run};
+use rustchat_chat::ids::{ConversationId, DeviceId, Seq, SeqRange};
+use rustchat_chat::message::Run;
 use rustchat_chat::shards::{Slots, range_of, slot_of};
 use rustchat_chat::space::{
     Adjustment, DeviceAdjustment, HistoryAdjustment, HistorySpace, LastRemoved, Retention,
@@ -88,12 +88,8 @@ fn messages(run: &Run) -> impl Iterator<Item = Message> {
         },
         device: (run.group == 0).then_some(run.device),
         bytes: counted_bytes(body),
-        is_note: body.kind == KIND_NOTE || body.is_change() || is_deleted_note(run, body),
+        is_note: body.is_change() || (run.is_note(body) && !is_lost(run)),
     })
-}
-
-fn is_deleted_note(run: &Run, body: &Body) -> bool {
-    run.group == Group::MAX && body.is_deleted() && !is_lost(run)
 }
 
 /// Reads the history for one plan. An unreadable slot is tried only once, since each attempt is

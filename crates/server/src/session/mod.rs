@@ -39,7 +39,7 @@ use pending_sends::unplaced;
 use phase::{PendingChange, Phase};
 use presence_feed::PresenceFeed;
 use rustchat_chat::command::Command;
-use rustchat_chat::event::{Event, Outcome};
+use rustchat_chat::event::Event;
 use rustchat_chat::ids::{ChangeId, ClusterId, LogIndex, NodeId, UserId};
 use rustchat_chat::limits;
 use rustchat_chat::name::UserName;
@@ -287,10 +287,9 @@ impl Session {
                     live.sends.on_state((first_number + count).saturating_sub(1), index, now);
                 }
             }
-            Event::Unplaced { first_number, count, refusal, .. } => {
+            Event::Answered { first_number, count, outcome, .. } => {
                 let count = u32::try_from(count).unwrap_or(u32::MAX);
-                let outcome = Outcome::Refused(refusal);
-                // Acknowledge their acceptance before the refusal.
+                // Acknowledge their acceptance first.
                 self.pump(now);
                 self.send_unplaced(vec![OutcomeRun { first_number, count, outcome }], index);
             }

@@ -110,7 +110,7 @@ impl Cluster {
                 Event::Outcome { device, first_number, count, .. } => {
                     all.extend((0..*count).map(|n| (*device, first_number + n)));
                 }
-                Event::Unplaced { device, first_number, count, .. } => {
+                Event::Answered { device, first_number, count, outcome: Outcome::Refused(_) } => {
                     for number in *first_number..first_number + count {
                         assert!(all.remove(&(*device, number)), "{number} was refused twice");
                     }

@@ -2,7 +2,7 @@
 
 use super::{World, pair, sharing};
 use crate::command::{Command, Send, Target};
-use crate::event::Event;
+use crate::event::{Event, Outcome};
 use crate::ids::{ChangeId, ClusterId, ConversationId, Group, MessageId, UserId};
 use crate::limits;
 use crate::link::{Export, RoomExport, RoomUpdate, SharedSettings};
@@ -26,7 +26,9 @@ fn unshared(private: bool) -> (Cluster, Cluster) {
 /// The messages that were refused after they had been accepted.
 fn unplaced(of: &Cluster) -> Vec<(u64, Refusal)> {
     let refused = |event: &Event| match event {
-        Event::Unplaced { first_number, count: 1, refusal, .. } => Some((*first_number, *refusal)),
+        Event::Answered { first_number, count: 1, outcome: Outcome::Refused(refusal), .. } => {
+            Some((*first_number, *refusal))
+        }
         _ => None,
     };
     of.events.iter().filter_map(refused).collect()
@@ -164,6 +166,42 @@ fn a_banned_guest_is_told_which_messages_came_too_late() {
     assert_eq!(east.texts(), ["in time"]);
     assert_eq!(unplaced(&east), [(2, Refusal::Banned)]);
     assert_eq!(east.set_role(1, guest, Member), Err(Refusal::Banned));
+}
+
+#[test]
+fn a_guest_who_has_left_is_told_that_their_message_has_its_place() {
+    let (mut west, mut east) = pair();
+    let mut answers_to = |text: &str, leaves: bool| {
+        east.say(1, &[text.to_owned()]);
+        if leaves {
+            assert_eq!(east.set_role(1, east.user(1), RoomRole::None), Ok(()));
+        }
+        west.pull_all(&east);
+        east.pull_all(&west);
+        let placed = |event: &Event| match event {
+            Event::Answered { first_number, outcome: Outcome::Committed { .. }, .. } => {
+                Some(*first_number)
+            }
+            _ => None,
+        };
+        east.events.iter().filter_map(placed).collect::<Vec<_>>()
+    };
+    assert_eq!(answers_to("I stay", false), []);
+    assert_eq!(answers_to("I go", true), [2]);
+}
+
+#[test]
+fn a_note_that_arrives_without_its_text_is_not_unread() {
+    let (west, mut east) = pair();
+    let unread = |of: &Cluster| of.room().unread(of.room().member(of.user(1)).unwrap());
+    let before = (east.room().row.last_seq, unread(&east));
+    for sender in [west.user(1), east.user(1)] {
+        let bodies = vec![Body::text("a topic").deleted()];
+        let note = Run { group: Group::MAX, bodies, ..run(sender, "") };
+        let update = RoomUpdate::Posted { run: note, members: 2 };
+        assert_eq!(import_update(&mut east, &west, west.room().row.id, update), 0);
+    }
+    assert_eq!((east.room().row.last_seq, unread(&east)), (before.0 + 2, before.1));
 }
 
 #[test]
