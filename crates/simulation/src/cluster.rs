@@ -12,8 +12,8 @@ use rustchat_net::tls::{self, Fingerprint, Identity};
 use rustchat_os::clock::system_time;
 use rustchat_raft::{Founders, NodeConfig};
 use rustchat_server::{ServeError, ServerConfig, ShardSettings, StoreSpec};
-use rustchat_store::LogStore;
 use rustchat_store::memory::Memory;
+use rustchat_store::{LogStore, StateStore};
 use serde_json::Value;
 use std::cell::{Cell, RefCell};
 use std::net::{Ipv4Addr, SocketAddr};
@@ -42,13 +42,15 @@ pub(crate) struct Cluster {
     pub is_founded: Cell<bool>,
     /// A fault is waiting for all servers, so no other one gets any.
     pub is_reserved: Cell<bool>,
-    /// What may still be lost, until the cluster has healed.
+    /// The losses that it still survives, until the cluster has healed.
     pub margin: Cell<Margin>,
     /// The faults that `status` must report, each with its beginning.
     pub troubles: RefCell<Vec<(String, Duration)>>,
     /// Backups of the present data, the oldest first.
     pub backups: RefCell<Vec<Bytes>>,
     servers: RefCell<Vec<&'static Server>>,
+    /// Counts the servers, also those that are being set up.
+    machines: Cell<u8>,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
@@ -82,6 +84,9 @@ pub(crate) struct Server {
     pub is_full: Cell<bool>,
     /// Its disk was told to fail.
     pub is_failing: Cell<bool>,
+    /// The servers in its `nodes.conf` when it started.
+    pub configured: RefCell<Vec<NodeConfig>>,
+    applied_before_crashes: Cell<u64>,
     /// Stops the running process.
     process: RefCell<Option<CancellationToken>>,
 }
@@ -121,12 +126,14 @@ impl Cluster {
             troubles: RefCell::default(),
             backups: RefCell::default(),
             servers: RefCell::default(),
+            machines: Cell::new(0),
         }))
     }
 
     /// Sets up a machine for one more server, and does not start it.
     pub(crate) async fn add_server(&self, capacity: u32) -> &'static Server {
-        let number = u8::try_from(self.servers.borrow().len() + 1).unwrap();
+        self.machines.update(|count| count + 1);
+        let number = self.machines.get();
         let id = NodeId(number.into());
         let name = format!("{}{number}", self.site);
         let machine = Machine::new(name, [10, self.site as u8 + 1, 0, number]).await;
@@ -140,6 +147,8 @@ impl Cluster {
             sync_time: Cell::new(self.sync_time),
             is_full: Cell::new(false),
             is_failing: Cell::new(false),
+            configured: RefCell::default(),
+            applied_before_crashes: Cell::new(0),
             process: RefCell::default(),
         }));
         self.servers.borrow_mut().push(server);
@@ -164,8 +173,7 @@ impl Cluster {
     /// A fault that `status` must have reported since this time. While members come and go, a
     /// server may be none.
     pub(crate) fn trouble_since(&self, time: Duration) -> Option<String> {
-        let is_steady =
-            self.servers.borrow().iter().all(|it| it.standing.get() == Standing::Member);
+        let is_steady = self.servers.borrow().iter().all(|it| it.is_member());
         let troubles = self.troubles.borrow();
         let due = troubles.iter().find(|(_, since)| is_steady && *since <= time);
         due.map(|(text, _)| text.clone())
@@ -178,7 +186,7 @@ impl Cluster {
         let holders = match holders.clone().count() {
             0 => servers.len(),
             // One that joins or leaves may have no copies.
-            _ => holders.filter(|it| it.standing.get() == Standing::Member).count().max(1),
+            _ => holders.filter(|it| it.is_member()).count().max(1),
         };
         let copies = self.settings.get().copies.min(u32::try_from(holders).unwrap());
         self.margin.update(|margin| Margin { copies: copies.min(margin.copies), ..margin });
@@ -212,6 +220,7 @@ impl Cluster {
         server.disk.replace(Arc::clone(&disk));
         server.set_full(server.is_full.get());
         let config = self.config(server, &disk);
+        server.configured.replace(config.nodes.clone());
         let stop = CancellationToken::new();
         server.process.replace(Some(stop.clone()));
         server.machine.spawn(async move {
@@ -226,7 +235,7 @@ impl Cluster {
             match result {
                 Ok(()) => {}
                 Err(ServeError::Disk(_)) if server.is_failing.get() => server.lose_unsynced(),
-                Err(ServeError::Data(_)) if server.standing.get() != Standing::Member => {
+                Err(ServeError::Data(_)) if !server.is_member() => {
                     server.on_refused();
                 }
                 Err(error) => fail!("the server has failed: {error}"),
@@ -298,6 +307,20 @@ impl Server {
         format!("{}:{CLIENT_PORT}", self.machine.ip)
     }
 
+    pub(crate) fn is_member(&self) -> bool {
+        self.standing.get() == Standing::Member
+    }
+
+    /// The log index of its state.
+    pub(crate) fn applied(&self) -> u64 {
+        self.disk.borrow().checkpoint().applied.map_or(0, |id| id.index.0)
+    }
+
+    /// The highest one that it has ever had, and so may have told other servers.
+    pub(crate) fn highest_applied(&self) -> u64 {
+        self.applied().max(self.applied_before_crashes.get())
+    }
+
     pub(crate) fn is_running(&self) -> bool {
         self.process.borrow().is_some()
     }
@@ -349,6 +372,7 @@ impl Server {
     }
 
     pub(crate) fn replace_disk(&self, disk: Memory) {
+        self.applied_before_crashes.set(self.highest_applied());
         self.disk.replace(Arc::new(disk));
         self.is_failing.set(false);
     }

@@ -9,6 +9,16 @@ use std::time::Duration;
 
 pub(crate) const CAPACITIES: [u32; 6] = [0, 0, 1, 1, 1, 4];
 
+/// Some faults need many settings to meet. So some seeds choose only among those of one area.
+#[derive(Clone, Copy, Debug)]
+enum Focus {
+    Everything,
+    /// A sharded history and short logs, while servers are away, restart or are replaced.
+    Storage,
+    /// Two small clusters, which are restored while their users and IRC clients write.
+    Links,
+}
+
 #[derive(Debug)]
 pub(crate) struct Plan {
     /// With a second one, the two are linked.
@@ -55,6 +65,56 @@ fn millis(rng: &mut impl Rng, choices: &[u64]) -> Duration {
 
 impl Plan {
     pub(crate) fn new(rng: &mut impl Rng) -> Self {
+        use Focus::{Everything, Links, Storage};
+        let plan = Self::any(rng);
+        match one_of(rng, &[Everything, Everything, Everything, Everything, Storage, Links]) {
+            Everything => plan,
+            Storage => plan.for_storage(rng),
+            Links => plan.for_links(rng),
+        }
+    }
+
+    fn for_storage(self, rng: &mut impl Rng) -> Self {
+        use Fault::{
+            Absence, Capacity, Delay, LoseDisk, Migration, RollingRestart, SlowDisk, Transfer,
+        };
+        let cluster = ClusterPlan {
+            copies: one_of(rng, &[1, 2, 3]),
+            snapshot_log_bytes: 16 << 10,
+            repair_after: millis(rng, &[6000, 600_000, 600_000]),
+            move_rate: one_of(rng, &[64 << 10, 8 << 20]),
+            people: 2,
+            ..ClusterPlan::new(rng, &[3, 4, 5, 5])
+        };
+        let faults = Mix::new(rng, &[Capacity, Delay, LoseDisk, SlowDisk, Transfer], 0.3, |_| 1);
+        Self {
+            clusters: vec![cluster],
+            has_keys: false,
+            rounds: vec![Duration::from_secs(40)],
+            user_pause: Duration::from_millis(500),
+            fault_pause: Duration::from_secs(1),
+            padding: 8000,
+            faults: faults
+                .with(Absence, 8)
+                .with(one_of(rng, &[Migration, RollingRestart, Delay]), 8),
+            ..self
+        }
+    }
+
+    fn for_links(self, rng: &mut impl Rng) -> Self {
+        Self {
+            clusters: (0..2).map(|_| ClusterPlan::new(rng, &[1, 1, 2, 3])).collect(),
+            has_keys: true,
+            links_late: rng.random_ratio(1, 3),
+            rounds: (0..2).map(|_| millis(rng, &[12_000, 20_000])).collect(),
+            fault_pause: Duration::from_secs(4),
+            faults: Mix::new(rng, Fault::ALL, 0.1, Fault::weight).with(Fault::Restore, 8),
+            irc_ops: self.irc_ops.with(IrcOp::Tell, 16),
+            ..self
+        }
+    }
+
+    fn any(rng: &mut impl Rng) -> Self {
         let is_linked = rng.random_ratio(1, 3);
         let mut clusters = vec![ClusterPlan::new(rng, &[1, 2, 3, 3, 3, 3, 4, 4, 5, 5, 6, 7])];
         if is_linked {

@@ -78,11 +78,27 @@ impl Reader {
         }
         runs.iter().for_each(|run| reader.check_run("history", run));
         runs.retain(|run| run.first_seq <= to);
+        ensure!(
+            runs.first().is_some_and(|run| run.first_seq == from)
+                || !reader.is_owed(conversation, from),
+            "history: {} gets a page without c{conversation}#{from}",
+            self.person
+        );
         for pair in runs.windows(2) {
             let (last, next) = (pair[0].last_seq(), pair[1].first_seq);
             ensure!(next == last + 1, "history: c{conversation}#{next} follows #{last}");
         }
         Ok(runs)
+    }
+
+    /// Whether the reader's server has this message, and must show it.
+    fn is_owed(self, conversation: u64, seq: u64) -> bool {
+        let model = self.world.model.borrow();
+        let history = model.at(self.site);
+        history.message(conversation, seq).is_some_and(|message| {
+            message.index <= history.index_of(self.floor)
+                && model.sight(self.site, self.person, message, self.floor) == Sight::Shown
+        })
     }
 
     /// Returns the conversation and seq of each result.

@@ -1,7 +1,7 @@
 //! The course of one run: rounds of work and faults. After each, the clusters must heal and pass an
 //! audit.
 
-use crate::audit::{self, health};
+use crate::audit::{self, health, watch};
 use crate::cluster::Cluster;
 use crate::machines::{self, Machine};
 use crate::model::Site;
@@ -84,7 +84,9 @@ async fn set_up(plan: Plan) -> &'static World {
     for cluster in &world.clusters {
         cluster.is_founded.set(true);
         spawn_local(workload::administer(world, cluster));
-        spawn_local(health::watch(world, cluster));
+        spawn_local(watch::troubles(world, cluster));
+        spawn_local(watch::lagging_holders(world, cluster));
+        spawn_local(watch::copies(world, cluster));
     }
     spawn_local(faults::run(world));
     world

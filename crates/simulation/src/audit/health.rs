@@ -1,25 +1,26 @@
-//! `status` says that all is well exactly when it is, and soon after the faults have ended.
+//! Soon after the faults have ended, `status` says that all is well.
 
-use crate::chance::{around, pick};
-use crate::cluster::{Cluster, Margin, Standing};
+use crate::chance::pick;
+use crate::cluster::{Cluster, Margin, Server, Standing};
 use crate::faults::order;
-use crate::machines;
 use crate::world::{World, until};
-use rustchat_report::judge::{Judgement, Verdict, judge};
+use rustchat_report::judge::{Judgement, judge};
 use rustchat_report::links::{self, LinkState};
 use rustchat_report::reason::Reason;
 use rustchat_report::{NodeReport, shards};
 use serde_json::{Value, json};
 use std::time::Duration;
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep};
 
 /// The time to heal. An interrupted removal keeps a server without slots for three minutes.
 pub(crate) const HEALING: Duration = Duration::from_secs(240);
+/// The time until an administrator restarts a server.
+const PATIENCE: Duration = Duration::from_secs(15);
 const STATUS_TIME: Duration = Duration::from_millis(900);
 /// These reasons stay for 15 minutes after the event.
-const PAST_EVENTS: [Reason; 2] = [Reason::Flapping, Reason::LinkTurnedDown];
+pub(super) const PAST_EVENTS: [Reason; 2] = [Reason::Flapping, Reason::LinkTurnedDown];
 
-/// What `rustchat status` gets, on a machine that reaches every server.
+/// The answers that `rustchat status` gets, on a machine that reaches every server.
 pub(super) async fn status(cluster: &Cluster) -> (Vec<NodeReport>, Judgement) {
     let rows =
         rustchat_net::survey::ask_all(cluster.addresses(), STATUS_TIME, None, cluster.security())
@@ -28,31 +29,14 @@ pub(super) async fn status(cluster: &Cluster) -> (Vec<NodeReport>, Judgement) {
     (rows, judgement)
 }
 
-/// Asks for the status now and then, during the faults.
-pub(crate) async fn watch(world: &'static World, cluster: &'static Cluster) {
-    loop {
-        drop(world.turn(around(Duration::from_secs(2))).await);
-        let begin = machines::now();
-        if cluster.trouble_since(begin).is_none() {
-            continue;
-        }
-        let (_, judgement) = status(cluster).await;
-        if let Some(trouble) = cluster.trouble_since(begin) {
-            ensure!(
-                judgement.verdict != Verdict::Healthy,
-                "status says that all is well, but {trouble}"
-            );
-        }
-    }
-}
-
 /// Does what the manual asks of an administrator, until all is well.
 pub(crate) async fn heal(world: &'static World) {
     for cluster in &world.clusters {
         // A slow move is no fault, and would take long.
         let move_rate = cluster.settings.get().move_rate;
         cluster.change_settings(|settings| settings.move_rate = 8 << 20);
-        until(HEALING, async || mend(cluster).await).await;
+        let begin = Instant::now();
+        until(HEALING, async || mend(cluster, begin.elapsed() > PATIENCE).await).await;
         cluster.change_settings(|settings| settings.move_rate = move_rate);
     }
     if world.is_linked.get() {
@@ -68,8 +52,11 @@ pub(crate) async fn heal(world: &'static World) {
 }
 
 /// Completes the changes of members. Returns what is still wrong with the cluster itself.
-async fn mend(cluster: &Cluster) -> Option<String> {
+async fn mend(cluster: &Cluster, may_restart: bool) -> Option<String> {
     let (rows, judgement) = status(cluster).await;
+    if may_restart {
+        update_configurations(cluster, &rows).await;
+    }
     let Some(leader) = judgement.leader.and_then(|index| rows[index].fresh()) else {
         return Some(format!("{} has no leader: {:?}", cluster.site, judgement.reasons));
     };
@@ -97,11 +84,9 @@ async fn mend(cluster: &Cluster) -> Option<String> {
             (Standing::Joining, None) => {
                 order(cluster, "add", server).await;
             }
-
             (_, Some(member)) if member.held && !member.voter => {
                 order(cluster, "promote", server).await;
             }
-
             (_, Some(member))
                 if member.voter && own.is_some_and(|own| own.raft_id == member.raft_id) =>
             {
@@ -113,15 +98,30 @@ async fn mend(cluster: &Cluster) -> Option<String> {
             order(cluster, "undrain", server).await;
         }
     }
-    if let Some(server) = cluster.servers().iter().find(|it| it.standing.get() != Standing::Member)
-    {
+    if let Some(server) = cluster.servers().iter().find(|it| !it.is_member()) {
         return Some(format!("{} is still {:?}", server.machine.name, server.standing.get()));
     }
     let of_links = [Reason::LinkDown, Reason::LinkStopped];
     problem_in(cluster, &rows, &judgement, &[&PAST_EVENTS[..], &of_links].concat())
 }
 
-pub(super) async fn problem(cluster: &Cluster, excused: &[Reason]) -> Option<String> {
+/// A server that has missed the admission of another one must find that in its `nodes.conf`.
+async fn update_configurations(cluster: &Cluster, rows: &[NodeReport]) {
+    for server in cluster.servers() {
+        let own = rows.iter().filter_map(NodeReport::fresh).find(|it| it.node_id() == server.id);
+        let Some(own) = own else { continue };
+        let knows = |other: &&Server| {
+            server.configured.borrow().contains(&other.node())
+                || own.members.iter().any(|member| member.server.node_id() == other.id)
+        };
+        if own.leader_id().is_none() && !cluster.servers().iter().all(knows) {
+            note!("{} is restarted with the present nodes.conf", server.machine.name);
+            server.kill().await;
+        }
+    }
+}
+
+async fn problem(cluster: &Cluster, excused: &[Reason]) -> Option<String> {
     let (rows, judgement) = status(cluster).await;
     problem_in(cluster, &rows, &judgement, excused)
 }

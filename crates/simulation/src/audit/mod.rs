@@ -2,6 +2,7 @@
 
 pub(crate) mod health;
 mod visit;
+pub(crate) mod watch;
 
 use crate::chance::pick;
 use crate::cluster::{Cluster, Standing};
@@ -140,7 +141,8 @@ fn check_disks(world: &World, cluster: &Cluster) {
     });
     let deleted: Vec<_> = deleted.collect();
     for message in (0..DISK_SAMPLES).filter_map(|_| pick(&deleted)) {
-        let Some(token) = Token::of(&message.text) else { continue };
+        let is_single = |token: &Token| !model.at(cluster.site).doubled.contains(token);
+        let Some(token) = Token::of(&message.text).filter(is_single) else { continue };
         for server in cluster.servers() {
             let is_there = server.disk.borrow().contains_bytes(token.to_string().as_bytes());
             ensure!(!is_there, "{} still stores the deleted {message:?}", server.machine.name);

@@ -68,7 +68,7 @@ pub(crate) async fn restore_into(cluster: &Cluster, server: &Server, file: Bytes
 pub(super) async fn restore(world: &'static World, cluster: &'static Cluster) -> Option<()> {
     if cluster.backups.borrow().is_empty() {
         back_up(cluster).await?;
-        world.last(seconds(0.5, 8.0)).await;
+        world.last(seconds(1.0, 8.0)).await;
     }
     let claims = Claim::all(cluster).await?;
     let file = pick(cluster.backups.take())?;
@@ -86,7 +86,7 @@ pub(super) async fn recover(world: &'static World, cluster: &'static Cluster) ->
     let claims = Claim::all(cluster).await?;
     let has_data = |server: &&Server| {
         let disk = server.disk.borrow();
-        server.standing.get() == Standing::Member
+        server.is_member()
             && disk.checkpoint().applied.is_some()
             && disk.identity().cluster.is_some()
     };
@@ -99,7 +99,7 @@ pub(super) async fn recover(world: &'static World, cluster: &'static Cluster) ->
     destroy(world, cluster, &claims, first).await;
     let disk = first.disk.borrow().clone();
     let is_sharded = world.model.borrow().at(cluster.site).was_sharded();
-    rewind(world, cluster, disk.checkpoint().applied.map_or(0, |id| id.index.0));
+    rewind(world, cluster, first.applied());
     let generation = disk.identity().generation + 1;
     let collapse = ShardCommand::Collapse { raft_id: disk.identity().raft_id };
     let commands = [Command::Recover { generation, skip: SKIPPED }, Command::Shards(collapse)];
@@ -152,6 +152,12 @@ fn rewind(world: &World, cluster: &Cluster, index: u64) {
 }
 
 async fn start_again(world: &'static World, cluster: &Cluster, claims: Vec<Claim>, first: &Server) {
+    for added in cluster.servers() {
+        if claims.iter().all(|claim| claim.0.id != added.id) && added.is_running() {
+            // It was started meanwhile, with the earlier cluster's ID.
+            added.kill().await;
+        }
+    }
     join_all(claims.into_iter().map(async |claim| {
         if claim.0.id != first.id {
             world.last(seconds(0.5, 8.0)).await;

@@ -7,14 +7,14 @@ pub(crate) use backups::{back_up, restore_into};
 pub(crate) use servers::order;
 
 use crate::chance::{around, one_in, pick, seconds};
-use crate::cluster::{Cluster, Server, Standing, Trouble};
+use crate::cluster::{Cluster, Server, Trouble};
 use crate::machines;
 use crate::workload;
 use crate::world::World;
 use futures::future::join_all;
 use std::net::IpAddr;
 use std::time::Duration;
-use tokio::task::spawn_local;
+use tokio::task::{JoinHandle, spawn_local};
 
 choices! {
     Fault {
@@ -23,6 +23,8 @@ choices! {
         PowerOff,
         /// A server is away while much happens.
         Absence,
+        /// Each server stops in turn, as for an upgrade.
+        RollingRestart,
         PowerOffAll,
         KillLaptop,
         /// Of any two groups of machines, in one or both directions.
@@ -42,6 +44,8 @@ choices! {
         RemoveServer,
         /// Adds a server and removes another.
         ReplaceServer,
+        /// Replaces each server in turn.
+        Migration,
         Backup,
         Restore,
         Recover,
@@ -55,10 +59,17 @@ impl Fault {
             | Self::Restore
             | Self::Recover
             | Self::AddServer
+            | Self::Migration
             | Self::RemoveServer => 1,
             Self::Kill | Self::Stop | Self::Partition | Self::Capacity => 4,
             _ => 2,
         }
+    }
+
+    /// Several of these at once would mostly leave no majority. A second restore would excuse what
+    /// has gone wrong after the first.
+    const fn is_long(self) -> bool {
+        matches!(self, Self::Absence | Self::RollingRestart | Self::Migration | Self::Restore)
     }
 }
 
@@ -67,11 +78,14 @@ struct Claim(&'static Server);
 
 impl Claim {
     fn any(cluster: &Cluster) -> Option<Self> {
+        Self::one_of(cluster, cluster.servers())
+    }
+
+    fn one_of(cluster: &Cluster, servers: Vec<&'static Server>) -> Option<Self> {
         if cluster.is_reserved.get() {
             return None;
         }
-        let free = cluster.servers().into_iter().filter(|server| !server.is_claimed.get());
-        pick(free).map(Self::of)
+        pick(servers.into_iter().filter(|server| !server.is_claimed.get())).map(Self::of)
     }
 
     fn of(server: &'static Server) -> Self {
@@ -91,12 +105,11 @@ impl Claim {
         Some(cluster.servers().into_iter().map(Self::of).collect())
     }
 
-    /// What `status` must report about the server, unless it may not be a member.
+    /// The trouble that `status` must report, unless the server may not be a member.
     fn trouble(&self, cluster: &'static Cluster, what: &str, notice_s: u64) -> Option<Trouble> {
         let text = format!("{} {what}", self.0.machine.name);
         note!("fault: {text}");
-        let is_member = self.0.standing.get() == Standing::Member;
-        is_member.then(|| Trouble::new(cluster, text, Duration::from_secs(notice_s)))
+        self.0.is_member().then(|| Trouble::new(cluster, text, Duration::from_secs(notice_s)))
     }
 }
 
@@ -107,14 +120,20 @@ impl Drop for Claim {
 }
 
 pub(crate) async fn run(world: &'static World) {
+    let mut begun: Vec<(Fault, JoinHandle<()>)> = Vec::new();
     loop {
         let busy = world.turn(around(world.plan.fault_pause)).await;
         let Some(fault) = world.plan.faults.next() else { return };
+        begun.retain(|(_, task)| !task.is_finished());
+        if fault.is_long() && begun.iter().any(|(other, _)| *other == fault) && !one_in(30) {
+            continue;
+        }
         let cluster = if one_in(3) { pick(&world.clusters).unwrap() } else { &world.clusters[0] };
-        spawn_local(async move {
+        let task = spawn_local(async move {
             inject(world, cluster, fault).await;
             drop(busy);
         });
+        begun.push((fault, task));
     }
 }
 
@@ -138,6 +157,7 @@ async fn inject(world: &'static World, cluster: &'static Cluster, fault: Fault) 
             }
             claim.0.machine.power_on().await;
         }
+        Fault::RollingRestart => servers::restart_in_turn(world, cluster).await,
         Fault::PowerOffAll => {
             let claims = Claim::all(cluster).await?;
             note!("fault: all of {} loses power", cluster.site);
@@ -210,13 +230,17 @@ async fn inject(world: &'static World, cluster: &'static Cluster, fault: Fault) 
             servers::order(cluster, "undrain", server).await?;
         }
         Fault::AddServer => servers::add(world, cluster).await?,
-        Fault::RemoveServer => servers::remove(world, cluster).await?,
+        Fault::RemoveServer => servers::remove(world, cluster, cluster.servers()).await?,
         Fault::ReplaceServer => {
             servers::add(world, cluster).await?;
-            servers::remove(world, cluster).await?;
+            servers::remove(world, cluster, cluster.servers()).await?;
         }
+        Fault::Migration => servers::migrate(world, cluster).await?,
         Fault::Backup => drop(back_up(cluster).await?),
-        Fault::Restore => backups::restore(world, cluster).await?,
+        Fault::Restore => {
+            backups::restore(world, cluster).await?;
+            world.last(seconds(2.0, 60.0)).await;
+        }
         Fault::Recover => backups::recover(world, cluster).await?,
     }
     Some(())
@@ -253,9 +277,10 @@ async fn partition(world: &'static World, cluster: &'static Cluster, fault: Faul
     }
     note!("fault: cut between {near:?} and {far:?}: out {is_out_cut}, in {is_in_cut}");
     machines::set_cut(directions.clone(), true).await;
-    let is_member = |server: &&&Server| server.standing.get() == Standing::Member;
-    let second = servers.iter().filter(is_member).find(|server| far.contains(&server.machine.ip));
-    let _trouble = second.filter(|_| is_member(&first)).map(|second| {
+    let is_cut_off = |second: &&&Server| {
+        first.is_member() && second.is_member() && far.contains(&second.machine.ip)
+    };
+    let _trouble = servers.iter().find(is_cut_off).map(|second| {
         let text = format!("{} is cut off from {}", first.machine.name, second.machine.name);
         Trouble::new(cluster, text, Duration::from_secs(5))
     });

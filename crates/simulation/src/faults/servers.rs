@@ -2,12 +2,12 @@
 //! manual promises to survive.
 
 use super::{Claim, Fault};
-use crate::chance::{pick, seconds};
+use crate::chance::{one_in, pick, seconds};
 use crate::cluster::{CLIENT_PORT, Cluster, Margin, PEER_PORT, Server, Standing};
 use crate::plan::CAPACITIES;
 use crate::world::World;
 use rustchat_store::memory::Memory;
-use serde_json::json;
+use serde_json::{Value, json};
 use std::time::Duration;
 use tokio::time::sleep;
 
@@ -16,25 +16,43 @@ const RETRY: Duration = Duration::from_millis(500);
 
 /// Gives a command about a server. `None` unless it was carried out.
 pub(crate) async fn order(cluster: &Cluster, order: &str, server: &Server) -> Option<()> {
+    cluster.command("/v1/orders", request(order, server)).await.map(drop)
+}
+
+fn request(order: &str, server: &Server) -> Value {
     let mut body = json!({ "order": order, "seat": server.id.0 });
     if order == "add" {
         body["host"] = json!(server.machine.ip);
         body["client"] = json!(CLIENT_PORT);
         body["peer"] = json!(PEER_PORT);
     }
-    cluster.command("/v1/orders", body).await.map(drop)
+    body
 }
 
-/// Repeats a command until it is carried out or is outdated.
-async fn insist(world: &World, cluster: &Cluster, what: &str, server: &Server) -> Option<()> {
+/// Repeats a command about a server until it is carried out or is outdated.
+async fn insist(world: &World, cluster: &Cluster, server: &Server, request: Value) -> Option<()> {
     let standing = server.standing.get();
-    while order(cluster, what, server).await.is_none() {
+    while cluster.command("/v1/orders", request.clone()).await.is_none() {
         sleep(RETRY).await;
         if !world.is_active() || server.standing.get() != standing {
             return None;
         }
     }
     Some(())
+}
+
+pub(super) async fn restart_in_turn(world: &World, cluster: &'static Cluster) {
+    let mut left = cluster.servers();
+    while world.is_active()
+        && let Some(claim) = Claim::one_of(cluster, left.clone())
+    {
+        left.retain(|server| server.id != claim.0.id);
+        claim.0.stop().await;
+        let trouble = claim.trouble(cluster, "is down for an upgrade", 0);
+        world.last(seconds(1.0, 6.0)).await;
+        drop((trouble, claim));
+        world.last(seconds(1.0, 3.0)).await;
+    }
 }
 
 pub(super) async fn lose_disk(world: &World, cluster: &'static Cluster) -> Option<()> {
@@ -76,25 +94,40 @@ pub(super) async fn add(world: &World, cluster: &'static Cluster) -> Option<()> 
     }
     let server = cluster.add_server(pick(CAPACITIES)?).await;
     cluster.narrow_margin();
-    insist(world, cluster, "add", server).await?;
-    insist(world, cluster, "promote", server).await
+    insist(world, cluster, server, request("add", server)).await?;
+    insist(world, cluster, server, request("promote", server)).await
 }
 
-pub(super) async fn remove(world: &World, cluster: &'static Cluster) -> Option<()> {
-    let members = cluster.servers().into_iter().filter(|it| it.standing.get() == Standing::Member);
-    let members: Vec<_> = members.collect();
+/// Removes one of these servers.
+pub(super) async fn remove(world: &World, cluster: &Cluster, servers: Vec<&Server>) -> Option<()> {
+    let members = cluster.servers().into_iter().filter(|server| server.is_member());
     let margin = cluster.margin.get();
+    if members.count() < 2 || margin.lost_disks > 0 {
+        return None;
+    }
+    let server = pick(servers.into_iter().filter(|server| server.is_member()))?;
     // A server that is removed while it is down takes its copies along.
-    let margin = Margin {
+    cluster.margin.set(Margin {
         voters: margin.voters.saturating_sub(1),
         copies: margin.copies.saturating_sub(1),
         ..margin
-    };
-    if members.len() < 2 || margin.lost_disks > 0 {
-        return None;
-    }
-    let server = pick(members)?;
-    cluster.margin.set(margin);
+    });
     server.standing.set(Standing::Leaving);
-    insist(world, cluster, "remove", server).await
+    let mut request = request("remove", server);
+    if world.plan.is_reckless && one_in(2) {
+        world.model.borrow_mut().at_mut(cluster.site).may_have_lost = true;
+        request["accept_loss"] = json!(true);
+    }
+    insist(world, cluster, server, request).await
+}
+
+pub(super) async fn migrate(world: &World, cluster: &'static Cluster) -> Option<()> {
+    let old = cluster.servers();
+    let running =
+        || Vec::from_iter(old.iter().copied().filter(|it| it.is_member() && it.is_running()));
+    while world.is_active() && !running().is_empty() {
+        add(world, cluster).await?;
+        remove(world, cluster, running()).await?;
+    }
+    Some(())
 }

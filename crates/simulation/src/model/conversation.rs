@@ -56,6 +56,11 @@ impl std::fmt::Debug for Message {
 }
 
 impl Message {
+    /// Also true for the tombstone of a note.
+    fn is_note(&self) -> bool {
+        self.kind == Kind::Note || (self.kind == Kind::Tombstone && self.id.group == u16::MAX)
+    }
+
     /// Whether it changes another message.
     pub(crate) const fn is_change(&self) -> bool {
         !matches!(self.kind, Kind::Text | Kind::Note) && self.refers_to.is_some()
@@ -187,6 +192,9 @@ impl Conversation {
             // The server cannot tell whether retention has removed it from here.
             None if message.kind == Kind::Deletion && !self.cuts.is_empty() => Ok(()),
             None => Err("it changes no message of this conversation".to_owned()),
+            Some(target) if [target.kind, message.kind] == [Kind::Reaction; 2] && !is_unchecked => {
+                Err("it reacts to a reaction".to_owned())
+            }
             Some(target) if target.sender == Some(sender) || may_moderate => Ok(()),
             Some(_) if matches!(message.kind, Kind::Reaction | Kind::Tombstone) => Ok(()),
             Some(target) => Err(format!("it changes another's message, {target:?}")),
@@ -204,8 +212,10 @@ impl Conversation {
             is_certain &= depth < CHAIN && !self.is_cut(subject.seq, u64::MAX);
             if let Some(deletion) = self.deletion_of(subject.seq) {
                 let is_known = deletion.index <= floor || deletion.seq < message.seq;
-                // A server forgets a deletion with the message.
-                if is_known && !self.is_cut(subject.seq, message.index.max(deletion.index)) {
+                // A server forgets a deletion with the message. A later reaction outlives both.
+                let is_forgotten = self.is_cut(subject.seq, message.index.max(deletion.index))
+                    || (message.kind == Kind::Reaction && self.is_cut(deletion.seq, u64::MAX));
+                if is_known && !is_forgotten {
                     return Sight::Hidden("it, or the message that it changes, was deleted");
                 }
                 is_certain = false;
@@ -252,7 +262,7 @@ impl Conversation {
     /// The possible numbers of unread messages, if those up to this seq are read or hidden.
     pub(crate) fn unread(&self, read: u64) -> RangeInclusive<u64> {
         let later = |read: u64| self.messages.iter().filter(move |message| message.seq > read);
-        let is_quiet = |message: &Message| message.kind == Kind::Note || message.is_change();
+        let is_quiet = |message: &Message| message.is_note() || message.is_change();
         let unread = later(read.max(self.cut_upto(u64::MAX)));
         let count = unread.clone().filter(|message| !is_quiet(message)).count() as u64;
         let quiet: Vec<bool> = later(read).map(is_quiet).collect();

@@ -3,7 +3,7 @@
 use super::conversation::{Conversation, Kind, Message};
 use super::room::Room;
 use super::{Person, Token, Verdict, room_number};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The retention limit "forever", or "none".
 const UNLIMITED: u64 = u64::MAX;
@@ -76,6 +76,9 @@ pub(crate) struct History {
     pub accounts: BTreeMap<Person, Account>,
     /// More disks were lost than the copies cover.
     pub may_have_lost: bool,
+    /// The texts that came from the other cluster before its restore, and that their authors' clients
+    /// have sent again after it, as new devices, because they had no acknowledgement.
+    pub doubled: BTreeSet<Token>,
     era: u32,
     entries: BTreeMap<u64, Entry>,
     /// The conversation and seq of each text.
@@ -136,10 +139,16 @@ impl History {
 
     fn add(&mut self, message: &Message, entry: &Entry) -> Verdict {
         let id = message.conversation;
-        if let Some(token) = Token::of(&message.text)
-            && let Some(first) = self.tokens.insert(token, (id, message.seq))
-        {
-            return Err(format!("it is at {first:?} already"));
+        let is_imported = message.sender.is_some_and(|sender| !self.accounts.contains_key(&sender));
+        if let Some(token) = Token::of(&message.text) {
+            if let Some(first) = self.find(token) {
+                let is_of_devices = first.id.group == 0 && message.id.group == 0;
+                if !(is_imported && is_of_devices && first.id.device != message.id.device) {
+                    return Err(format!("it is at {first:?} already"));
+                }
+                self.doubled.insert(token);
+            }
+            self.tokens.insert(token, (id, message.seq));
         }
         let opened = &entry.opened[&id];
         let is_creation = message.kind == Kind::Note && message.text == "created";
@@ -154,7 +163,6 @@ impl History {
             rooms.for_each(|room| room.release_name(name));
         }
         let mentioned = self.mentioned(message);
-        let is_imported = message.sender.is_some_and(|sender| !self.accounts.contains_key(&sender));
         let conversation = self.conversations.entry(id).or_default();
         match opened {
             Opened::Direct(pair) if conversation.messages.is_empty() => conversation.pair = *pair,

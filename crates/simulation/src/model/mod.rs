@@ -232,12 +232,15 @@ impl Model {
             || written.link_breaks != self.link_breaks
     }
 
-    /// A sender was told that its cluster has a text, maybe with its conversation and seq.
-    pub(crate) fn acknowledged(&self, token: Token, place: Option<(u64, u64)>) -> Verdict {
+    /// A sender was told that its cluster has a text, in this conversation and at this seq.
+    pub(crate) fn acknowledged(&self, token: Token, place: (u64, u64)) -> Verdict {
         let written = self.written[token.0];
-        let found = self.at(written.site).find(token);
-        let found = found.map(|message| (message.conversation, message.seq));
-        let is_there = found.is_some() && place.is_none_or(|place| Some(place) == found);
+        let history = self.at(written.site);
+        let found = history.find(token).map(|message| (message.conversation, message.seq));
+        // A server only guesses the place of a message that retention has removed.
+        let is_there = found.is_some_and(|(id, seq)| {
+            place == (id, seq) || history.conversations[&id].is_cut(seq, u64::MAX)
+        });
         match is_there || written.link_breaks != self.link_breaks {
             true => Ok(()),
             false => Err(format!("{token} was acknowledged at {place:?}, and is at {found:?}")),
@@ -257,7 +260,7 @@ impl Model {
         let is_second_reaction = conversation.subject_of(message).kind == Kind::Reaction
             && conversation.subject_of(message).seq != message.seq;
         match conversation.sight(person, message, history.index_of(floor)) {
-            // A limit of sharding: a server that lacks the first reaction pushes the second.
+            // It is accepted only while the holders of the first one are down, and may be shown.
             _ if is_second_reaction && history.was_sharded() => Sight::Either,
             hidden @ Sight::Hidden(_) => hidden,
             // The message that it changes may be lost.
@@ -280,7 +283,9 @@ impl Model {
                 }
                 return Err(format!("{person} was shown {token}, which {site} does not have"));
             };
-            if let Sight::Hidden(why) = self.sight(site, person, message, floor) {
+            if let Sight::Hidden(why) = self.sight(site, person, message, floor)
+                && !self.at(site).doubled.contains(&token)
+            {
                 return Err(format!("{person} was shown {token}, although {why}"));
             }
         }

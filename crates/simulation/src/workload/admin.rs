@@ -104,10 +104,8 @@ async fn perform(world: &'static World, cluster: &'static Cluster, op: AdminOp) 
                 false => ("max_age_s", seconds(3.0, 100.0).as_secs()),
             };
             let limit = if one_in(4) { json!(pick(["none", "default"])?) } else { json!(limit) };
-            (
-                "/v1/retention",
-                json!({ "room": room.filter(|_| !one_in(3)), key: limit, "yes": true }),
-            )
+            let room = if one_in(3) { None } else { room };
+            ("/v1/retention", json!({ "room": room, key: limit, "yes": true }))
         }
         AdminOp::Quota => {
             let limit = pick([json!(3_000), json!(50_000), json!("none")])?;

@@ -249,7 +249,7 @@ impl Device {
                     note!("{} has {token} acknowledged", self.label());
                     // Without a seq, the cluster that owns the room has the last word.
                     if first_seq > 0 {
-                        let place = Some((conversation.0, first_seq + offset));
+                        let place = (conversation.0, first_seq + offset);
                         world
                             .model
                             .borrow()
@@ -307,13 +307,7 @@ impl Device {
             return Some(format!("{label} is not connected"));
         };
         let mut unsent = self.unsent.borrow_mut();
-        // Only a member is told that a message has its place in a room of another cluster.
-        let mut copies = history.rooms().filter(|(_, room)| room.is_copy);
-        let has_left = copies.any(|(_, room)| room.was_left_by(self.person));
         for message in process.client.waiting() {
-            if has_left && matches!(message.state, WaitingState::Accepted { .. }) {
-                continue;
-            }
             let token = observer::token_of(&message.body);
             if !matches!(message.state, WaitingState::Failed(_)) {
                 return Some(format!("{label} has not sent {token:?}: {:?}", message.state));

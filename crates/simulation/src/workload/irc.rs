@@ -128,9 +128,13 @@ fn command(reader: Reader, op: IrcOp) -> Option<String> {
     let other = anybody(world, site);
     let nick = name_at(world, site, other).replace('@', "/");
     let say = |target: &str, to| {
-        let token = world.model.borrow_mut().write(site, Some(person), to, floor);
-        let text: String = text(world, site, token).chars().take(TEXT_BYTES).collect();
-        Some(format!("PRIVMSG {target} :{text}"))
+        let line = |_| {
+            let token = world.model.borrow_mut().write(site, Some(person), to, floor);
+            let text: String = text(world, site, token).chars().take(TEXT_BYTES).collect();
+            format!("PRIVMSG {target} :{text}")
+        };
+        let pasted = if one_in(4) { rand::random_range(2..6) } else { 1 };
+        Some(Vec::from_iter((0..pasted).map(line)).join("\r\n"))
     };
     let room = || {
         let model = world.model.borrow();
@@ -187,7 +191,7 @@ impl Connection {
     }
 
     async fn send(&mut self, line: &str) -> io::Result<()> {
-        note!("{} sends {line:.80}", self.reader.person);
+        line.lines().for_each(|line| note!("{} sends {line:.80}", self.reader.person));
         self.writer.write_all(format!("{line}\r\n").as_bytes()).await
     }
 

@@ -130,10 +130,9 @@ impl User {
                 let message = self.message(|message| message.kind == Kind::Text)?;
                 let id = ConversationId(message.conversation);
                 let runs = client.message_with_changes(id, message_id(message.id)).await.ok()?;
-                for message in
-                    runs.iter().flat_map(observer::messages).filter(|_| !reader.is_outdated())
-                {
-                    reader.check_text("quote", &message.text);
+                if !reader.is_outdated() {
+                    let messages = runs.iter().flat_map(observer::messages);
+                    messages.for_each(|message| reader.check_text("quote", &message.text));
                 }
             }
             UserOp::Search => drop(reader.search(client, pick(WORDS)?).await),
@@ -268,7 +267,8 @@ impl User {
     /// A room or a person, by name.
     fn named(&self) -> (String, Destination) {
         let site = self.reader.site;
-        if let Some((_, name)) = self.room(|_| true, false).filter(|_| !one_in(3))
+        if !one_in(3)
+            && let Some((_, name)) = self.room(|_| true, false)
             && let Some(number) = crate::model::room_number(&name)
         {
             return (format!("#{name}"), Destination::Room(number));
@@ -278,9 +278,9 @@ impl User {
     }
 
     async fn write(&self, count: usize) -> Result<(), ClientError> {
-        let (to, destination) = match self.conversation(|_| true).filter(|_| !one_in(3)) {
-            Some(id) => (by_id(id), Destination::Conversation(id)),
-            None => {
+        let (to, destination) = match self.conversation(|_| true) {
+            Some(id) if !one_in(3) => (by_id(id), Destination::Conversation(id)),
+            _ => {
                 let (name, destination) = self.named();
                 (Recipient::Named(name), destination)
             }

@@ -1,0 +1,120 @@
+//! Checks that run during the faults: `status` does not say that all is well while it is not, and
+//! each message is on as many disks as the manual promises.
+
+use super::health::{PAST_EVENTS, status};
+use crate::chance::{around, pick};
+use crate::cluster::{Cluster, Margin, Server};
+use crate::machines;
+use crate::model::Message;
+use crate::world::World;
+use futures::FutureExt;
+use rustchat_chat::ids::{ConversationId, NodeId, Seq, SeqRange};
+use rustchat_report::judge::Judgement;
+use rustchat_report::shards;
+use rustchat_store::{HistoryStore, LogStore};
+use rustchat_wire::stored;
+use std::collections::{BTreeMap, VecDeque};
+use std::time::Duration;
+use tokio::time::sleep;
+
+const INTERVAL: Duration = Duration::from_millis(200);
+/// A holder is behind if it lacks what the leader had applied so many intervals ago: 8 s.
+const BEHIND_INTERVALS: usize = 40;
+
+/// Whether the status has no reason that concerns the present.
+fn is_well(judgement: &Judgement) -> bool {
+    judgement.leader.is_some() && judgement.reasons.iter().all(|it| PAST_EVENTS.contains(it))
+}
+
+/// Servers that are down, cut off or full are reported.
+pub(crate) async fn troubles(world: &'static World, cluster: &'static Cluster) {
+    loop {
+        drop(world.turn(around(Duration::from_secs(2))).await);
+        let begin = machines::now();
+        if cluster.trouble_since(begin).is_none() {
+            continue;
+        }
+        let (_, judgement) = status(cluster).await;
+        if let Some(trouble) = cluster.trouble_since(begin) {
+            ensure!(!is_well(&judgement), "status says that all is well, but {trouble}");
+        }
+    }
+}
+
+/// A holder that runs and is too far behind to serve its history is reported.
+pub(crate) async fn lagging_holders(world: &'static World, cluster: &'static Cluster) {
+    // The applied indexes of each server since its start, the newest first.
+    let mut progress: BTreeMap<NodeId, VecDeque<u64>> = BTreeMap::new();
+    loop {
+        sleep(INTERVAL).await;
+        let running = Vec::from_iter(cluster.servers().into_iter().filter(|it| it.is_running()));
+        progress.retain(|id, _| running.iter().any(|server| server.id == *id));
+        for server in &running {
+            let indexes = progress.entry(server.id).or_default();
+            indexes.push_front(server.applied());
+            indexes.truncate(BEHIND_INTERVALS + 1);
+        }
+        let lags = |server: &Server, leader: NodeId| {
+            let earlier = progress.get(&leader).and_then(|indexes| indexes.get(BEHIND_INTERVALS));
+            earlier.is_some_and(|earlier| server.highest_applied() < *earlier)
+        };
+        let is_due = running.iter().any(|it| running.iter().any(|other| lags(it, other.id)))
+            && cluster.trouble_since(machines::now()).is_none()
+            && world.model.borrow().at(cluster.site).was_sharded();
+        if !is_due {
+            continue;
+        }
+        let (rows, judgement) = status(cluster).await;
+        note!("a server lags, and status says {:?}", judgement.reasons);
+        let leader = judgement.leader.and_then(|index| rows[index].fresh());
+        let Some((leader, shards)) = leader.zip(shards::sharded(&rows)) else { continue };
+        for server in running.iter().filter(|server| lags(server, leader.node_id())) {
+            let is_holder = shards.server(server.id.0).is_some_and(|it| !it.held.is_empty());
+            ensure!(
+                !(is_holder && is_well(&judgement)),
+                "status says that all is well, but the holder {} is far behind",
+                server.machine.name
+            );
+        }
+    }
+}
+
+/// Finds a missing copy without waiting for a seed that loses just the disks with the others.
+pub(crate) async fn copies(world: &'static World, cluster: &'static Cluster) {
+    loop {
+        sleep(INTERVAL).await;
+        let model = world.model.borrow();
+        let history = model.at(cluster.site);
+        let Margin { copies, voters, lost_disks } = cluster.margin.get();
+        // A restore or a recovery leaves no margin.
+        if history.may_have_lost || voters == 0 {
+            continue;
+        }
+        let promised = copies.min(voters / 2 + 1).saturating_sub(lost_disks).max(1);
+        for conversation in history.conversations.values() {
+            let kept = conversation.cut_upto(u64::MAX) + 1..=conversation.last_seq();
+            let Some(message) = pick(kept).and_then(|seq| conversation.at(seq)) else { continue };
+            let servers = cluster.servers().into_iter().filter(|server| has(server, message));
+            let names = Vec::from_iter(servers.map(|server| &server.machine.name));
+            ensure!(
+                names.len() >= promised as usize,
+                "{message:?} is only on {names:?}, although {promised} copies are promised"
+            );
+        }
+    }
+}
+
+/// Whether a server has a message in its log or in its history.
+fn has(server: &Server, message: &Message) -> bool {
+    let disk = server.disk.borrow();
+    let bounds = disk.bounds();
+    let [purged, last] = [bounds.purged, bounds.last].map(|id| id.map_or(0, |id| id.index.0));
+    if (purged + 1..=last).contains(&message.index) {
+        return true;
+    }
+    let seq = Seq(message.seq);
+    let read = disk.history(ConversationId(message.conversation), SeqRange::new(seq, seq), 1);
+    let rows = read.now_or_never().unwrap().unwrap().into_iter();
+    let mut runs = rows.flat_map(|(_, value)| stored::decode_runs(value).unwrap().0);
+    runs.any(|run| run.body_at(seq).is_some())
+}
