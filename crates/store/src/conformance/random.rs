@@ -84,10 +84,14 @@ pub async fn live(rig: &mut dyn Rig, rng: &mut StdRng) {
         timeline: Vec::new(),
     };
     server.rig.synced();
+    let mut step = Step::Talk;
     for _ in 0..STEPS {
         server.maybe_doom(crash_rate);
-        let step = weights.choose_weighted(server.rng, |(_, weight)| *weight);
-        let step = step.map_or(Step::Talk, |(step, _)| *step);
+        let any = weights.choose_weighted(server.rng, |(_, weight)| *weight);
+        step = match step.sequels().choose(server.rng) {
+            Some(sequel) if server.rng.random_bool(0.8) => *sequel,
+            _ => any.map_or(Step::Talk, |(step, _)| *step),
+        };
         let result = server.take(step).await;
         server.recover_if_failed(result, crash_rate).await;
     }

@@ -7,6 +7,7 @@ use crate::samples::{PLACES, Sample, SampleEntry, take};
 use crate::{Removals, Sweeper};
 use rand::Rng;
 use rand::rngs::StdRng;
+use rand::seq::IndexedRandom;
 use rustchat_chat::command::Command;
 use rustchat_chat::ids::NodeId;
 use rustchat_chat::message::{Body, KIND_DELETION};
@@ -67,7 +68,8 @@ impl Cluster {
             sample.skip_to(RANGE_MESSAGES - 6);
             entries.push(sample.send(&["near the end of a slot"]));
         }
-        let busiest = rng.random_range(0..PLACES);
+        // Every server stores the messages of the last two places, which are exported.
+        let busiest = *[0, 0, 1, 1, 2, 3].choose(rng).unwrap();
         let mut cluster = Self {
             sample,
             log: Vec::new(),
@@ -170,9 +172,9 @@ impl Cluster {
 
     /// Plans other slots for the server, and mostly releases the rest.
     pub(super) async fn plan(&mut self, rng: &mut StdRng) {
-        let (what, slots) = match rng.random_range(0..3) {
-            0 => ("no", Slots::NONE),
-            1 => ("all", Slots::ALL),
+        let (what, slots) = match rng.random_range(0..5) {
+            0 | 1 => ("no", Slots::NONE),
+            2 | 3 => ("all", Slots::ALL),
             _ => ("some", (0..=Slot::MAX).filter(|_| rng.random()).collect()),
         };
         let entry = self.sample.shard(slots);

@@ -28,16 +28,17 @@ pub(super) enum Step {
     Tidy,
     Reclaim,
     Restart,
+    Interrupt,
     Disturb,
 }
 
 impl Step {
     /// Each with its weight.
-    pub(super) const ALL: [(Self, u32); 14] = [
+    pub(super) const ALL: [(Self, u32); 15] = [
         (Self::Talk, 24),
         (Self::Regret, 4),
         (Self::Cut, 4),
-        (Self::Plan, 6),
+        (Self::Plan, 10),
         (Self::Snapshot, 3),
         (Self::Conflict, 2),
         (Self::Purge, 2),
@@ -47,8 +48,20 @@ impl Step {
         (Self::Tidy, 1),
         (Self::Reclaim, 1),
         (Self::Restart, 1),
+        (Self::Interrupt, 6),
         (Self::Disturb, 3),
     ];
+
+    /// One of these steps mostly comes next. Independent choices would seldom make such a chain.
+    pub(super) const fn sequels(self) -> &'static [Self] {
+        match self {
+            Self::Plan => &[Self::Shed, Self::Shed, Self::Copy],
+            Self::Shed => &[Self::Regret],
+            Self::Regret => &[Self::Disturb, Self::Disturb, Self::Cut],
+            Self::Cut => &[Self::Talk],
+            _ => &[],
+        }
+    }
 }
 
 type Done = Result<(), StoreError>;
@@ -78,6 +91,7 @@ impl Server<'_> {
                 return Ok(());
             }
             Step::Restart => return self.restart().await,
+            Step::Interrupt => return self.interrupt().await,
             Step::Disturb => {
                 self.is_disturbed |= self.rig.disturb(self.rng);
                 return self.compare().await;
@@ -92,7 +106,11 @@ impl Server<'_> {
     }
 
     pub(super) async fn catch_up(&mut self) -> Done {
-        if self.rng.random() { self.follow().await } else { self.receive_snapshot(true).await }
+        if self.rng.random_bool(0.3) {
+            self.follow().await
+        } else {
+            self.receive_snapshot(true).await
+        }
     }
 
     async fn save_vote(&mut self, term: u64, committed: bool) -> Done {
@@ -125,8 +143,13 @@ impl Server<'_> {
         self.cluster.log[id.map_or(0, |id| id.index.0 as usize + 1)..].to_vec()
     }
 
-    /// Appends and commits the entries that the store lacks.
     async fn follow(&mut self) -> Done {
+        self.commit_all().await?;
+        if self.rng.random_bool(0.4) { self.persist().await } else { Ok(()) }
+    }
+
+    /// Appends and commits the entries that the store lacks.
+    async fn commit_all(&mut self) -> Done {
         self.accept_leader().await?;
         let store = self.store();
         let now = self.cluster.now().id();
@@ -155,7 +178,20 @@ impl Server<'_> {
             durable.await.unwrap()?;
             self.promised.last = Some(now);
         }
-        if self.rng.random_bool(0.4) { self.persist().await } else { Ok(()) }
+        Ok(())
+    }
+
+    /// The process ends while it makes new messages durable, and some are deleted meanwhile.
+    async fn interrupt(&mut self) -> Done {
+        for _ in 0..3 {
+            self.cluster.talk(self.rng).await;
+        }
+        self.commit_all().await?;
+        self.cluster.regret(self.rng).await;
+        if self.rig.fail_after(self.rng.random_range(1..4)) {
+            self.persist().await?;
+        }
+        Err(StoreError::Unavailable("the process ends".into()))
     }
 
     async fn persist(&mut self) -> Done {
