@@ -9,7 +9,7 @@
 //! workload  users, IRC clients, webhooks, administrators
 //! faults    what goes wrong
 //! observer  the order of the log → model ← what readers get: reader
-//! audit     what must hold once the faults have ended
+//! audit     checks during the faults, and once they have ended
 //! ```
 
 #![expect(clippy::unwrap_used, clippy::print_stdout, clippy::print_stderr, reason = "it is a test")]

@@ -1,4 +1,4 @@
-//! What a seed chooses before the run begins.
+//! A seed's choices, made before the run begins.
 
 use crate::chance::Mix;
 use crate::faults::Fault;

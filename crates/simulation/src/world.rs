@@ -1,4 +1,4 @@
-//! What the parts of a run share.
+//! The state that the parts of a run share.
 
 use crate::cluster::Cluster;
 use crate::machines::Machine;

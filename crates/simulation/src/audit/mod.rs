@@ -1,4 +1,5 @@
 //! Once the faults have ended, everybody reads everything through every server, on every path.
+//! [`watch`] has the checks that run before.
 
 pub(crate) mod health;
 mod visit;

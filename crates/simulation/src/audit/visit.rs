@@ -155,7 +155,7 @@ impl Visit {
                 );
                 for message in page.iter().flat_map(observer::messages) {
                     from = message.seq + 1;
-                    // Who sees only a part gets the changes of a message until its server has
+                    // A reader of only a part gets the changes of a message until its server has
                     // carried out the cut of that message.
                     let is_orphan = self.with(id, |it| {
                         it.is_cut(it.subject_of(it.at(message.seq).unwrap()).seq, u64::MAX)

@@ -1,4 +1,4 @@
-//! What goes wrong. Each fault ends by itself, at the latest with the round.
+//! The faults. Each ends by itself, at the latest with the round.
 
 mod backups;
 mod servers;

@@ -5,7 +5,7 @@ use super::{Person, Verdict};
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
-/// What a message counts besides its text, for retention by size.
+/// The size of a message besides its text, for retention by size.
 const OVERHEAD_BYTES: u64 = 100;
 /// The most mentions that are counted.
 const MENTIONS: usize = 16;
@@ -201,7 +201,7 @@ impl Conversation {
         }
     }
 
-    /// What a reader gets of a message, from a server that has applied at least `floor`.
+    /// Whether a reader gets a message's content from a server that has applied at least `floor`.
     pub(super) fn sight(&self, person: Person, message: &Message, floor: u64) -> Sight {
         if self.is_cut(message.seq, floor) {
             return Sight::Hidden("retention has removed it");

@@ -1,4 +1,4 @@
-//! What one cluster has applied.
+//! The entries that one cluster has applied.
 
 use super::conversation::{Conversation, Kind, Message};
 use super::room::Room;
@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The retention limit "forever", or "none".
 const UNLIMITED: u64 = u64::MAX;
 
-/// What a log entry did, as far as the model is told.
+/// The effects of a log entry, as far as the model is told.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Entry {
     pub commands: usize,

@@ -1,4 +1,4 @@
-//! What may and what must get from one cluster to the other.
+//! The messages that may, and that must, get from one cluster to the other.
 
 use super::{Conversation, Kind, Message, Model, Person, Sight, Site, Token, Verdict};
 

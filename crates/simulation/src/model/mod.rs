@@ -208,7 +208,7 @@ impl Model {
         }
     }
 
-    /// What a device writes to one conversation keeps its order, unless the user sends it again.
+    /// A device's messages to one conversation keep their order, unless the user sends one again.
     fn check_order(&self, conversation: &Conversation, token: Token, message: &Message) -> Verdict {
         let is_in_turn = |token: &Token| {
             let by_id = matches!(self.written[token.0].to, Destination::Conversation(_));
@@ -247,7 +247,7 @@ impl Model {
         }
     }
 
-    /// What a reader gets of a message, from a server that has applied at least `floor`.
+    /// Whether a reader gets a message's content from a server that has applied at least `floor`.
     pub(crate) fn sight(
         &self,
         site: Site,

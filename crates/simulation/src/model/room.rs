@@ -1,4 +1,4 @@
-//! Who is in a room, and from where on they may read it. It follows from the room's notes.
+//! A room's members, and the seqs that each may read. Both follow from the room's notes.
 
 use super::conversation::Message;
 use super::{Person, Site, Verdict, room_number};

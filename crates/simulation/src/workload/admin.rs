@@ -1,4 +1,4 @@
-//! What an administrator does to rooms, users, limits and links. Changes of the servers are faults.
+//! An administrator's changes of rooms, users, limits and links. Changes of the servers are faults.
 
 use super::device::INVITATION;
 use super::{PASSWORD, anybody, choose_privacy, hooks, name_at, new_room_name, other_name};

@@ -1,4 +1,4 @@
-//! What makes the workload put each kind of command into the log. No match here has a wildcard, so
+//! The operation that puts each kind of command into the log. No match here has a wildcard, so
 //! a new kind does not compile until it has a cause.
 
 #![deny(clippy::wildcard_enum_match_arm)]

@@ -37,14 +37,14 @@ pub(crate) struct Device {
     pub(super) restart: Notify,
     /// The name whose directory has the unsent texts.
     name: RefCell<String>,
-    /// What its server has surely applied.
+    /// The position that its server has surely applied.
     floor: Cell<Floor>,
 }
 
 pub(super) struct Process {
     pub client: Client,
     is_ready: bool,
-    /// What had been applied when the process began, and when its connection did.
+    /// The applied position when the process began, and when its connection did.
     started: Floor,
     connecting: Floor,
     /// By send number.
@@ -293,7 +293,7 @@ impl Device {
         );
     }
 
-    /// What the device still waits for, once nothing happens any more.
+    /// A message that the device still waits to send or to get, once nothing happens any more.
     pub(crate) fn backlog(&self, world: &World) -> Option<String> {
         let model = world.model.borrow();
         let history = model.at(self.cluster.site);

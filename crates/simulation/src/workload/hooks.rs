@@ -40,7 +40,7 @@ struct Hook {
 struct Post {
     content_type: &'static str,
     body: Vec<u8>,
-    /// What the room must show of it.
+    /// The part that the room must show.
     mark: String,
 }
 

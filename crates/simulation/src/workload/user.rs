@@ -1,4 +1,4 @@
-//! What a user does with the client. Users know all rooms and messages here, also those that are
+//! A user's operations on the client. Users know all rooms and messages here, also those that are
 //! hidden from them, and often try what they may not do.
 
 use super::{Device, PASSWORD, WORDS, anybody, name_at, new_room_name, text};
