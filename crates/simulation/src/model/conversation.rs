@@ -2,7 +2,7 @@
 
 use super::room::Room;
 use super::{Person, Verdict};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
 /// The size of a message besides its text, for retention by size.
@@ -87,6 +87,9 @@ pub(crate) struct Conversation {
     /// For each deleted message, the seq of its first deletion.
     deletions: BTreeMap<u64, u64>,
     mentions: Vec<(u64, Person)>,
+    /// The seqs that a deletion changed after the entry of a restored backup. It may have reached
+    /// the backup while that was written.
+    deleted_later: BTreeSet<u64>,
 }
 
 impl Conversation {
@@ -133,6 +136,15 @@ impl Conversation {
 
     pub(crate) fn deletion_of(&self, seq: u64) -> Option<&Message> {
         self.at(*self.deletions.get(&seq)?)
+    }
+
+    /// Records that this is the beginning of `later`, restored from a backup.
+    pub(super) fn restored_from(&mut self, later: &Self) {
+        let is_later = |(_, deletion): &(&u64, &u64)| **deletion > self.last_seq();
+        let deleted = later.deletions.iter().filter(is_later).filter_map(|(seq, _)| later.at(*seq));
+        let changed = deleted.flat_map(|message| [message.seq, later.subject_of(message).seq]);
+        let all = changed.chain(later.deleted_later.iter().copied());
+        self.deleted_later = all.filter(|seq| *seq <= self.last_seq()).collect();
     }
 
     /// The size of what is kept, if nothing was deleted.
@@ -209,7 +221,9 @@ impl Conversation {
         let mut is_certain = true;
         let mut subject = message;
         for depth in 0.. {
-            is_certain &= depth < CHAIN && !self.is_cut(subject.seq, u64::MAX);
+            is_certain &= depth < CHAIN
+                && !self.is_cut(subject.seq, u64::MAX)
+                && !self.deleted_later.contains(&subject.seq);
             if let Some(deletion) = self.deletion_of(subject.seq) {
                 let is_known = deletion.index <= floor || deletion.seq < message.seq;
                 // A server forgets a deletion with the message. A later reaction outlives both.

@@ -117,6 +117,9 @@ impl History {
         for (index, entry) in self.entries.range(..=index) {
             history.append(*index, entry.clone()).unwrap();
         }
+        for (id, conversation) in &mut history.conversations {
+            conversation.restored_from(&self.conversations[id]);
+        }
         history
     }
 

@@ -186,7 +186,7 @@ fn a_guest_who_has_left_is_told_that_their_message_has_its_place() {
         };
         east.events.iter().filter_map(placed).collect::<Vec<_>>()
     };
-    assert_eq!(answers_to("I stay", false), []);
+    assert!(answers_to("I stay", false).is_empty());
     assert_eq!(answers_to("I go", true), [2]);
 }
 
