@@ -23,6 +23,7 @@ pub use cluster::{Cluster, LEADER, NodeStatus, Setup};
 pub use database::Documents;
 pub use node::{PROGRAM, copy, program, program_at};
 pub use person::{ChatProcess, Guard, Person, PrintedMessage, ends, texts};
+pub use proxy::UNWATCHED_PORT;
 pub use pty::Terminal;
 pub use raw::Raw;
 pub use stores::Stores;

@@ -14,6 +14,8 @@ use std::sync::{Arc, OnceLock};
 
 /// Largest frame between servers that the proxy reads, in bytes.
 const FRAME: usize = 1024 * 1024;
+/// The proxies ignore the connections of a process that announces this port for clients.
+pub const UNWATCHED_PORT: u16 = 7102;
 
 /// All proxies of a cluster.
 pub struct Proxies {
@@ -191,6 +193,7 @@ impl Tap for PeerTap {
                 reader.hellos -= 1;
                 if from == From::Client
                     && let Ok(hello) = PeerHello::decode(&frame)
+                    && hello.address.client != UNWATCHED_PORT
                     && self.dialler.set(hello.node_id.0).is_ok()
                 {
                     self.state.lock().open.push((hello.node_id.0, self.listener));

@@ -3,7 +3,7 @@
 
 use super::fixture::{Chat, Servers};
 use super::refused::CONFIG;
-use crate::harness::{Setup, program, wait_until};
+use crate::harness::{Setup, UNWATCHED_PORT, program, wait_until};
 use crate::support::mongod::{Server, mongo_uri};
 use crate::support::subnet::Subnet;
 use crate::support::tcp_proxy::Flow;
@@ -27,16 +27,12 @@ impl Second {
         let home = servers.cluster.home().join("second");
         std::fs::create_dir_all(&home).unwrap();
         let subnet = Subnet::take();
-        let mut conf = std::fs::read_to_string(servers.cluster.conf()).unwrap();
-        for other in servers.others(node_id) {
-            // Bypasses the proxies, so that they see none of its traffic.
-            let host = servers.cluster.host(other);
-            let own = servers.cluster.address(other).ip();
-            conf = conf.replace(&format!("host = \"{host}\""), &format!("host = \"{own}\""));
-        }
-        let own = servers.cluster.address(node_id).ip();
-        let listen = format!("listen = \"{}\"", subnet.host(node_id));
-        let conf = conf.replace(&format!("listen = \"{own}\""), &listen);
+        let conf = std::fs::read_to_string(servers.cluster.conf()).unwrap();
+        // Its connections pass the proxies, which must not count them as those of the first one.
+        let place = |ip, port| format!("listen = \"{ip}\"\nclient = {port}");
+        let own = servers.cluster.address(node_id);
+        let second = place(subnet.host(node_id).to_string(), UNWATCHED_PORT);
+        let conf = conf.replace(&place(own.ip().to_string(), own.port()), &second);
         std::fs::write(home.join("nodes.conf"), conf).unwrap();
         let log = home.join("log");
         let mut command = program(&home);
