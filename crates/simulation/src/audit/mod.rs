@@ -22,9 +22,18 @@ use visit::Visit;
 
 /// So many deleted texts are looked for on the disks.
 const DISK_SAMPLES: usize = 8;
+/// The time until a user restarts a client that finds no server.
+const USERS_PATIENCE: Duration = Duration::from_secs(90);
 
 pub(crate) async fn run(world: &'static World, auditor: &'static Machine) {
-    until(HEALING, async || backlog(world)).await;
+    let begin = machines::now();
+    until(HEALING, async || {
+        if machines::now() > begin + USERS_PATIENCE {
+            world.devices.iter().for_each(|device| device.restart_if_stranded());
+        }
+        backlog(world)
+    })
+    .await;
     // Late commands of clients and other clusters arrive.
     let last_seqs = || {
         let model = world.model.borrow();

@@ -9,6 +9,7 @@ use crate::model::Message;
 use crate::world::World;
 use futures::FutureExt;
 use rustchat_chat::ids::{ConversationId, NodeId, Seq, SeqRange};
+use rustchat_chat::shards::Slots;
 use rustchat_report::judge::Judgement;
 use rustchat_report::shards;
 use rustchat_store::{HistoryStore, LogStore};
@@ -68,14 +69,18 @@ pub(crate) async fn lagging_holders(world: &'static World, cluster: &'static Clu
         note!("a server lags, and status says {:?}", judgement.reasons);
         let leader = judgement.leader.and_then(|index| rows[index].fresh());
         let Some((leader, shards)) = leader.zip(shards::sharded(&rows)) else { continue };
-        for server in running.iter().filter(|server| lags(server, leader.node_id())) {
-            let is_holder = shards.server(server.id.0).is_some_and(|it| !it.held.is_empty());
-            ensure!(
-                !(is_holder && is_well(&judgement)),
-                "status says that all is well, but the holder {} is far behind",
-                server.machine.name
-            );
-        }
+        let behind = Vec::from_iter(running.iter().filter(|it| lags(it, leader.node_id())));
+        let is_behind = |id| behind.iter().any(|server| server.id == id);
+        // Others may have copied its slots meanwhile.
+        let lacks_copies = |slot| {
+            let holders = shards.servers.iter().filter(|it| it.held.contains(slot));
+            holders.filter(|it| !is_behind(it.node_id())).count() < shards.needed_copies as usize
+        };
+        ensure!(
+            !(is_well(&judgement) && Slots::ALL.iter().any(lacks_copies)),
+            "status says that all is well, but copies are on {:?}, which lag",
+            Vec::from_iter(behind.iter().map(|server| &server.machine.name))
+        );
     }
 }
 

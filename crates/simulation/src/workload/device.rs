@@ -44,6 +44,8 @@ pub(crate) struct Device {
 pub(super) struct Process {
     pub client: Client,
     is_ready: bool,
+    /// The servers in its configuration.
+    servers: Vec<String>,
     /// The applied position when the process began, and when its connection did.
     started: Floor,
     connecting: Floor,
@@ -140,6 +142,7 @@ impl Device {
             (registers && one_in(2)).then(|| format!("{INVITATION}{}", self.person));
         let options =
             StartOptions::new().presence(PresenceSettings { visible: true, others: one_in(2) });
+        let servers = config.finding.servers.clone();
         let (client, mut events) = Client::start_with(config, &options).unwrap();
         note!("{} starts", self.label());
         self.floor.take();
@@ -148,6 +151,7 @@ impl Device {
         self.process.replace(Some(Process {
             client: client.clone(),
             is_ready: false,
+            servers,
             started,
             connecting: started,
             queued: BTreeMap::new(),
@@ -291,6 +295,17 @@ impl Device {
             self.label(),
             run.first_seq
         );
+    }
+
+    /// Without UDP discovery, a client needs a new configuration once all its servers are replaced.
+    pub(crate) fn restart_if_stranded(&self) {
+        let present = self.cluster.addresses();
+        let is_stranded = |process: &Process| {
+            !process.is_ready && process.servers.iter().all(|server| !present.contains(server))
+        };
+        if self.process.borrow().as_ref().is_some_and(is_stranded) {
+            self.restart.notify_one();
+        }
     }
 
     /// A message that the device still waits to send or to get, once nothing happens any more.
