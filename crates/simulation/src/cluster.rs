@@ -78,6 +78,8 @@ pub(crate) struct Server {
     pub disk: RefCell<Arc<Memory>>,
     pub settings: watch::Sender<ShardSettings>,
     pub standing: Cell<Standing>,
+    /// It has had the capacity 0 since the cluster healed, and may not have told the others more.
+    pub was_empty: Cell<bool>,
     /// A fault decides when it runs.
     pub is_claimed: Cell<bool>,
     pub sync_time: Cell<Duration>,
@@ -143,6 +145,7 @@ impl Cluster {
             disk: RefCell::new(Arc::new(Memory::new(id))),
             settings: watch::Sender::new(ShardSettings { capacity, ..self.settings.get() }),
             standing: Cell::new(Standing::Joining),
+            was_empty: Cell::new(false),
             is_claimed: Cell::new(false),
             sync_time: Cell::new(self.sync_time),
             is_full: Cell::new(false),
@@ -185,8 +188,8 @@ impl Cluster {
         let holders = servers.iter().filter(|server| server.settings.borrow().capacity > 0);
         let holders = match holders.clone().count() {
             0 => servers.len(),
-            // One that joins or leaves may have no copies.
-            _ => holders.filter(|it| it.is_member()).count().max(1),
+            // One that joins, leaves or has just got a capacity may have no copies.
+            _ => holders.filter(|it| it.is_member() && !it.was_empty.get()).count().max(1),
         };
         let copies = self.settings.get().copies.min(u32::try_from(holders).unwrap());
         self.margin.update(|margin| Margin { copies: copies.min(margin.copies), ..margin });

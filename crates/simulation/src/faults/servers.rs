@@ -82,6 +82,7 @@ pub(super) fn change_settings(cluster: &Cluster, fault: Fault) -> Option<()> {
         let server = pick(cluster.servers())?;
         let capacity = pick(CAPACITIES)?;
         note!("{} gets capacity = {capacity}", server.machine.name);
+        server.was_empty.update(|was_empty| was_empty || server.settings.borrow().capacity == 0);
         server.settings.send_modify(|settings| settings.capacity = capacity);
     }
     cluster.narrow_margin();
