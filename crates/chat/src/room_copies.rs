@@ -221,18 +221,23 @@ impl State {
             run.first_number = first_seq;
         }
         self.refer_to_copied_notes(&mut run, received.first());
-        if is_own && self.visibility(run.sender, id).is_err() {
-            let outcome = Outcome::committed(id, run.first(), run.at_ms);
-            let Run { device, first_number, .. } = run;
-            changes.events.push(Event::Answered {
-                device,
-                first_number,
-                count: run.count(),
-                outcome,
-            });
-        }
         self.append_to_room(changes, run);
         Ok(())
+    }
+
+    /// The event for a local author who is not pushed these messages of a copy, because they are
+    /// not in the room at the end of the entry.
+    pub(super) fn answer_to_absent_author(&self, run: &Run) -> Option<Event> {
+        let is_placed =
+            run.group == 0 && self.is_copy(run.conversation) && self.is_local(run.sender);
+        (is_placed && self.visibility(run.sender, run.conversation).is_err()).then(|| {
+            Event::Answered {
+                device: run.device,
+                first_number: run.first_number,
+                count: run.count(),
+                outcome: Outcome::committed(run.conversation, run.first(), run.at_ms),
+            }
+        })
     }
 
     /// Whether messages keep the ID that they have in the owner's cluster. Those of its own users

@@ -178,6 +178,7 @@ impl State {
             writes.push(Write::Exports { link, first, before: before.hash, items });
         }
         for (conversation, runs) in changes.runs {
+            changes.events.extend(runs.iter().filter_map(|run| self.answer_to_absent_author(run)));
             changes.events.push(Event::Posted { conversation, runs: runs.clone() });
             writes.push(Write::History { conversation, runs });
         }

@@ -169,25 +169,24 @@ fn a_banned_guest_is_told_which_messages_came_too_late() {
 }
 
 #[test]
-fn a_guest_who_has_left_is_told_that_their_message_has_its_place() {
-    let (mut west, mut east) = pair();
-    let mut answers_to = |text: &str, leaves: bool| {
-        east.say(1, &[text.to_owned()]);
+fn a_guest_who_is_no_longer_in_the_room_is_told_that_their_message_has_its_place() {
+    for (leaves, is_banned) in [(false, false), (true, false), (false, true)] {
+        let (mut west, mut east) = pair();
+        let guest = east.user(1);
+        east.say(1, &["bye".to_owned()]);
         if leaves {
-            assert_eq!(east.set_role(1, east.user(1), RoomRole::None), Ok(()));
+            assert_eq!(east.set_role(1, guest, RoomRole::None), Ok(()));
         }
         west.pull_all(&east);
-        east.pull_all(&west);
-        let placed = |event: &Event| match event {
-            Event::Answered { first_number, outcome: Outcome::Committed { .. }, .. } => {
-                Some(*first_number)
-            }
-            _ => None,
+        if is_banned {
+            assert_eq!(west.set_role(1, guest, Banned), Ok(()));
+        }
+        east.apply(Vec::from_iter(east.pull(&west, usize::MAX)));
+        let is_told = |event: &Event| {
+            matches!(event, Event::Answered { outcome: Outcome::Committed { .. }, .. })
         };
-        east.events.iter().filter_map(placed).collect::<Vec<_>>()
-    };
-    assert!(answers_to("I stay", false).is_empty());
-    assert_eq!(answers_to("I go", true), [2]);
+        assert_eq!(east.events.iter().any(is_told), leaves || is_banned);
+    }
 }
 
 #[test]
