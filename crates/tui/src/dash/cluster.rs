@@ -33,6 +33,8 @@ pub(crate) struct Node {
     pub learned: bool,
     /// Roles that the node had between two answers, and until when each is shown.
     pub transient_roles: VecDeque<(Role, u64)>,
+    /// The term in which the node last asked for votes.
+    pub candidate_term: u64,
     /// The counters of an earlier answer.
     pub base: Option<RateBase>,
     /// CPU use, in thousandths of a processor.
@@ -67,8 +69,14 @@ impl Node {
         let mut roles: Vec<Role> = Vec::new();
         for event in new {
             let role = match event.kind.known() {
-                Some(EventKind::PreVoteRequested) => Role::PreCandidate,
-                Some(EventKind::VoteRequested) => Role::Candidate,
+                // A request for a pre-vote may leave after a majority has granted theirs.
+                Some(EventKind::PreVoteRequested) if event.term != self.candidate_term => {
+                    Role::PreCandidate
+                }
+                Some(EventKind::VoteRequested) => {
+                    self.candidate_term = event.term;
+                    Role::Candidate
+                }
                 Some(EventKind::Elected) => Role::Leader,
                 _ => continue,
             };

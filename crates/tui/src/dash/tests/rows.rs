@@ -52,6 +52,7 @@ fn roles_that_lasted_milliseconds_are_shown_for_a_moment_each_and_in_order() {
         event(2, NOW + 389, 42, "timeout", None, "connection_lost"),
         event(2, NOW + 390, 42, "prevote_asked", Some(3), ""),
         event(2, NOW + 391, 42, "vote_asked", Some(3), ""),
+        event(2, NOW + 392, 42, "prevote_asked", Some(1), ""),
         event(2, NOW + 399, 42, "elected", None, "connection_lost"),
     ];
     tell(&mut model, elected);
