@@ -35,7 +35,6 @@ struct Stream {
     since: u64,
     /// Set after a fetch that left a gap: the next one is due at `since`, without the usual delay.
     eager: bool,
-    fetching: bool,
 }
 
 /// Sequence numbers at which the messages of a conversation may begin.
@@ -90,7 +89,8 @@ pub(super) struct Inbox {
     live: bool,
     early_bytes: usize,
     heard_at: u64,
-    fetches: usize,
+    /// Conversations with a running fetch.
+    fetching: BTreeSet<ConversationId>,
 }
 
 impl Inbox {
@@ -152,8 +152,8 @@ impl Inbox {
     pub(super) fn forget(&mut self, id: ConversationId) {
         if let Some(stream) = self.streams.remove(&id) {
             self.early_bytes -= stream.early.values().map(bytes).sum::<usize>();
-            self.fetches -= usize::from(stream.fetching);
         }
+        self.fetching.remove(&id);
         self.gaps.remove(&id);
     }
 
@@ -165,8 +165,7 @@ impl Inbox {
 
     /// Handles the loss of the connection, which also ends the running fetches.
     pub(super) fn lost(&mut self) {
-        self.fetches = 0;
-        self.streams.values_mut().for_each(|s| s.fetching = false);
+        self.fetching.clear();
     }
 
     /// Positions to report to the server: the last sequence number passed on, per conversation.
@@ -217,9 +216,8 @@ impl Inbox {
     /// Handles the answer to a fetch, after its messages were inserted. `progress` says whether any
     /// of them could be passed on.
     pub(super) fn fetched(&mut self, now: u64, id: ConversationId, progress: bool) {
-        self.fetches = self.fetches.saturating_sub(1);
+        self.fetching.remove(&id);
         if let Some(stream) = self.streams.get_mut(&id) {
-            stream.fetching = false;
             stream.eager = true;
             stream.since = if progress { now } else { now + RETRY_DELAY_MS };
         }
@@ -235,15 +233,14 @@ impl Inbox {
     pub(super) fn tick(&mut self, now: u64) -> Vec<Missing> {
         let mut missing = Vec::new();
         for id in &self.gaps {
-            let Some(stream) = self.streams.get_mut(id) else { continue };
-            if self.fetches >= FETCHES || stream.fetching || now < due(stream, self.heard_at) {
+            let Some(stream) = self.streams.get(id) else { continue };
+            if !self.may_fetch(*id) || now < due(stream, self.heard_at) {
                 continue;
             }
             let before = stream.early.keys().next().map_or(stream.top, |first| *first - 1);
             let to = before.min(stream.next + limits::FETCH_MESSAGES - 1);
             missing.push(Missing { conversation: *id, seqs: SeqRange::new(stream.next, to) });
-            stream.fetching = true;
-            self.fetches += 1;
+            self.fetching.insert(*id);
         }
         missing
     }
@@ -251,11 +248,12 @@ impl Inbox {
     /// When [`Inbox::tick`] has something to do next.
     #[must_use]
     pub(super) fn wake(&self) -> Option<u64> {
-        if self.fetches >= FETCHES {
-            return None;
-        }
-        let open = self.gaps.iter().filter_map(|id| self.streams.get(id));
-        open.filter(|s| !s.fetching).map(|s| due(s, self.heard_at)).min()
+        let open = self.gaps.iter().filter(|id| self.may_fetch(**id));
+        open.filter_map(|id| self.streams.get(id)).map(|s| due(s, self.heard_at)).min()
+    }
+
+    fn may_fetch(&self, id: ConversationId) -> bool {
+        self.fetching.len() < FETCHES && !self.fetching.contains(&id)
     }
 
     /// Bytes held back because earlier messages are missing.
@@ -285,7 +283,6 @@ impl Inbox {
             early: BTreeMap::new(),
             since: now,
             eager: false,
-            fetching: false,
         })
     }
 
@@ -329,4 +326,27 @@ fn emit(stream: &mut Stream, mut run: Run, out: &mut Vec<Run>) {
 
 fn bytes(run: &Run) -> usize {
     run.bodies.iter().map(|b| b.data.len() + size_of_val(b)).sum()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn rooms_that_are_left_during_their_fetches_free_their_turns_once() {
+        let rooms = Vec::from_iter((1..=8).map(ConversationId));
+        let mut inbox = Inbox::default();
+        rooms.iter().for_each(|id| inbox.known(0, *id, StartSeqs::default(), Seq::FIRST));
+        let fetches = |inbox: &mut Inbox| {
+            Vec::from_iter(inbox.tick(QUIET_MS).iter().map(|missing| missing.conversation))
+        };
+        assert_eq!(fetches(&mut inbox), rooms[..FETCHES]);
+
+        inbox.forget(rooms[0]);
+        inbox.fetched(QUIET_MS, rooms[0], false);
+        assert_eq!(fetches(&mut inbox), [rooms[FETCHES]]);
+
+        rooms[1..=FETCHES].iter().for_each(|id| inbox.forget(*id));
+        assert_eq!(fetches(&mut inbox), rooms[FETCHES + 1..]);
+    }
 }
