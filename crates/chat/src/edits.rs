@@ -7,7 +7,7 @@ use super::message::{Body, KIND_DELETION, KIND_EDIT, KIND_NOTE, KIND_REACTION, R
 use super::note::Note;
 use super::refusal::Refusal;
 use super::state::{EDITS_FORMAT, SAFEGUARDS_FORMAT, State};
-use super::write::RoomRole;
+use super::write::{Meta, RoomRole};
 use crate::limits;
 
 /// The sender of a body.
@@ -19,13 +19,20 @@ pub(super) struct Origin {
     pub number: u64,
 }
 
-impl State {
+impl Meta {
     /// Whether the body changes another message, which never counts as unread. Before
     /// [`EDITS_FORMAT`] no body does.
     pub(super) const fn is_change(&self, body: &Body) -> bool {
-        self.meta.format >= EDITS_FORMAT && body.is_change()
+        self.format >= EDITS_FORMAT && body.is_change()
     }
 
+    /// Like [`Run::is_note`], but before [`SAFEGUARDS_FORMAT`] no tombstone is one.
+    pub(super) fn is_note(&self, run: &Run, body: &Body) -> bool {
+        run.is_note(body) && (self.format >= SAFEGUARDS_FORMAT || !body.is_deleted())
+    }
+}
+
+impl State {
     /// Checks whether the sender may change another message in this way. Other bodies pass.
     pub(super) fn may_change(
         &self,
@@ -144,7 +151,7 @@ impl State {
             KIND_REACTION => is_short(body),
             _ => true,
         };
-        if is_allowed || !self.is_change(body) { body.clone() } else { body.deleted() }
+        if is_allowed || !self.meta.is_change(body) { body.clone() } else { body.deleted() }
     }
 }
 

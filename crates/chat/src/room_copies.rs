@@ -10,7 +10,7 @@ use super::ids::{ChangeId, ConversationId, DeviceId, Group, UserId};
 use super::imports::{LAST_NUMBER, Rejected};
 use super::link::{Link, LinkNumber, RoomUpdate, SharedSettings};
 use super::membership::check;
-use super::message::{Body, KIND_NOTE, Run};
+use super::message::{Body, Run};
 use super::name::{FullName, RoomName};
 use super::note::Note;
 use super::refusal::Refusal;
@@ -191,7 +191,7 @@ impl State {
         if !is_valid {
             return Err(Rejected);
         }
-        let is_note = received.bodies.iter().all(|body| self.is_note(received, body));
+        let is_note = received.bodies.iter().all(|body| self.meta.is_note(received, body));
         let is_own = !is_note && self.is_local(received.sender);
         if is_own && !self.take_unplaced(changes, id, received) {
             // Not sent from here, or already placed. The latter happens when the owner has lost the
@@ -277,8 +277,7 @@ impl State {
         if self.is_local(received.sender) {
             return self.name_of(received.sender);
         }
-        let may_be_deleted = self.meta.format >= SAFEGUARDS_FORMAT;
-        let is_note = |body: &Body| body.kind == KIND_NOTE || (may_be_deleted && body.is_deleted());
+        let is_note = |body| self.meta.is_note(received, body);
         if received.bodies.iter().all(is_note) && received.sender.number == 0 {
             return String::new();
         }

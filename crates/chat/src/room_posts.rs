@@ -6,10 +6,10 @@ use super::command::RoomSetting;
 use super::ids::{ChangeId, ConversationId, Seq, UserId};
 use super::link::Link;
 use super::mentions::Mentions;
-use super::message::{Body, KIND_DELETION, Run};
+use super::message::{KIND_DELETION, Run};
 use super::refusal::Refusal;
 use super::room_changes::Author;
-use super::state::{SAFEGUARDS_FORMAT, State};
+use super::state::State;
 use super::write::{RoomRole, SentIndex};
 use crate::limits;
 
@@ -37,29 +37,23 @@ impl State {
         if owner.is_none_or(is_open) { Ok(()) } else { Err(Refusal::NotLinked) }
     }
 
-    /// Like [`Run::is_note`], but before [`SAFEGUARDS_FORMAT`] no tombstone is one.
-    pub(super) fn is_note(&self, run: &Run, body: &Body) -> bool {
-        run.is_note(body) && (self.meta.format >= SAFEGUARDS_FORMAT || !body.is_deleted())
-    }
-
     /// Appends messages or notes to a room.
     pub(super) fn append_to_room(&mut self, changes: &mut Changes, run: Run) {
         let id = run.conversation;
         let sender = run.sender;
         let bytes = self.count_run(changes, &run);
         let now_ms = self.meta.last_at_ms;
-        let is_quiet = |body| self.is_note(&run, body) || self.is_change(body);
-        let quiet: Vec<bool> = run.bodies.iter().map(is_quiet).collect();
         let Some(room) = self.rooms.get_mut(&id) else { return };
         room.row.space.bytes = room.row.space.bytes.saturating_add(bytes);
         // As in direct conversations, senders have read their own messages, unless they have not
         // read what came before.
         let has_read = room.member(sender).is_some_and(|member| room.unread(member) == 0);
-        for is_quiet in &quiet {
-            room.count(*is_quiet);
-        }
-        if quiet.contains(&false) {
-            room.row.last_at_ms = now_ms;
+        for body in &run.bodies {
+            let is_quiet = self.meta.is_note(&run, body) || self.meta.is_change(body);
+            room.count(is_quiet);
+            if !is_quiet {
+                room.row.last_at_ms = now_ms;
+            }
         }
         let last_seq = room.row.last_seq;
         let notes = room.row.notes;

@@ -148,7 +148,7 @@ impl State {
         from: Origin,
         body: &Body,
     ) -> Result<ConversationId, Refusal> {
-        let is_deletion = body.kind == KIND_DELETION && self.is_change(body);
+        let is_deletion = body.kind == KIND_DELETION && self.meta.is_change(body);
         let id = match (resolved, to) {
             (Err(refusal), Target::Conversation(id))
                 if is_deletion && self.may_still_delete(refusal) =>
@@ -202,7 +202,7 @@ impl State {
     /// Appends messages to their direct conversation.
     pub(super) fn append(&mut self, changes: &mut Changes, run: Run) {
         let bytes = self.count_run(changes, &run);
-        let has_new_message = !run.bodies.iter().all(|body| self.is_change(body));
+        let has_new_message = !run.bodies.iter().all(|body| self.meta.is_change(body));
         let Some(direct) = self.conversations.get_mut(&run.conversation) else { return };
         let last_seq = run.last();
         direct.row.last_seq = last_seq;
