@@ -2,12 +2,13 @@
 
 use crate::chance::pick;
 use crate::cluster::{Cluster, Margin, Server, Standing};
-use crate::faults::order;
+use crate::faults::{order, removal};
 use crate::world::{World, until};
 use rustchat_report::judge::{Judgement, judge};
 use rustchat_report::links::{self, LinkState};
 use rustchat_report::reason::Reason;
 use rustchat_report::{NodeReport, shards};
+use rustchat_wire::status::Status;
 use serde_json::{Value, json};
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
@@ -27,6 +28,10 @@ pub(super) async fn status(cluster: &Cluster) -> (Vec<NodeReport>, Judgement) {
             .await;
     let judgement = judge(&rows);
     (rows, judgement)
+}
+
+fn status_of<'a>(server: &Server, rows: &'a [NodeReport]) -> Option<&'a Status> {
+    rows.iter().filter_map(NodeReport::fresh).find(|status| status.node_id() == server.id)
 }
 
 /// Does what the manual asks of an administrator, until all is well.
@@ -64,12 +69,12 @@ async fn mend(cluster: &Cluster, may_restart: bool) -> Option<String> {
     // A recovery from an earlier entry brings back members that were removed since.
     for id in leader.members.iter().map(|member| member.server.node_id()) {
         if cluster.servers().iter().all(|server| server.id != id) {
-            cluster.command("/v1/orders", json!({ "order": "remove", "seat": id.0 })).await;
+            cluster.command("/v1/orders", removal(id)).await;
         }
     }
     for server in cluster.servers() {
         let member = leader.members.iter().rfind(|member| member.server.node_id() == server.id);
-        let own = rows.iter().filter_map(NodeReport::fresh).find(|it| it.node_id() == server.id);
+        let own = status_of(server, &rows);
         match (server.standing.get(), member) {
             (Standing::Leaving, None) => {
                 server.standing.set(Standing::Removed);
@@ -77,8 +82,8 @@ async fn mend(cluster: &Cluster, may_restart: bool) -> Option<String> {
             }
             // The cluster may need it: then it stays.
             (Standing::Leaving, Some(_)) => {
-                let removal = json!({ "order": "remove", "seat": server.id.0 });
-                if let Some((409, _)) = cluster.request("/v1/orders", Some(removal)).await {
+                let answer = cluster.request("/v1/orders", Some(removal(server.id))).await;
+                if let Some((409, _)) = answer {
                     server.standing.set(Standing::Joining);
                 }
             }
@@ -109,8 +114,7 @@ async fn mend(cluster: &Cluster, may_restart: bool) -> Option<String> {
 /// A server that has missed the admission of another one must find that in its `nodes.conf`.
 async fn update_configurations(cluster: &Cluster, rows: &[NodeReport]) {
     for server in cluster.servers() {
-        let own = rows.iter().filter_map(NodeReport::fresh).find(|it| it.node_id() == server.id);
-        let Some(own) = own else { continue };
+        let Some(own) = status_of(server, rows) else { continue };
         let knows = |other: &&Server| {
             server.configured.borrow().contains(&other.node())
                 || own.members.iter().any(|member| member.server.node_id() == other.id)

@@ -4,7 +4,7 @@ mod backups;
 mod servers;
 
 pub(crate) use backups::{back_up, restore_into};
-pub(crate) use servers::order;
+pub(crate) use servers::{order, removal};
 
 use crate::chance::{around, one_in, pick, seconds};
 use crate::cluster::{Cluster, Server, Trouble};

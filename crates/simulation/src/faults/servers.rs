@@ -6,6 +6,7 @@ use crate::chance::{one_in, pick, seconds};
 use crate::cluster::{CLIENT_PORT, Cluster, Margin, PEER_PORT, Server, Standing};
 use crate::plan::CAPACITIES;
 use crate::world::World;
+use rustchat_chat::ids::NodeId;
 use rustchat_store::memory::Memory;
 use serde_json::{Value, json};
 use std::time::Duration;
@@ -17,6 +18,10 @@ const RETRY: Duration = Duration::from_millis(500);
 /// Gives a command about a server. `None` unless it was carried out.
 pub(crate) async fn order(cluster: &Cluster, order: &str, server: &Server) -> Option<()> {
     cluster.command("/v1/orders", request(order, server)).await.map(drop)
+}
+
+pub(crate) fn removal(id: NodeId) -> Value {
+    json!({ "order": "remove", "seat": id.0 })
 }
 
 fn request(order: &str, server: &Server) -> Value {
@@ -114,7 +119,7 @@ pub(super) async fn remove(world: &World, cluster: &Cluster, servers: Vec<&Serve
         ..margin
     });
     server.standing.set(Standing::Leaving);
-    let mut request = request("remove", server);
+    let mut request = removal(server.id);
     if world.plan.is_reckless && one_in(2) {
         world.model.borrow_mut().at_mut(cluster.site).may_have_lost = true;
         request["accept_loss"] = json!(true);

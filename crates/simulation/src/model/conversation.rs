@@ -220,6 +220,8 @@ impl Conversation {
         }
         let mut is_certain = true;
         let mut subject = message;
+        // Only an edit tells a server which message a reaction to that edit belongs to.
+        let mut is_chain_cut = false;
         for depth in 0.. {
             is_certain &= depth < CHAIN
                 && !self.is_cut(subject.seq, u64::MAX)
@@ -227,7 +229,8 @@ impl Conversation {
             if let Some(deletion) = self.deletion_of(subject.seq) {
                 let is_known = deletion.index <= floor || deletion.seq < message.seq;
                 // A server forgets a deletion with the message. A later reaction outlives both.
-                let is_forgotten = self.is_cut(subject.seq, message.index.max(deletion.index))
+                let is_forgotten = is_chain_cut
+                    || self.is_cut(subject.seq, message.index.max(deletion.index))
                     || (message.kind == Kind::Reaction && self.is_cut(deletion.seq, u64::MAX));
                 if is_known && !is_forgotten {
                     return Sight::Hidden("it, or the message that it changes, was deleted");
@@ -238,6 +241,7 @@ impl Conversation {
                 is_certain &= subject.kind != Kind::Tombstone;
                 break;
             }
+            is_chain_cut |= depth > 0 && self.is_cut(subject.seq, u64::MAX);
             match subject.refers_to.and_then(|id| self.find(id)) {
                 Some(next) if next.seq < subject.seq => subject = next,
                 _ => {
