@@ -78,6 +78,17 @@ fn a_cluster_is_trusted_by_the_address_of_a_server_once_its_key_is_compared() {
 }
 
 #[test]
+fn trusting_a_cluster_again_records_the_address_that_is_given() {
+    let (west, east) = (named("west"), Cluster::setup().named("east").start(2));
+    west.leader();
+    for node_id in [1, 2] {
+        let address = east.address(node_id);
+        west.trusts(address, &east.fingerprint());
+        assert_eq!(west.link("east").unwrap()["addr"], address.to_string());
+    }
+}
+
+#[test]
 fn a_trust_is_taken_back_and_given_again_by_name_or_key() {
     let (west, east) = west_and_east();
     let at = east.address(1).to_string();
