@@ -145,6 +145,9 @@ impl Conversation {
         let changed = deleted.flat_map(|message| [message.seq, later.subject_of(message).seq]);
         let all = changed.chain(later.deleted_later.iter().copied());
         self.deleted_later = all.filter(|seq| *seq <= self.last_seq()).collect();
+        if let (Some(room), Some(later)) = (&mut self.room, &later.room) {
+            room.restored_from(later);
+        }
     }
 
     /// The size of what is kept, if nothing was deleted.

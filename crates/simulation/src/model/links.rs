@@ -102,7 +102,9 @@ impl Model {
 /// Whether a message is for somebody in the other cluster.
 fn is_owed(site: Site, conversation: &Conversation, message: &Message) -> bool {
     match conversation.own_room() {
-        Some(room) => room.members().any(|it| it.person.site() != site && it.joined < message.seq),
+        Some(room) => room.members().any(|stay| {
+            stay.person.site() != site && stay.joined < message.seq && !stay.is_revived
+        }),
         None => {
             message.sender.is_some_and(|sender| sender.site() == site)
                 && conversation.pair.iter().flatten().any(|person| person.site() != site)

@@ -17,6 +17,8 @@ pub(crate) struct Stay {
     pub visible_from: u64,
     /// The seq and log index of the note that ended it.
     pub ended: Option<(u64, u64)>,
+    /// A restore has undone its end, which another cluster may have seen.
+    pub is_revived: bool,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -81,6 +83,13 @@ impl Room {
     pub(super) fn reserves(&self, name: &str) -> bool {
         let mut kept = self.former_names.iter().rev().take(FORMER_NAMES);
         self.is_private && self.members().next().is_some() && kept.any(|former| former == name)
+    }
+
+    /// Records that this is an earlier state of `later`, restored from a backup.
+    pub(super) fn restored_from(&mut self, later: &Self) {
+        for (stay, later) in self.stays.iter_mut().zip(&later.stays) {
+            stay.is_revived = later.is_revived || later.ended != stay.ended;
+        }
     }
 
     pub(super) fn release_name(&mut self, name: &str) {
@@ -174,7 +183,8 @@ impl Room {
         self.invited.remove(&person);
         self.banned.remove(&person);
         let visible_from = self.history_from.unwrap_or(note.seq);
-        self.stays.push(Stay { person, joined: note.seq, visible_from, ended: None });
+        let joined = note.seq;
+        self.stays.push(Stay { person, joined, visible_from, ended: None, is_revived: false });
     }
 
     fn dismiss(&mut self, person: Person, note: &Message) {

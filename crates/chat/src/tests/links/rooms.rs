@@ -243,6 +243,33 @@ fn all_clusters_come_to_the_same_room() {
     });
 }
 
+#[test]
+fn a_guest_whose_removal_a_restore_has_undone_reads_only_after_a_new_invitation() {
+    let (mut west, mut east) = pair();
+    let backup = west.clone();
+    let guest = east.user(1);
+    assert_eq!(west.set_role(1, east.user(0), RoomRole::None), Ok(()));
+    east.pull_all(&west);
+    let mut west = restored(&backup, 5);
+    east.apply(vec![
+        Command::ObserveCluster(west.announcement()),
+        Command::Trust(west.trusted_as("c1")),
+    ]);
+    west.say(1, &["unseen".to_owned()]);
+    east.pull_all(&west);
+    assert_eq!((west.room().role(guest), east.room().role(guest)), (Member, RoomRole::None));
+
+    for role in [RoomRole::None, Invited] {
+        assert_eq!(west.set_role(1, guest, role), Ok(()));
+    }
+    east.pull_all(&west);
+    assert_eq!(east.set_role(1, guest, Member), Ok(()));
+    west.pull_all(&east);
+    west.say(1, &["seen".to_owned()]);
+    east.pull_all(&west);
+    assert_eq!(east.texts(), ["seen"]);
+}
+
 /// Guests' messages since the backup are reimported from their cluster, and appear once.
 #[test]
 fn an_owner_restored_from_a_backup_gets_the_messages_of_its_guests_back() {
