@@ -151,7 +151,7 @@ fn check_disks(world: &World, cluster: &Cluster) {
     });
     let deleted: Vec<_> = deleted.collect();
     for message in (0..DISK_SAMPLES).filter_map(|_| pick(&deleted)) {
-        let is_single = |token: &Token| !model.at(cluster.site).doubled.contains(token);
+        let is_single = |token: &Token| !model.at(cluster.site).doubled.contains_key(token);
         let Some(token) = Token::of(&message.text).filter(is_single) else { continue };
         for server in cluster.servers() {
             let is_there = server.disk.borrow().contains_bytes(token.to_string().as_bytes());

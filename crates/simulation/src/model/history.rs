@@ -1,6 +1,6 @@
 //! The entries that one cluster has applied.
 
-use super::conversation::{Conversation, Kind, Message};
+use super::conversation::{Conversation, Id, Kind, Message};
 use super::room::Room;
 use super::{Person, Token, Verdict, room_number};
 use std::collections::{BTreeMap, BTreeSet};
@@ -76,9 +76,10 @@ pub(crate) struct History {
     pub accounts: BTreeMap<Person, Account>,
     /// More disks were lost than the copies cover.
     pub may_have_lost: bool,
-    /// The texts that came from the other cluster before its restore, and that their authors' clients
-    /// have sent again after it, as new devices, because they had no acknowledgement.
-    pub doubled: BTreeSet<Token>,
+    /// The texts that are here twice, with the ID of the first one.
+    pub doubled: BTreeMap<Token, Id>,
+    /// The texts that a restore or a recovery has undone.
+    pub(super) undone: BTreeSet<Token>,
     era: u32,
     entries: BTreeMap<u64, Entry>,
     /// The conversation and seq of each text.
@@ -120,6 +121,8 @@ impl History {
         for (id, conversation) in &mut history.conversations {
             conversation.restored_from(&self.conversations[id]);
         }
+        let undone = self.tokens.keys().filter(|token| !history.tokens.contains_key(token));
+        history.undone = undone.chain(&self.undone).copied().collect();
         history
     }
 
@@ -145,11 +148,7 @@ impl History {
         let is_imported = message.sender.is_some_and(|sender| !self.accounts.contains_key(&sender));
         if let Some(token) = Token::of(&message.text) {
             if let Some(first) = self.find(token) {
-                let is_of_devices = first.id.group == 0 && message.id.group == 0;
-                if !(is_imported && is_of_devices && first.id.device != message.id.device) {
-                    return Err(format!("it is at {first:?} already"));
-                }
-                self.doubled.insert(token);
+                self.doubled.insert(token, first.id);
             }
             self.tokens.insert(token, (id, message.seq));
         }

@@ -21,6 +21,24 @@ impl Model {
         }
     }
 
+    /// A text arrives twice only from a cluster that was restored, and to which a client has sent it
+    /// again for lack of an acknowledgement.
+    pub(super) fn check_once(&self, site: Site, token: Token, message: &Message) -> Verdict {
+        let Some(first) = self.at(site).doubled.get(&token) else { return Ok(()) };
+        let written = self.written[token.0];
+        let origin = self.at(written.site);
+        let is_of_new_device = [first.group, message.id.group] == [0; 2]
+            && first.device != message.id.device
+            && written.floor.era != origin.floor().era;
+        // A copy follows its room, which has the text at two seqs in turn.
+        let is_placed_again = self.at(site).conversations[&message.conversation].is_copy()
+            && origin.undone.contains(&token);
+        match site != written.site && (is_of_new_device || is_placed_again) {
+            true => Ok(()),
+            false => Err(format!("{site} has {token} for the second time: {message:?}")),
+        }
+    }
+
     /// The owner of a room decides who may read it.
     pub(super) fn sight_in_copy(
         &self,

@@ -191,10 +191,7 @@ impl Model {
         if message.sender != written.author || !is_addressed {
             return Err(format!("{written:?} became {message:?}"));
         }
-        let is_restored_since = written.floor.era != self.at(written.site).floor().era;
-        if self.at(site).doubled.contains(&token) && !(site != written.site && is_restored_since) {
-            return Err(format!("{token} is there twice, without a restore: {message:?}"));
-        }
+        self.check_once(site, token, message)?;
         self.check_order(conversation, token, message)?;
         if site != written.site {
             return self.check_crossing(site, token, message);
@@ -288,7 +285,7 @@ impl Model {
                 return Err(format!("{person} was shown {token}, which {site} does not have"));
             };
             if let Sight::Hidden(why) = self.sight(site, person, message, floor)
-                && !self.at(site).doubled.contains(&token)
+                && !self.at(site).doubled.contains_key(&token)
             {
                 return Err(format!("{person} was shown {token}, although {why}"));
             }
