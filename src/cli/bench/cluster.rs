@@ -31,7 +31,7 @@ impl Cluster {
     /// Connects to the cluster that the options name, or starts one.
     pub(super) async fn of(args: &ClusterArgs) -> anyhow::Result<Self> {
         let security = args.trust.security();
-        let cluster = match &args.server {
+        let mut cluster = match &args.server {
             Some(server) => {
                 let security = Security { trust_new: true, ..security };
                 let servers = vec![server.clone()];
@@ -47,7 +47,7 @@ impl Cluster {
                 Self { finding, servers: Some(servers), stores }
             }
         };
-        wait_for_leader(&cluster.finding).await?;
+        wait_until_ready(&cluster.finding, cluster.servers.as_mut()).await?;
         Ok(cluster)
     }
 
@@ -98,19 +98,28 @@ async fn remove(stores: &[StoreUrl]) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Waits until one of the servers reports a leader.
-pub(super) async fn wait_for_leader(finding: &Finding) -> anyhow::Result<()> {
-    let Finding { servers, security, .. } = finding;
+/// Waits until each of the servers knows a leader, and each of our `own` also serves clients. With
+/// only a majority, the benchmark would measure a smaller cluster than it was asked to.
+pub(super) async fn wait_until_ready(
+    finding: &Finding,
+    mut own: Option<&mut Servers>,
+) -> anyhow::Result<()> {
     let start = Instant::now();
     let mut ask = tokio::time::interval(POLL_INTERVAL);
-    while start.elapsed() < ELECTION_TIMEOUT {
-        ask.tick().await;
-        for server in servers {
-            let node = status(server, POLL_INTERVAL * 5, *security).await;
-            if node.is_ok_and(|node| node.leader.is_some()) {
-                return Ok(());
+    for server in &finding.servers {
+        loop {
+            ask.tick().await;
+            own.as_mut().map_or(Ok(()), |own| own.check())?;
+            let node = status(server, POLL_INTERVAL * 5, finding.security).await;
+            let has_leader = node.as_ref().is_ok_and(|node| node.leader.is_some());
+            if has_leader && (own.is_none() || node.is_ok_and(|node| node.ready == Some(true))) {
+                break;
+            }
+            if start.elapsed() >= ELECTION_TIMEOUT {
+                let lack = if has_leader { "serves no clients" } else { "has no leader" };
+                anyhow::bail!("{server} {lack} after {ELECTION_TIMEOUT:?}");
             }
         }
     }
-    anyhow::bail!("{} has no leader after {ELECTION_TIMEOUT:?}", servers.join(", "))
+    Ok(())
 }

@@ -107,8 +107,8 @@ async fn over_irc(args: &IrcArgs) -> anyhow::Result<End> {
     let stores = vec![StoreUrl::Embedded; 3];
     let layout = Layout { cluster: CLUSTER.to_owned(), plain, irc: true, ..Layout::default() };
     let security = Security { plain, ..Security::default() };
-    let (servers, finding) = cluster::start(&layout, &stores, security)?;
-    cluster::wait_for_leader(&finding).await?;
+    let (mut servers, finding) = cluster::start(&layout, &stores, security)?;
+    cluster::wait_until_ready(&finding, Some(&mut servers)).await?;
     let plan = Plan { finding, ..plan(Job::Stream, STREAM, &args.load, args.window.window)? };
     let gateways = servers.irc.clone();
     let other = args.other.clone();

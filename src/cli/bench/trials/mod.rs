@@ -4,7 +4,7 @@
 pub(super) mod args;
 mod cluster_control;
 
-use super::cluster::{start, wait_for_leader};
+use super::cluster::{start, wait_until_ready};
 use super::files;
 use super::job::{plan, progress, show};
 use crate::cli::outcome::End;
@@ -161,8 +161,8 @@ async fn links(args: &LinksArgs) -> anyhow::Result<End> {
         linked.push(links::Cluster { name: layout.cluster, finding });
         own.push(servers);
     }
-    for cluster in &linked {
-        wait_for_leader(&cluster.finding).await?;
+    for (cluster, servers) in linked.iter().zip(&mut own) {
+        wait_until_ready(&cluster.finding, Some(servers)).await?;
     }
     let report = links::run(&plan, &linked).await?;
     drop(own);
@@ -183,7 +183,8 @@ async fn start_cluster_as(
     let plain = args.insecure_plain;
     let layout = Layout { cluster, plain, admin: true, ..layout };
     let stores = vec![StoreUrl::Embedded; args.servers as usize];
-    let (servers, finding) = start(&layout, &stores, Security { plain, ..Security::default() })?;
-    wait_for_leader(&finding).await?;
+    let (mut servers, finding) =
+        start(&layout, &stores, Security { plain, ..Security::default() })?;
+    wait_until_ready(&finding, Some(&mut servers)).await?;
     Ok((servers, finding))
 }
