@@ -79,7 +79,8 @@ fn a_cluster_is_trusted_by_the_address_of_a_server_once_its_key_is_compared() {
 
 #[test]
 fn trusting_a_cluster_again_records_the_address_that_is_given() {
-    let (west, east) = (named("west"), Cluster::setup().named("east").start(2));
+    let west = named("west");
+    let east = Cluster::setup().named("east").start(2);
     west.leader();
     for node_id in [1, 2] {
         let address = east.address(node_id);
