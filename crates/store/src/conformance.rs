@@ -50,6 +50,7 @@ macro_rules! conformance_suite {
                 deletions::a_deletion_finds_every_edit,
                 deletions::reactions_are_found_until_they_are_deleted,
                 shards::a_restored_row_shows_no_deleted_text_and_is_dropped,
+                shards::the_edit_of_a_deleted_message_stays_on_every_server,
                 retention::a_cut_arrives_with_a_snapshot,
                 retention::edits_of_a_removed_message_can_be_deleted,
                 retention::removed_messages_are_gone,

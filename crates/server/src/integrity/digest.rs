@@ -14,7 +14,7 @@ use rustchat_chat::shards::{Slot, Slots, ranges, slot_of};
 use rustchat_chat::state::State;
 use rustchat_os::threads::spawn_blocking;
 use rustchat_store::record::{Row, Table};
-use rustchat_store::shards::filter_page;
+use rustchat_store::shards::required_rows;
 use rustchat_store::{Removals, SnapshotPage, Store, StoreError, keeps_deleted_text};
 use rustchat_wire::peer::export::ExportKey;
 use rustchat_wire::{log, stored};
@@ -146,10 +146,7 @@ async fn of_history(
             }
             slots.iter().for_each(|slot| sums.entry(*slot).or_default().add(row));
         }
-        filter_page(&*server.store, everywhere, true, page)
-            .await?
-            .iter()
-            .for_each(|row| sum.add(row));
+        required_rows(&*server.store, everywhere, page).await?.iter().for_each(|row| sum.add(row));
     }
     held = held & own.held().await;
     let slots = held.iter().map(|slot| (slot, sums.entry(slot).or_default().hex())).collect();

@@ -9,7 +9,7 @@ use crate::memory::Memory;
 use crate::samples::{
     ALL_SEQS, Sample, SampleEntry, device, seqs, shed_all, take, take_all, texts,
 };
-use crate::shards::{Adoption, Shed, filter_page, history_values, shed};
+use crate::shards::{Adoption, Shed, filter_page, history_values, required_rows, shed};
 use crate::{Removals, Store, Sweeper, clear_deleted, keeps_deleted_text};
 use bytes::Bytes;
 use rustchat_chat::ids::{ConversationId, LogIndex, NodeId, Seq};
@@ -94,8 +94,7 @@ pub async fn copies_lose_what_was_deleted_since(backend: &dyn Backend) {
     same(&pair.full, &*store, &sample).await;
 }
 
-/// Rows come back after their deletion, as with a late insert. One of them also has an edit that is
-/// not deleted, so it stays.
+/// Rows come back after their deletion, as with a late insert. Those with edits stay.
 pub async fn a_restored_row_shows_no_deleted_text_and_is_dropped(backend: &dyn Backend) {
     let store = backend.open().await;
     let mut sample = Sample::new();
@@ -119,8 +118,30 @@ pub async fn a_restored_row_shows_no_deleted_text_and_is_dropped(backend: &dyn B
     clear_deleted(store, Slots::NONE, history_values(&mut rows)).await.unwrap();
     assert_eq!(rows, clean);
     shed_all(store, &sample.state, Slots::NONE).await.unwrap();
-    assert_eq!(firsts(store, id).await, [4, 6]);
+    assert_eq!(firsts(store, id).await, [3, 4, 6]);
     assert!(!keeps_deleted_text(store, &exported(store, None).await).await.unwrap());
+}
+
+/// Only its tombstone shows a server that the reactions to an edit belong to a deleted message.
+pub async fn the_edit_of_a_deleted_message_stays_on_every_server(backend: &dyn Backend) {
+    let old = backend.open().await;
+    let mut sample = Sample::new();
+    let id = sample.conversation();
+    let mut steps = vec![sample.found(), sample.shard(Slots::NONE), sample.send(&["secret"])];
+    steps.push(sample.send_bodies(vec![Body::edit("a better secret", sample.message(1))]));
+    steps.push(sample.send_bodies(vec![Body::deletion(sample.message(1))]));
+    take_all(&*old, steps).await;
+    shed_all(&*old, &sample.state, Slots::NONE).await.unwrap();
+    let new = Memory::new(NodeId(2));
+    catch_up(&*old, &new, &sample, Slots::NONE).await;
+    for store in [&*old, &new] {
+        assert_eq!(firsts(store, id).await, [2, 3]);
+        assert!(store.sent_index(device(1), 0, 2).await.unwrap().is_some());
+        let rows = exported(store, None).await;
+        assert!(!keeps_deleted_text(store, &rows).await.unwrap());
+        let required = required_rows(store, Slots::NONE, rows).await.unwrap();
+        assert_eq!(required.len(), 3, "the deletion with its indexes, as on a server of 0.2.0");
+    }
 }
 
 pub async fn copies_wait_for_their_entries_and_are_swept(backend: &dyn Backend) {

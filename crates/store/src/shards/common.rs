@@ -92,8 +92,16 @@ impl Exported {
         }
     }
 
-    /// Whether every server stores the row with these runs.
+    /// Whether a server keeps the row with these runs outside its slots. That includes deleted
+    /// edits, whose tombstones hide the reactions to them.
     pub(super) fn is_common(&self, runs: &[Run]) -> bool {
+        let mut bodies = runs.iter().flat_map(|run| &run.bodies);
+        self.is_on_every_server(runs) || bodies.any(|body| body.is_deleted() && body.is_change())
+    }
+
+    /// Whether no server may lack the row. Some may lack that of a deleted change: version 0.2.0
+    /// drops it, and it may have been a reaction, which only its holders get.
+    pub(super) fn is_on_every_server(&self, runs: &[Run]) -> bool {
         has_changes(runs) || runs.iter().any(|run| self.0.contains(&start(run)))
     }
 }

@@ -58,20 +58,47 @@ pub async fn filter_page(
     if !with_common {
         rows.retain(|row| conversation_of(row).is_some_and(|id| id.link().is_none()));
     }
-    if slots == Slots::ALL {
-        return Ok(rows);
-    }
-    let values = rows.iter().filter(|row| row.table == Table::History);
-    let values = values.map(|row| HistoryRow::decode(row.value.clone()));
-    let mut dropped = values.collect::<Result<Vec<_>, _>>()?;
-    dropped.retain(|row| !row.touches(slots));
+    let mut dropped = outside(slots, &rows)?;
     if with_common {
         let exported = Exported::of_stored(store, &dropped).await?;
         dropped.retain(|row| !exported.is_common(&row.runs));
     }
+    Ok(without(&dropped, rows))
+}
+
+/// The rows in a page of [`crate::SnapshotStore::export`] that every holder of these slots has.
+///
+/// # Errors
+/// The store or a row cannot be read.
+pub async fn required_rows(
+    store: &dyn HistoryStore,
+    slots: Slots,
+    rows: Vec<Row>,
+) -> Result<Vec<Row>, StoreError> {
+    let mut dropped = outside(slots, &rows)?;
+    let exported = Exported::of_stored(store, &dropped).await?;
+    dropped.retain(|row| !exported.is_on_every_server(&row.runs));
+    Ok(without(&dropped, rows))
+}
+
+/// The history among these rows that touches none of the slots.
+fn outside(slots: Slots, rows: &[Row]) -> Result<Vec<HistoryRow>, StoreError> {
+    if slots == Slots::ALL {
+        return Ok(Vec::new());
+    }
+    let values = rows.iter().filter(|row| row.table == Table::History);
+    let values = values.map(|row| HistoryRow::decode(row.value.clone()));
+    let mut outside = values.collect::<Result<Vec<_>, _>>()?;
+    outside.retain(|row| !row.touches(slots));
+    Ok(outside)
+}
+
+fn without(dropped: &[HistoryRow], mut rows: Vec<Row>) -> Vec<Row> {
     let keys: BTreeSet<_> = dropped.iter().flat_map(HistoryRow::keys).collect();
-    rows.retain(|row| !keys.contains(&(row.table, row.key.clone())));
-    Ok(rows)
+    if !keys.is_empty() {
+        rows.retain(|row| !keys.contains(&(row.table, row.key.clone())));
+    }
+    rows
 }
 
 /// The values of the history among these rows.

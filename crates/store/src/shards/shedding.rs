@@ -20,8 +20,8 @@ pub enum Shed {
 }
 
 /// Drops the first rows with these seqs that neither touch one of `slots` nor are common. The
-/// state that has released their slots must be durable. A row that a late write has restored loses
-/// its deleted content first, since that may be all that makes it common.
+/// state that has released their slots must be durable. A row that stays loses the deleted content
+/// that a late write has restored.
 ///
 /// # Errors
 /// The store failed.

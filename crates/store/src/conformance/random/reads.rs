@@ -7,7 +7,7 @@ use crate::history_row::HistoryRow;
 use crate::prelude::*;
 use crate::record::{LogId, Row, Table, Vote};
 use crate::samples::{EAST, entry};
-use crate::shards::{filter_page, history_values};
+use crate::shards::{filter_page, history_values, required_rows};
 use crate::{
     Removals, SnapshotPage, Store, StoreError, clear_deleted, keeps_deleted_text, reactions,
     with_last_texts,
@@ -122,8 +122,8 @@ pub(super) async fn has_exactly_its_rows(store: &dyn Store, now: &Moment) -> Rea
     let wanted = filter_page(store, map.stored_by(SERVER), true, rows.clone()).await?;
     assert_same(&rows, &wanted, "the rows in the stored slots");
     let held = map.held_by(SERVER);
-    let expected = filter_page(&swept, held, true, export(&swept, now.id(), WHOLE).await?).await?;
-    assert_same(&filter_page(store, held, true, rows).await?, &expected, "the rows");
+    let expected = required_rows(&swept, held, export(&swept, now.id(), WHOLE).await?).await?;
+    assert_same(&required_rows(store, held, rows).await?, &expected, "the rows");
     Ok(())
 }
 
@@ -142,7 +142,7 @@ async fn export(store: &dyn Store, upto: LogId, max_bytes: usize) -> Read<Vec<Ro
 async fn digested(store: &dyn Store, rows: Vec<Row>, now: &Moment) -> Read<Vec<Row>> {
     let removals = Removals::of(&now.state);
     let rows = rows.into_iter().filter_map(|row| removals.comparable(row).unwrap());
-    filter_page(store, now.state.shards().held_by(SERVER), true, rows.collect()).await
+    required_rows(store, now.state.shards().held_by(SERVER), rows.collect()).await
 }
 
 fn messages(values: impl IntoIterator<Item = Bytes>) -> Messages {
