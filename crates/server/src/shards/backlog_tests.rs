@@ -277,6 +277,23 @@ fn of_two_holders_without_a_log_the_one_with_more_goes_first() {
 }
 
 #[test]
+fn without_a_majority_nobody_waits_for_what_needs_a_commit() {
+    let mut cluster = Cluster::new(5, 3);
+    for (raft_id, purged, applied) in [(1, 100, 350), (4, 300, 400), (5, 100, 200)] {
+        let server = cluster.servers.get_mut(&raft_id).unwrap();
+        server.purged = LogIndex(purged);
+        server.applied = LogIndex(applied);
+    }
+    cluster.committed = 400;
+    cluster.leader = 4;
+    cluster.stop(2);
+    cluster.stop(3);
+    assert_eq!(cluster.decide(5, &[2, 3]), CatchUp::FromLog(vec![NodeId(1)]));
+    cluster.survey.members.get_mut(&1).unwrap().is_voter = false;
+    assert_eq!(cluster.decide(5, &[2, 3]), CatchUp::Snapshot(Gaps::default()));
+}
+
+#[test]
 fn servers_without_capacity_stand_in_for_a_holder_that_no_log_reaches() {
     let mut cluster = with_new_servers();
     let plan = |cluster: &Cluster| planner::next(&cluster.map, &cluster.survey, Duration::MAX, 0);

@@ -71,7 +71,14 @@ pub(super) fn decide(
     let has_log = |member: &Member| {
         member.last.purged <= applied && member.applied.is_none_or(|end| end > applied)
     };
-    let can_lead = |member: &Member| member.is_voter && member.is_current && has_log(member);
+    // Without a majority no server becomes current, but the leader's log still reaches some.
+    let has_majority = survey.has_majority_without(receiver.raft_id);
+    let log_start = survey.members.get(&leader).map_or(LogIndex::MAX, |member| member.last.purged);
+    let follows = |member: &Member| {
+        let is_in_reach = member.answer.is_some_and(|answer| answer.applied >= log_start);
+        member.is_current || is_in_reach && !has_majority
+    };
+    let can_lead = |member: &Member| member.is_voter && follows(member) && has_log(member);
     let leaders = others.iter().filter(|(_, member)| can_lead(member));
     let leaders: Vec<NodeId> = leaders.map(|(server, _)| node_id_of(server.raft_id)).collect();
     if !leaders.is_empty() {
@@ -80,9 +87,9 @@ pub(super) fn decide(
     let awaited = others.iter().find(|(server, member)| {
         if lost.is_empty() {
             let is_absent = shortfall.is_some_and(|s| s.holder == node_id_of(server.raft_id));
-            // A server of which nothing is known is not worth the cluster's majority.
-            let can_wait =
-                member.applied.is_some() || survey.has_majority_without(receiver.raft_id);
+            // A server of which nothing is known is not worth the cluster's majority, and a learner
+            // is not promoted without one.
+            let can_wait = has_majority || member.is_voter && member.applied.is_some();
             return has_log(member) && !is_absent && can_wait;
         }
         let is_ahead = member.answer.is_none() || member.applied > Some(applied);
