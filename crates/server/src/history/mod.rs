@@ -90,8 +90,8 @@ impl History {
 
     /// A reader of a store that has the whole history.
     #[cfg(test)]
-    pub(crate) fn local(store: Arc<dyn Store>) -> Self {
-        Self { store, state: StateReader::default(), holders: None }
+    pub(crate) fn local(store: Arc<dyn Store>, state: StateReader) -> Self {
+        Self { store, state, holders: None }
     }
 
     #[must_use]
@@ -364,7 +364,7 @@ mod tests {
         state.load(Write::Shards(ShardMap { version: 1, servers, ..ShardMap::default() }));
         for (applied, is_readable) in [(8, false), (9, true)] {
             let state = StateReader::fixed(state.clone(), LogIndex(applied));
-            let history = History { state, ..History::local(store.clone()) };
+            let history = History::local(store.clone(), state);
             assert_eq!(
                 history.holding().has_all(ConversationId(1), SeqRange::new(Seq(1), Seq(5))),
                 is_readable

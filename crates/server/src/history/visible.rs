@@ -70,6 +70,13 @@ impl History {
                 subjects.extend(seq.map(|seq| (id, Subject::At(seq))));
             }
         }
+        // Only some servers still know of a message that retention has removed.
+        let removed = self.state.read(|r| r.state.removed_upto(conversation));
+        for subject in subjects.values_mut() {
+            if matches!(*subject, Subject::At(seq) if seq <= removed) {
+                *subject = Subject::Unknown;
+            }
+        }
         Ok(subjects)
     }
 }

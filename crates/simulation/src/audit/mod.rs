@@ -127,12 +127,13 @@ async fn read_everything(
         });
         for (place, is_shown) in join_all(visits).await.into_iter().flatten().flatten() {
             let (first, was_shown) = *first_seen.entry(place).or_insert((server.id, is_shown));
-            let (_, conversation, seq) = place;
+            let (person, conversation, seq) = place;
             let model = world.model.borrow();
             let cut = |index| model.at(cluster.site).conversations[&conversation].cut_upto(index);
             ensure!(
                 was_shown == is_shown || cut(began) != cut(u64::MAX),
-                "servers {first} and {} differ in c{conversation}#{seq}",
+                "{person} is shown c{conversation}#{seq} by only one of the servers {first} \
+                 ({was_shown}) and {} ({is_shown})",
                 server.id
             );
         }

@@ -38,7 +38,7 @@ impl Server {
         let hub = Hub::default();
         let load = Replica::load(Arc::clone(&store), hub.clone(), "west".to_owned());
         let (replica, state) = block_on(load).unwrap();
-        let history = History::local(Arc::clone(&store));
+        let history = History::local(Arc::clone(&store), state.clone());
         Self { replica, hub, store, history, state, applied: 0 }
     }
 

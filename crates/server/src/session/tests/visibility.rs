@@ -10,9 +10,10 @@ use rustchat_chat::command::{
     ChangeRoom, Command, Requester, RoomAction, RoomSetting, Send, Target,
 };
 use rustchat_chat::event::Outcome;
-use rustchat_chat::ids::{ChangeId, ClusterId, ConversationId, DeviceId, MessageId, UserId};
+use rustchat_chat::ids::{ChangeId, ClusterId, ConversationId, DeviceId, MessageId, Seq, UserId};
 use rustchat_chat::message::{Body, KIND_NOTE, Run};
 use rustchat_chat::refusal::Refusal;
+use rustchat_chat::space::{Adjustment, HistoryAdjustment, SpaceCommand};
 use rustchat_chat::state::FORMAT;
 use rustchat_chat::write::RoomRole;
 use rustchat_gateways::irc::query::{self, Anchor, Selection};
@@ -96,7 +97,8 @@ impl Chat {
     }
 
     fn fetch(&self, who: u8, conversation: ConversationId) -> Vec<Run> {
-        let fetch = Fetch { request: 1, conversation, from: 1, to: u64::MAX, current: false };
+        let from = self.server.state.read(|r| r.state.removed_upto(conversation)).next().0;
+        let fetch = Fetch { request: 1, conversation, from, to: u64::MAX, current: false };
         let page = queries::history(&self.server.history, &self.server.state, user(who), fetch);
         match decode_server(block_on(page).unwrap()).unwrap() {
             ServerMsg::History { runs, .. } => runs,
@@ -417,4 +419,21 @@ fn a_page_ends_early_to_make_room_for_its_edits() {
     assert_eq!((texts(&page).len(), page.last().unwrap().last_seq()), (8, end));
     let edited = changes.iter().map(|run| run.bodies[0].refers_to.unwrap());
     assert_eq!(edited.collect::<Vec<_>>(), ids[..8]);
+}
+
+/// Another server may have dropped the message already, and then cannot tell who may see the edit.
+#[test]
+fn a_message_counts_as_removed_although_this_server_still_has_it() {
+    let mut chat = Chat::new();
+    chat.add_bob(BOARD);
+    let old = chat.post(BOARD, &[Body::text("old")]);
+    let remove_upto = Seq(chat.last_seq(BOARD));
+    chat.post(BOARD, &[Body::edit("better", old), Body::text("new")]);
+    assert_eq!(texts(&chat.fetch(BOB, BOARD)), ["old", "better", "new"]);
+    let version = chat.server.state.read(|r| r.state.meta().space.version);
+    let histories =
+        vec![HistoryAdjustment { conversation: BOARD, remove_upto, bytes: 0, notes: 0 }];
+    let cut = Adjustment { version, histories, ..Adjustment::default() };
+    chat.commit(vec![Command::Space(SpaceCommand::Adjust(cut))]);
+    assert_eq!(texts(&chat.fetch(BOB, BOARD)), ["new"]);
 }
