@@ -23,7 +23,7 @@ pub use survey::{Survey, survey};
 
 use super::record::Table;
 use super::{SnapshotPage, StoreError, tables};
-use rustchat_chat::ids::LogIndex;
+use rustchat_chat::ids::{ClusterId, LogIndex};
 use rustchat_chat::state::State;
 use rustchat_wire::stored;
 use std::io::Write as Out;
@@ -46,9 +46,8 @@ pub fn check(
     decode: Decode<'_>,
     replay: bool,
 ) -> Result<Report, StoreError> {
-    let head = stopped.head();
+    let (head, mut state) = load(stopped)?;
     let entries = stopped.entries();
-    let (mut state, contradiction) = rows::load(stopped.load()?);
     let from = head.checkpoint.applied.map_or(LogIndex::ZERO, |applied| applied.index + 1);
     let mut report = Report {
         identity: head.identity,
@@ -63,7 +62,7 @@ pub fn check(
         messages: 0,
         shards: state.shards().clone(),
         replay: None,
-        broken: head.broken.clone().or_else(|| verify::log(&head, entries)).or(contradiction),
+        broken: head.broken.clone(),
     };
     print::head(out, &report)?;
     print::state(out, &mut report, &state)?;
@@ -77,6 +76,18 @@ pub fn check(
     print::pending(out, &mut state, entries, from, decode)?;
     print::end(out, &report)?;
     Ok(report)
+}
+
+/// Loads the state, and completes the summary with what the log and the state show.
+fn load(stopped: &dyn StoppedStore) -> Result<(StoreSummary, State), StoreError> {
+    let mut head = stopped.head();
+    let (state, contradiction) = rows::load(stopped.load()?);
+    let broken = head.broken.take().or_else(|| verify::log(&head, stopped.entries()));
+    head.broken = broken.or(contradiction);
+    // A server saves the cluster's ID shortly after it has applied it, and can stop in between.
+    let applied = Some(state.meta().cluster).filter(|id| *id != ClusterId::default());
+    head.identity.cluster = head.identity.cluster.or(applied);
+    Ok((head, state))
 }
 
 /// Prints and counts all messages, and checks the history for gaps.

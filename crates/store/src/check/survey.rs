@@ -1,7 +1,7 @@
 //! Reads the facts about a stopped server's data that are needed to choose, after a loss of several
 //! servers, the one to recover from.
 
-use super::{StoppedStore, StoreSummary, rows, verify};
+use super::{StoppedStore, StoreSummary, load};
 use crate::record::{Checkpoint, LogBounds, LogEntry, LogId, Vote};
 use crate::{Identity, StoreError};
 use rustchat_chat::state::State;
@@ -31,12 +31,9 @@ pub struct Survey {
 /// # Errors
 /// As [`super::check`].
 pub fn survey(stopped: &dyn StoppedStore) -> Result<Survey, StoreError> {
-    let head = stopped.head();
-    let entries = stopped.entries();
-    let (state, contradiction) = rows::load(stopped.load()?);
-    let broken = head.broken.clone().or_else(|| verify::log(&head, entries)).or(contradiction);
-    let StoreSummary { identity, bounds, vote, committed, checkpoint, .. } = head;
+    let (head, state) = load(stopped)?;
+    let StoreSummary { identity, bounds, vote, committed, checkpoint, broken } = head;
     let meta = state.meta().clone();
-    let entries = entries.values().cloned().collect();
+    let entries = stopped.entries().values().cloned().collect();
     Ok(Survey { identity, bounds, vote, committed, checkpoint, meta, state, entries, broken })
 }

@@ -86,6 +86,27 @@ async fn a_dump_shows_everything_and_changes_nothing() {
     assert_eq!(look().unwrap(), report);
 }
 
+#[tokio::test]
+async fn a_server_belongs_to_its_cluster_once_it_has_applied_the_founding() {
+    let temp = tempfile::tempdir().unwrap();
+    let dir = temp.path().join("data");
+    for cluster in [None, Some(ClusterId([1; 16]))] {
+        let store = embedded::open(&dir, NodeId(1), None).unwrap();
+        store.save_vote(Vote { term: 1, node: 3, committed: true }).await.unwrap();
+        if cluster.is_some() {
+            take(&store, Sample::new().found()).await.unwrap();
+        }
+        assert_eq!(store.identity().cluster, None, "it stops before it has saved the ID");
+        store.close().await.unwrap();
+        drop(store);
+
+        let stopped = embedded::open_stopped(&dir).unwrap();
+        assert_eq!(survey(&stopped).unwrap().identity.cluster, cluster);
+        let report = check(&stopped, &mut io::sink(), &|_| Ok((0, vec![])), false).unwrap();
+        assert_eq!(report.identity.cluster, cluster);
+    }
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn a_directory_is_found_consistent_and_replayed() {
     let temp = tempfile::tempdir().unwrap();
