@@ -256,6 +256,11 @@ fn lost_messages_get_stand_ins_that_hide_no_others() {
     let stored = runs.iter().filter(|run| run.sender_name != "(lost)");
     assert_eq!(stored.map(|run| run.first_seq).collect::<Vec<_>>(), [4, 605]);
     assert_eq!(search(&mut raw, "afterwards"), [(605, Body::text("afterwards"))]);
+    // Only server 2 remembers the seq of this message.
+    let lost = by_id(room, history.messages[&(room, 2)].0);
+    for raw in [&mut raw, &mut history.connect(&cluster, 2)] {
+        assert_eq!(ask(raw, &lost), Err(Refusal::NoSuchMessage));
+    }
     // This client does not know the newer refusals, so it gets an older one.
     assert_eq!(resend(&cluster, &history, room), Outcome::Refused(Refusal::NoSuchConversation));
     let exported = ends(&cluster.person("alice").known().command("export", &[&name]), 0);

@@ -187,20 +187,31 @@ impl History {
     }
 
     /// The seq of a message, if it is in this conversation and not before the seq `from`. Needs
-    /// only the holders of that part.
+    /// only the holders of that part. A message that retention has removed, or that is lost, has
+    /// none: only some servers would still remember it.
     pub(crate) async fn seq_of(
         &self,
         conversation: ConversationId,
         from: Seq,
         id: MessageId,
     ) -> Result<Option<Seq>, HistoryError> {
-        let last = self.state.read(|r| r.state.last_seq(conversation).unwrap_or_default());
+        let (removed, last) = self.state.read(|r| {
+            (r.state.removed_upto(conversation), r.state.last_seq(conversation).unwrap_or_default())
+        });
+        let from = from.max(removed.next());
         let slots = ranges(SeqRange::new(from, last))
             .map(|seqs| slot_of(conversation, seqs.from))
             .collect();
         let sent = self.sent_in(slots, id.device, id.group, id.number).await?;
         let sent = sent.filter(|sent| sent.conversation == conversation);
-        Ok(sent.map(|sent| seq_in(sent, id)).filter(|seq| *seq >= from))
+        let seq = sent.map(|sent| seq_in(sent, id)).filter(|seq| *seq >= from);
+        if let Some(seq) = seq
+            && self.holding().incomplete.contains(slot_of(conversation, seq))
+            && self.message(conversation, seq).await?.is_none_or(|run| is_lost(&run))
+        {
+            return Ok(None);
+        }
+        Ok(seq)
     }
 
     /// `None` if the message is in none of these slots.

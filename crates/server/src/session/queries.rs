@@ -96,10 +96,8 @@ pub(crate) async fn answer(
             requested(fetch.request, fetched(&queries, user, fetch, with_changes).await)
         }
         Query::Message { request, conversation, message, user, first } => {
-            let found = queries.history.seq_of(conversation, first, message).await;
-            let removed = queries.server.state.read(|r| r.state.removed_upto(conversation));
-            let answer = match found {
-                Ok(Some(seq)) if seq > removed => {
+            let answer = match queries.history.seq_of(conversation, first, message).await {
+                Ok(Some(seq)) => {
                     let fetch =
                         Fetch { request, conversation, from: seq.0, to: seq.0, current: false };
                     fetched(&queries, user, fetch, with_changes).await

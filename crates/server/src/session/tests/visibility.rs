@@ -436,4 +436,5 @@ fn a_message_counts_as_removed_although_this_server_still_has_it() {
     let cut = Adjustment { version, histories, ..Adjustment::default() };
     chat.commit(vec![Command::Space(SpaceCommand::Adjust(cut))]);
     assert_eq!(texts(&chat.fetch(BOB, BOARD)), ["new"]);
+    assert_eq!(block_on(chat.server.history.seq_of(BOARD, Seq::FIRST, old)).unwrap(), None);
 }
