@@ -30,7 +30,8 @@ pub(super) const LEASE: Duration = Duration::from_millis(1500);
 pub(super) enum Leader {
     /// This node leads and has applied an entry of its own term.
     ThisNode,
-    /// This node was elected, but has not applied its predecessors' entries yet.
+    /// This node was elected, but has not applied its predecessors' entries yet. Or it has finished
+    /// a predecessor's change that removes it, and is about to hand over.
     Electing,
     /// The server with this node ID leads.
     Other(NodeId),
@@ -127,7 +128,9 @@ impl Consensus {
                 return Leader::None;
             }
             let own = self.applied.last().is_some_and(|id| id.term == metrics.current_term);
-            return if own { Leader::ThisNode } else { Leader::Electing };
+            let is_member =
+                metrics.membership_config.membership().get_node(&self.raft_id()).is_some();
+            return if own && is_member { Leader::ThisNode } else { Leader::Electing };
         }
         match metrics.current_leader {
             Some(id) if id != self.raft_id() && self.hears_leader(node_id_of(id)) => {

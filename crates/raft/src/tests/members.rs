@@ -1,7 +1,9 @@
 //! Data directories that were emptied or rolled back, and how they are replaced.
 
 use super::cluster::{Backend, Cluster, DEADLINE, on_every_backend};
+use crate::consensus::Leader;
 use crate::errors::StopReason;
+use openraft::ChangeMembers;
 use rustchat_chat::ids::NodeId;
 
 on_every_backend![an_emptied_directory_is_refused_and_rejoins_under_a_new_id];
@@ -43,6 +45,19 @@ async fn an_emptied_directory_is_refused_and_rejoins_under_a_new_id(backend: Bac
     cluster.commit_text(node_id, "again").await;
     assert_eq!(cluster.status(node_id).raft_id, u64::from(node_id.0) + 1000);
     cluster.agree().await;
+}
+
+/// openraft lets it lead for a moment longer, but must not be asked to change the membership then.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_leader_that_has_removed_itself_no_longer_acts_as_one() {
+    let cluster = Cluster::started(Backend::Memory, 3).await;
+    cluster.until_settled().await;
+    let leader = cluster.leader().await;
+    let consensus = &cluster.node(leader).inner.ctx.consensus;
+    let others = (1..=3).filter(|id| *id != consensus.raft_id()).collect();
+    let change = ChangeMembers::ReplaceAllVoters(others);
+    consensus.raft().unwrap().change_membership(change, false).await.unwrap();
+    assert_ne!(consensus.leader(), Leader::ThisNode);
 }
 
 #[tokio::test(flavor = "multi_thread")]
