@@ -393,30 +393,29 @@ async fn fetched(
     if fetch.current && barrier(&queries.server).await.is_err() {
         return Ok(refusal(fetch.request, Refusal::Overloaded, "no majority answered in time"));
     }
-    let page = history(&queries.history, &queries.server.state, user, fetch).await?;
     if !with_changes {
-        return Ok(page);
+        return history(&queries.history, &queries.server.state, user, fetch).await;
     }
     // Boxed, because it would enlarge every query of every session.
-    Box::pin(with_later_changes(&queries.history, &queries.server.state, user, page)).await
+    Box::pin(history_with_changes(&queries.history, &queries.server.state, user, fetch)).await
 }
 
-/// Adds the later changes of its messages to an answer of [`history`].
-pub(crate) async fn with_later_changes(
+/// Like [`history`], with the later changes of the page's messages.
+pub(crate) async fn history_with_changes(
     history: &History,
     state: &StateReader,
     user: UserId,
-    answer: Bytes,
+    fetch: Fetch,
 ) -> Result<Bytes, HistoryError> {
+    // Read first, so that the page has every deletion that precedes one of the changes.
+    let last = state.read(|r| r.state.last_seq(fetch.conversation).unwrap_or_default());
+    let answer = self::history(history, state, user, fetch).await?;
     let ServerMsg::History { request, conversation, from, to, mut runs } =
         client::decode_server(answer.clone())?
     else {
         return Ok(answer);
     };
-    let (visibility, last) = state.read(|r| {
-        (r.state.visibility(user, conversation), r.state.last_seq(conversation).unwrap_or_default())
-    });
-    match visibility {
+    match state.read(|r| r.state.visibility(user, conversation)) {
         Err(why) => Ok(refusal(request, why, "")),
         Ok(_) if Seq(to) >= last => Ok(answer),
         Ok(visibility) => {

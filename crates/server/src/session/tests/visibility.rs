@@ -110,8 +110,7 @@ impl Chat {
     fn page(&self, who: u8, conversation: ConversationId, to: u64) -> (Vec<Run>, u64) {
         let fetch = Fetch { request: 1, conversation, from: 1, to, current: false };
         let Server { history, state, .. } = &self.server;
-        let page = block_on(queries::history(history, state, user(who), fetch)).unwrap();
-        let page = block_on(queries::with_later_changes(history, state, user(who), page));
+        let page = block_on(queries::history_with_changes(history, state, user(who), fetch));
         match decode_server(page.unwrap()).unwrap() {
             ServerMsg::History { runs, to, .. } => (runs, to),
             other => panic!("{other:?}"),
