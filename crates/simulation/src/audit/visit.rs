@@ -155,12 +155,14 @@ impl Visit {
                 );
                 for message in page.iter().flat_map(observer::messages) {
                     from = message.seq + 1;
-                    // A reader of only a part gets the changes of a message until its server has
-                    // carried out the cut of that message.
-                    let is_orphan = self.with(id, |it| {
-                        it.is_cut(it.subject_of(it.at(message.seq).unwrap()).seq, u64::MAX)
+                    // Each server carries out a cut in its own time. Until then it knows the seq of
+                    // a removed message, and whether that was deleted.
+                    let may_differ = self.with(id, |it| {
+                        let known = it.at(message.seq).unwrap();
+                        it.is_cut(it.subject_of(known).seq, u64::MAX)
+                            && (!sees_all || known.kind == Kind::Reaction)
                     });
-                    if sees_all || !is_orphan {
+                    if !may_differ {
                         self.seen.insert(
                             (self.reader.person, id, message.seq),
                             message.kind != Kind::Tombstone,
