@@ -154,9 +154,14 @@ impl History {
         }
         let opened = &entry.opened[&id];
         let is_creation = message.kind == Kind::Note && message.text == "created";
+        // An entry does not tell in which order it changes two rooms.
+        let is_just_closed = |id| {
+            let is_closing = |it: &Message| it.kind == Kind::Note && it.text == "set private on";
+            entry.messages.iter().any(|it| it.conversation == id && is_closing(it))
+        };
         if let Opened::Room { name, is_private: false } = opened
             && is_creation
-            && self.rooms().any(|(_, room)| room.reserves(name))
+            && self.rooms().any(|(id, room)| room.reserves(name) && !is_just_closed(id))
         {
             return Err(format!("a public room got #{name}, the former name of a private one"));
         }
