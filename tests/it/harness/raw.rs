@@ -40,6 +40,8 @@ pub struct Raw {
     pub challenge: (ClusterId, Challenge),
     /// The generation in the welcome.
     pub generation: u64,
+    /// Whether the hello was answered. Until then, news of an election is skipped.
+    is_answered: bool,
 }
 
 impl Raw {
@@ -97,6 +99,7 @@ impl Raw {
         Ok(Self {
             stream,
             decoder,
+            is_answered: false,
             device,
             user: UserId::default(),
             token: Bytes::new(),
@@ -239,7 +242,12 @@ impl Raw {
     pub fn try_receive(&mut self) -> std::io::Result<ServerMsg> {
         loop {
             if let Some(frame) = self.decoder.next().expect("a valid frame") {
-                return Ok(decode_server(frame).expect("a valid message"));
+                let message = decode_server(frame).expect("a valid message");
+                self.is_answered |= !matches!(message, ServerMsg::Cluster(_));
+                if self.is_answered {
+                    return Ok(message);
+                }
+                continue;
             }
             let mut buffer = [0; 16 * 1024];
             let count = self.stream.read(&mut buffer)?;
