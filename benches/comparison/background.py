@@ -1,0 +1,78 @@
+"""The latency of 1,000 messages a second while the servers do other work on a million stored."""
+
+import random
+import time
+from collections.abc import Callable, Iterator
+from functools import partial
+from pathlib import Path
+from typing import Any
+
+from .model import Measurement, Plan, Result
+from .processes import Child, Scope
+from .rustchat import Cluster
+
+# The servers count as idle when together they use less than this part of a core.
+IDLE_LOAD = 0.1
+
+
+def job(plan: Plan) -> Iterator[Measurement]:
+    for system, program in plan.programs.items():
+        run = partial(measure, program, plan.scaled(1_000_000), plan.scaled(3000, least=500))
+        yield Measurement(system, run, deadline_s=600)
+
+
+def measure(program: Path, stored: int, count: int, scope: Scope) -> Iterator[Result]:
+    cluster = Cluster(scope, program)
+
+    def probe(work: Callable[[], Child] | None = None) -> Any:
+        """Sends `count` messages, and meanwhile does the work again and again."""
+        sending = cluster.client("bench", "rate", "--messages", count, "--json")
+        while work and sending.running():
+            work().output()
+        return sending.report()
+
+    def result(row: str, report: Any, quiet: Any) -> Result:
+        return Result("background", row, report | {"slowdown": report["p99_ms"] / quiet["p99_ms"]})
+
+    lines = ["oldest", *(random.randbytes(50).hex() for _ in range(stored - 1))]
+    cluster.sender().output("\n".join(lines) + "\n")
+    compacting = probe()
+    wait_until_idle(cluster)
+    quiet = probe()
+    yield result("quiet", quiet, quiet)
+    yield result("compaction, just after storing", compacting, quiet)
+
+    leader = cluster.admin(cluster.leader())
+    backups = scope.directory / "backup"
+
+    def back_up() -> Child:
+        backups.unlink(missing_ok=True)
+        return cluster.command("backup", "create", "--node", leader, "--out", backups)
+
+    for row, work in {
+        "search": lambda: cluster.user("search", "oldest"),
+        "backup": back_up,
+        "scrub": lambda: cluster.command("retention", "scrub", "--admin", leader),
+    }.items():
+        yield result(row, probe(work), quiet)
+        wait_until_idle(cluster)
+
+    cluster.add_fourth()
+    moving = probe()
+    ended_early = cluster.status()["shards"]["settled"]
+    cluster.status("--wait", "settled", "--within", "5m")
+    wait_until_idle(cluster)
+    quiet = probe()
+    yield result("quiet, four servers", quiet, quiet)
+    yield result("move, which ended early" if ended_early else "move", moving, quiet)
+
+
+def wait_until_idle(cluster: Cluster) -> None:
+    def used_s() -> float:
+        return sum(server.processor_s() for server in cluster.servers.values())
+
+    while True:
+        before_s = used_s()
+        time.sleep(0.5)
+        if used_s() - before_s < 0.5 * IDLE_LOAD:
+            return

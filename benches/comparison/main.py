@@ -1,0 +1,105 @@
+"""Runs the jobs round by round, and keeps their results."""
+
+import argparse
+import json
+import signal
+import sys
+import time
+from collections.abc import Callable, Iterable, Iterator
+from functools import partial
+from pathlib import Path
+
+from . import background, clients, failover, floor, messages, mongodb, nats, programs, rooms
+from .model import Measurement, Plan
+from .options import USAGE, parse
+from .processes import STOP_SIGNALS, Failed, Missing, scope
+from .tables import Record, markdown
+
+UNAVAILABLE = 69
+FAILED = 75
+INTERRUPTED = 130
+
+JOBS: dict[str, Callable[[Plan], Iterable[Measurement]]] = {
+    "floor": floor.job,
+    **{name: partial(messages.job, name) for name in messages.CASES},
+    "rooms": rooms.job,
+    "failover": failover.kill_job,
+    "freeze": partial(failover.silence_job, False),
+    "cable": partial(failover.silence_job, True),
+    "background": background.job,
+    "memory": clients.memory_job,
+    "mongodb": mongodb.job,
+    "reconnect": clients.reconnect_job,
+}
+
+
+def main() -> int:
+    options = parse(JOBS)
+    for stop in STOP_SIGNALS:
+        if signal.getsignal(stop) != signal.SIG_IGN:
+            signal.signal(stop, signal.default_int_handler)
+    try:
+        records = read(options.tables) if options.tables else read(options.results, create=True)
+    except (OSError, ValueError) as why:
+        say(f"compare: cannot use the file of results: {why}")
+        return USAGE
+    status = 0
+    try:
+        for record in [] if options.tables else run(options):
+            records.append(record)
+            status = FAILED if record.get("failed") else status
+            if options.results:
+                with options.results.open("a", encoding="utf-8") as file:
+                    print(json.dumps(record), file=file)
+    except (Failed, Missing) as why:
+        say(f"compare: {why}")
+        return UNAVAILABLE
+    except KeyboardInterrupt:
+        records.append({"left_out": "the rest of the run, which was interrupted"})
+        status = INTERRUPTED
+    print(*markdown(records), sep="\n")
+    return status
+
+
+def read(path: Path | None, create: bool = False) -> list[Record]:
+    if not path:
+        return []
+    if create:
+        path.touch()
+    return [json.loads(line) for line in path.read_text(encoding="utf-8").splitlines()]
+
+
+def run(options: argparse.Namespace) -> Iterator[Record]:
+    plan = programs.plan(options)
+    yield {"run": programs.description(plan)}
+    for number in range(1, plan.rounds + 1):
+        # Each of reconnect's clients costs a password hash, which takes minutes in all.
+        default = [job for job in JOBS if job != "reconnect" or number == 1]
+        for job in default if options.jobs is None else options.jobs:
+            for measurement in JOBS[job](plan):
+                if measurement.peer in (None, *options.peers):
+                    yield from measure(number, job, measurement)
+
+
+def measure(number: int, job: str, measurement: Measurement) -> Iterator[Record]:
+    what = f"{job}, {measurement.system}"
+    say(f"round {number}: {what}", end="")
+    begin = time.monotonic()
+    try:
+        if measurement.peer == "nats" and (obstacle := nats.build()):
+            raise Missing(obstacle)
+        with scope(measurement.deadline_s) as own:
+            for result in measurement.run(own):
+                yield {"round": number, "system": measurement.system} | vars(result)
+    except Missing as why:
+        say(f": left out: {why}")
+        yield {"left_out": f"{what}: {why}"}
+    except (Failed, OSError, ValueError, LookupError) as why:
+        say(f": failed: {why}")
+        yield {"left_out": f"{what}, round {number}: {why}", "failed": not measurement.peer}
+    else:
+        say(f" ({time.monotonic() - begin:.0f} s)")
+
+
+def say(text: str, end: str = "\n") -> None:
+    print(text, end=end, file=sys.stderr, flush=True)

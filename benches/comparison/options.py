@@ -1,0 +1,81 @@
+"""The command line."""
+
+import argparse
+import sys
+from collections.abc import Collection
+from functools import partial
+from pathlib import Path
+from typing import NoReturn
+
+USAGE = 64
+PEERS = ["nats", "etcd"]
+
+
+class Parser(argparse.ArgumentParser):
+    def error(self, message: str) -> NoReturn:
+        self.print_usage(sys.stderr)
+        self.exit(USAGE, f"compare: {message}\n")
+
+
+def positive(text: str) -> int:
+    if not text.isdecimal() or int(text) < 1:
+        raise argparse.ArgumentTypeError("must be a number from 1")
+    return int(text)
+
+
+def names(known: Collection[str], text: str) -> list[str]:
+    chosen = [] if text == "none" else text.split(",")
+    if not set(chosen) <= set(known):
+        raise argparse.ArgumentTypeError(f"choose from {', '.join(known)}")
+    return chosen
+
+
+def parse(jobs: Collection[str]) -> argparse.Namespace:
+    parser = Parser(
+        prog="compare",
+        description="Builds rustchat, runs each job on it and on the other systems in turn, and "
+        "prints the medians and ratios as Markdown tables. Needs Linux; for some jobs also Go, "
+        "which downloads and builds NATS, etcd, mongod, or root. What cannot run is named at the "
+        "end. The data are in TMPDIR. Nothing else should run on the machine meanwhile.",
+        epilog="Exit codes: 64 wrong usage, 69 a program is missing or cannot be built, 75 a "
+        "measurement failed that is not a peer's, 130 interrupted.",
+    )
+    add = parser.add_argument
+    add("rounds", metavar="ROUNDS", nargs="?", type=positive, default=3, help="default: 3")
+    add(
+        "part",
+        metavar="PART",
+        nargs="?",
+        type=positive,
+        default=1,
+        help="do only 1/PART of each job: `compare 1 100` is a trial whose figures mean little",
+    )
+    add("--program", metavar="PATH", type=Path, help="measure this program, and build none")
+    add("--baseline", metavar="PATH", type=Path, help="also measure this earlier program")
+    add(
+        "--mongo-bench",
+        metavar="PATH",
+        type=Path,
+        help="the program of `cargo bench --bench mongo --no-run`; built unless --program is given",
+    )
+    add(
+        "--jobs",
+        metavar="JOB,…",
+        type=partial(names, jobs),
+        help=f"of {', '.join(jobs)}; default: all, but the slow reconnect only in the first round",
+    )
+    add(
+        "--peers",
+        metavar="PEER,…",
+        type=partial(names, PEERS),
+        default=PEERS,
+        help=f"of {', '.join(PEERS)}, or none; default: all",
+    )
+    add(
+        "--results",
+        metavar="FILE",
+        type=Path,
+        help="append each result at once as a line of JSON; the tables include earlier lines",
+    )
+    add("--tables", metavar="FILE", type=Path, help="only print the tables of such a file")
+    return parser.parse_intermixed_args()

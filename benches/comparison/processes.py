@@ -1,0 +1,168 @@
+"""Child processes and temporary files that never outlive their measurement."""
+
+import json
+import os
+import shutil
+import signal
+import socket
+import subprocess
+import tempfile
+import time
+from collections.abc import Callable, Iterator
+from contextlib import ExitStack, contextmanager, suppress
+from pathlib import Path
+from typing import Any
+
+Word = str | int | Path
+STOP_SIGNALS = {signal.SIGINT, signal.SIGTERM, signal.SIGHUP}
+
+
+class Failed(Exception):
+    """A measurement went wrong."""
+
+
+class Missing(Exception):
+    """A measurement needs a tool or a right. The text says how to get it."""
+
+
+def need(program: str, advice: str) -> None:
+    if not shutil.which(program):
+        raise Missing(f"{program} is missing: {advice}")
+
+
+def free_ports(count: int) -> list[int]:
+    with ExitStack() as bound:
+        sockets = [
+            bound.enter_context(socket.create_server(("127.0.0.1", 0))) for _ in range(count)
+        ]
+        return [each.getsockname()[1] for each in sockets]
+
+
+def stat(pid: int | str) -> list[str]:
+    """The fields of /proc/PID/stat, from the third on."""
+    return Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
+
+
+def processes_of(session: int) -> list[int]:
+    found = []
+    for path in Path("/proc").glob("[0-9]*"):
+        with suppress(OSError):
+            state, _, _, its_session, *_ = stat(path.name)
+            if int(its_session) == session and state != "Z":
+                found.append(int(path.name))
+    return found
+
+
+class Child:
+    """A process in a session of its own, which also holds the process groups that it starts."""
+
+    def __init__(self, command: list[str], env: dict[str, str], log: Path, talks: bool) -> None:
+        self.name = " ".join(command)
+        self.log = log
+        self.ended = False
+        with log.open("w") as errors:
+            self.process = subprocess.Popen(
+                command,
+                env=env,
+                stdin=subprocess.PIPE,
+                stdout=subprocess.PIPE if talks else errors,
+                stderr=errors,
+                text=True,
+                start_new_session=True,
+            )
+
+    def running(self) -> bool:
+        return self.process.poll() is None
+
+    def processor_s(self) -> float:
+        user, system = stat(self.process.pid)[11:13]
+        return (int(user) + int(system)) / os.sysconf("SC_CLK_TCK")
+
+    def failure(self) -> Failed:
+        last = self.log.read_text(errors="replace").splitlines()[-3:]
+        return Failed(f"`{self.name}` ended with {self.process.wait()}: {' '.join(last)}")
+
+    def ask(self, line: str) -> str:
+        """Writes a line to the process, and waits for one in reply."""
+        assert self.process.stdin and self.process.stdout
+        with suppress(BrokenPipeError):
+            print(line, file=self.process.stdin, flush=True)
+        reply: str = self.process.stdout.readline()
+        if not reply:
+            raise self.failure()
+        return reply
+
+    def output(self, text: str = "") -> str:
+        """Gives the process its whole input, and waits until it has succeeded."""
+        output, _ = self.process.communicate(text)
+        if self.process.returncode != 0:
+            raise self.failure()
+        self.ended = True
+        return output
+
+    def report(self) -> Any:
+        return json.loads(self.output())
+
+    def kill(self) -> None:
+        while not self.ended and (left := processes_of(self.process.pid)):
+            for pid in left:
+                with suppress(ProcessLookupError):
+                    os.kill(pid, signal.SIGKILL)
+            time.sleep(0.01)
+        self.process.wait()
+        self.ended = True
+
+
+class Scope:
+    """The directory and the children of one measurement."""
+
+    def __init__(self, directory: Path) -> None:
+        self.directory = directory
+        self.children: list[Child] = []
+        # The user's own settings must not affect servers and clients, nor the other way round.
+        theirs = ("RUSTCHAT_", "ETCD_", "NOTIFY_SOCKET")
+        self.env = {key: value for key, value in os.environ.items() if not key.startswith(theirs)}
+        self.env |= {"TMPDIR": str(directory), "RUSTCHAT_CONFIG": os.devnull}
+
+    def start(self, *command: Word, talks: bool = True) -> Child:
+        """Starts a child. Unless it `talks`, its output goes to its log."""
+        log = self.directory / f"{len(self.children)}.log"
+        self.children.append(Child([str(word) for word in command], self.env, log, talks))
+        return self.children[-1]
+
+    def run(self, *command: Word) -> str:
+        return self.start(*command).output()
+
+    def hide_home(self) -> None:
+        self.env = {key: value for key, value in self.env.items() if not key.startswith("XDG_")}
+        self.env["HOME"] = str(self.directory)
+
+
+@contextmanager
+def scope(deadline_s: int) -> Iterator[Scope]:
+    """Raises `Failed` at the deadline. However it ends, no child and no file is left."""
+    own = Scope(Path(tempfile.mkdtemp(prefix="rustchat-compare-")))
+
+    def late(*_: object) -> None:
+        raise Failed(f"not finished after {deadline_s} s")
+
+    signal.signal(signal.SIGALRM, late)
+    signal.alarm(deadline_s)
+    try:
+        yield own
+    finally:
+        signal.pthread_sigmask(signal.SIG_BLOCK, STOP_SIGNALS)
+        signal.alarm(0)
+        for child in reversed(own.children):
+            child.kill()
+        shutil.rmtree(own.directory)
+        signal.pthread_sigmask(signal.SIG_UNBLOCK, STOP_SIGNALS)
+
+
+def wait_until(done: Callable[[], object], *servers: Child) -> None:
+    """Polls, and fails if one of the servers stops meanwhile."""
+    while not done():
+        for server in servers:
+            if not server.running():
+                raise server.failure()
+        time.sleep(0.1)

@@ -1,0 +1,156 @@
+"""Turns the records of a run into Markdown."""
+
+import math
+import statistics
+from collections.abc import Callable, Iterator
+from typing import Any, NamedTuple
+
+from .model import BASELINE, OURS
+
+# A line of the results: has "run" (what was measured where), "left_out" or "figures".
+Record = dict[str, Any]
+
+
+class Column(NamedTuple):
+    title: str
+    key: str
+    unit: str = ""
+    ratio: bool = False
+    summary: Callable[[list[float]], float] = statistics.median
+
+
+class Table(NamedTuple):
+    title: str
+    columns: list[Column]
+    note: str
+
+
+P50 = Column("p50", "p50_ms", "ms", ratio=True)
+P99 = Column("p99", "p99_ms", "ms", ratio=True)
+TABLES = {
+    "messages": Table(
+        "Messages",
+        [
+            Column("runs", "p50_ms", summary=len),
+            Column("messages", "messages"),
+            Column("all acknowledged", "sent_s", "s"),
+            Column("all received", "received_s", "s", ratio=True),
+            P50,
+            P99,
+        ],
+        "p50 and p99 are from sending to receiving. NATS has no TLS; *synced* is "
+        "`sync_interval: always`, the guarantee that rustchat gives. Its devices and members are "
+        "consumers of one subject, of which none acknowledges.",
+    ),
+    "rooms": Table(
+        "A room at a fixed rate",
+        [
+            Column("runs", "p50_ms", summary=len),
+            P50,
+            P99,
+            Column("servers", "servers_percent", "%", ratio=True),
+            Column("clients", "clients_percent", "%"),
+        ],
+        "Processor time is in per cent of one core while the messages flow: of the three servers "
+        "together, and of the benchmark's own process with all clients.",
+    ),
+    "failover": Table(
+        "Failover",
+        [
+            Column("faults", "pause_ms", summary=len),
+            Column("median", "pause_ms", "ms", ratio=True),
+            Column("longest", "pause_ms", "ms", ratio=True, summary=max),
+        ],
+        "The longest time without an acknowledged write. rustchat is killed by `bench failover`, "
+        "at 5,000 messages a second. In the other rows a client of a follower writes one message "
+        "at a time. NATS and etcd have their default settings, and get a retry every 50 ms.",
+    ),
+    "background": Table(
+        "Background work",
+        [Column("runs", "p50_ms", summary=len), P50, P99, Column("p99 ÷ quiet", "slowdown")],
+        "1,000 messages a second. Searches, and backups and scrubs of the leader, follow each "
+        "other without a pause. The move is to a fourth server, and is compared with four quiet.",
+    ),
+    "reconnect": Table(
+        "Clients of a killed server",
+        [
+            Column("runs", "clients", summary=len),
+            Column("clients", "clients"),
+            Column("half served again", "resumed_p50_s", "s"),
+            Column("all served again", "resumed_s", "s", ratio=True),
+        ],
+        "",
+    ),
+    "floor": Table(
+        "The floor",
+        [
+            Column("fdatasync of an append", "sync_ms", "ms"),
+            Column("TCP hop between processes", "hop_ms", "ms"),
+            Column("one sync and five hops", "floor_ms", "ms"),
+        ],
+        "",
+    ),
+    "memory": Table("Memory", [Column("resident", "resident_mib", "MiB", ratio=True)], ""),
+    "mongodb": Table(
+        "MongoDB",
+        [
+            Column("runs", "messages", summary=len),
+            Column("messages a second", "messages_per_s", ratio=True),
+        ],
+        "Three databases on one standalone server.",
+    ),
+}
+
+
+def markdown(records: list[Record]) -> Iterator[str]:
+    yield from dict.fromkeys(record["run"] for record in records if "run" in record)
+    yield f"\nFigures are medians. A column with ÷ has {OURS}'s figure divided by that of the row."
+    for name, table in TABLES.items():
+        if own := [record for record in records if record.get("table") == name]:
+            yield f"\n## {table.title}\n"
+            yield from lines(table.columns, own)
+            if table.note:
+                yield f"\n{table.note}"
+    if left_out := dict.fromkeys(record["left_out"] for record in records if "left_out" in record):
+        yield "\n## Left out\n"
+        yield from (f"- {what}" for what in left_out)
+
+
+def lines(columns: list[Column], records: list[Record]) -> Iterator[str]:
+    rows: dict[str, dict[str, list[Record]]] = {}
+    for record in records:
+        systems = rows.setdefault(record["row"], {OURS: [], BASELINE: []})
+        systems.setdefault(record["system"], []).append(record["figures"])
+    ratios = [column for column in columns if column.ratio]
+    titles = ["job", "system", *(it.title for it in columns), *(f"÷ {it.title}" for it in ratios)]
+    yield line(titles)
+    yield "|---" * len(titles) + "|"
+    for row, systems in rows.items():
+        for system, runs in systems.items():
+            if not runs:
+                continue
+            cells = [shown(value(column, runs), column.unit) for column in columns]
+            for column in ratios:
+                ours, theirs = value(column, systems[OURS]), value(column, runs)
+                cells.append(f"{ours / theirs:.2f}" if ours and theirs and system != OURS else "")
+            yield line([row, system, *cells])
+
+
+def line(cells: list[str]) -> str:
+    return f"| {' | '.join(cells)} |"
+
+
+def value(column: Column, runs: list[Record]) -> float | None:
+    values: list[float] = []
+    for figures in runs:
+        found = figures.get(column.key, [])
+        values += found if isinstance(found, list) else [found]
+    return column.summary(values) if values else None
+
+
+def shown(number: float | None, unit: str) -> str:
+    """Whole numbers as they are, others with three significant digits."""
+    if number is None:
+        return ""
+    decimals = 0 if number == int(number) else max(0, 2 - math.floor(math.log10(number)))
+    return f"{number:,.{decimals}f} {unit}".rstrip()
