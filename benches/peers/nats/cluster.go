@@ -13,7 +13,8 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 )
 
-// retry begins an attempt every interval, and gives it that long, until one succeeds.
+// retry begins an attempt every interval, and gives it that long, until one succeeds. JetStream
+// never answers some requests, such as those before its first election, which can take over 5 s.
 func retry(ctx context.Context, interval time.Duration, attempt func(context.Context) error) {
 	for {
 		limited, cancel := context.WithTimeout(ctx, interval)
