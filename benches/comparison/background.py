@@ -7,7 +7,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from .model import Measurement, Plan, Result
+from .model import BASELINE, Measurement, Plan, Result
 from .processes import Child, Scope
 from .rustchat import Cluster
 
@@ -18,7 +18,7 @@ IDLE_LOAD = 0.1
 def job(plan: Plan) -> Iterator[Measurement]:
     for system, program in plan.programs.items():
         run = partial(measure, program, plan.scaled(1_000_000), plan.scaled(3000, least=500))
-        yield Measurement(system, run, deadline_s=600)
+        yield Measurement(system, run, deadline_s=600, once=system == BASELINE)
 
 
 def measure(program: Path, stored: int, count: int, scope: Scope) -> Iterator[Result]:

@@ -11,10 +11,11 @@ from .rustchat import Cluster, bench
 
 
 def reconnect_job(plan: Plan) -> Iterator[Measurement]:
-    # The two followers share the clients, so the killed one has half of them.
+    # The two followers share the clients, so the killed one has half of them. Each costs a
+    # password hash, which takes minutes in all.
     clients = plan.scaled(10_000, least=100)
     for system, program in plan.programs.items():
-        yield Measurement(system, partial(reconnect, program, clients), deadline_s=900)
+        yield Measurement(system, partial(reconnect, program, clients), deadline_s=900, once=True)
 
 
 def reconnect(program: Path, clients: int, scope: Scope) -> Iterator[Result]:

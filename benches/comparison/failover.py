@@ -30,7 +30,7 @@ def kill_job(plan: Plan) -> Iterator[Measurement]:
         total = BASELINE_KILLS if system == BASELINE else KILLS
         kills = plan.scaled(math.ceil(total / plan.rounds))
         yield Measurement(system, partial(kill, program, kills), deadline_s=60 + 10 * kills)
-    yield Measurement("etcd", partial(kill_etcd, plan.scaled(2 * FAULTS)), "etcd")
+    yield Measurement("etcd", partial(kill_etcd, plan.scaled(FAULTS)), "etcd")
     yield Measurement("NATS", partial(kill_nats, plan.scaled(FAULTS)), "nats")
 
 

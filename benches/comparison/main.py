@@ -55,6 +55,7 @@ def main() -> int:
         say(f"compare: {why}")
         return UNAVAILABLE
     except KeyboardInterrupt:
+        say("\ncompare: interrupted")
         records.append({"left_out": "the rest of the run, which was interrupted"})
         status = INTERRUPTED
     print(*markdown(records), sep="\n")
@@ -73,11 +74,10 @@ def run(options: argparse.Namespace) -> Iterator[Record]:
     plan = programs.plan(options)
     yield {"run": programs.description(plan)}
     for number in range(1, plan.rounds + 1):
-        # Each of reconnect's clients costs a password hash, which takes minutes in all.
-        default = [job for job in JOBS if job != "reconnect" or number == 1]
-        for job in default if options.jobs is None else options.jobs:
+        for job in JOBS if options.jobs is None else options.jobs:
             for measurement in JOBS[job](plan):
-                if measurement.peer in (None, *options.peers):
+                due = number == 1 or options.jobs or not measurement.once
+                if due and measurement.peer in (None, *options.peers):
                     yield from measure(number, job, measurement)
 
 

@@ -43,3 +43,5 @@ class Measurement:
     # Its name in `--peers`, if the system is one.
     peer: str | None = None
     deadline_s: int = 180
+    # Slow, so it runs only in the first round unless `--jobs` names its job.
+    once: bool = False

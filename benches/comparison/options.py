@@ -62,7 +62,9 @@ def parse(jobs: Collection[str]) -> argparse.Namespace:
         "--jobs",
         metavar="JOB,…",
         type=partial(names, jobs),
-        help=f"of {', '.join(jobs)}; default: all, but the slow reconnect only in the first round",
+        help=f"of {', '.join(jobs)}; "
+        "by default all, but reconnect, and the baseline's background work and room at 20 messages "
+        "a second, only in the first round",
     )
     add(
         "--peers",

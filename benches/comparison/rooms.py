@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from . import messages
-from .model import Measurement, Plan, Result
+from .model import BASELINE, Measurement, Plan, Result
 from .processes import Child, Scope, Word
 from .rustchat import Cluster
 
@@ -35,7 +35,8 @@ def job(plan: Plan) -> Iterator[Measurement]:
     human += ["--rate", 20, "--seconds", plan.scaled(5, least=2)]
     for options in busy, human:
         for system, program in plan.programs.items():
-            yield Measurement(system, partial(measure, program, ["--members", members, *options]))
+            run = partial(measure, program, ["--members", members, *options])
+            yield Measurement(system, run, once=system == BASELINE and options is human)
     for connected in members, few:
         options = ["-job", "rooms", "-n", count, "-members", connected]
         yield from messages.beside(STREAM.format(connected), options)
