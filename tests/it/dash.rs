@@ -172,7 +172,8 @@ fn a_pipe_gets_one_plain_frame_and_the_exit_code_of_status() {
 
 #[test]
 fn a_recording_can_be_replayed() {
-    let mut cluster = Cluster::start(3);
+    // The proxy keeps the leader's port open, so there is none for long enough to be recorded.
+    let mut cluster = Cluster::setup().proxied().start(3);
     let old = cluster.healthy();
     let screen = dash(&cluster, &["--record", "tape.ndjson"]);
     screen.wait_for(SOON, " OK");

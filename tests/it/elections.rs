@@ -120,3 +120,18 @@ fn a_leader_that_is_cut_off_is_replaced_and_comes_back_as_a_follower() {
         );
     }
 }
+
+/// Its heartbeats would keep that follower from voting, and the others are too few without it.
+#[test]
+fn a_leader_that_reaches_only_one_follower_lets_the_others_elect() {
+    let mut cluster = Cluster::setup().proxied().start(5);
+    let old = cluster.healthy();
+    let mut others: Vec<_> = cluster.node_ids().into_iter().filter(|s| *s != old.node_id).collect();
+    cluster.kill(others.pop().unwrap());
+    for node_id in &others[1..] {
+        cluster.paths().link(old.node_id, *node_id, Flow::Swallow);
+    }
+    wait_until(LEADER, "another leader", || {
+        cluster.agreed_among(&others).filter(|new| new.term > old.term)
+    });
+}

@@ -199,6 +199,10 @@ pub const PENDING_LOGINS: usize = 512;
 /// Pending logins from one IPv4 address or one IPv6 /64. Many users may share an address. Eight
 /// addresses can use up `PENDING_LOGINS`.
 pub const PENDING_LOGINS_PER_ADDRESS: usize = 64;
+/// Connections that wait for one of these pending logins to end, before their handshake.
+pub const QUEUED_LOGINS: usize = 4096;
+/// How long they wait. A client gives up after 2 s, in which its handshake must end, too.
+pub const LOGIN_QUEUE_TIME: Duration = Duration::from_millis(1400);
 /// Connections over the limit that get an answer that asks them to retry. Few, because each costs a
 /// handshake while the server is already full. Further ones are closed without an answer.
 pub const REJECTED_CONNECTIONS: usize = 16;
@@ -233,6 +237,10 @@ pub const CLIENT_SLOW: Duration = Duration::from_secs(600);
 pub const PEER_SILENCE: Duration = Duration::from_millis(1200);
 /// Payload of one frame between servers, in bytes: the most that a heartbeat may have to wait for.
 pub const PEER_FRAGMENT: usize = 32 * 1024;
+/// The same while a round trip takes longer than `PEER_SLOW_ROUND_TRIP`, and the most that may wait
+/// unsent in the kernel. With 2 % loss, such a connection carries only about 50 KB a second.
+pub const PEER_SMALL_FRAGMENT: usize = 4 * 1024;
+pub const PEER_SLOW_ROUND_TRIP: Duration = Duration::from_millis(40);
 /// Lane credit that each fragment costs in addition to its payload, in bytes. So messages without
 /// payload are bounded, too.
 pub const PEER_FRAGMENT_COST: usize = 128;
@@ -378,6 +386,8 @@ pub const SEARCH_FIRST_STEP: u64 = 256;
 /// Messages in one step of a search. Between two steps a search notices that it was stopped, and
 /// that the user may no longer read the conversation.
 pub const SEARCH_STEP: u64 = 131_072;
+/// Messages in one step while new messages flow: about one read from the disk.
+pub const SEARCH_SHORT_STEP: u64 = 4096;
 /// Bytes of results that one step returns. A step with more is cut, and the next one continues
 /// there.
 pub const SEARCH_STEP_BYTES: usize = 1024 * 1024;
@@ -472,7 +482,8 @@ pub const DEVICES: u32 = 64;
 /// Redirects in a row that a client follows before it backs off.
 pub const REDIRECTS: u32 = 5;
 
-/// Worker threads of the runtime. A machine with fewer cores has fewer.
+/// Worker threads of the runtime. A machine with fewer cores has fewer, and a server leaves one core
+/// to consensus.
 pub const WORKERS: usize = 4;
 /// Threads for blocking calls: disk, name resolution, standard input.
 pub const BLOCKING_THREADS: usize = 16;

@@ -187,7 +187,7 @@ pub(super) async fn run(
                     return;
                 }
             }
-            Leader::Electing => {
+            Leader::NotReady => {
                 queue.leftover = Some(first);
                 wait_for_own_entry(&consensus).await;
             }

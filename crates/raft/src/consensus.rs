@@ -22,7 +22,8 @@ use tokio::sync::watch;
 
 pub(super) type Raft = openraft::Raft<TypeConfig, StateMachine>;
 
-/// Leader lease, counted from the last acknowledgement by a majority: three heartbeats.
+/// Leader lease: for how long after a leader's last request its followers elect no other. It only
+/// protects a leader from needless elections. No read or write relies on it, so it may end early.
 pub(super) const LEASE: Duration = Duration::from_millis(1500);
 
 /// Who leads, and so where proposals and reads go.
@@ -32,7 +33,7 @@ pub(super) enum Leader {
     ThisNode,
     /// This node was elected, but has not applied its predecessors' entries yet. Or it has finished
     /// a predecessor's change that removes it, and is about to hand over.
-    Electing,
+    NotReady,
     /// The server with this node ID leads.
     Other(NodeId),
     /// No leader is known.
@@ -130,7 +131,7 @@ impl Consensus {
             let own = self.applied.last().is_some_and(|id| id.term == metrics.current_term);
             let is_member =
                 metrics.membership_config.membership().get_node(&self.raft_id()).is_some();
-            return if own && is_member { Leader::ThisNode } else { Leader::Electing };
+            return if own && is_member { Leader::ThisNode } else { Leader::NotReady };
         }
         match metrics.current_leader {
             Some(id) if id != self.raft_id() && self.hears_leader(node_id_of(id)) => {
@@ -140,10 +141,20 @@ impl Consensus {
         }
     }
 
-    /// Whether the leader with this node ID is connected and was heard within the lease.
+    /// Whether the leader with this node ID is connected and has the lease.
     fn hears_leader(&self, node_id: NodeId) -> bool {
+        self.has_lease(node_id) && self.mesh().is_some_and(|mesh| mesh.is_connected(node_id))
+    }
+
+    /// Whether this node still waits for the leader with this node ID instead of electing another.
+    pub(super) fn has_lease(&self, node_id: NodeId) -> bool {
         self.elections.leader_silence().is_some_and(|silence| silence < LEASE)
-            && self.mesh().is_some_and(|mesh| mesh.is_connected(node_id))
+            && !self.leader_has_ended(node_id)
+    }
+
+    /// Whether the port of the leader with this node ID was found closed since it was last heard.
+    pub(super) fn leader_has_ended(&self, node_id: NodeId) -> bool {
+        self.mesh().and_then(|mesh| mesh.port_closed_at(node_id)) > self.elections.leader_heard()
     }
 
     /// Why there is no leader, if there is none.

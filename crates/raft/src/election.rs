@@ -1,5 +1,7 @@
-//! Decides when a node without a leader campaigns: only while a majority is connected. Pure.
+//! Decides when a node without a leader campaigns: only while a majority is connected. And when a
+//! leader without a majority lets others campaign. Pure.
 
+use super::consensus::LEASE;
 use std::collections::BTreeSet;
 use std::time::Duration;
 use tokio::time::Instant;
@@ -17,6 +19,21 @@ pub(super) const RETRY: Duration = Duration::from_millis(250);
 /// disks.
 const MAX_DOUBLINGS: u32 = 3;
 
+/// For how long a leader that is connected with a majority puts missing answers down to a slow
+/// network.
+const PATIENCE: Duration = Duration::from_secs(5);
+/// Long enough for the followers' leases to end, and for an election.
+const SILENT_PHASE: Duration = Duration::from_secs(3);
+
+/// Whether a leader sends no heartbeats, after no majority has answered it for this time. They would
+/// keep a follower from voting that the others need. It tries again between such silent phases.
+pub(super) fn withholds_heartbeats(unanswered: Duration, has_majority: bool) -> bool {
+    let Some(late) = unanswered.checked_sub(if has_majority { PATIENCE } else { LEASE }) else {
+        return false;
+    };
+    (late.as_millis() / SILENT_PHASE.as_millis()).is_multiple_of(2)
+}
+
 /// The facts that decide whether to campaign.
 #[derive(Clone, Debug, Default)]
 pub(super) struct ElectionView {
@@ -32,6 +49,8 @@ pub(super) struct ElectionView {
     /// Term and Raft ID of the candidate (maybe this node) that got this node's vote, as long as
     /// that candidate does not lead. It may be about to.
     pub voted: Option<(u64, u64)>,
+    /// This node has just refused a candidate whose log is behind its own.
+    pub refused_candidate: bool,
 }
 
 impl ElectionView {
@@ -101,7 +120,12 @@ impl Elections {
             self.next = Some(now + again * (1 << lost));
         }
         let first = if alone { now } else { now + STAGGER * view.rank() + JITTER.mul_f64(chance) };
-        let next = *self.next.get_or_insert(first);
+        let next = self.next.get_or_insert(first);
+        // The refused candidate no longer waits for a lease, and it may need this node to lead.
+        if view.refused_candidate && view.voted.is_none() {
+            *next = first.min(*next);
+        }
+        let next = *next;
         if now >= next {
             self.next = Some(now + again);
             steps.push(ElectionStep::Elect);
@@ -127,6 +151,17 @@ mod tests {
             live: live.iter().copied().collect(),
             ..ElectionView::default()
         }
+    }
+
+    #[test]
+    fn a_leader_without_answers_falls_silent_but_later_while_a_majority_is_connected() {
+        let silent = |has_majority| {
+            let seconds = (0..13).map(Duration::from_secs);
+            let silent = seconds.filter(|time| withholds_heartbeats(*time, has_majority));
+            silent.map(|time| time.as_secs()).collect::<Vec<_>>()
+        };
+        assert_eq!(silent(false), [2, 3, 4, 8, 9, 10]);
+        assert_eq!(silent(true), [5, 6, 7, 11, 12]);
     }
 
     #[test]
@@ -186,6 +221,20 @@ mod tests {
         elections.on_view(&ElectionView { led: true, ..view(&[1, 2, 3]) }, now, 0.0);
         elections.on_view(&ElectionView { voted: Some((9, 1)), ..view(&[1, 2, 3]) }, now, 0.0);
         assert_eq!(elections.next(), Some(now + RETRY), "somebody led in between");
+    }
+
+    /// The others had not yet noticed that the leader is gone, when this node first asked.
+    #[test]
+    fn a_node_with_a_longer_log_than_a_candidate_asks_again_at_once() {
+        let mut elections = Elections::default();
+        let now = Instant::now();
+        assert_eq!(elections.on_view(&view(&[1, 2, 3]), now, 0.0).len(), 2);
+        assert_eq!(elections.on_view(&view(&[1, 2, 3]), now, 0.0), []);
+        let refused = ElectionView { refused_candidate: true, ..view(&[1, 2, 3]) };
+        assert_eq!(elections.on_view(&refused, now, 0.0), [ElectionStep::Elect]);
+        let voted = ElectionView { voted: Some((2, 3)), ..refused.clone() };
+        assert_eq!(elections.on_view(&voted, now, 0.0), [], "its own candidate may be winning");
+        assert_eq!(elections.on_view(&ElectionView { led: true, ..refused }, now, 0.0), []);
     }
 
     #[test]

@@ -17,8 +17,16 @@ pub(super) struct ElectionState {
     /// Requests for a pre-vote that wait for their answer.
     pre_votes: AtomicUsize,
     draining: AtomicBool,
+    /// This node leads without a majority, and lets its followers' leases end.
+    pub withholds_heartbeats: AtomicBool,
     /// 0: none.
     transferred_term: AtomicU64,
+    /// The term in which openraft was told to drop the leader's lease; 0: none.
+    unleased_term: AtomicU64,
+    /// Signals that a candidate was refused because its log is behind this node's.
+    pub candidate_behind: Notify,
+    /// Signals each request of the leader.
+    pub leader_spoke: Notify,
     /// Signals changes of the status that neither openraft nor the mesh reports.
     pub status_changed: Notify,
 }
@@ -28,15 +36,21 @@ impl ElectionState {
         Self { draining: AtomicBool::new(draining), ..Self::default() }
     }
 
-    /// Records that the leader was heard just now.
-    pub(super) fn record_leader_heard(&self) {
-        *self.leader_heard.lock() = Some(Instant::now());
-        self.status_changed.notify_one();
+    /// Records that a request of the leader arrived at this time.
+    pub(super) fn record_leader_heard(&self, at: Instant) {
+        let mut heard = self.leader_heard.lock();
+        *heard = (*heard).max(Some(at));
+        self.leader_spoke.notify_one();
+    }
+
+    /// When the leader was last heard.
+    pub(super) fn leader_heard(&self) -> Option<Instant> {
+        *self.leader_heard.lock()
     }
 
     /// Time since the leader was last heard.
     pub(super) fn leader_silence(&self) -> Option<Duration> {
-        self.leader_heard.lock().map(|at| at.elapsed())
+        self.leader_heard().map(|at| at.elapsed())
     }
 
     /// Records that the server with this node ID leads.
@@ -85,6 +99,15 @@ impl ElectionState {
     /// The last term whose leadership was transferred.
     pub(super) fn transferred_term(&self) -> Option<u64> {
         Some(self.transferred_term.load(Ordering::Relaxed)).filter(|term| *term > 0)
+    }
+
+    /// Records that openraft drops the lease of this term's leader. Returns false if it already has.
+    pub(super) fn record_lease_dropped(&self, term: u64) -> bool {
+        self.unleased_term.swap(term, Ordering::Relaxed) != term
+    }
+
+    pub(super) fn is_lease_dropped(&self, term: u64) -> bool {
+        self.unleased_term.load(Ordering::Relaxed) == term
     }
 
     /// Whether this node is drained: it accepts no new clients and does not lead.

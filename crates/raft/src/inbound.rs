@@ -32,6 +32,7 @@ use rustchat_wire::raft::{
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{Mutex, Notify};
+use tokio::time::Instant;
 
 /// How long a request waits for openraft to start.
 const START_TIME: Duration = Duration::from_millis(300);
@@ -92,6 +93,7 @@ impl Inbound {
         {
             return Err(NoReply::NotReady);
         }
+        let arrived = Instant::now();
         let raft = self.raft().await?;
         let answer = raft
             .append_entries(AppendEntriesRequest {
@@ -111,7 +113,7 @@ impl Inbound {
             AppendEntriesResponse::HigherVote(vote) => AppendAnswer::HigherVote(plain_vote(&vote)),
         };
         if !matches!(answer, AppendAnswer::HigherVote(_)) {
-            self.ctx.consensus.elections.record_leader_heard();
+            self.ctx.consensus.elections.record_leader_heard(arrived);
         }
         Ok(answer.encode())
     }
@@ -132,16 +134,24 @@ impl Inbound {
         // A leader that was just elected has no lease until it is heard. A candidate that cannot
         // reach it would depose it in that moment, and the two would alternate while the network is
         // partly cut.
-        let early = is_pre_vote && self.ctx.consensus.elections.expects_another(ask.vote.node);
+        let consensus = &self.ctx.consensus;
+        let early = consensus.elections.expects_another(ask.vote.node);
+        let vote = plain_vote(&answer.vote);
+        // openraft never renews a lease that it has dropped, even if the leader is heard again.
+        let is_led = consensus.elections.is_lease_dropped(vote.term)
+            && matches!(consensus.leader(), Leader::Other(_));
         let answer = VoteAnswer {
-            vote: plain_vote(&answer.vote),
-            granted: answer.vote_granted && !early,
+            vote,
+            granted: answer.vote_granted && !(is_pre_vote && (early || is_led)),
             last: answer.last_log_id.as_ref().map(plain_id),
         };
         if answer.granted && !is_pre_vote {
             self.ctx.consensus.elections.record_vote(ask.vote.node);
         }
         let refusal = refusal_cause(&ask, &answer);
+        if refusal == Some(Cause::LogBehind) {
+            consensus.elections.candidate_behind.notify_one();
+        }
         let text = format!("asked by server {from}: {}", refusal_text(refusal));
         let kind = if is_pre_vote { EventKind::PreVoted } else { EventKind::Voted };
         let event = EventBuilder::new(ask.vote.term, kind).peer(from).granted(answer.granted);
@@ -184,7 +194,7 @@ impl Inbound {
 
     async fn forward(&self, payload: Bytes) -> Reply {
         let forward = Forward::decode(payload)?;
-        if !matches!(self.ctx.consensus.leader(), Leader::ThisNode | Leader::Electing) {
+        if !matches!(self.ctx.consensus.leader(), Leader::ThisNode | Leader::NotReady) {
             return Ok(raft::encode_forward_answer(false));
         }
         for item in forward.items {

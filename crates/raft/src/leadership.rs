@@ -21,6 +21,8 @@ pub(super) struct LeaderFacts {
     pub now_ms: u64,
     /// How long the leader has been silent.
     pub silence: Option<Duration>,
+    /// The process of the last leader has ended.
+    pub has_ended: bool,
     /// Why there is no leader, if there is none.
     pub why: Cause,
     /// Why this node campaigned for its term, if it did.
@@ -184,6 +186,8 @@ impl LeaderHistory {
         self.lost = Some(LostLeader { node_id, term, lost_at_ms, cause });
         let text = if node_id == own {
             format!("no majority has answered this server for {ago} ms")
+        } else if facts.has_ended {
+            format!("the port of server {node_id} is closed: its process has ended")
         } else {
             format!("no message from server {node_id} for {ago} ms")
         };
@@ -235,6 +239,7 @@ mod tests {
         LeaderFacts {
             now_ms: 100_000,
             silence: Some(Duration::from_millis(silence_ms)),
+            has_ended: false,
             why: Cause::ConnectionLost,
             campaigned: Some(Cause::ConnectionLost),
         }

@@ -12,6 +12,7 @@ pub mod snapshot_source;
 mod addresses;
 mod batching;
 mod bootstrap;
+mod campaign;
 mod clock;
 mod compaction;
 mod conditions;

@@ -2,11 +2,9 @@
 //! stops when it cannot continue.
 
 use super::config::{Founders, RaftConfig};
-use super::consensus::{Consensus, LEASE, Raft};
+use super::consensus::{Consensus, Raft};
 use super::context::NodeContext;
-use super::election::{ElectionStep, ElectionView, Elections};
 use super::errors::{StartError, StopReason};
-use super::events::Events;
 use super::log_storage::LogStorage;
 use super::network::Network;
 use super::peers::{Handler, Mesh, MeshConfig};
@@ -16,7 +14,7 @@ use super::timing::Timing;
 use super::{bootstrap, handshake};
 use bytes::Bytes;
 use openraft::async_runtime::watch::WatchReceiver as _;
-use openraft::{Config, ServerState, SnapshotPolicy, StepDownPolicy};
+use openraft::{Config, SnapshotPolicy, StepDownPolicy};
 use rustchat_chat::ids::{LogIndex, NodeId};
 use rustchat_net::dns::Resolver;
 use rustchat_store::{Identity, Store, StoreError};
@@ -26,13 +24,10 @@ use rustchat_wire::record::{LogEntry, LogId};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{Notify, oneshot};
-use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
-/// Poll interval for conditions that have no watch channel.
-const POLL_INTERVAL: Duration = Duration::from_millis(50);
-/// A drained node campaigns only after this time without a leader.
-const DRAINED_ELECTION_WAIT: Duration = Duration::from_secs(6);
+/// Pause before the other servers are asked again for admission.
+const ADMIT_PAUSE: Duration = Duration::from_millis(500);
 /// Deadline of one admission request.
 const ADMIT_TIME: Duration = Duration::from_secs(6);
 
@@ -50,7 +45,8 @@ fn settings(name: &str) -> Config {
         enable_elect: false,
         enable_leader_restore: Some(false),
         allow_log_reversion: Some(false),
-        quorum_loss_probe_interval: Some(3000),
+        // `campaign` withholds heartbeats instead, since it knows who is connected.
+        quorum_loss_probe_interval: None,
         install_snapshot_timeout: 60_000,
         // `compaction` triggers snapshots, by the size of the log.
         snapshot_policy: SnapshotPolicy::Never,
@@ -181,7 +177,7 @@ pub(super) async fn request_admission(
                 return Ok(());
             }
         }
-        drop(tokio::time::timeout(10 * POLL_INTERVAL, peers.changed()).await);
+        drop(tokio::time::timeout(ADMIT_PAUSE, peers.changed()).await);
     }
 }
 
@@ -220,65 +216,6 @@ pub(super) async fn start_raft(
     Ok(())
 }
 
-/// Campaigns when a majority is connected and nobody leads, for as long as the node runs.
-pub(super) async fn campaign(consensus: Arc<Consensus>, events: Arc<Events>) {
-    let Some(mesh) = consensus.mesh() else { return };
-    let Some(raft) = consensus.wait_for_raft().await else { return };
-    let mut peers = mesh.peers();
-    let mut elections = Elections::default();
-    loop {
-        let view = view(&consensus, raft);
-        for step in elections.on_view(&view, Instant::now(), rand::random()) {
-            match step {
-                ElectionStep::Allow(allowed) => raft.runtime_config().elect(allowed),
-                ElectionStep::Elect => {
-                    let term = raft.metrics().borrow_watched().current_term;
-                    let text = "there is no leader, and a majority is connected";
-                    events.campaign(term + 1, consensus.why_no_leader(), text);
-                    if raft.trigger().elect(true).await.is_err() {
-                        return;
-                    }
-                }
-            }
-        }
-        let poll_at = Instant::now() + POLL_INTERVAL;
-        let next = elections.next().map_or(poll_at, |next| next.min(poll_at));
-        tokio::select! {
-            changed = peers.changed() => {
-                // Replication to a server that has come back need not wait for its next retry.
-                if changed.is_err() || raft.trigger().reset_backoff([]).await.is_err() {
-                    return;
-                }
-                peers.mark_unchanged();
-            }
-            () = tokio::time::sleep_until(next) => {}
-        }
-    }
-}
-
-/// A drained node lets the others lead, unless nobody has led for `DRAINED_ELECTION_WAIT`.
-fn defers_elections(consensus: &Consensus) -> bool {
-    consensus.elections.draining()
-        && consensus.elections.leader_silence().is_some_and(|age| age < DRAINED_ELECTION_WAIT)
-}
-
-fn view(consensus: &Consensus, raft: &Raft) -> ElectionView {
-    let metrics = raft.metrics();
-    let metrics = metrics.borrow_watched();
-    let other = metrics.current_leader.is_some_and(|id| id != consensus.raft_id());
-    let heard = other && consensus.elections.leader_silence().is_some_and(|age| age < LEASE);
-    let leads = metrics.state == ServerState::Leader;
-    let vote = (!metrics.vote.is_committed()).then(|| metrics.vote.leader_id());
-    ElectionView {
-        me: consensus.raft_id(),
-        configs: metrics.membership_config.get_joint_config().clone(),
-        live: consensus.live(),
-        led: heard || leads,
-        drained: !leads && defers_elections(consensus),
-        voted: vote.map(|id| (id.term, id.voted_for)),
-    }
-}
-
 /// Stops the node when another server refuses its data directory as stale.
 pub(super) async fn watch_refusals(mesh: Mesh, stop: StopSignal) {
     let mut refusals = mesh.refusals();
@@ -300,18 +237,14 @@ pub(super) async fn watch_refusals(mesh: Mesh, stop: StopSignal) {
 /// Stops the node when openraft has ended on its own.
 pub(super) async fn watch_raft(consensus: Arc<Consensus>, stop: StopSignal) {
     let Some(raft) = consensus.wait_for_raft().await else { return };
-    let mut metrics = raft.metrics();
-    loop {
-        let ended = metrics.borrow_watched().running_state.clone().err();
-        if let Some(error) = ended {
-            stop.stop(StopReason::Raft(format!("Raft has stopped: {error}")));
-            return;
-        }
-        if metrics.changed().await.is_err() {
-            stop.stop(StopReason::Raft("Raft has stopped".into()));
-            return;
-        }
-    }
+    // This channel is closed at the end, and does not change with every entry.
+    let mut role = raft.server_metrics();
+    while role.changed().await.is_ok() {}
+    let why = match &raft.metrics().borrow_watched().running_state {
+        Ok(()) => "Raft has stopped".to_owned(),
+        Err(error) => format!("Raft has stopped: {error}"),
+    };
+    stop.stop(StopReason::Raft(why));
 }
 
 /// Stops the node when its store reports that it cannot continue.

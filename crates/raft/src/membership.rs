@@ -62,7 +62,7 @@ impl MembershipTask {
         match self.ctx.consensus.leader() {
             Leader::ThisNode => {}
             Leader::Other(node_id) => return AdmitAnswer::Leader(node_id),
-            Leader::Electing | Leader::None => {
+            Leader::NotReady | Leader::None => {
                 return AdmitAnswer::NotNow("there is no leader".into());
             }
         }

@@ -2,7 +2,7 @@
 
 use super::context::NodeContext;
 use super::events::{EventBuilder, refusal_cause, refusal_text};
-use super::peers::CallError;
+use super::peers::{CallError, Mesh};
 use super::pipeline::{AppendResults, pipeline};
 use super::raft_id::node_id_of;
 use super::snapshot_transfer;
@@ -29,12 +29,16 @@ use rustchat_wire::raft::{
 };
 use std::future::ready;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 use tokio::time::Instant;
 
 /// Deadline for a message with entries. It is long because the follower's disk may stall; a dead
 /// connection is noticed much earlier.
 const APPEND_TIME: Duration = Duration::from_secs(5);
+/// It grows by a second for so many bytes. Entries that are sent again before they could arrive over
+/// a lossy network never would.
+const SLOWEST_APPEND: u64 = 8 * 1024;
 
 /// Creates a [`Peer`] for every member.
 #[derive(Clone)]
@@ -74,6 +78,12 @@ pub(super) struct Peer {
 }
 
 impl Peer {
+    /// The mesh, if it is connected with this member. The server with its node ID may have another
+    /// Raft ID by now.
+    fn mesh(&self) -> Option<Mesh> {
+        self.ctx.consensus.mesh().filter(|mesh| mesh.raft_id(self.node_id) == Some(self.target))
+    }
+
     async fn call(
         &self,
         kind: MessageKind,
@@ -81,14 +91,7 @@ impl Peer {
         payload: Bytes,
         deadline: Duration,
     ) -> Result<Bytes, RPCError<TypeConfig>> {
-        let Some(mesh) = self.ctx.consensus.mesh() else {
-            return Err(unreachable("not connected"));
-        };
-        // The server with this node ID may have another Raft ID by now.
-        let same = mesh.peers().borrow().get(&self.node_id).map(|h| h.raft_id == self.target);
-        if same != Some(true) {
-            return Err(unreachable("not connected"));
-        }
+        let mesh = self.mesh().ok_or_else(|| unreachable("not connected"))?;
         mesh.call(self.node_id, kind, payload, deadline).await.map_err(|error| match error {
             CallError::NotConnected
             | CallError::Full
@@ -109,18 +112,14 @@ impl Peer {
         rpc: AppendEntriesRequest<TypeConfig>,
         option: &RPCOption,
     ) -> Result<AppendEntriesResponse<TypeConfig>, RPCError<TypeConfig>> {
+        let payload = encode(&rpc);
+        let is_silent = self.ctx.consensus.elections.withholds_heartbeats.load(Ordering::Relaxed);
         let deadline = match self.kind {
+            MessageKind::Heartbeat if is_silent => return Err(unreachable("no majority answers")),
             MessageKind::Heartbeat => option.hard_ttl(),
-            _ => APPEND_TIME,
+            _ => APPEND_TIME + Duration::from_secs(payload.len() as u64 / SLOWEST_APPEND),
         };
-        let append = Append {
-            vote: plain_vote(&rpc.vote),
-            prev: rpc.prev_log_id.as_ref().map(plain_id),
-            entries: rpc.entries.iter().map(type_config::plain_entry).collect(),
-            commit: rpc.leader_commit.as_ref().map(plain_id),
-        };
-        let answer =
-            self.call(self.kind, RPCTypes::AppendEntries, append.encode(), deadline).await?;
+        let answer = self.call(self.kind, RPCTypes::AppendEntries, payload, deadline).await?;
         Ok(match AppendAnswer::decode(answer).map_err(malformed)? {
             AppendAnswer::Success => AppendEntriesResponse::Success,
             AppendAnswer::Partial(id) => {
@@ -182,6 +181,16 @@ impl Peer {
     }
 }
 
+fn encode(rpc: &AppendEntriesRequest<TypeConfig>) -> Bytes {
+    let append = Append {
+        vote: plain_vote(&rpc.vote),
+        prev: rpc.prev_log_id.as_ref().map(plain_id),
+        entries: rpc.entries.iter().map(type_config::plain_entry).collect(),
+        commit: rpc.leader_commit.as_ref().map(plain_id),
+    };
+    append.encode()
+}
+
 fn unreachable(why: &str) -> RPCError<TypeConfig> {
     RPCError::Unreachable(Unreachable::from_string(why))
 }
@@ -214,11 +223,16 @@ impl RaftNetworkV2<TypeConfig> for Peer {
         S: Stream<Item = AppendEntriesRequest<TypeConfig>> + OptionalSend + Unpin + 'static,
     {
         let this = &*self;
-        let answers = pipeline(input, move |rpc| {
+        let ask = move |rpc| {
             let option = option.clone();
             async move { this.append(rpc, &option).await }
-        });
-        Box::pin(ready(Ok(answers)))
+        };
+        // A heartbeat is sent for its answer.
+        let tell = move |rpc: &_| {
+            let mesh = this.mesh().filter(|_| this.kind == MessageKind::Append);
+            mesh.is_some_and(|mesh| mesh.send(this.node_id, this.kind, encode(rpc)).is_ok())
+        };
+        Box::pin(ready(Ok(pipeline(input, ask, tell))))
     }
 
     async fn vote(

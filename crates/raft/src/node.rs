@@ -20,12 +20,12 @@ use super::quorum_read::{self, QuorumReader};
 use super::raft_id::node_id_of;
 use super::requests::RequestInbox;
 use super::snapshot_source::SnapshotSource;
-use super::state_machine::{SnapshotData, StateMachine};
+use super::state_machine::StateMachine;
 use super::stop::StopSignal;
 use super::timing::{Timing, TimingSummary};
 use super::{
-    compaction, data_check, handshake, leader_transfer, lifecycle, liveness, membership, orders,
-    status,
+    campaign, compaction, data_check, handshake, leader_transfer, lifecycle, liveness, membership,
+    orders, status,
 };
 use bytes::Bytes;
 use rustchat_chat::ids::{LogIndex, NodeId};
@@ -227,13 +227,7 @@ impl Node {
     /// meanwhile. `None` before the node runs and after it has stopped.
     pub async fn state(&self) -> Option<(Checkpoint, Vec<Row>)> {
         let snapshot = self.inner.ctx.consensus.raft()?.get_snapshot().await.ok()??;
-        match snapshot.snapshot {
-            SnapshotData::Received(checkpoint, rows) => Some((checkpoint, rows)),
-            SnapshotData::Local(machine) => {
-                let machine = machine.lock().await;
-                Some((machine.checkpoint(), machine.state_rows()))
-            }
-        }
+        snapshot.snapshot.into_rows().await.ok()
     }
 
     /// Whether all members are connected and know a higher format, so that the state is soon raised
@@ -464,7 +458,7 @@ impl NodeInner {
             return;
         }
         self.spawn(handshake::review(Arc::clone(ctx)));
-        self.spawn(lifecycle::campaign(Arc::clone(consensus), Arc::clone(events)));
+        self.spawn(campaign::run(Arc::clone(consensus), Arc::clone(events)));
         self.spawn(founding.run(
             Arc::clone(consensus),
             Arc::clone(store),

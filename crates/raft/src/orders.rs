@@ -118,7 +118,7 @@ pub(super) async fn execute(ctx: &NodeContext, ordered: Ordered) -> OrderAnswer 
     match settled_leader(ctx).await {
         Leader::ThisNode => {}
         Leader::Other(node_id) => return OrderAnswer::Leader(node_id),
-        Leader::Electing => {
+        Leader::NotReady => {
             return OrderAnswer::NotNow("the leader has only just been elected: try again".into());
         }
         Leader::None => return OrderAnswer::NotNow("there is no leader".into()),
@@ -185,7 +185,7 @@ async fn settled_leader(ctx: &NodeContext) -> Leader {
     let until = Instant::now() + NEW_LEADER_WAIT;
     loop {
         match ctx.consensus.leader() {
-            Leader::Electing if Instant::now() < until => tokio::time::sleep(POLL_INTERVAL).await,
+            Leader::NotReady if Instant::now() < until => tokio::time::sleep(POLL_INTERVAL).await,
             leader => return leader,
         }
     }

@@ -19,36 +19,49 @@ pub(super) type AppendResults<'s> =
 struct PipelinedAnswer {
     /// The server's last entry, if it accepted the whole request.
     last: Option<RaftLogId>,
-    /// Set if the next request has no entries and only announces a commit.
-    repeated: Arc<AtomicBool>,
+    state: Arc<RequestState>,
     result: StreamAppendResult<TypeConfig>,
+}
+
+#[derive(Default)]
+struct RequestState {
+    /// The next request has no entries and only announces a commit.
+    is_repeated: AtomicBool,
+    /// The follower has accepted all of it, and openraft was told so.
+    is_accepted: AtomicBool,
 }
 
 /// Sends up to `limits::PEER_APPENDS` requests at a time. Stops at the first request that the
 /// follower did not accept in full; later ones are void.
+///
+/// A request that only announces a commit goes to `tell` if the follower has accepted all earlier
+/// ones: its answer would say nothing new. `tell` returns whether it was sent.
 pub(super) fn pipeline<'s, A>(
     requests: impl Stream<Item = AppendEntriesRequest<TypeConfig>> + Send + 's,
     ask: impl Fn(AppendEntriesRequest<TypeConfig>) -> A + Send + 's,
+    tell: impl Fn(&AppendEntriesRequest<TypeConfig>) -> bool + Send + 's,
 ) -> AppendResults<'s>
 where
     A: Future<Output = Result<AppendEntriesResponse<TypeConfig>, RPCError<TypeConfig>>> + Send + 's,
 {
-    let mut before = None::<Arc<AtomicBool>>;
-    let answers = requests.map(move |request| {
-        let repeated = Arc::<AtomicBool>::default();
-        let before = before.replace(Arc::clone(&repeated));
+    let mut before = None::<Arc<RequestState>>;
+    let answers = requests.filter_map(move |request| {
         if request.entries.is_empty()
-            && let Some(before) = before
+            && let Some(before) = &before
         {
-            before.store(true, Ordering::Relaxed);
+            if before.is_accepted.load(Ordering::Relaxed) && tell(&request) {
+                return ready(None);
+            }
+            before.is_repeated.store(true, Ordering::Relaxed);
         }
+        let state = Arc::clone(before.insert(Arc::default()));
         let prev = request.prev_log_id;
         let last = request.entries.last().map(|entry| entry.log_id).or(prev);
         let answer = ask(request);
-        async move {
+        ready(Some(async move {
             let result = answer.await?.into_stream_result(prev, last);
-            Ok(PipelinedAnswer { last, repeated, result })
-        }
+            Ok(PipelinedAnswer { last, state, result })
+        }))
     });
     let reported =
         answers.buffered(PEER_APPENDS).scan(PipelineState::default(), |session, answer| {
@@ -73,7 +86,7 @@ impl PipelineState {
         &mut self,
         answer: Result<PipelinedAnswer, RPCError<TypeConfig>>,
     ) -> Option<Option<Result<StreamAppendResult<TypeConfig>, RPCError<TypeConfig>>>> {
-        let PipelinedAnswer { last, repeated, result } = match answer {
+        let PipelinedAnswer { last, state, result } = match answer {
             Ok(answer) => answer,
             Err(error) => {
                 self.ended = true;
@@ -86,9 +99,10 @@ impl PipelineState {
                 // Skipped: openraft would also match this answer to the next request, and consider
                 // the follower's acknowledgement more recent than it is. The next answer reports
                 // the same log position.
-                if repeated.load(Ordering::Relaxed) {
+                if state.is_repeated.load(Ordering::Relaxed) {
                     return Some(None);
                 }
+                state.is_accepted.store(true, Ordering::Relaxed);
             }
             // A server that has just started may handle a later request first. Nothing is lost: the
             // stream ends, and openraft continues after the last accepted entry.
@@ -132,7 +146,8 @@ mod tests {
     ) -> Vec<Result<u64, u64>> {
         let prev = |request: &AppendEntriesRequest<TypeConfig>| request.prev_log_id.unwrap().index;
         let ask = |request| ready(Ok(answer(prev(&request))));
-        let answers = pipeline(stream::iter(requests), ask).collect::<Vec<_>>().now_or_never();
+        let answers = pipeline(stream::iter(requests), ask, |_| panic!("it overtakes an answer"));
+        let answers = answers.collect::<Vec<_>>().now_or_never();
         let index = |answer: Result<StreamAppendResult<TypeConfig>, _>| match answer.unwrap() {
             Ok(accepted) => Ok(accepted.unwrap().index),
             Err(StreamAppendError::Conflict(at)) => Err(at.index),
@@ -146,6 +161,26 @@ mod tests {
         let requests = vec![request(1, 3), request(3, 4), request(4, 4), request(4, 6)];
         let accepted = reported(requests, |_| AppendEntriesResponse::Success);
         assert_eq!(accepted, [Ok(3), Ok(4), Ok(6)], "a commit announcement is answered once");
+    }
+
+    #[test]
+    fn a_commit_after_the_last_answer_is_announced_without_asking() {
+        for (is_connected, expected) in [(true, None), (false, Some(3))] {
+            let (requests, mut receiver) = tokio::sync::mpsc::channel(1);
+            let told = AtomicUsize::new(0);
+            let tell = |_: &_| told.fetch_add(1, Ordering::Relaxed) == 0 && is_connected;
+            let ask = |_| ready(Ok(AppendEntriesResponse::Success));
+            let mut answers =
+                pipeline(stream::poll_fn(move |cx| receiver.poll_recv(cx)), ask, tell);
+            let mut answer_to = |request| {
+                requests.try_send(request).unwrap();
+                Some(answers.next().now_or_never()??.unwrap().unwrap()?.index)
+            };
+            assert_eq!(answer_to(request(1, 3)), Some(3));
+            assert_eq!(answer_to(request(3, 3)), expected);
+            assert_eq!(told.load(Ordering::Relaxed), 1);
+            assert_eq!(answer_to(request(3, 4)), Some(4));
+        }
     }
 
     #[test]
@@ -167,7 +202,7 @@ mod tests {
             asked.fetch_add(1, Ordering::Relaxed);
             std::future::pending()
         };
-        assert!(pipeline(requests, ask).next().now_or_never().is_none());
+        assert!(pipeline(requests, ask, |_| true).next().now_or_never().is_none());
         assert_eq!(asked.into_inner(), PEER_APPENDS);
     }
 }

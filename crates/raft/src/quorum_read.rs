@@ -92,7 +92,7 @@ impl ReadRounds {
             while let Ok(next) = self.waiting.try_recv() {
                 waiting.push(next);
             }
-            let leading = matches!(self.consensus.leader(), Leader::ThisNode | Leader::Electing);
+            let leading = matches!(self.consensus.leader(), Leader::ThisNode | Leader::NotReady);
             let index = tokio::time::timeout(ROUND_TIMEOUT, self.round()).await.ok().flatten();
             let now = Instant::now();
             for one in std::mem::take(&mut waiting) {
@@ -110,7 +110,7 @@ impl ReadRounds {
 
     async fn round(&self) -> Option<LogIndex> {
         match self.consensus.leader() {
-            Leader::ThisNode | Leader::Electing => {
+            Leader::ThisNode | Leader::NotReady => {
                 let read = self.consensus.raft()?.get_read_log_id(ReadPolicy::ReadIndex).await;
                 read.ok().map(|(id, _)| LogIndex(id.index()))
             }

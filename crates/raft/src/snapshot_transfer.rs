@@ -38,7 +38,7 @@ pub(super) async fn send(
 ) -> Result<RaftVote, String> {
     let mesh = ctx.consensus.mesh().ok_or("not connected")?;
     let node_id = node_id_of(target);
-    if mesh.peers().borrow().get(&node_id).map(|hello| hello.raft_id) != Some(target) {
+    if mesh.raft_id(node_id) != Some(target) {
         return Err("not connected".into());
     }
     let on_error = |error| match error {
@@ -85,13 +85,8 @@ async fn of_own_store(
     data: SnapshotData,
 ) -> Result<OutgoingSnapshot, SourceError> {
     let pin = ctx.store.upkeep().pin().await;
-    let (checkpoint, state) = match data {
-        SnapshotData::Received(checkpoint, rows) => (checkpoint, rows),
-        SnapshotData::Local(machine) => {
-            let machine = machine.lock().await;
-            (machine.checkpoint(), machine.state_rows())
-        }
-    };
+    let (checkpoint, state) =
+        data.into_rows().await.map_err(|error| SourceError::NotNow(error.to_string()))?;
     if state.iter().any(|row| row.table == Table::Shards) {
         return Err(SourceError::NotNow("the server is still starting".into()));
     }

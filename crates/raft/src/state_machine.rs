@@ -12,6 +12,7 @@ use openraft::{EntryPayload, OptionalSend, RaftSnapshotBuilder, alias};
 use parking_lot::Mutex as SyncMutex;
 use rustchat_chat::ids::{ClusterId, LogIndex};
 use rustchat_chat::limits;
+use rustchat_os::threads::spawn_blocking;
 use rustchat_store::{Store, StoreError};
 use rustchat_wire::raft::{Batch, Membership};
 use rustchat_wire::record::{Checkpoint, LogId, Row};
@@ -25,6 +26,19 @@ pub(super) enum SnapshotData {
     Local(Arc<Mutex<Box<dyn Machine>>>),
     /// A received snapshot. Its history is in the store already, but not visible.
     Received(Checkpoint, Vec<Row>),
+}
+
+impl SnapshotData {
+    /// The state and its position. Another thread encodes it, since heartbeats must go on.
+    pub(super) async fn into_rows(self) -> io::Result<(Checkpoint, Vec<Row>)> {
+        match self {
+            Self::Received(checkpoint, rows) => Ok((checkpoint, rows)),
+            Self::Local(machine) => {
+                let machine = machine.lock_owned().await;
+                Ok(spawn_blocking(move || (machine.checkpoint(), machine.state_rows())).await?)
+            }
+        }
+    }
 }
 
 pub(super) type Snapshot = alias::SnapshotOf<TypeConfig, SnapshotData>;
@@ -252,13 +266,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         _: &RaftSnapshotMeta,
         snapshot: SnapshotData,
     ) -> Result<(), io::Error> {
-        let (checkpoint, rows) = match snapshot {
-            SnapshotData::Received(checkpoint, rows) => (checkpoint, rows),
-            SnapshotData::Local(machine) => {
-                let machine = machine.lock().await;
-                (machine.checkpoint(), machine.state_rows())
-            }
-        };
+        let (checkpoint, rows) = snapshot.into_rows().await?;
         let mut machine = self.writable().await?;
         let installed = match self.store.install(checkpoint, rows).await {
             Ok(()) => machine.reload().await,

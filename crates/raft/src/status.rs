@@ -1,13 +1,14 @@
 //! Keeps the node's status up to date, and records changes of the leader and of the membership as
 //! events.
 
-use super::consensus::LEASE;
+use super::consensus::{LEASE, Raft};
 use super::context::NodeContext;
 use super::events::EventBuilder;
 use super::leadership::{LeaderFacts, LeaderHistory};
 use super::node_status::{ElectionCounts, NodeStatus, Role};
 use super::raft_id::node_id_of;
 use super::type_config::{TypeConfig, index_or_zero};
+use openraft::alias::WatchReceiverOf;
 use openraft::async_runtime::watch::WatchReceiver as _;
 use openraft::{Instant as _, RaftMetrics, ServerState};
 use rustchat_chat::ids::{LogIndex, NodeId};
@@ -21,10 +22,13 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
-use tokio::time::Instant;
+use tokio::time::{Instant, sleep, sleep_until};
 
 /// Maximum age of the status.
 const MAX_AGE: Duration = Duration::from_millis(50);
+/// Minimum time between two updates for the progress of the log, which may change with every
+/// message. Without a leader there is none, since that progress may show a new one.
+const PROGRESS_INTERVAL: Duration = Duration::from_millis(25);
 /// Minimum time between two updates, whatever happens.
 const MIN_INTERVAL: Duration = Duration::from_millis(5);
 
@@ -33,7 +37,8 @@ pub(super) async fn run(ctx: Arc<NodeContext>, status: watch::Sender<NodeStatus>
     let mut history = LeaderHistory::default();
     let mut members = Vec::new();
     loop {
-        let change = next_change(&ctx);
+        let urgent = next_change(&ctx, |raft| raft.server_metrics());
+        let progress = next_change(&ctx, |raft| raft.metrics());
         ctx.conditions.update_disk_space();
         let mut now = current(&ctx);
         follow(&ctx, &mut history, &mut now);
@@ -42,19 +47,40 @@ pub(super) async fn run(ctx: Arc<NodeContext>, status: watch::Sender<NodeStatus>
             members.clone_from(&now.members);
         }
         record_acknowledged(&ctx);
+        let has_leader = now.leader.is_some();
         status.send_if_modified(|old| {
             let changed = *old != now;
             *old = now;
             changed
         });
-        tokio::time::sleep(MIN_INTERVAL).await;
-        drop(tokio::time::timeout(MAX_AGE, change).await);
+        let progress = async {
+            if has_leader {
+                sleep(PROGRESS_INTERVAL).await;
+            }
+            tokio::select! {
+                () = progress => {}
+                () = ctx.consensus.elections.leader_spoke.notified() => {}
+            }
+        };
+        let earliest = Instant::now() + MIN_INTERVAL;
+        tokio::select! {
+            () = urgent => {}
+            () = progress => {}
+            () = sleep(MAX_AGE) => {}
+        }
+        if Instant::now() < earliest {
+            sleep_until(earliest).await;
+        }
     }
 }
 
-/// Completes once something that the status shows has changed since this call.
-fn next_change(ctx: &NodeContext) -> impl Future<Output = ()> {
-    let mut metrics = ctx.consensus.raft().map(|raft| raft.metrics());
+/// Completes once these metrics of openraft, the connections or this node's part in elections have
+/// changed since this call.
+fn next_change<T: Send + Sync + 'static>(
+    ctx: &NodeContext,
+    metrics: fn(&Raft) -> WatchReceiverOf<TypeConfig, T>,
+) -> impl Future<Output = ()> {
+    let mut metrics = ctx.consensus.raft().map(metrics);
     let peers = ctx.consensus.mesh().map(|mesh| mesh.peers());
     // openraft hands out clones of a receiver that nobody reads, so a clone starts with an unseen
     // value. Mark it as seen.
@@ -180,11 +206,10 @@ fn running(ctx: &NodeContext, metrics: &RaftMetrics<TypeConfig>, status: &mut No
         // A leader without a majority does not count.
         status.leader = status.leads_with_quorum.then_some(ctx.config().node_id);
     } else {
-        let silence = ctx.consensus.elections.leader_silence();
-        status.heartbeat_age_ms = silence.map(ms);
-        let fresh = silence.is_some_and(|age| age < LEASE);
+        status.heartbeat_age_ms = ctx.consensus.elections.leader_silence().map(ms);
         let other = metrics.current_leader.filter(|id| *id != ctx.consensus.raft_id());
-        status.leader = if fresh && !voted_since { other.map(node_id_of) } else { None };
+        status.leader =
+            other.map(node_id_of).filter(|leader| ctx.consensus.has_lease(*leader) && !voted_since);
     }
 }
 
@@ -207,9 +232,11 @@ fn members(metrics: &RaftMetrics<TypeConfig>) -> Vec<MemberView> {
 /// Records changes of the leader, and adds the election statistics to the status.
 fn follow(ctx: &NodeContext, history: &mut LeaderHistory, now: &mut NodeStatus) {
     let events = &ctx.events;
+    let last_leader = ctx.consensus.elections.last_leader();
     let facts = LeaderFacts {
         now_ms: now_ms(),
         silence: ctx.consensus.elections.leader_silence(),
+        has_ended: last_leader.is_some_and(|leader| ctx.consensus.leader_has_ended(leader)),
         why: ctx.consensus.why_no_leader(),
         campaigned: events.campaigned(now.term),
     };

@@ -10,7 +10,7 @@ use futures::stream::{FuturesUnordered, StreamExt as _};
 use parking_lot::{Mutex, MutexGuard};
 use rustchat_chat::ids::NodeId;
 use rustchat_chat::limits::{
-    ENTRY_BYTES, FRAME_PEER, PEER_APPENDS, PEER_CALLS, PEER_CONTROL_HANDLERS, PEER_FRAGMENT,
+    ENTRY_BYTES, FRAME_PEER, PEER_APPENDS, PEER_CALLS, PEER_CONTROL_HANDLERS,
 };
 use rustchat_net::connection::{ConnError, Reader, Writer};
 use rustchat_wire::peer::{Lane, MessageKind, PeerFrame, PeerHello};
@@ -267,11 +267,13 @@ impl Connection {
         }
     }
 
-    /// Buffers frames up to about one fragment. More would only delay more urgent frames.
+    /// Buffers frames up to about one fragment, once the kernel has taken all earlier ones. More
+    /// would only delay more urgent frames.
     fn fill(&self, to: &mut Writer, handler: &dyn Handler) -> Instant {
         let now = Instant::now();
         let mut state = self.lock();
-        while to.pending() < PEER_FRAGMENT {
+        let most = if to.pending() == 0 { state.multiplexer.fragment() } else { 0 };
+        while to.pending() < most {
             let Some(mut frame) = state.multiplexer.poll_frame(now) else { break };
             if frame.kind.is_none() && frame.call != 0 {
                 frame.report = handler.report();

@@ -1,9 +1,9 @@
 //! Accepts connections from the servers with lower node IDs. Also runs a connection, on both sides,
 //! after the handshake.
 
-use super::connection::{Connection, Serving};
+use super::connection::{Connection, ConnectionEnd, Serving};
 use super::handshake::{self, Halves, HelloError};
-use super::{Context, HelloStage, socket};
+use super::{Context, HelloStage, probe, socket};
 use rustchat_chat::ids::NodeId;
 use rustchat_chat::limits::{
     PEER_BACKOFF_MIN, PEER_SILENCE, UNKNOWN_PEERS, UNKNOWN_PEERS_PER_ADDRESS,
@@ -124,6 +124,9 @@ pub(super) async fn serve(context: &Context, theirs: PeerHello, number: u64, end
     let ended = connection.run(ends, serving).await;
     drop(guard);
     tracing::info!(seat = node_id.0, %ended, "no longer connected to server {node_id}");
+    if !matches!(ended, ConnectionEnd::Here | ConnectionEnd::Silent) {
+        context.spawn(probe::run(context.clone(), slot));
+    }
 }
 
 /// Removes the connection, even if its task is dropped at shutdown.

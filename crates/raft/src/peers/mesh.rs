@@ -174,6 +174,19 @@ impl Mesh {
         self.shared.slot(node_id).is_some_and(|slot| slot.current().is_some())
     }
 
+    /// The Raft ID in the hello of `node_id`, while it is connected.
+    #[must_use]
+    pub(crate) fn raft_id(&self, node_id: NodeId) -> Option<u64> {
+        Some(self.shared.connection(node_id)?.hello.raft_id)
+    }
+
+    /// When the port of `node_id` was last found closed after a lost connection: its process had
+    /// ended then. Receivers of [`Mesh::peers`] are notified of a new time.
+    #[must_use]
+    pub(crate) fn port_closed_at(&self, node_id: NodeId) -> Option<Instant> {
+        *self.shared.slot(node_id)?.port_closed_at.lock()
+    }
+
     /// The health of the connection with `node_id`; `None` if there is none.
     #[must_use]
     pub(crate) fn health(&self, node_id: NodeId) -> Option<PeerHealth> {

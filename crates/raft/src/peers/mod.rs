@@ -6,6 +6,7 @@
 //! Mesh ── call, send ──→ Connection ── Multiplexer (fragments, lanes, credit) ──→ socket
 //! Handler ←── a task for each lane ──┘
 //! dial, listener: make connections, handshake: the handshake, recheck: check live connections again
+//! probe: whether the process behind a lost connection has ended
 //! ```
 //!
 //! The handler gets the messages of a server's log, forward and snapshot lanes in the order in
@@ -21,6 +22,7 @@ mod handshake;
 mod listener;
 mod mesh;
 mod multiplexer;
+mod probe;
 mod recheck;
 mod slot;
 mod socket;

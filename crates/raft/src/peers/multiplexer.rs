@@ -11,7 +11,10 @@
 //! no space for an answer.
 
 use bytes::{Bytes, BytesMut};
-use rustchat_chat::limits::{PEER_FRAGMENT, PEER_FRAGMENT_COST, PEER_PING, PEER_SILENCE};
+use rustchat_chat::limits::{
+    MESSAGE_PEER, PEER_FRAGMENT, PEER_FRAGMENT_COST, PEER_PING, PEER_SILENCE, PEER_SLOW_ROUND_TRIP,
+    PEER_SMALL_FRAGMENT,
+};
 use rustchat_wire::peer::{Credit, Lane, MessageKind, PeerFrame};
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -81,8 +84,18 @@ struct OutgoingMessage<P> {
     kind: MessageKind,
     call: u64,
     rest: Bytes,
-    started: bool,
+    /// The length of its fragments; `None` until the first one is sent.
+    fragment: Option<usize>,
     _permit: P,
+}
+
+impl<P> OutgoingMessage<P> {
+    /// The length of its next fragment, if a new message would get fragments of `preferred` bytes.
+    fn next_length(&self, preferred: usize) -> usize {
+        // The cost of small fragments would not leave a long message enough credit.
+        let first = if self.rest.len() > MESSAGE_PEER / 2 { PEER_FRAGMENT } else { preferred };
+        self.fragment.unwrap_or(first).min(self.rest.len())
+    }
 }
 
 #[derive(Default)]
@@ -133,21 +146,21 @@ impl<P> Multiplexer<P> {
     /// Queues a question; `call` is 0 if no answer is wanted.
     pub(super) fn ask(&mut self, kind: MessageKind, call: u64, payload: Bytes, permit: P) {
         let message =
-            OutgoingMessage { kind, call, rest: payload, started: false, _permit: permit };
+            OutgoingMessage { kind, call, rest: payload, fragment: None, _permit: permit };
         self.out[kind.lane() as usize].questions.push_back(message);
     }
 
     /// Queues the answer to a question.
     pub(super) fn answer(&mut self, kind: MessageKind, call: u64, payload: Bytes, permit: P) {
         let message =
-            OutgoingMessage { kind, call, rest: payload, started: false, _permit: permit };
+            OutgoingMessage { kind, call, rest: payload, fragment: None, _permit: permit };
         self.out[kind.lane() as usize].answers.push_back(message);
     }
 
     /// Cancels a call: its question is dropped if nothing of it was sent.
     pub(super) fn forget(&mut self, kind: MessageKind, call: u64) {
         let questions = &mut self.out[kind.lane() as usize].questions;
-        questions.retain(|message| message.call != call || message.started);
+        questions.retain(|message| message.call != call || message.fragment.is_some());
     }
 
     /// Takes the lane's next question of a kind that `accepts` accepts. This returns its credit.
@@ -189,6 +202,12 @@ impl<P> Multiplexer<P> {
         self.round_trip
     }
 
+    /// The bytes that a heartbeat may have to wait for: fewer on a connection that may be slow.
+    pub(super) fn fragment(&self) -> usize {
+        let is_fast = self.round_trip.is_none_or(|time| time <= PEER_SLOW_ROUND_TRIP);
+        if is_fast { PEER_FRAGMENT } else { PEER_SMALL_FRAGMENT }
+    }
+
     fn next(&self, now: Instant) -> Option<NextFrame> {
         if let Some(ping) = self.pong {
             return Some(NextFrame::Pong(ping));
@@ -207,7 +226,7 @@ impl<P> Multiplexer<P> {
                 return Some(NextFrame::Fragment { lane, answer: true });
             }
             let first = out.questions.front()?;
-            let needs = first.rest.len().min(PEER_FRAGMENT) + PEER_FRAGMENT_COST;
+            let needs = first.next_length(self.fragment()) + PEER_FRAGMENT_COST;
             (needs <= out.credit).then_some(NextFrame::Fragment { lane, answer: false })
         })
     }
@@ -240,7 +259,10 @@ impl<P> Multiplexer<P> {
                 self.next_ping = now + PEER_PING;
                 PeerFrame { call: self.ping, ..empty }
             }
-            NextFrame::Fragment { lane, answer } => self.out[lane as usize].cut(lane, answer)?,
+            NextFrame::Fragment { lane, answer } => {
+                let fragment = self.fragment();
+                self.out[lane as usize].cut(lane, answer, fragment)?
+            }
         };
         let owes = |lane: &Lane| self.inn[*lane as usize].owed > 0;
         if let Some(lane) = pays.or_else(|| Lane::ALL.into_iter().find(owes)) {
@@ -289,14 +311,14 @@ impl<P> Multiplexer<P> {
 
 impl<P> Outgoing<P> {
     /// Cuts the next fragment off the first answer or question.
-    fn cut(&mut self, lane: Lane, answer: bool) -> Option<PeerFrame> {
+    fn cut(&mut self, lane: Lane, answer: bool, preferred: usize) -> Option<PeerFrame> {
         let queue = if answer { &mut self.answers } else { &mut self.questions };
         let message = queue.front_mut()?;
-        let payload = message.rest.split_to(message.rest.len().min(PEER_FRAGMENT));
+        let payload = message.rest.split_to(message.next_length(preferred));
         let more = !message.rest.is_empty();
         let kind = Some(message.kind);
         let call = message.call;
-        message.started = true;
+        message.fragment = Some(payload.len());
         if !more {
             queue.pop_front();
         }

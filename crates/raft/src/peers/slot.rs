@@ -9,6 +9,7 @@ use rustchat_wire::message::ServerAddress;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use tokio::sync::Notify;
+use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 pub(super) struct PeerSlot {
@@ -17,6 +18,8 @@ pub(super) struct PeerSlot {
     /// Notified when the server may have a new address.
     pub moved: Notify,
     current: Mutex<Option<Arc<Connection>>>,
+    /// When its port was last found closed.
+    pub port_closed_at: Mutex<Option<Instant>>,
     pub lane_order: LaneOrder,
     pub removed: CancellationToken,
 }
@@ -37,6 +40,7 @@ impl PeerSlot {
             known: Mutex::new(KnownAddresses { known, announced: None }),
             moved: Notify::new(),
             current: Mutex::new(None),
+            port_closed_at: Mutex::new(None),
             lane_order,
             removed: CancellationToken::new(),
         }

@@ -65,9 +65,15 @@ async fn a_leader_that_dies_is_followed_by_another_and_comes_back_as_a_follower(
     let mut cluster = Cluster::started(Backend::Memory, 3).await;
     let first = cluster.leader().await;
     cluster.commit_text(first, "before").await;
+    cluster.agree().await;
+    let term = cluster.status(first).term;
     cluster.kill(first).await;
     let second = cluster.leader().await;
     assert_ne!(first, second);
+    for node_id in cluster.nodes.keys() {
+        let elections = &cluster.node(*node_id).inner.ctx.consensus.elections;
+        assert!(elections.is_lease_dropped(term), "node {node_id} has waited for the lease");
+    }
     cluster.commit_text(second, "between").await;
     cluster.start(first).await;
     cluster.commit_text(first, "after").await;
@@ -87,7 +93,7 @@ async fn a_node_without_all_committed_entries_is_not_elected() {
     // Node 1 campaigns first: a drained node that has heard a leader lately leaves that to others.
     let drained = RaftConfig { draining: true, ..cluster.config(NodeId(2), false) };
     cluster.start_as(drained).await;
-    cluster.node(NodeId(2)).inner.ctx.consensus.elections.record_leader_heard();
+    cluster.node(NodeId(2)).inner.ctx.consensus.elections.record_leader_heard(Instant::now());
     cluster.start(NodeId(1)).await;
     let refused = |e: &NodeEvent| e.text.contains("log is behind") && e.peer == Some(NodeId(1));
     cluster

@@ -342,10 +342,9 @@ impl Session {
             return;
         }
         self.send(ServerMsg::Cluster(cluster));
-        if cluster.leader.is_some()
-            && (before.leader, before.term) != (cluster.leader, cluster.term)
-        {
-            // Entries that the old leader had not committed are lost.
+        let is_new = (before.leader, before.term) != (cluster.leader, cluster.term);
+        if cluster.leader.is_some() && (is_new || cluster.live > before.live) {
+            // What the old leader had not committed is lost, as is what a broken connection held.
             if let Phase::Live(live) = &mut self.phase {
                 live.paused_until = None;
                 live.sends.resubmit_all();

@@ -179,6 +179,21 @@ fn urgent_messages_overtake_long_ones() {
 }
 
 #[test]
+fn a_slow_connection_gets_small_fragments_as_far_as_the_credit_allows() {
+    for (length, expected) in
+        [(MESSAGE_PEER / 2, PEER_SMALL_FRAGMENT), (MESSAGE_PEER, PEER_FRAGMENT)]
+    {
+        let (mut link, now) = link();
+        let now = now + 2 * PEER_SLOW_ROUND_TRIP;
+        link.on_ping(1, true, now);
+        link.ask(MessageKind::Append, 1, body(length, 0), ());
+        let lengths: Vec<_> =
+            std::iter::from_fn(|| link.poll_frame(now)).map(|frame| frame.payload.len()).collect();
+        assert_eq!(lengths, vec![expected; length / expected]);
+    }
+}
+
+#[test]
 fn a_lane_without_credit_waits_and_holds_up_no_other() {
     let (mut link, now) = link();
     let mut receiver = Multiplexer::<()>::new(now);

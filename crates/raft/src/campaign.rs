@@ -1,0 +1,120 @@
+//! Runs this node's part in elections: collects the facts for [`Elections`], and tells openraft
+//! what they decide.
+
+use super::consensus::{Consensus, LEASE, Raft};
+use super::election::{ElectionStep, ElectionView, Elections, withholds_heartbeats};
+use super::events::Events;
+use super::raft_id::node_id_of;
+use super::type_config::plain_vote;
+use openraft::async_runtime::watch::WatchReceiver as _;
+use openraft::raft::TransferLeaderRequest;
+use openraft::{Instant as _, ServerState};
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// Poll interval for the facts that have no watch channel.
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
+/// A drained node campaigns only after this time without a leader.
+const DRAINED_ELECTION_WAIT: Duration = Duration::from_secs(6);
+
+/// Campaigns when a majority is connected and nobody leads, for as long as the node runs.
+pub(super) async fn run(consensus: Arc<Consensus>, events: Arc<Events>) {
+    let Some(mesh) = consensus.mesh() else { return };
+    let Some(raft) = consensus.wait_for_raft().await else { return };
+    let mut peers = mesh.peers();
+    let mut elections = Elections::default();
+    let mut refused_candidate = false;
+    let mut elected_at = None;
+    loop {
+        drop_lease_of_ended_leader(&consensus, raft).await;
+        let view = ElectionView { refused_candidate, ..view(&consensus, raft) };
+        refused_candidate = false;
+        let unanswered = unanswered_for(raft, &mut elected_at);
+        let is_silent = unanswered.is_some_and(|time| withholds_heartbeats(time, view.majority()));
+        consensus.elections.withholds_heartbeats.store(is_silent, Ordering::Relaxed);
+        for step in elections.on_view(&view, Instant::now(), rand::random()) {
+            match step {
+                ElectionStep::Allow(allowed) => raft.runtime_config().elect(allowed),
+                ElectionStep::Elect => {
+                    let term = raft.metrics().borrow_watched().current_term;
+                    let text = "there is no leader, and a majority is connected";
+                    events.campaign(term + 1, consensus.why_no_leader(), text);
+                    if raft.trigger().elect(true).await.is_err() {
+                        return;
+                    }
+                }
+            }
+        }
+        let now = Instant::now();
+        let lease_end = consensus.elections.leader_heard().map(|at| at + LEASE);
+        let due = elections.next().into_iter().chain(lease_end.filter(|at| *at > now));
+        tokio::select! {
+            changed = peers.changed() => {
+                // Replication to a server that has come back need not wait for its next retry.
+                if changed.is_err() || raft.trigger().reset_backoff([]).await.is_err() {
+                    return;
+                }
+                peers.mark_unchanged();
+            }
+            () = consensus.elections.candidate_behind.notified() => refused_candidate = true,
+            () = tokio::time::sleep_until(due.fold(now + POLL_INTERVAL, Instant::min)) => {}
+        }
+    }
+}
+
+/// Lets this node campaign and vote at once if the leader's process has ended. One node's mistake
+/// deposes nobody: a pre-vote needs a majority, and the others still have their leases.
+async fn drop_lease_of_ended_leader(consensus: &Consensus, raft: &Raft) {
+    let vote = raft.metrics().borrow_watched().vote;
+    let plain = plain_vote(&vote);
+    let leader = node_id_of(plain.node);
+    if plain.committed
+        && !consensus.live().contains(&plain.node)
+        && consensus.leader_has_ended(leader)
+        && consensus.elections.record_lease_dropped(plain.term)
+    {
+        // openraft drops a lease only for a transfer. This one is from the leader to itself.
+        let request = TransferLeaderRequest::new(vote, plain.node, None);
+        // An error means that openraft has ended.
+        drop(raft.handle_transfer_leader(request).await);
+    }
+}
+
+/// For how long no majority has answered this node, if it leads. Keeps its term and the time of its
+/// election in `elected_at`.
+fn unanswered_for(raft: &Raft, elected_at: &mut Option<(u64, Instant)>) -> Option<Duration> {
+    let metrics = raft.metrics();
+    let metrics = metrics.borrow_watched();
+    if metrics.state != ServerState::Leader || metrics.membership_config.voter_ids().count() <= 1 {
+        return None;
+    }
+    elected_at.take_if(|(term, _)| *term != metrics.current_term);
+    let (_, since) = elected_at.get_or_insert_with(|| (metrics.current_term, Instant::now()));
+    Some(metrics.last_quorum_acked.map_or_else(|| since.elapsed(), |at| at.elapsed()))
+}
+
+/// A drained node lets the others lead, unless nobody has led for `DRAINED_ELECTION_WAIT`.
+fn defers_elections(consensus: &Consensus) -> bool {
+    consensus.elections.draining()
+        && consensus.elections.leader_silence().is_some_and(|age| age < DRAINED_ELECTION_WAIT)
+}
+
+fn view(consensus: &Consensus, raft: &Raft) -> ElectionView {
+    let metrics = raft.metrics();
+    let metrics = metrics.borrow_watched();
+    let other = metrics.current_leader.filter(|id| *id != consensus.raft_id());
+    let heard = other.is_some_and(|id| consensus.has_lease(node_id_of(id)));
+    let leads = metrics.state == ServerState::Leader;
+    let vote = (!metrics.vote.is_committed()).then(|| metrics.vote.leader_id());
+    ElectionView {
+        me: consensus.raft_id(),
+        configs: metrics.membership_config.get_joint_config().clone(),
+        live: consensus.live(),
+        led: heard || leads,
+        drained: !leads && defers_elections(consensus),
+        voted: vote.map(|id| (id.term, id.voted_for)),
+        refused_candidate: false,
+    }
+}
