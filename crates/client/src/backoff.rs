@@ -2,50 +2,52 @@
 
 /// Upper limit of the first wait, in milliseconds.
 const FIRST_MS: u64 = 50;
-/// Longest wait if servers are unreachable, in milliseconds.
+/// Longest wait, in milliseconds.
 const MOST_MS: u64 = 2000;
-/// Longest wait if servers are full, in milliseconds.
-const MOST_FULL_MS: u64 = 4000;
-/// If servers are full, the backoff starts as after this many attempts, so the next wait is up to
+/// If a server is full, the backoff continues as after this many attempts, so the next wait is up to
 /// 1600 ms.
 const FULL_TRIES: u32 = 5;
 
 /// Waits that double up to a maximum, with full jitter, so that clients that lost the same server
-/// do not return all at once.
+/// do not return all at once. Times are in milliseconds.
 #[derive(Debug, Default)]
 pub(super) struct Backoff {
     tries: u32,
-    server_full: bool,
+    /// When the last attempt began.
+    dialled_at: u64,
+    /// For how long a full server has kept that attempt waiting.
+    queued: u64,
 }
 
 impl Backoff {
-    /// The next wait, in milliseconds; `random` is uniform in 0..1.
+    /// The next wait; `random` is uniform in 0..1.
     pub(super) fn next(&mut self, random: f64) -> u64 {
-        let longest = if self.server_full { MOST_FULL_MS } else { MOST_MS };
-        let most = FIRST_MS.saturating_mul(1 << self.tries.min(10)).min(longest);
+        let most = FIRST_MS.saturating_mul(1 << self.tries.min(10)).min(MOST_MS);
         self.tries = self.tries.saturating_add(1);
         #[expect(
             clippy::cast_precision_loss,
             clippy::cast_possible_truncation,
             clippy::cast_sign_loss,
-            reason = "between 0 and 4000"
+            reason = "between 0 and 2000"
         )]
         let wait = (most as f64 * random) as u64;
-        wait
+        wait.saturating_sub(std::mem::take(&mut self.queued))
     }
 
-    /// Records whether the last server was full. Thousands of clients may be waiting then. If all
-    /// of them retried soon, the server would do nothing but turn them away.
-    pub(super) fn set_server_full(&mut self, server_full: bool) {
-        self.server_full = server_full;
-        if server_full {
-            self.tries = self.tries.max(FULL_TRIES);
-        }
+    pub(super) const fn on_dial(&mut self, now: u64) {
+        self.dialled_at = now;
+    }
+
+    /// Records that a server was full. Thousands of clients may be waiting then. If all of them
+    /// retried soon, the server would do nothing but turn them away. The time in its queue counts as
+    /// part of the wait.
+    pub(super) fn on_server_full(&mut self, now: u64) {
+        self.tries = self.tries.max(FULL_TRIES);
+        self.queued = now.saturating_sub(self.dialled_at);
     }
 
     pub(super) const fn reset(&mut self) {
         self.tries = 0;
-        self.server_full = false;
     }
 }
 
@@ -63,15 +65,15 @@ mod tests {
     }
 
     #[test]
-    fn a_busy_server_lengthens_the_backoff_until_login() {
+    fn a_full_server_lengthens_the_backoff_unless_it_has_kept_the_client_waiting() {
         let mut backoff = Backoff::default();
-        backoff.set_server_full(true);
-        assert_eq!([1.0; 4].map(|most| backoff.next(most)), [1600, 3200, 4000, 4000]);
-        backoff.set_server_full(true);
-        assert_eq!(backoff.next(1.0), 4000);
-        backoff.set_server_full(false);
-        assert_eq!(backoff.next(1.0), 2000);
+        backoff.on_dial(1000);
+        backoff.on_server_full(1000);
+        assert_eq!(backoff.next(1.0), 1600);
+        backoff.on_dial(3000);
+        backoff.on_server_full(4400);
+        assert_eq!([1.0; 2].map(|most| backoff.next(most)), [600, 2000]);
         backoff.reset();
-        assert_eq!([1.0; 7].map(|most| backoff.next(most)).last(), Some(&2000));
+        assert_eq!(backoff.next(1.0), 50);
     }
 }

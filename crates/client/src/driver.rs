@@ -287,7 +287,8 @@ impl Driver {
                     io::ErrorKind::TimedOut => self.selector.failed(),
                     // Closed right after the connection was accepted: the server is most likely
                     // full.
-                    kind => self.set_server_full(matches!(kind, UnexpectedEof | ConnectionReset)),
+                    UnexpectedEof | ConnectionReset => self.on_server_full(),
+                    _ => {}
                 }
                 self.wait(None, format!("{to}: {why}"));
             }
@@ -401,7 +402,7 @@ impl Driver {
                 }
                 Output::Redirect(to) => self.dial(address(&to), true),
                 Output::Close { retry_ms, why } => self.wait(retry_ms, why),
-                Output::Crowded => self.set_server_full(true),
+                Output::Crowded => self.on_server_full(),
                 Output::Failed(why) => return Err(why),
             }
         }
@@ -425,6 +426,7 @@ impl Driver {
     fn dial(&mut self, to: String, no_redirect: bool) {
         let connecting = Connection::Connecting { to: to.clone() };
         self.events.push(ClientEvent::Connection(connecting));
+        self.backoff.on_dial(self.now());
         self.link = LinkState::dial(to, no_redirect, self.finder.finding.from, self.security);
     }
 

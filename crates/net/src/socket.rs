@@ -7,7 +7,7 @@
 mod switched;
 
 #[cfg(feature = "simulation")]
-pub use switched::{OwnedReadHalf, OwnedWriteHalf, TcpListener, TcpStream};
+pub use switched::{OwnedReadHalf, OwnedWriteHalf, TcpListener, TcpStream, reset_connection};
 #[cfg(not(feature = "simulation"))]
 pub use tokio::net::{
     TcpListener, TcpStream,
@@ -19,8 +19,9 @@ use std::io;
 use std::net::{IpAddr, SocketAddr};
 use tokio::net::TcpSocket;
 
-/// Pending connections of a listener, as in the standard library.
-const BACKLOG: u32 = 128;
+/// Pending connections of a listener: the default limit of Linux. When a server dies, all its clients
+/// come at once, and one that finds no place here tries again only after a second.
+const BACKLOG: u32 = 4096;
 
 /// Connects to `to`, from the given local address or any.
 ///

@@ -1,5 +1,6 @@
-//! Accepts client connections. Clients over the limit get `Busy` and retry.
+//! Accepts client connections. Clients over the limit wait a moment, then get `Busy` and retry.
 
+use super::login_limits::queue::LoginQueue;
 use super::login_limits::{LoginPermit, PendingLogins};
 use rustchat_chat::limits;
 use rustchat_net::connection::{ConnError, Reader, Writer};
@@ -111,23 +112,34 @@ pub(super) async fn accept<P: Protocol>(
 ) {
     let sessions = Arc::new(Semaphore::new(limits::SESSIONS));
     let turned_away = Arc::new(Semaphore::new(limits::REJECTED_CONNECTIONS));
-
-    while let Some((stream, peer)) = stop.run_until_cancelled(listener.accept()).await {
-        let session = Arc::clone(&sessions).try_acquire_owned().ok();
-        // Evict a pending login only if a session slot is free, too.
-        let permit = session.as_ref().and_then(|_| pending_logins.acquire(peer.ip()));
-        match (session, permit) {
-            (Some(session), Some(permit)) => {
-                let permits = Permits { _session: session, before_login: Some(permit) };
-                let protocol = Arc::clone(&protocol);
-                tasks.spawn(serve(protocol, listener.clone(), stop.clone(), stream, peer, permits));
-            }
-            _ => {
-                if let Ok(permit) = Arc::clone(&turned_away).try_acquire_owned() {
-                    tasks.spawn(reject::<P>(listener.clone(), stream, permit));
-                }
-            }
+    let turn_away = |stream| {
+        if let Ok(permit) = Arc::clone(&turned_away).try_acquire_owned() {
+            tasks.spawn(reject::<P>(listener.clone(), stream, permit));
         }
+    };
+    let mut queue = LoginQueue::new(pending_logins);
+    loop {
+        let ((stream, peer, session), permit) = tokio::select! {
+            biased;
+            () = stop.cancelled() => return,
+            next = queue.next() => next,
+            (stream, peer) = listener.accept() => {
+                // Evict a pending login only if a session slot is free, too.
+                let Ok(session) = Arc::clone(&sessions).try_acquire_owned() else {
+                    turn_away(stream);
+                    continue;
+                };
+                let Some(next) = queue.enter(peer.ip(), (stream, peer, session)) else { continue };
+                next
+            }
+        };
+        if permit.is_none() {
+            turn_away(stream);
+            continue;
+        }
+        let permits = Permits { _session: session, before_login: permit };
+        let protocol = Arc::clone(&protocol);
+        tasks.spawn(serve(protocol, listener.clone(), stop.clone(), stream, peer, permits));
     }
 }
 

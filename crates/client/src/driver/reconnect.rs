@@ -68,11 +68,11 @@ impl Driver {
         }
     }
 
-    /// Adapts the backoff to a server that is full (`is_full`) or that failed for another reason.
-    pub(super) fn set_server_full(&mut self, is_full: bool) {
-        self.backoff.set_server_full(is_full);
+    /// Adapts the backoff to a server that is full.
+    pub(super) fn on_server_full(&mut self) {
+        self.backoff.on_server_full(self.now());
         // Guests keep searching every other time, to notice when their home cluster is back.
-        if is_full && !self.guest_pending {
+        if !self.guest_pending {
             self.selector.on_server_full(self.now());
         }
     }
@@ -80,7 +80,7 @@ impl Driver {
     /// The server closed the connection. If it never answered the hello, it is most likely full.
     pub(super) fn cut(&mut self, why: String) {
         if self.session.is_greeting() {
-            self.set_server_full(true);
+            self.on_server_full();
         }
         self.lost(why);
     }

@@ -1,8 +1,9 @@
 //! Sockets that are either real or simulated, so that one build serves all tests.
 
 use futures::FutureExt;
+use std::cell::Cell;
 use std::io::{self, IoSlice};
-use std::net::{Ipv4Addr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::pin::Pin;
 use std::task::{Context, Poll};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
@@ -15,6 +16,22 @@ macro_rules! either {
             Self::Simulated($inner) => $body,
         }
     };
+}
+
+thread_local! {
+    /// The arguments of [`reset_connection`].
+    static RESET: Cell<Option<(IpAddr, IpAddr, u16)>> = const { Cell::new(None) };
+}
+
+/// Makes the next read fail that a simulated machine does on a connection with another one, which
+/// has this port at either end. turmoil has no such fault.
+pub fn reset_connection(reader: IpAddr, other: IpAddr, port: u16) {
+    RESET.set(Some((reader, other, port)));
+}
+
+fn takes_reset(own: SocketAddr, other: SocketAddr) -> bool {
+    let is_due = [own.port(), other.port()].map(|port| Some((own.ip(), other.ip(), port)));
+    is_due.contains(&RESET.get()) && RESET.take().is_some()
 }
 
 pub enum TcpListener {
@@ -127,6 +144,11 @@ macro_rules! readable {
                 cx: &mut Context<'_>,
                 into: &mut ReadBuf<'_>,
             ) -> Poll<io::Result<()>> {
+                if let Self::Simulated(socket) = &*self
+                    && takes_reset(socket.local_addr()?, socket.peer_addr()?)
+                {
+                    return Poll::Ready(Err(io::ErrorKind::ConnectionReset.into()));
+                }
                 either!(self.get_mut(), socket => Pin::new(socket).poll_read(cx, into))
             }
         }

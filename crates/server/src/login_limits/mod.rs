@@ -6,6 +6,7 @@ mod deadline;
 pub(super) mod fair_queue;
 pub(super) mod origin;
 pub(super) mod passwords;
+pub(super) mod queue;
 mod slots;
 
 use deadline::LoginDeadline;

@@ -66,16 +66,26 @@ impl<T> Slots<T> {
         self.count
     }
 
+    /// Whether all slots are taken.
+    pub(super) const fn is_full(&self) -> bool {
+        self.count >= self.capacity
+    }
+
+    /// Whether this origin has all the slots that it may have.
+    pub(super) fn is_at_limit(&self, origin: Origin) -> bool {
+        self.by_origin.get(&origin).is_some_and(|own| own.len() >= self.per_origin)
+    }
+
     /// Requests a slot for a connection from `origin`. `holder` is returned when the connection is
     /// evicted.
     pub(super) fn acquire(&mut self, origin: Origin, holder: T, now: Instant) -> Admission<T> {
         let own = self.by_origin.get(&origin).map_or(0, BTreeMap::len);
-        let gone = if own >= self.per_origin {
+        let gone = if self.is_at_limit(origin) {
             let Some(ticket) = self.eviction_candidate(origin, own, own, now) else {
                 return Admission::Full;
             };
             self.release(origin, ticket)
-        } else if self.count >= self.capacity {
+        } else if self.is_full() {
             let Some((of, ticket)) = self.eviction_overall(own, now) else {
                 return Admission::Full;
             };
