@@ -54,7 +54,7 @@ mod tail;
 
 use args::Command;
 use outcome::Outcome;
-use runtime::{interruptible, until_done, wait_for};
+use runtime::{interruptible, serve_until_done, until_done, wait_for};
 use std::io::Write;
 use std::time::Duration;
 
@@ -67,7 +67,7 @@ pub fn run(command: Command) -> Outcome {
 
 fn execute(command: Command) -> Outcome {
     match command {
-        Command::Serve(args) => wait_for(serve::run(&args)),
+        Command::Serve(args) => serve_until_done(serve::run(&args)),
         Command::Chat(args) if args.send.is_some() => until_done(send::run(&args), Duration::ZERO),
         Command::Chat(args) if args.tail.is_some() => until_done(tail::run(&args), Duration::ZERO),
         Command::Chat(args) => wait_for(chat::run(&args)),

@@ -16,9 +16,21 @@ pub(super) fn wait_for(work: impl Future<Output = Outcome>) -> Outcome {
 /// Like [`wait_for`], with a limit for the blocking tasks that are left at the end. With zero, a
 /// pending read of standard input or a name lookup does not delay the exit.
 pub(super) fn until_done(work: impl Future<Output = Outcome>, leftovers: Duration) -> Outcome {
-    let cores = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
+    run_on(cores(), work, leftovers)
+}
+
+/// Like [`wait_for`], for a server. It leaves one core to its thread for consensus.
+pub(super) fn serve_until_done(work: impl Future<Output = Outcome>) -> Outcome {
+    run_on(cores() - 1, work, SHUTDOWN_TIMEOUT)
+}
+
+fn cores() -> usize {
+    std::thread::available_parallelism().map_or(1, std::num::NonZero::get)
+}
+
+fn run_on(cores: usize, work: impl Future<Output = Outcome>, leftovers: Duration) -> Outcome {
     let runtime = tokio::runtime::Builder::new_multi_thread()
-        .worker_threads(cores.min(limits::WORKERS))
+        .worker_threads(cores.clamp(1, limits::WORKERS))
         .max_blocking_threads(limits::BLOCKING_THREADS)
         .enable_all()
         .build()?;

@@ -5,8 +5,9 @@ use super::state_reader::StateReader;
 use rustchat_chat::ids::NodeId;
 use rustchat_net::security::Security;
 use rustchat_net::tls::{Identity, NodeKeys};
+use rustchat_os::background;
 use rustchat_raft::{Node, NodeStatus};
-use rustchat_store::Store;
+use rustchat_store::{Store, StoreError};
 use rustchat_wire::message::{ClusterState, ServerAddress};
 use rustchat_wire::status::MemberView;
 use std::collections::BTreeMap;
@@ -58,6 +59,21 @@ impl ServerHandle {
     #[must_use]
     pub(crate) fn node_status(&self) -> NodeStatus {
         self.node.status().borrow().clone()
+    }
+
+    /// Runs `work` in the background until the server stops. If it ends with an error of the store,
+    /// that stops the node.
+    pub(crate) async fn run_upkeep(
+        &self,
+        name: &str,
+        work: impl Future<Output = Option<StoreError>> + Send + 'static,
+    ) {
+        let work = self.stop.clone().run_until_cancelled_owned(work);
+        let ended = background::run(name, work).await;
+        if let Some(error) = ended.map_or_else(|error| Some(StoreError::Io(error)), Option::flatten)
+        {
+            self.node.stop_for_store(error);
+        }
     }
 
     #[must_use]

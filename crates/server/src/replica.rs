@@ -21,6 +21,7 @@ use rustchat_chat::state::State;
 use rustchat_chat::visibility::Visibility;
 use rustchat_chat::write::Write;
 use rustchat_net::tls::NodeKeys;
+use rustchat_os::background;
 use rustchat_raft::{Committed, Machine};
 use rustchat_store::record::{Checkpoint, Row, Table};
 use rustchat_store::{Store, StoreError, format, shards};
@@ -225,6 +226,7 @@ impl Machine for Replica {
         }
         #[cfg(feature = "simulation")]
         self.check_state();
+        background::note_entry();
         self.times.record(begin.elapsed().as_secs_f64());
         Ok(())
     }

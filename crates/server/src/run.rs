@@ -41,6 +41,7 @@ use rustchat_chat::state::FORMAT;
 use rustchat_net::security::Security;
 use rustchat_net::socket::TcpListener;
 use rustchat_net::tls::{self, Identity};
+use rustchat_os::task_thread::TaskThread;
 use rustchat_raft::{EventKind, Node, RaftConfig, StopReason};
 use rustchat_store::{Store, StoreError};
 use rustchat_wire::message::{CERTIFIES, ServerAddress};
@@ -67,6 +68,9 @@ pub async fn run(
     liveness: watch::Sender<Liveness>,
 ) -> Result<(), ServeError> {
     let secured = tls(config.keys.as_ref(), tls::Server::new)?;
+    let consensus = TaskThread::start("consensus").map_err(|error| {
+        ServeError::Failed(format!("cannot start the thread for consensus: {error}"))
+    })?;
     // Cancellable: a database that another process holds, or that does not answer, is waited for.
     let Some(opened) = stop.run_until_cancelled(open(&config, false)).await else { return Ok(()) };
     let OpenedStore { store, fresh } = opened?;
@@ -83,6 +87,7 @@ pub async fn run(
     let admin = open_admin(&config, admin, phases, liveness.subscribe(), done.clone());
     let mut supervisor = Supervisor {
         config,
+        consensus,
         stop,
         listener,
         gateways,
@@ -168,6 +173,8 @@ fn open_admin(
 
 struct Supervisor {
     config: ServerConfig,
+    /// Runs Raft, the connections between the servers, and apply. No load of clients delays them.
+    consensus: TaskThread,
     stop: CancellationToken,
     listener: ClientListener,
     gateways: Gateways<ClientListener>,
@@ -301,8 +308,9 @@ impl Supervisor {
         let peers = tls(self.config.keys.as_ref(), tls::Peers::new)?;
         let config = RaftConfig { peers, ..self.node_config(&*store) };
         let own = CancellationToken::new();
-        let node = Node::start(config, Arc::clone(&store), Box::new(replica), own)
-            .map_err(|error| ServeError::of_start(error, self.config.peer_listen))?;
+        let start = || Node::start(config, Arc::clone(&store), Box::new(replica), own);
+        let node = self.consensus.enter(start);
+        let node = node.map_err(|error| ServeError::of_start(error, self.config.peer_listen))?;
         // Keep the whole log until the progress of the history's holders is known.
         node.keep_log_after(Some(LogIndex::ZERO));
         let server = ServerHandle {

@@ -8,6 +8,7 @@ use super::{Cleared, Extent, Removal, StoreError, UpkeepStore, deletions};
 use rustchat_chat::ids::{ConversationId, LogIndex, MessageId, Seq, SeqRange};
 use rustchat_chat::message::{KIND_EDIT, Run};
 use rustchat_chat::state::{SAFEGUARDS_FORMAT, State};
+use rustchat_os::background;
 use rustchat_wire::stored;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -126,8 +127,13 @@ impl Sweeper {
         store.persist().await?;
         for (id, cut) in &removals.cuts {
             while self.swept.get(id).is_none_or(|swept| *swept < cut.upto) {
-                let Some(_removing) = upkeep.remove().await else { return Ok(false) };
-                let swept = self.step(store, *id, *cut).await?;
+                let step = async {
+                    let _removing = upkeep.remove().await?;
+                    Some(self.step(store, *id, *cut).await)
+                };
+                let Some(swept) = background::step(step).await.transpose()? else {
+                    return Ok(false);
+                };
                 self.swept.insert(*id, swept);
             }
         }

@@ -16,7 +16,6 @@ mod client;
 mod explain;
 mod file;
 mod fingerprint;
-mod handshakes;
 mod hint;
 mod identity;
 mod origin;

@@ -1,8 +1,8 @@
 //! The server's side of TLS for clients: it proves its cluster, and requests no certificate.
 
-use super::handshakes::Handshakes;
 use super::{Identity, PROVIDER, Stream};
 use crate::socket::TcpStream;
+use rustchat_os::task_thread::TaskThread;
 use rustls::ServerConfig;
 use rustls::crypto::CryptoProvider;
 use rustls::crypto::ring::kx_group::{SECP256R1, SECP384R1, X25519};
@@ -10,13 +10,18 @@ use rustls::server::{NoServerSessionStorage, ResolvesServerCert};
 use rustls::version::TLS13;
 use std::io;
 use std::sync::Arc;
+use tokio::io::{AsyncRead, AsyncWrite};
 use tokio_rustls::TlsAcceptor;
+use tokio_rustls::server::TlsStream;
+use tokio_util::task::AbortOnDropHandle;
 
 /// Accepts connections of clients.
 #[derive(Clone)]
 pub struct Server {
     acceptor: TlsAcceptor,
-    handshakes: Handshakes,
+    /// A handshake costs more processor time than hundreds of messages, which would wait for it on
+    /// the threads of the sessions.
+    handshakes: TaskThread,
 }
 
 impl Server {
@@ -44,7 +49,7 @@ impl Server {
             .with_cert_resolver(certificate);
         disable_resumption(&mut config);
         let acceptor = TlsAcceptor::from(Arc::new(config));
-        Ok(Self { acceptor, handshakes: Handshakes::start()? })
+        Ok(Self { acceptor, handshakes: TaskThread::start("handshakes")? })
     }
 
     /// Does the handshake on an accepted connection. The caller limits the time.
@@ -52,7 +57,7 @@ impl Server {
     /// # Errors
     /// The other side does not speak TLS 1.3, or has disconnected.
     pub async fn accept(&self, stream: impl Into<TcpStream>) -> io::Result<Stream> {
-        let secured = self.handshakes.run(self.acceptor.accept(stream.into())).await?;
+        let secured = self.handshake(stream.into()).await?;
         Ok(Stream::Tls(Box::new(secured.into())))
     }
 
@@ -61,8 +66,17 @@ impl Server {
     /// # Errors
     /// See [`Server::accept`].
     pub async fn accept_within(&self, stream: Stream) -> io::Result<Stream> {
-        let secured = self.handshakes.run(self.acceptor.accept(stream)).await?;
+        let secured = self.handshake(stream).await?;
         Ok(Stream::Within(Box::new(secured.into())))
+    }
+
+    /// It is cancelled when the caller no longer waits for it.
+    async fn handshake<S>(&self, stream: S) -> io::Result<TlsStream<S>>
+    where
+        S: AsyncRead + AsyncWrite + Unpin + Send + 'static,
+    {
+        let task = self.handshakes.enter(|| tokio::spawn(self.acceptor.accept(stream)));
+        AbortOnDropHandle::new(task).await.map_err(io::Error::other)?
     }
 }
 

@@ -11,6 +11,7 @@ use rustchat_chat::ids::LogIndex;
 use rustchat_chat::limits;
 use rustchat_chat::shards::Slots;
 use rustchat_chat::write::{Meta, Write};
+use rustchat_os::background;
 use rustchat_store::record::{Checkpoint, Row, Table};
 use rustchat_store::shards::history_values;
 use rustchat_store::{SnapshotPage, Store, clear_deleted};
@@ -160,12 +161,14 @@ impl Source {
         Ok(self.writer.piece(PieceKind::Rows, &encode_rows(rows)))
     }
 
-    /// Returns the bytes as a stream, which ends after the first error.
+    /// Returns the bytes as a stream. It is read in the background, and ends after the first error.
     pub(crate) fn into_stream(self) -> impl Stream<Item = io::Result<Bytes>> + Send {
         futures::stream::unfold(Some(self), |source| async {
             let mut source = source?;
-            match source.next().await {
-                Ok(Some(bytes)) => Some((Ok(bytes), Some(source))),
+            let next = async move { Ok(source.next().await?.map(|bytes| (bytes, source))) };
+            let next = background::step(background::run("backup", next)).await;
+            match next.map_err(BackupError::from).flatten() {
+                Ok(Some((bytes, source))) => Some((Ok(bytes), Some(source))),
                 Ok(None) => None,
                 Err(error) => {
                     tracing::warn!(%error, "a backup was aborted");

@@ -8,6 +8,7 @@ use rustchat_chat::ids::LogIndex;
 use rustchat_chat::limits;
 use rustchat_chat::shards::Slots;
 use rustchat_chat::state::State;
+use rustchat_os::background;
 use rustchat_raft::{Node, PeerRequest, Topic};
 use rustchat_store::shards::{filter_page, history_values};
 use rustchat_store::{HistoryPin, Store, StoreError, clear_deleted};
@@ -115,7 +116,7 @@ impl Holder {
             leases.lock().remove(&asked.lease);
             return request.answer(ExportPage::default().encode());
         }
-        let Some((_pin, removed)) = self.renew(leases, asked.lease).await else { return };
+        let Some((pin, removed)) = self.renew(leases, asked.lease).await else { return };
         let mut page = ExportPage::default();
         if let Some(range) = asked.range {
             if removed > range.removed
@@ -123,7 +124,13 @@ impl Holder {
             {
                 return;
             }
-            match self.page(range, false).await {
+            // The server that asks counts this as a step of its own.
+            let own = self.clone();
+            let read = background::run("export", async move {
+                let _pin = pin;
+                own.page(range, false).await
+            });
+            match read.await.map_err(StoreError::Io).flatten() {
                 Ok(read) => page = read,
                 Err(error) => {
                     tracing::warn!(%error, "cannot read the history for another server");

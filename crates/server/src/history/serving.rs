@@ -3,7 +3,7 @@
 use super::{History, HistoryError};
 use crate::handle::ServerHandle;
 use rustchat_os::priority::lower_priority;
-use rustchat_os::threads;
+use rustchat_os::{background, threads};
 use rustchat_raft::{PeerRequest, Topic};
 use rustchat_wire::peer::history::{HistoryRequest, Read};
 use std::sync::Arc;
@@ -57,7 +57,7 @@ async fn handle(history: History, peer: PeerRequest, threads: Arc<Semaphore>) {
     let Ok(()) = history.catch_up(request.applied).await else { return };
     let Ok(permit) = threads.acquire_owned().await else { return };
     let search = async move {
-        answer(&history, &request, peer).await;
+        background::step(answer(&history, &request, peer)).await;
         drop((history, permit));
     };
     if let Err(error) = threads::spawn("search", lower_priority, search) {

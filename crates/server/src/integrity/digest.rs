@@ -12,6 +12,7 @@ use rustchat_chat::ids::{ConversationId, LogIndex, SeqRange};
 use rustchat_chat::limits;
 use rustchat_chat::shards::{Slot, Slots, ranges, slot_of};
 use rustchat_chat::state::State;
+use rustchat_os::background;
 use rustchat_os::threads::spawn_blocking;
 use rustchat_store::record::{Row, Table};
 use rustchat_store::shards::required_rows;
@@ -129,7 +130,7 @@ async fn of_history(
     let mut rows = 0;
     let mut has_deleted_text = false;
     while let Some(SnapshotPage { rows: page, last }) =
-        server.store.export(after, to, limits::SNAPSHOT_PAGE).await?
+        background::step(server.store.export(after, to, limits::SNAPSHOT_PAGE)).await?
     {
         after = Some(last);
         has_deleted_text = has_deleted_text || keeps_deleted_text(&*server.store, &page).await?;
@@ -181,7 +182,11 @@ pub(crate) async fn answer(server: &ServerHandle, question: DigestRequest) -> io
                 .read_barrier()
                 .await
                 .map_err(|_| io::Error::other("it reaches no majority"))?;
-            match of_history(server, from, to).await {
+            let own = server.clone();
+            let hashed = async move { of_history(&own, from, to).await };
+            let hashed = server.stop.clone().run_until_cancelled_owned(hashed);
+            let hashed = background::run("verify", hashed).await?;
+            match hashed.ok_or_else(|| io::Error::other("it is stopping"))? {
                 Err(StoreError::Corrupt(why)) => {
                     tracing::error!(why, "the history is damaged");
                     Ok(Digests::default())

@@ -6,6 +6,7 @@ use bytes::Bytes;
 use rustchat_chat::ids::{ConversationId, Seq, SeqRange};
 use rustchat_chat::limits;
 use rustchat_chat::message::Run;
+use rustchat_os::background;
 use rustchat_store::StoreError;
 use rustchat_wire::{client, stored};
 
@@ -40,7 +41,8 @@ pub(super) async fn read(
     max_bytes: usize,
 ) -> Result<Vec<Run>, HistoryError> {
     let mut all = Vec::new();
-    for (_, value) in history.values(id, SeqRange::new(from, to), max_bytes).await? {
+    let values = history.values(id, SeqRange::new(from, to), max_bytes);
+    for (_, value) in background::step(values).await? {
         let unreadable = |error| StoreError::Corrupt(format!("a value of history is {error}"));
         let (runs, _) = stored::decode_runs(value).map_err(unreadable)?;
         all.extend(runs.into_iter().filter_map(|run| client::cut(run, from, to)));

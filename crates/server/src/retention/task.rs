@@ -1,4 +1,4 @@
-//! Runs the parts of retention side by side.
+//! Runs the parts of retention side by side, in the background.
 
 use super::{leader, removal, scrub};
 use crate::handle::ServerHandle;
@@ -6,12 +6,13 @@ use crate::history::History;
 
 /// Runs until the server stops.
 pub(crate) async fn run(server: ServerHandle, history: History) {
-    let error = tokio::select! {
-        biased;
-        () = server.stop.cancelled() => return,
-        () = leader::run(&server, &history) => return,
-        () = scrub::daily(&server) => return,
-        error = removal::run(&server) => error,
+    let own = server.clone();
+    let work = async move {
+        tokio::select! {
+            () = leader::run(&own, &history) => None,
+            () = scrub::daily(&own) => None,
+            error = removal::run(&own) => Some(error),
+        }
     };
-    server.node.stop_for_store(error);
+    server.run_upkeep("retention", Box::pin(work)).await;
 }

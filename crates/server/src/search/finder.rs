@@ -12,6 +12,7 @@ use rustchat_chat::message::Run;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::search::Pattern;
 use rustchat_chat::state::{Listed, State};
+use rustchat_os::background;
 use rustchat_store::StoreError;
 use rustchat_wire::history_filter::HistoryFilter;
 use std::cmp::Reverse;
@@ -113,7 +114,8 @@ impl Finder {
         if cursor.to < first {
             return Ok(true);
         }
-        let from = first.max((cursor.to + 1).saturating_sub(cursor.step));
+        let most = if background::is_scarce() { limits::SEARCH_SHORT_STEP } else { u64::MAX };
+        let from = first.max((cursor.to + 1).saturating_sub(cursor.step.min(most)));
         let found = reader.find(id, SeqRange::new(from, cursor.to), &self.filter).await?;
         // Only this clamp guarantees that the search makes progress.
         let from = found.from.clamp(from, cursor.to);

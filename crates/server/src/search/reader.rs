@@ -5,7 +5,7 @@ use rustchat_chat::ids::{ConversationId, MessageId, Seq, SeqRange};
 use rustchat_chat::limits;
 use rustchat_chat::message::{KIND_EDIT, KIND_TEXT, Run};
 use rustchat_os::priority::lower_priority;
-use rustchat_os::threads;
+use rustchat_os::{background, threads};
 use rustchat_store::{Matches, StoreError, with_last_texts};
 use rustchat_wire::history_filter::HistoryFilter;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -48,8 +48,8 @@ impl Reader {
         filter: &HistoryFilter,
     ) -> Result<Matches, StoreError> {
         let seqs = self.history.searchable(conversation, seqs);
-        let Some(found) = self.unless_skipped(self.find_texts(conversation, seqs, filter).await)?
-        else {
+        let found = background::step(self.find_texts(conversation, seqs, filter)).await;
+        let Some(found) = self.unless_skipped(found)? else {
             return Ok(Matches { runs: Vec::new(), from: seqs.from, at_ms: u64::MAX });
         };
         let runs = self.with_last_texts(found.runs, filter).await?;

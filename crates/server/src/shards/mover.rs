@@ -10,6 +10,7 @@ use rustchat_chat::ids::{ConversationId, Seq, SeqRange};
 use rustchat_chat::message::Run;
 use rustchat_chat::shards::{ShardCommand, ShardMap, Slot, Slots, ranges, slot_of};
 use rustchat_chat::state::State;
+use rustchat_os::background;
 use rustchat_store::disk::DiskSpace;
 use rustchat_store::shards::{Adoption, Shed, shed};
 use rustchat_store::{Recheck, StoreError};
@@ -151,23 +152,35 @@ impl Mover<'_> {
                 if self.is_outdated() || !self.has_disk_space() {
                     return Ok(false);
                 }
-                let adoption = Adoption::begin(&*self.shards.server.store).await;
-                let seqs = SeqRange::new(from, to);
-                let end_of = |page: &[(Seq, Bytes)]| self.end_of(page, id, seqs);
-                let is_whole = |page: &[(Seq, Bytes)]| end_of(page).is_some();
-                let page = history::copy_page(self.history, id, seqs, PAGE_BYTES, &is_whole).await;
-                let Ok(page) = page else { return Ok(false) };
-                let Some(last) = end_of(&page) else { return Ok(false) };
-                let bytes = page.iter().map(|(_, value)| value.len() as u64).sum();
-                let removed_upto = self.shards.server.state.read(|r| r.state.removed_upto(id));
-                if adoption.write(id, page, removed_upto).await? {
-                    self.shards.copied_bytes.fetch_add(bytes, Ordering::Relaxed);
-                    from = last + 1;
-                }
+                let step = background::step(self.copy_page(id, SeqRange::new(from, to)));
+                let Some((next, bytes)) = step.await? else { return Ok(false) };
+                from = next;
                 self.pace(bytes + STEP_COST).await;
             }
         }
         Ok(true)
+    }
+
+    /// Copies the first of these messages. Returns the next seq to copy and the bytes that were
+    /// read; `None` if no holder has them now.
+    async fn copy_page(
+        &self,
+        id: ConversationId,
+        seqs: SeqRange,
+    ) -> Result<Option<(Seq, u64)>, StoreError> {
+        let adoption = Adoption::begin(&*self.shards.server.store).await;
+        let end_of = |page: &[(Seq, Bytes)]| self.end_of(page, id, seqs);
+        let is_whole = |page: &[(Seq, Bytes)]| end_of(page).is_some();
+        let page = history::copy_page(self.history, id, seqs, PAGE_BYTES, &is_whole).await;
+        let Ok(page) = page else { return Ok(None) };
+        let Some(last) = end_of(&page) else { return Ok(None) };
+        let bytes = page.iter().map(|(_, value)| value.len() as u64).sum();
+        let removed_upto = self.shards.server.state.read(|r| r.state.removed_upto(id));
+        if !adoption.write(id, page, removed_upto).await? {
+            return Ok(Some((seqs.from, bytes)));
+        }
+        self.shards.copied_bytes.fetch_add(bytes, Ordering::Relaxed);
+        Ok(Some((last + 1, bytes)))
     }
 
     /// The last seq that a page covers. `None` if it lacks messages that exist: a damaged copy must
@@ -219,8 +232,8 @@ impl Mover<'_> {
                     if self.is_outdated() {
                         return Ok(());
                     }
-                    let step = shed(store, id, SeqRange::new(from, to), stored).await?;
-                    let Shed::Step { next, bytes } = step else { return Ok(()) };
+                    let step = background::step(shed(store, id, SeqRange::new(from, to), stored));
+                    let Shed::Step { next, bytes } = step.await? else { return Ok(()) };
                     if bytes > 0 {
                         self.reclaim_at.get_or_insert_with(Instant::now);
                     }

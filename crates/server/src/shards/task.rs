@@ -6,12 +6,16 @@ use std::sync::Arc;
 
 /// Runs until the server stops.
 pub(crate) async fn run(shards: Arc<Shards>, history: History) {
-    tokio::select! {
-        biased;
-        () = shards.server.stop.cancelled() => {}
-        () = rounds::answer(&shards) => {}
-        () = rounds::run(&shards) => {}
-        error = rounds::sync(&shards) => shards.server.node.stop_for_store(error),
-        error = mover::run(&shards, &history) => shards.server.node.stop_for_store(error),
-    }
+    let own = Arc::clone(&shards);
+    let moves = async move { Some(mover::run(&own, &history).await) };
+    let rounds = async {
+        tokio::select! {
+            biased;
+            () = shards.server.stop.cancelled() => {}
+            () = rounds::answer(&shards) => {}
+            () = rounds::run(&shards) => {}
+            error = rounds::sync(&shards) => shards.server.node.stop_for_store(error),
+        }
+    };
+    tokio::join!(rounds, shards.server.run_upkeep("moves", moves));
 }

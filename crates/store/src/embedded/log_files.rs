@@ -34,7 +34,9 @@ pub(super) struct Log {
 
 /// Opens the log's files, which must have been checked.
 pub(super) fn open_files(dir: &Path, chunk_bytes: usize) -> io::Result<RaftLog<Records>> {
-    RaftLog::open(config(dir, chunk_bytes)?)
+    let config = config(dir, chunk_bytes)?;
+    // Its thread waits for further appends before each sync, for a few microseconds.
+    rustchat_os::priority::with_exact_timers(|| RaftLog::open(config))
 }
 
 impl Log {

@@ -5,6 +5,7 @@ use super::failure::failed;
 use super::history_tables::History;
 use crate::StoreError;
 use fjall::Keyspace;
+use rustchat_os::background::blocking_step;
 use std::io;
 use std::time::{Duration, Instant};
 
@@ -30,7 +31,7 @@ pub(super) fn compact(state: &Keyspace, history: &History, free: u64) -> Result<
     let again = (runs.blob_file_count() > 0).then_some(runs);
     for keyspace in [runs, index].into_iter().chain(again) {
         release(state)?;
-        keyspace.major_compact().map_err(failed)?;
+        blocking_step(|| keyspace.major_compact()).map_err(failed)?;
     }
     release(state).map(|()| true)
 }

@@ -16,7 +16,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 /// Appends that arrive within this time share a sync. With zero, each would get its own.
-const GROUP_WAIT: Duration = Duration::from_micros(20);
+const GROUP_WAIT: Duration = Duration::from_micros(3);
 /// Payload bytes of older chunks kept in memory.
 const CACHE_BYTES: usize = 8 << 20;
 /// Size of the buffer for reading a chunk at start.

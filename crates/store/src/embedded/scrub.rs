@@ -10,6 +10,7 @@ use crate::StoreError;
 use fjall::Keyspace;
 use raft_log::RaftLog;
 use raft_log::api::raft_log_writer::RaftLogWriter as _;
+use rustchat_os::background::blocking_step;
 use std::io;
 use std::path::Path;
 
@@ -36,8 +37,10 @@ pub(super) fn state(
         if journals(dir)?.pop() != old {
             break;
         }
-        (0..STEP).try_for_each(|_| state.insert(SCRATCH, FILLER)).map_err(failed)?;
-        release(state)?;
+        blocking_step(|| {
+            (0..STEP).try_for_each(|_| state.insert(SCRATCH, FILLER)).map_err(failed)?;
+            release(state)
+        })?;
     }
     // A journal is deleted once all its rows are in tables.
     flush(history.runs())?;

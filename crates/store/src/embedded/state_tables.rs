@@ -20,10 +20,11 @@ use parking_lot::{Mutex, MutexGuard, RwLock};
 use rustchat_chat::ids::LogIndex;
 use rustchat_chat::limits::WRITE_BUFFER_SYNC;
 use rustchat_chat::state::{EDITS_FORMAT, SAFEGUARDS_FORMAT};
+use rustchat_os::priority;
 use rustchat_wire::stored;
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, Once};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
@@ -272,10 +273,15 @@ impl StateShared {
         act(open.as_mut().ok_or_else(closed)?)
     }
 
-    /// The loop of the writer thread.
+    /// The loop of the writer thread. It has a low priority, like the threads of `fjall` that flush
+    /// and compact: no message waits for them until the buffer is full.
     fn write_buffered(&self) {
+        priority::lower_priority_moderately();
         let mut unsynced = 0;
+        let lowered = Once::new();
         while let Some(layer) = self.buffer.next() {
+            // Only now, because a new thread gets its name when it first runs.
+            lowered.call_once(|| priority::lower_priority_of("fjall:worker"));
             let write = std::panic::AssertUnwindSafe(|| {
                 self.write(&layer)?;
                 unsynced += layer.bytes;

@@ -32,9 +32,20 @@ pub(super) struct Inner {
 }
 
 impl Embedded {
-    /// Runs a function that may wait for the disk on the blocking pool.
-    #[expect(clippy::disallowed_methods, reason = "a simulation has no embedded store")]
+    /// Runs a function that may wait for the disk on the blocking pool. Background work stays on
+    /// its own thread, and so keeps its priority.
     pub(super) async fn blocking<T: Send + 'static>(
+        &self,
+        act: impl FnOnce(&Inner) -> Result<T, StoreError> + Send + 'static,
+    ) -> Result<T, StoreError> {
+        if rustchat_os::priority::is_lowered() {
+            return self.on_this_thread(act);
+        }
+        self.on_pool(act).await
+    }
+
+    #[expect(clippy::disallowed_methods, reason = "a simulation has no embedded store")]
+    pub(super) async fn on_pool<T: Send + 'static>(
         &self,
         act: impl FnOnce(&Inner) -> Result<T, StoreError> + Send + 'static,
     ) -> Result<T, StoreError> {
@@ -50,7 +61,18 @@ impl Embedded {
         self.report_damage(done)
     }
 
-    /// Runs a function that reads from the disk on this thread.
+    /// Runs a function that takes long on a thread of its own, with low priority.
+    pub(super) async fn in_background<T: Send + 'static>(
+        &self,
+        act: impl FnOnce(&Inner) -> Result<T, StoreError> + Send + 'static,
+    ) -> Result<T, StoreError> {
+        let store = Self { inner: Arc::clone(&self.inner) };
+        let done =
+            rustchat_os::background::run("rewrite", async move { store.on_this_thread(act) });
+        done.await.map_err(StoreError::Io)?
+    }
+
+    /// Runs a function that uses the disk on this thread.
     pub(super) fn on_this_thread<T>(
         &self,
         act: impl FnOnce(&Inner) -> Result<T, StoreError>,

@@ -10,6 +10,7 @@ use crate::record::Row;
 use crate::{Lifecycle as _, Removal, StoreError, Upkeep, UpkeepStore};
 use async_trait::async_trait;
 use fjall::{OwnedWriteBatch, PersistMode};
+use rustchat_os::background;
 
 #[async_trait]
 impl UpkeepStore for Embedded {
@@ -27,15 +28,16 @@ impl UpkeepStore for Embedded {
 
     async fn reclaim(&self) -> Result<bool, StoreError> {
         let free = self.disk().map_or(u64::MAX, |(disk, _)| disk.free);
-        self.blocking(move |inner| inner.state.reclaim(free)).await
+        self.in_background(move |inner| inner.state.reclaim(free)).await
     }
 
     async fn scrub(&self) -> Result<bool, StoreError> {
         let free = self.disk().map_or(u64::MAX, |(disk, _)| disk.free);
-        if !self.blocking(move |inner| inner.state.scrub(free)).await? {
+        if !self.in_background(move |inner| inner.state.scrub(free)).await? {
             return Ok(false);
         }
-        while !self.blocking(|inner| inner.log.fill()).await? {}
+        // Not at a low priority, because appends wait meanwhile.
+        while !background::step(self.on_pool(|inner| inner.log.fill())).await? {}
         Ok(true)
     }
 }
