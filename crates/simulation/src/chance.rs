@@ -53,6 +53,10 @@ impl<T: Copy + PartialEq> Mix<T> {
         Self(weights)
     }
 
+    pub(crate) const fn none() -> Self {
+        Self(Vec::new())
+    }
+
     pub(crate) fn with(mut self, choice: T, weight: u32) -> Self {
         if !self.has(choice) {
             self.0.push((choice, weight));

@@ -1,5 +1,7 @@
 //! Machines, their clocks, and the network between them, on turmoil.
 
+pub(crate) mod lossy;
+
 use futures::FutureExt;
 use futures::future::LocalBoxFuture;
 use rustchat_os::simulation::{self, Clocks};
@@ -90,6 +92,7 @@ pub(crate) fn run(seed: u64, tick: Duration, story: impl Future<Output = ()> + '
             order(&mut sim);
         }
         pass_open_directions(&sim);
+        lossy::step(&sim);
         sim.step().unwrap();
         STEPS.fetch_add(1, Ordering::Relaxed);
     }

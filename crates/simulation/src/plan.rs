@@ -2,9 +2,10 @@
 
 use crate::chance::Mix;
 use crate::faults::Fault;
+use crate::faults::elections::Nuisance;
 use crate::workload::{AdminOp, IrcOp, UserOp};
 use rand::Rng;
-use rand::seq::IndexedRandom;
+use rand::seq::{IndexedRandom, SliceRandom};
 use std::time::Duration;
 
 pub(crate) const CAPACITIES: [u32; 6] = [0, 0, 1, 1, 1, 4];
@@ -38,6 +39,8 @@ pub(crate) struct Plan {
     /// More disks may be lost than the copies cover.
     pub is_reckless: bool,
     pub faults: Mix<Fault>,
+    /// In place of faults, these in turn.
+    pub nuisances: Vec<Nuisance>,
     pub admin_ops: Mix<AdminOp>,
     pub user_ops: Mix<UserOp>,
     pub irc_ops: Mix<IrcOp>,
@@ -68,6 +71,7 @@ impl Plan {
         use Focus::{Everything, Links, Storage};
         let plan = Self::any(rng);
         match one_of(rng, &[Everything, Everything, Everything, Everything, Storage, Links]) {
+            Everything if rng.random_ratio(1, 16) => plan.for_elections(rng),
             Everything => plan,
             Storage => plan.for_storage(rng),
             Links => plan.for_links(rng),
@@ -97,6 +101,40 @@ impl Plan {
             faults: faults
                 .with(Absence, 8)
                 .with(one_of(rng, &[Migration, RollingRestart, Delay]), 8),
+            ..self
+        }
+    }
+
+    /// Users write without a pause, while the leader must keep its place.
+    fn for_elections(self, rng: &mut impl Rng) -> Self {
+        let cluster = ClusterPlan {
+            capacities: vec![1; one_of(rng, &[3, 3, 5])],
+            copies: 9,
+            snapshot_log_bytes: 64 << 20,
+            sync_time: millis(rng, &[1, 5]),
+            ..ClusterPlan::new(rng, &[1])
+        };
+        let mut nuisances = Nuisance::ALL.to_vec();
+        nuisances.retain(|nuisance| *nuisance != Nuisance::BadNetwork);
+        // Again for another follower, while the first one has no lease.
+        nuisances.push(Nuisance::ClosedPort);
+        nuisances.shuffle(rng);
+        let (nuisances, seconds, user_pause) = match rng.random_range(0..30) {
+            0 => (vec![Nuisance::BadNetwork], 600, 20),
+            1..10 => (vec![Nuisance::BadNetwork], 20, 20),
+            _ => (nuisances, 30, one_of(rng, &[100, 2000])),
+        };
+        Self {
+            clusters: vec![cluster],
+            tick: millis(rng, &[5, 10]),
+            rounds: vec![Duration::from_secs(seconds)],
+            user_pause: Duration::from_millis(user_pause),
+            padding: 200,
+            faults: Mix::none(),
+            nuisances,
+            admin_ops: Mix::none(),
+            user_ops: Mix::none().with(UserOp::Write, 1),
+            irc_ops: Mix::none(),
             ..self
         }
     }
@@ -137,6 +175,7 @@ impl Plan {
             padding: one_of(rng, &[0, 0, 200, 3000]),
             is_reckless: rng.random_ratio(1, 8),
             faults: Mix::new(rng, Fault::ALL, fault_share, Fault::weight),
+            nuisances: Vec::new(),
             admin_ops: Mix::new(rng, AdminOp::ALL, admin_share, AdminOp::weight),
             user_ops: Mix::new(rng, UserOp::ALL, user_share, UserOp::weight)
                 .with(UserOp::Write, 30)

@@ -89,5 +89,6 @@ async fn set_up(plan: Plan) -> &'static World {
         spawn_local(watch::copies(world, cluster));
     }
     spawn_local(faults::run(world));
+    spawn_local(faults::elections::run(world, world.clusters[0]));
     world
 }

@@ -1,6 +1,7 @@
 //! The faults. Each ends by itself, at the latest with the round.
 
 mod backups;
+pub(crate) mod elections;
 mod servers;
 
 pub(crate) use backups::{back_up, restore_into};
