@@ -43,23 +43,25 @@ def stat(pid: int | str) -> list[str]:
     return Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
 
 
-def processes_of(session: int) -> list[int]:
+def processes_with(variable: str) -> list[int]:
     found = []
-    for path in Path("/proc").glob("[0-9]*"):
+    for path in Path("/proc").glob("[0-9]*/environ"):
         with suppress(OSError):
-            state, _, _, its_session, *_ = stat(path.name)
-            if int(its_session) == session and state != "Z":
-                found.append(int(path.name))
+            if variable.encode() in path.read_bytes().split(b"\0"):
+                found.append(int(path.parent.name))
     return found
 
 
 class Child:
-    """A process in a session of its own, which also holds the process groups that it starts."""
+    """A process in a group of its own, which Ctrl-C does not reach.
+
+    Not in a session of its own: Linux may share the processor equally between sessions, whatever
+    the priorities of their threads.
+    """
 
     def __init__(self, command: list[str], env: dict[str, str], log: Path, talks: bool) -> None:
         self.name = " ".join(command)
         self.log = log
-        self.ended = False
         with log.open("w") as errors:
             self.process = subprocess.Popen(
                 command,
@@ -68,7 +70,7 @@ class Child:
                 stdout=subprocess.PIPE if talks else errors,
                 stderr=errors,
                 text=True,
-                start_new_session=True,
+                process_group=0,
             )
 
     def running(self) -> bool:
@@ -97,20 +99,14 @@ class Child:
         output, _ = self.process.communicate(text)
         if self.process.returncode != 0:
             raise self.failure()
-        self.ended = True
         return output
 
     def report(self) -> Any:
         return json.loads(self.output())
 
     def kill(self) -> None:
-        while not self.ended and (left := processes_of(self.process.pid)):
-            for pid in left:
-                with suppress(ProcessLookupError):
-                    os.kill(pid, signal.SIGKILL)
-            time.sleep(0.01)
+        self.process.kill()
         self.process.wait()
-        self.ended = True
 
 
 class Scope:
@@ -155,6 +151,12 @@ def scope(deadline_s: int) -> Iterator[Scope]:
         signal.alarm(0)
         for child in reversed(own.children):
             child.kill()
+        # What the children have started has inherited the scope's directory.
+        while left := processes_with(f"TMPDIR={own.directory}"):
+            for pid in left:
+                with suppress(ProcessLookupError):
+                    os.kill(pid, signal.SIGKILL)
+            time.sleep(0.01)
         shutil.rmtree(own.directory)
         signal.pthread_sigmask(signal.SIG_UNBLOCK, STOP_SIGNALS)
 
