@@ -141,6 +141,19 @@ impl Consensus {
         }
     }
 
+    /// Whether this node refuses pre-votes, because it hears the leader, or leads and has not given
+    /// up. openraft knows less: it counts only whole requests and prompt answers, and never renews a
+    /// lease that it has dropped.
+    pub(super) fn keeps_leader(&self) -> bool {
+        match self.metrics() {
+            Some(metrics) if metrics.state == ServerState::Leader => {
+                !self.elections.withholds_heartbeats.load(Ordering::Relaxed)
+                    && self.elections.transferred_term() != Some(metrics.current_term)
+            }
+            _ => matches!(self.leader(), Leader::Other(_)),
+        }
+    }
+
     /// Whether the leader with this node ID is connected and has the lease.
     fn hears_leader(&self, node_id: NodeId) -> bool {
         self.has_lease(node_id) && self.mesh().is_some_and(|mesh| mesh.is_connected(node_id))

@@ -106,10 +106,6 @@ impl ElectionState {
         self.unleased_term.swap(term, Ordering::Relaxed) != term
     }
 
-    pub(super) fn is_lease_dropped(&self, term: u64) -> bool {
-        self.unleased_term.load(Ordering::Relaxed) == term
-    }
-
     /// Whether this node is drained: it accepts no new clients and does not lead.
     pub(super) fn draining(&self) -> bool {
         self.draining.load(Ordering::Relaxed)

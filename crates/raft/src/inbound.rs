@@ -136,13 +136,9 @@ impl Inbound {
         // partly cut.
         let consensus = &self.ctx.consensus;
         let early = consensus.elections.expects_another(ask.vote.node);
-        let vote = plain_vote(&answer.vote);
-        // openraft never renews a lease that it has dropped, even if the leader is heard again.
-        let is_led = consensus.elections.is_lease_dropped(vote.term)
-            && matches!(consensus.leader(), Leader::Other(_));
         let answer = VoteAnswer {
-            vote,
-            granted: answer.vote_granted && !(is_pre_vote && (early || is_led)),
+            vote: plain_vote(&answer.vote),
+            granted: answer.vote_granted && !(is_pre_vote && (early || consensus.keeps_leader())),
             last: answer.last_log_id.as_ref().map(plain_id),
         };
         if answer.granted && !is_pre_vote {
@@ -302,6 +298,13 @@ impl Handler for Inbound {
                 None
             }
             Err(NoReply::NotReady | NoReply::Stopped) => None,
+        }
+    }
+
+    /// On a lossy network, entries may take longer than a lease to arrive, and heartbeats too.
+    fn on_fragment(&self, from: NodeId, kind: MessageKind) {
+        if kind == MessageKind::Append && self.ctx.consensus.leader() == Leader::Other(from) {
+            self.ctx.consensus.elections.record_leader_heard(Instant::now());
         }
     }
 

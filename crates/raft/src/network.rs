@@ -229,8 +229,8 @@ impl RaftNetworkV2<TypeConfig> for Peer {
         };
         // A heartbeat is sent for its answer.
         let tell = move |rpc: &_| {
-            let mesh = this.mesh().filter(|_| this.kind == MessageKind::Append);
-            mesh.is_some_and(|mesh| mesh.send(this.node_id, this.kind, encode(rpc)).is_ok())
+            let send = |mesh: Mesh| mesh.send(this.node_id, this.kind, encode(rpc)).is_ok();
+            this.kind == MessageKind::Append && this.mesh().is_some_and(send)
         };
         Box::pin(ready(Ok(pipeline(input, ask, tell))))
     }

@@ -226,6 +226,12 @@ impl Connection {
         let frame = PeerFrame::decode(payload).map_err(ConnError::Wire)?;
         let report = frame.report;
         let answers = frame.answer;
+        if let Some(kind) = frame.kind
+            && frame.more
+            && !answers
+        {
+            handler.on_fragment(self.node_id, kind);
+        }
         let now = Instant::now();
         let mut state = self.lock();
         let arrival = state.multiplexer.on_frame(frame, now)?;

@@ -35,6 +35,11 @@ pub(crate) trait Handler: Send + Sync {
     /// other messages of that server in that lane (see [`super`]).
     async fn on_message(&self, from: NodeId, kind: MessageKind, payload: Bytes) -> Option<Bytes>;
 
+    /// Notes that a fragment of a message of this kind has arrived, and that more will follow.
+    fn on_fragment(&self, from: NodeId, kind: MessageKind) {
+        let _ = (from, kind);
+    }
+
     /// This server's report, sent with every ping and every answer to one.
     fn report(&self) -> Option<PeerReport> {
         None

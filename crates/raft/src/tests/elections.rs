@@ -72,7 +72,7 @@ async fn a_leader_that_dies_is_followed_by_another_and_comes_back_as_a_follower(
     assert_ne!(first, second);
     for node_id in cluster.nodes.keys() {
         let elections = &cluster.node(*node_id).inner.ctx.consensus.elections;
-        assert!(elections.is_lease_dropped(term), "node {node_id} has waited for the lease");
+        assert!(!elections.record_lease_dropped(term), "node {node_id} has waited for the lease");
     }
     cluster.commit_text(second, "between").await;
     cluster.start(first).await;

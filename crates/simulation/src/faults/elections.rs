@@ -54,7 +54,8 @@ async fn inject(
     leader: &'static Server,
     follower: &'static Server,
 ) {
-    let (at_leader, at_follower) = (leader.machine.ip, follower.machine.ip);
+    let at_leader = leader.machine.ip;
+    let at_follower = follower.machine.ip;
     let (from, to) = pick([(at_leader, at_follower), (at_follower, at_leader)]).unwrap();
     match nuisance {
         Nuisance::ResetConnection => reset_connection(to, from, PEER_PORT),
