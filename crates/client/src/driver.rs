@@ -27,7 +27,7 @@ use rustchat_wire::client::{decode_server, encode_request};
 use rustchat_wire::message::{ClientMsg, OutcomeRun};
 use std::collections::BTreeMap;
 use std::io;
-use std::io::ErrorKind::{ConnectionReset, UnexpectedEof};
+use std::io::ErrorKind::{ConnectionRefused, ConnectionReset, UnexpectedEof};
 use std::net::IpAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -284,6 +284,8 @@ impl Driver {
                     return self.dial(referrer, true);
                 }
                 match why.kind() {
+                    // This costs no server anything, so it is no reason to wait.
+                    ConnectionRefused if self.selector.tries_lost() => return self.retry_now(),
                     io::ErrorKind::TimedOut => self.selector.failed(),
                     // Closed right after the connection was accepted: the server is most likely
                     // full.

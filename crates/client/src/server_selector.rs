@@ -31,6 +31,8 @@ pub(super) struct ServerSelector {
     since: u64,
     /// A server was full since then.
     saw_full_server: bool,
+    /// The server tried now is the one that was lost.
+    tries_lost: bool,
     tries: u32,
     /// The next attempt is a search.
     search_next: bool,
@@ -104,6 +106,7 @@ impl ServerSelector {
 
     /// Returns the server to try now; `None` means search. `random` is any number.
     pub(super) fn choose(&mut self, now: u64, random: u32) -> Option<&ServerAddress> {
+        let tried_lost = std::mem::take(&mut self.tries_lost);
         let no_search_until = self.no_search_until?;
         let then = now >= no_search_until && !self.search_next;
         if std::mem::replace(&mut self.search_next, then) {
@@ -114,7 +117,8 @@ impl ServerSelector {
         let node_id = self.node_id;
         let avoided = if self.tries <= ATTEMPTS_WITHOUT_LEADER { self.leader } else { None };
         // If other servers are full, the lost one may be back and have free capacity.
-        let back = self.saw_full_server && now >= self.since.saturating_add(NO_SEARCH_MS);
+        let back =
+            !tried_lost && self.saw_full_server && now >= self.since.saturating_add(NO_SEARCH_MS);
         let gone = (!back).then_some(node_id);
         let others = || self.servers.iter().filter(move |server| Some(server.node_id()) != gone);
         let mut candidates: Vec<_> =
@@ -123,7 +127,14 @@ impl ServerSelector {
             candidates = others().collect();
         }
         let at = usize::try_from(random).ok()?.checked_rem(candidates.len())?;
-        candidates.get(at).copied()
+        let chosen = candidates.get(at).copied()?;
+        self.tries_lost = chosen.node_id() == node_id;
+        Some(chosen)
+    }
+
+    /// Whether the attempt only checks if the lost server is back. The next one goes elsewhere.
+    pub(super) const fn tries_lost(&self) -> bool {
+        self.tries_lost
     }
 }
 
@@ -198,6 +209,9 @@ mod tests {
             BTreeSet::from([1, 2, 3]),
             "2 may be back"
         );
+        full.tries_lost = false;
+        let again = [1, 1].map(|random| full.choose(4000, random).map(|server| server.seat));
+        assert_eq!(again, [Some(2), Some(3)], "but it is not tried twice in a row");
         let mut now = 2000;
         while now < 1000 + FULL_MS {
             assert!(full.choose(now, 0).is_some(), "at {now}");
