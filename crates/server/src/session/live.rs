@@ -276,7 +276,7 @@ impl Session {
         self.request(request, Query::Certify { request, user, device });
     }
 
-    fn request(&mut self, request: u32, query: Query) {
+    pub(super) fn request(&mut self, request: u32, query: Query) {
         if self.admit(request) {
             self.ask(query);
         }

@@ -2,6 +2,7 @@
 
 use super::PageRequest;
 use super::futile::Change;
+use super::rooms::RoomListRequest;
 use crate::placement::Destination;
 use crate::search::SearchOrder;
 use bytes::Bytes;
@@ -120,6 +121,8 @@ pub(crate) enum Query {
     },
     /// How the user's IRC clients connect. Answered with [`QueryResult::Request`].
     IrcAccess { request: u32, user: UserId },
+    /// List rooms after a quorum read. Answered with [`QueryResult::Request`].
+    Rooms(RoomListRequest),
     /// Find a user by name. Answered with [`QueryResult::Request`].
     Lookup {
         /// The client's request number.

@@ -106,6 +106,13 @@ pub(crate) async fn answer(
             };
             requested(request, answer)
         }
+        Query::Rooms(list) => {
+            if barrier(&queries.server).await.is_err() {
+                tracing::debug!("no majority has answered: the list of rooms may be outdated");
+            }
+            let answer = queries.server.state.read(|r| list.answer(&r.state));
+            QueryResult::Request(client::encode_server(&answer))
+        }
         Query::IrcAccess { request, user } => {
             let access = irc_access(&queries.server, queries.irc_gateway, user);
             QueryResult::Request(client::encode_server(&ServerMsg::IrcAccess { request, access }))

@@ -1,19 +1,50 @@
 //! A session's requests about rooms: lists, members and changes.
 
-use super::Session;
 use super::describe::{describe, member, with_start};
 use super::phase::Account;
+use super::{Query, Session};
 use rustchat_chat::command::{ChangeRoom, Command, Requester, RoomAction, RoomSetting, SessionRef};
 use rustchat_chat::ids::{ChangeId, ConversationId, UserId};
 use rustchat_chat::limits;
 use rustchat_chat::name::RoomName;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::rooms::RoomState;
-use rustchat_chat::state::{Listed, ROOMS_FORMAT};
+use rustchat_chat::state::{Listed, ROOMS_FORMAT, State};
 use rustchat_chat::write::{RoomMember, RoomRole};
 use rustchat_wire::message::ServerMsg;
 use std::ops::Bound;
 use tokio::time::Instant;
+
+/// A user's request for a page of the rooms whose names contain `search`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct RoomListRequest {
+    request: u32,
+    user: UserId,
+    search: String,
+    after: Option<RoomName>,
+}
+
+impl RoomListRequest {
+    pub(super) fn answer(&self, state: &State) -> ServerMsg {
+        let from = self.after.as_ref().map_or(Bound::Unbounded, Bound::Excluded);
+        let shown = |room: &&RoomState| {
+            let is_open = room.is_visible_to(self.user) && !room.row.archived;
+            let name = room.row.name.as_ref().map_or("", RoomName::as_str);
+            (is_open || room.role(self.user).is_present()) && name.contains(&self.search)
+        };
+        let rooms = state.rooms_from(from).filter(shown).take(limits::ROOM_PAGE + 1);
+        let mut rooms: Vec<_> = rooms.map(|room| describe(state, room, self.user, false)).collect();
+        let more = rooms.len() > limits::ROOM_PAGE;
+        rooms.truncate(limits::ROOM_PAGE);
+        ServerMsg::RoomList { request: self.request, rooms, more }
+    }
+
+    /// Whether the search is a name that no room in the answer has.
+    fn misses_name(&self, answer: &ServerMsg) -> bool {
+        let ServerMsg::RoomList { rooms, .. } = answer else { return false };
+        RoomName::fold(&self.search).is_ok() && rooms.iter().all(|room| room.title != self.search)
+    }
+}
 
 impl Session {
     /// Whether all servers are upgraded, so that there can be rooms.
@@ -60,19 +91,15 @@ impl Session {
         }
         let after = RoomName::fold(after).ok();
         let search = search.trim().trim_start_matches('#').to_ascii_lowercase();
-        let mut rooms = self.context.state.read(|r| {
-            let from = after.as_ref().map_or(Bound::Unbounded, Bound::Excluded);
-            let shown = |room: &&RoomState| {
-                let is_open = room.is_visible_to(user) && !room.row.archived;
-                let name = room.row.name.as_ref().map_or("", RoomName::as_str);
-                (is_open || room.role(user).is_present()) && name.contains(&search)
-            };
-            let rooms = r.state.rooms_from(from).filter(shown).take(limits::ROOM_PAGE + 1);
-            rooms.map(|room| describe(&r.state, room, user, false)).collect::<Vec<_>>()
-        });
-        let more = rooms.len() > limits::ROOM_PAGE;
-        rooms.truncate(limits::ROOM_PAGE);
-        self.send(ServerMsg::RoomList { request, rooms, more });
+        let list = RoomListRequest { request, user, search, after };
+        let answer = self.context.state.read(|r| list.answer(&r.state));
+        // Clients find a room by its name this way, and another server may have just created it.
+        let can_ask = self.cluster.leader.is_some() && self.requests < limits::REQUESTS;
+        if can_ask && list.misses_name(&answer) {
+            self.request(request, Query::Rooms(list));
+        } else {
+            self.send(answer);
+        }
     }
 
     pub(super) fn on_members(

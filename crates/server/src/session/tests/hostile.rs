@@ -50,6 +50,7 @@ fn answer(rng: &mut StdRng, server: &Server, query: Query) -> QueryResult {
         | Query::History(..)
         | Query::Message { .. }
         | Query::Lookup { .. }
+        | Query::Rooms(_)
         | Query::IrcAccess { .. }
         | Query::Certify { .. } => QueryResult::Request(Bytes::new()),
     }

@@ -224,6 +224,9 @@ impl<'a> World<'a> {
             Query::Futile(user, changes) => {
                 QueryResult::Futile(Ok(block_on(futile(history, state, user, &changes)).unwrap()))
             }
+            Query::Rooms(list) => {
+                QueryResult::Request(encode_server(&state.read(|r| list.answer(&r.state))))
+            }
             Query::Lookup { request, .. } => {
                 let refusal = rustchat_chat::refusal::Refusal::NoSuchUser;
                 let text = String::new();

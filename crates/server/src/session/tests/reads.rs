@@ -324,12 +324,28 @@ fn a_private_room_is_listed_for_its_members_alone() {
         let search = "#OP".to_owned();
         let after = String::new();
         session.on_frame(ClientMsg::Rooms { request: 5, search, after }, Instant::now());
-        match &session.outputs()[..] {
-            [Output::Send(ServerMsg::RoomList { rooms, more: false, .. })] => rooms.len(),
+        let [Output::Ask(Query::Rooms(list))] = &session.outputs()[..] else { panic!("no query") };
+        match server.state.read(|r| list.answer(&r.state)) {
+            ServerMsg::RoomList { rooms, more: false, .. } => rooms.len(),
             other => panic!("{other:?}"),
         }
     };
     assert_eq!([listed(1), listed(2), listed(3)], [1, 1, 0]);
+}
+
+/// It may have been created on another server a moment ago. A hidden room is treated alike.
+#[test]
+fn a_room_is_reported_as_missing_only_after_a_quorum_read() {
+    let server = with_a_room();
+    let waits = |device, search: &str| {
+        let mut session = session(&server, Caller::Resumed(device));
+        let search = search.to_owned();
+        let after = String::new();
+        session.on_frame(ClientMsg::Rooms { request: 5, search, after }, Instant::now());
+        matches!(session.outputs()[..], [Output::Ask(Query::Rooms(_))])
+    };
+    assert!(waits(1, "new") && waits(3, "ops"));
+    assert!(!waits(1, "ops") && !waits(1, ""));
 }
 
 #[test]
