@@ -175,7 +175,7 @@ fn a_recording_can_be_replayed() {
     // The proxy keeps the leader's port open, so there is none for long enough to be recorded.
     let mut cluster = Cluster::setup().proxied().start(3);
     let old = cluster.healthy();
-    let screen = dash(&cluster, &["--record", "tape.ndjson"]);
+    let screen = dash(&cluster, &["--insecure-plain", "--record", "tape.ndjson"]);
     screen.wait_for(SOON, " OK");
     cluster.kill(old.node_id);
     screen.wait_for(SOON, " CANDIDATE");
