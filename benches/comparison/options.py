@@ -34,9 +34,10 @@ def parse(jobs: Collection[str]) -> argparse.Namespace:
     parser = Parser(
         prog="compare",
         description="Builds rustchat, runs each job on it and on the other systems in turn, and "
-        "prints the medians and ratios as Markdown tables. Needs Linux and Python 3.11; for some jobs also Go, "
-        "which downloads and builds NATS, etcd, mongod, or root. What cannot run is named at the "
-        "end. The data are in TMPDIR. Nothing else should run on the machine meanwhile.",
+        "prints the medians and ratios as Markdown tables. Needs Linux and Python 3.11; for "
+        "some jobs also Go, which downloads and builds NATS, etcd, mongod, or root. What cannot "
+        "run is named at the end. The data are in TMPDIR. Nothing else should run on the machine "
+        "meanwhile.",
         epilog="Exit codes: 64 wrong usage, 69 a program is missing or cannot be built, 75 a "
         "measurement failed that is not a peer's, 130 interrupted.",
     )
