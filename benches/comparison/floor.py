@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterator
 from .model import Measurement, Plan, Result
 from .processes import Scope
 
-HOPS = 5
+HOPS = 6
 REPEATS = 1000
 PAYLOAD = bytes(200)
 ECHO = """

@@ -86,7 +86,7 @@ TABLES = {
         [
             Column("fdatasync of an append", "sync_ms", "ms"),
             Column("TCP hop between processes", "hop_ms", "ms"),
-            Column("one sync and five hops", "floor_ms", "ms"),
+            Column("one sync and six hops", "floor_ms", "ms"),
         ],
         "",
     ),
