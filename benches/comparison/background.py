@@ -13,11 +13,13 @@ from .rustchat import Cluster
 
 # The servers count as idle when together they use less than this part of a core.
 IDLE_LOAD = 0.1
+# They take longer than a backup, so that its end is measured too.
+PROBE_MESSAGES = 8000
 
 
 def job(plan: Plan) -> Iterator[Measurement]:
     for system, program in plan.programs.items():
-        run = partial(measure, program, plan.scaled(1_000_000), plan.scaled(3000, least=500))
+        run = partial(measure, program, plan.scaled(1_000_000), plan.scaled(PROBE_MESSAGES, least=500))
         yield Measurement(system, run, deadline_s=600, once=system == BASELINE)
 
 

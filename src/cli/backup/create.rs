@@ -17,6 +17,7 @@ use crate::cli::outcome::{End, Failure, Kind, Outcome};
 use crate::cli::output::warn;
 use crate::cli::runtime::wait_for;
 use rustchat_chat::ids::NodeId;
+use rustchat_os::priority::lower_priority_moderately;
 use rustchat_server::admin::api::{BACKUP, Empty, Request, ResultCode};
 use rustchat_server::backup::{of_stopped, up_to_poison};
 use rustchat_server::mongo;
@@ -37,6 +38,8 @@ pub(super) fn run(args: &CreateArgs) -> Outcome {
         let _owner = KeepOwner::of_data(&location);
         wait_for(from_stopped(&location, node_id, args.stale_ok, &mut target))?
     } else {
+        // The server is usually on this machine.
+        lower_priority_moderately();
         wait_for(async {
             server = from_running(args, &mut target).await?;
             Ok(if server.is_some() { End::Done } else { End::NoAnswer })

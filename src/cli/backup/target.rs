@@ -6,10 +6,15 @@ use std::io::{self, Write};
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 
+/// The file is synced after this many bytes. A server on the same disk would wait for a sync of the
+/// whole backup.
+const SYNC_BYTES: usize = 1024 * 1024;
+
 /// A temporary file beside the final one.
 pub(super) struct BackupFile {
     part: PathBuf,
     file: File,
+    unsynced: usize,
     is_renamed: bool,
 }
 
@@ -24,7 +29,7 @@ impl BackupFile {
         // `create_new` never opens a file that somebody else has put there.
         options.create_new(true).write(true).mode(0o600);
         let file = options.open(&part).map_err(|why| failed(&part, why))?;
-        Ok(Self { part, file, is_renamed: false })
+        Ok(Self { part, file, unsynced: 0, is_renamed: false })
     }
 
     /// Path of the temporary file.
@@ -33,10 +38,13 @@ impl BackupFile {
     }
 
     pub(super) fn write(&mut self, bytes: &[u8]) -> Result<(), Failure> {
-        self.file.write_all(bytes).map_err(|why| failed(&self.part, why))
+        self.file.write_all(bytes).map_err(|why| failed(&self.part, why))?;
+        self.unsynced += bytes.len();
+        if self.unsynced >= SYNC_BYTES { self.sync() } else { Ok(()) }
     }
 
-    pub(super) fn sync(&self) -> Result<(), Failure> {
+    pub(super) fn sync(&mut self) -> Result<(), Failure> {
+        self.unsynced = 0;
         self.file.sync_all().map_err(|why| failed(&self.part, why))
     }
 
