@@ -1,5 +1,8 @@
 //! Exponential backoff between attempts.
 
+use rustchat_chat::limits::LOGIN_QUEUE_TIME;
+use std::time::Duration;
+
 /// Upper limit of the first wait, in milliseconds.
 const FIRST_MS: u64 = 50;
 /// Longest wait, in milliseconds.
@@ -15,8 +18,6 @@ pub(super) struct Backoff {
     tries: u32,
     /// When the last attempt began.
     dialled_at: u64,
-    /// For how long a full server has kept that attempt waiting.
-    queued: u64,
 }
 
 impl Backoff {
@@ -31,7 +32,7 @@ impl Backoff {
             reason = "between 0 and 2000"
         )]
         let wait = (most as f64 * random) as u64;
-        wait.saturating_sub(std::mem::take(&mut self.queued))
+        wait
     }
 
     pub(super) const fn on_dial(&mut self, now: u64) {
@@ -39,11 +40,12 @@ impl Backoff {
     }
 
     /// Records that a server was full. Thousands of clients may be waiting then. If all of them
-    /// retried soon, the server would do nothing but turn them away. The time in its queue counts as
-    /// part of the wait.
+    /// retried soon, the server would do nothing but turn them away. A client that has waited in the
+    /// server's queue has had its pause, and retries soon.
     pub(super) fn on_server_full(&mut self, now: u64) {
-        self.tries = self.tries.max(FULL_TRIES);
-        self.queued = now.saturating_sub(self.dialled_at);
+        let has_waited =
+            Duration::from_millis(now.saturating_sub(self.dialled_at)) >= LOGIN_QUEUE_TIME;
+        self.tries = if has_waited { 0 } else { self.tries.max(FULL_TRIES) };
     }
 
     pub(super) const fn reset(&mut self) {
@@ -72,7 +74,7 @@ mod tests {
         assert_eq!(backoff.next(1.0), 1600);
         backoff.on_dial(3000);
         backoff.on_server_full(4400);
-        assert_eq!([1.0; 2].map(|most| backoff.next(most)), [600, 2000]);
+        assert_eq!([1.0; 2].map(|most| backoff.next(most)), [50, 100]);
         backoff.reset();
         assert_eq!(backoff.next(1.0), 50);
     }

@@ -16,8 +16,9 @@ use rustchat_wire::message::ServerMsg;
 use std::net::SocketAddr;
 use std::sync::Arc;
 
-/// Retry delay for rejected clients, in milliseconds.
-const BUSY_RETRY_AFTER_MS: u32 = 1_000;
+/// Retry delay for rejected clients, in milliseconds. It is short, because most have waited in the
+/// queue already, and only few get this answer at a time.
+const BUSY_RETRY_AFTER_MS: u32 = 100;
 
 pub(crate) struct ClientPort {
     pub chat: Arc<ChatSessions>,
