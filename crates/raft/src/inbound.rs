@@ -198,6 +198,8 @@ impl Inbound {
                 return Err(NoReply::Stopped);
             }
         }
+        // Lets the entry go out first: no message waits for this answer.
+        tokio::task::yield_now().await;
         Ok(raft::encode_forward_answer(true))
     }
 

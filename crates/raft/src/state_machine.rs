@@ -145,6 +145,11 @@ impl StateMachine {
         if entries.is_empty() {
             return Ok(());
         }
+        // Only the leader has responders. It announces the commit first, so that its followers
+        // apply at the same time.
+        if !page.responders.is_empty() {
+            tokio::task::yield_now().await;
+        }
         let mut machine = self.writable().await?;
         if let Err(error) = machine.apply(entries).await {
             drop(machine);
