@@ -103,7 +103,9 @@ pub async fn run<T: Send + 'static>(
     name: &str,
     work: impl Future<Output = T> + Send + 'static,
 ) -> io::Result<T> {
-    let done = threads::spawn(name, priority::lower_priority_moderately, Box::pin(work))?;
+    let done = threads::spawn(name, priority::lower_priority_moderately, Box::pin(work));
+    let done =
+        done.map_err(|why| io::Error::other(format!("cannot start the thread `{name}`: {why}")))?;
     done.await.map_err(|_| io::Error::other(format!("the thread `{name}` has failed")))
 }
 

@@ -39,7 +39,7 @@ pub enum StopReason {
     /// The other servers refuse this node's data: exit code 65. The text names `--rejoin`.
     #[error("{0}")]
     Refused(String),
-    /// openraft failed: exit code 70, and the supervisor restarts the process.
+    /// openraft or a thread failed: exit code 70, and the supervisor restarts the process.
     #[error("{0}")]
     Raft(String),
 }

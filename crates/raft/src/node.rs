@@ -295,6 +295,11 @@ impl Node {
         drop(self.inner.ctx.stop.stop_for_store(error));
     }
 
+    /// Stops the node, because a thread that the server needs has failed.
+    pub fn stop_for_thread(&self, error: &std::io::Error) {
+        self.inner.ctx.stop.stop(StopReason::Raft(error.to_string()));
+    }
+
     /// The node's status, kept up to date.
     #[must_use]
     pub fn status(&self) -> watch::Receiver<NodeStatus> {

@@ -69,10 +69,10 @@ impl ServerHandle {
         work: impl Future<Output = Option<StoreError>> + Send + 'static,
     ) {
         let work = self.stop.clone().run_until_cancelled_owned(work);
-        let ended = background::run(name, work).await;
-        if let Some(error) = ended.map_or_else(|error| Some(StoreError::Io(error)), Option::flatten)
-        {
-            self.node.stop_for_store(error);
+        match background::run(name, work).await.map(Option::flatten) {
+            Ok(None) => {}
+            Ok(Some(error)) => self.node.stop_for_store(error),
+            Err(error) => self.node.stop_for_thread(&error),
         }
     }
 
