@@ -145,13 +145,26 @@ impl Consensus {
     /// up. openraft knows less: it counts only whole requests and prompt answers, and never renews a
     /// lease that it has dropped.
     pub(super) fn keeps_leader(&self) -> bool {
-        match self.metrics() {
-            Some(metrics) if metrics.state == ServerState::Leader => {
+        match self.led_term() {
+            Some(term) => {
                 !self.elections.withholds_heartbeats.load(Ordering::Relaxed)
-                    && self.elections.transferred_term() != Some(metrics.current_term)
+                    && self.elections.transferred_term() != Some(term)
             }
-            _ => matches!(self.leader(), Leader::Other(_)),
+            None => matches!(self.leader(), Leader::Other(_)),
         }
+    }
+
+    /// The current term, if this node was elected in it.
+    fn led_term(&self) -> Option<u64> {
+        let metrics = self.raft()?.metrics();
+        let metrics = metrics.borrow_watched();
+        (metrics.state == ServerState::Leader).then_some(metrics.current_term)
+    }
+
+    /// The mesh, if it is connected with this member. The server with its node ID may have another
+    /// Raft ID by now.
+    pub(super) fn mesh_to(&self, member: u64) -> Option<Mesh> {
+        self.mesh().filter(|mesh| mesh.raft_id(node_id_of(member)) == Some(member))
     }
 
     /// Whether the leader with this node ID is connected and has the lease.

@@ -36,8 +36,8 @@ use tokio::time::Instant;
 /// Deadline for a message with entries. It is long because the follower's disk may stall; a dead
 /// connection is noticed much earlier.
 const APPEND_TIME: Duration = Duration::from_secs(5);
-/// It grows by a second for so many bytes. Entries that are sent again before they could arrive over
-/// a lossy network never would.
+/// On a slow connection it grows by a second for this many bytes. Otherwise entries would be sent
+/// again before they can arrive, over and over.
 const SLOWEST_APPEND: u64 = 8 * 1024;
 
 /// Creates a [`Peer`] for every member.
@@ -78,10 +78,8 @@ pub(super) struct Peer {
 }
 
 impl Peer {
-    /// The mesh, if it is connected with this member. The server with its node ID may have another
-    /// Raft ID by now.
     fn mesh(&self) -> Option<Mesh> {
-        self.ctx.consensus.mesh().filter(|mesh| mesh.raft_id(self.node_id) == Some(self.target))
+        self.ctx.consensus.mesh_to(self.target)
     }
 
     async fn call(
@@ -117,7 +115,10 @@ impl Peer {
         let deadline = match self.kind {
             MessageKind::Heartbeat if is_silent => return Err(unreachable("no majority answers")),
             MessageKind::Heartbeat => option.hard_ttl(),
-            _ => APPEND_TIME + Duration::from_secs(payload.len() as u64 / SLOWEST_APPEND),
+            _ if self.mesh().is_some_and(|mesh| mesh.is_slow(self.node_id)) => {
+                APPEND_TIME + Duration::from_secs(payload.len() as u64 / SLOWEST_APPEND)
+            }
+            _ => APPEND_TIME,
         };
         let answer = self.call(self.kind, RPCTypes::AppendEntries, payload, deadline).await?;
         Ok(match AppendAnswer::decode(answer).map_err(malformed)? {

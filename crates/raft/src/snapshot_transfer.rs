@@ -36,11 +36,8 @@ pub(super) async fn send(
     vote: RaftVote,
     data: SnapshotData,
 ) -> Result<RaftVote, String> {
-    let mesh = ctx.consensus.mesh().ok_or("not connected")?;
+    let mesh = ctx.consensus.mesh_to(target).ok_or("not connected")?;
     let node_id = node_id_of(target);
-    if mesh.raft_id(node_id) != Some(target) {
-        return Err("not connected".into());
-    }
     let on_error = |error| match error {
         SourceError::Store(error) => ctx.stop.stop_for_store(error).to_string(),
         SourceError::NotNow(why) => why,

@@ -167,6 +167,10 @@ impl Connection {
         answer.map_err(|_| CallError::Lost)
     }
 
+    pub(super) fn is_slow(&self) -> bool {
+        self.lock().multiplexer.is_slow()
+    }
+
     /// Sends a message that gets no answer.
     pub(super) fn send(&self, kind: MessageKind, payload: Bytes) -> Result<(), CallError> {
         let window = Arc::clone(&self.questions[kind.lane() as usize]);

@@ -194,6 +194,12 @@ impl Mesh {
         Some(PeerHealth { heard, round_trip })
     }
 
+    /// Whether the last round trip to `node_id` took so long that little may get through.
+    #[must_use]
+    pub(crate) fn is_slow(&self, node_id: NodeId) -> bool {
+        self.shared.connection(node_id).is_some_and(|connection| connection.is_slow())
+    }
+
     /// Connections established since the start, lost ones included.
     #[cfg(test)]
     pub(crate) fn established(&self) -> u64 {

@@ -202,10 +202,13 @@ impl<P> Multiplexer<P> {
         self.round_trip
     }
 
-    /// The bytes that a heartbeat may have to wait for: fewer on a connection that may be slow.
+    pub(super) fn is_slow(&self) -> bool {
+        self.round_trip.is_some_and(|time| time > PEER_SLOW_ROUND_TRIP)
+    }
+
+    /// The bytes that a heartbeat may have to wait for: fewer on a slow connection.
     pub(super) fn fragment(&self) -> usize {
-        let is_fast = self.round_trip.is_none_or(|time| time <= PEER_SLOW_ROUND_TRIP);
-        if is_fast { PEER_FRAGMENT } else { PEER_SMALL_FRAGMENT }
+        if self.is_slow() { PEER_SMALL_FRAGMENT } else { PEER_FRAGMENT }
     }
 
     fn next(&self, now: Instant) -> Option<NextFrame> {
