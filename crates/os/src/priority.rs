@@ -44,8 +44,8 @@ pub fn lower_priority_of(name: &str) {
     }
 }
 
-/// Runs `start`. The threads that it starts wake on time, where others may sleep 50 µs too long.
-/// Linux only.
+/// Runs `start`. The threads that it starts wake on time: by default, Linux lets a thread sleep
+/// 50 µs too long.
 pub fn with_exact_timers<T>(start: impl FnOnce() -> T) -> T {
     set_timer_slack(1);
     let started = start();

@@ -344,7 +344,7 @@ impl Session {
         self.send(ServerMsg::Cluster(cluster));
         let is_new = (before.leader, before.term) != (cluster.leader, cluster.term);
         if cluster.leader.is_some() && (is_new || cluster.live > before.live) {
-            // What the old leader had not committed is lost, as is what a broken connection held.
+            // Commands are lost if the old leader had not committed them, or if a connection broke.
             if let Phase::Live(live) = &mut self.phase {
                 live.paused_until = None;
                 live.sends.resubmit_all();

@@ -26,7 +26,7 @@ thread_local! {
     static ARRIVALS: RefCell<BTreeMap<SegmentId, Duration>> = RefCell::default();
 }
 
-/// Makes the network between these machines lossy, and no longer that between the previous ones.
+/// Makes the network lossy between these machines, and reliable everywhere else.
 pub(crate) async fn set(machines: Vec<IpAddr>) {
     between_steps(move |sim| {
         pairs(&MACHINES.replace(machines.clone())).for_each(|(a, b)| sim.release(a, b));
