@@ -18,8 +18,9 @@ PROBE_MESSAGES = 8000
 
 
 def job(plan: Plan) -> Iterator[Measurement]:
+    count = plan.scaled(PROBE_MESSAGES, least=500)
     for system, program in plan.programs.items():
-        run = partial(measure, program, plan.scaled(1_000_000), plan.scaled(PROBE_MESSAGES, least=500))
+        run = partial(measure, program, plan.scaled(1_000_000), count)
         yield Measurement(system, run, deadline_s=600, once=system == BASELINE)
 
 
