@@ -22,6 +22,9 @@ use tokio::sync::watch;
 
 pub(super) type Raft = openraft::Raft<TypeConfig, StateMachine>;
 
+/// openraft ticks every 100 ms, so a heartbeat is sent every 500 ms.
+pub(super) const HEARTBEAT_MS: u64 = 493;
+
 /// Leader lease: for how long after a leader's last request its followers elect no other. It only
 /// protects a leader from needless elections. No read or write relies on it, so it may end early.
 pub(super) const LEASE: Duration = Duration::from_millis(1500);

@@ -1,6 +1,7 @@
 //! The history of leadership: when and why a leader was lost, how long there was none, and how
 //! often the leader changed. Pure: every status and the time are passed in.
 
+use super::consensus::HEARTBEAT_MS;
 use super::events::EventBuilder;
 use super::node_status::{ElectionCounts, LostLeader, NodeStatus, Role};
 use rustchat_chat::ids::NodeId;
@@ -171,6 +172,9 @@ impl LeaderHistory {
         let Tenure { node_id, term } = tenure;
         let silence = if node_id == own {
             status.quorum_ack_age_ms.map(Duration::from_millis)
+        } else if facts.has_ended {
+            // An idle leader is silent between its heartbeats, and its end is noticed at once.
+            facts.silence.map(|silence| silence.saturating_sub(Duration::from_millis(HEARTBEAT_MS)))
         } else {
             facts.silence
         };
@@ -264,6 +268,19 @@ mod tests {
         assert!(format!("{events:?}").contains("took: Some(1.6s)"), "{events:?}");
         let (_, counts) = history.on_status(OWN, &leads(5), facts(0), at(16 * 60 * 1000));
         assert_eq!((counts.changes, counts.changes_15m), (1, 0), "it was long ago");
+    }
+
+    #[test]
+    fn the_pause_between_heartbeats_does_not_count_after_a_crash() {
+        for (silence_ms, leaderless_ms) in [(400, 0), (HEARTBEAT_MS + 600, 600)] {
+            let mut history = LeaderHistory::default();
+            let now = Instant::now();
+            history.on_status(OWN, &follows(Some(NodeId(1)), 4), facts(0), now);
+            let ended = LeaderFacts { has_ended: true, ..facts(silence_ms) };
+            let later = now + Duration::from_secs(2);
+            let (_, counts) = history.on_status(OWN, &follows(None, 4), ended, later);
+            assert_eq!(counts.leaderless, Some(Duration::from_millis(leaderless_ms)));
+        }
     }
 
     #[test]

@@ -2,7 +2,7 @@
 //! stops when it cannot continue.
 
 use super::config::{Founders, RaftConfig};
-use super::consensus::{Consensus, Raft};
+use super::consensus::{Consensus, HEARTBEAT_MS, Raft};
 use super::context::NodeContext;
 use super::errors::{StartError, StopReason};
 use super::log_storage::LogStorage;
@@ -35,8 +35,7 @@ const ADMIT_TIME: Duration = Duration::from_secs(6);
 fn settings(name: &str) -> Config {
     Config {
         cluster_name: name.to_owned(),
-        // openraft ticks every 100 ms, so a heartbeat is sent every 500 ms.
-        heartbeat_interval: 493,
+        heartbeat_interval: HEARTBEAT_MS,
         heartbeat_min_interval: Some(0),
         election_timeout_min: 750,
         election_timeout_max: 1500,
