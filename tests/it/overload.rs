@@ -1,10 +1,14 @@
 //! A server with more connections than it accepts says so, and the cluster keeps its leader.
 
+use crate::harness::nonblocking::connect_from;
 use crate::harness::{Cluster, Raw, wait_until};
 use rustchat::chat::ids::DeviceId;
+use rustchat::client::{Security, dial};
 use rustchat::limits;
-use rustchat::wire::message::ServerMsg;
-use std::time::Duration;
+use rustchat::wire::message::{Purpose, ServerMsg};
+use std::io::Read;
+use std::net::{TcpListener, TcpStream};
+use std::time::{Duration, Instant};
 
 /// Connections from many addresses use every slot before the login. A client from another address
 /// evicts the oldest of them, which is told to retry. No session ends, and no election begins.
@@ -65,4 +69,74 @@ fn an_address_at_its_limit_evicts_only_its_own_connections() {
     other.hello(true);
     let printed = other.try_receive();
     assert!(matches!(printed, Ok(ServerMsg::Welcome(_))), "{printed:?}");
+}
+
+/// Silent connections hold all slots of an address until their time is up, which is long after the
+/// short wait in the queue.
+#[tokio::test]
+async fn a_full_server_keeps_a_patient_client_until_it_has_room() {
+    let cluster = Cluster::start(1);
+    let address = cluster.address(cluster.leader().node_id);
+    let office = cluster.elsewhere(0);
+    // The last one waits in the queue, so that none is evicted for the client.
+    let silent = (0..=limits::PENDING_LOGINS_PER_ADDRESS).map(|_| connect_from(office, address));
+    let _silent: Vec<_> = silent.map(Result::unwrap).collect();
+    let short = Duration::from_secs(2);
+    let (to, security) = (address.to_string(), Security::default());
+    let conn =
+        dial::dial_with(dial::Patience::Long, Some(office.into()), &to, short, short, security);
+    let answer = dial::ask_over(conn, Purpose::Status, Duration::from_secs(10), None).await;
+    assert!(matches!(answer, Ok((ServerMsg::Status(_), _))), "{answer:?}");
+}
+
+/// Kills the servers of a connected client. Their ports then do what those of full servers do: they
+/// accept a connection, and close it after the short wait. Returns how many connections a port had
+/// closed when it got the first patient attempt.
+fn closed_before_patience(mut cluster: Cluster) -> usize {
+    let alice = cluster.person("alice");
+    alice.register();
+    let tail = alice.tail();
+    cluster.person("bob").send("alice", &["are you connected?"]);
+    tail.wait_for(1, Duration::from_secs(30));
+    // Frozen first, so that no server reports the end of another, and the client notices nothing
+    // until the ports can be taken.
+    let running = cluster.running();
+    running.iter().for_each(|node_id| cluster.signal(*node_id, "STOP"));
+    tail.signal("STOP");
+    cluster.kill_all();
+    let listen = |node_id| TcpListener::bind(cluster.address(node_id)).unwrap();
+    let ports: Vec<_> = running.into_iter().map(listen).collect();
+    ports.iter().for_each(|port| port.set_nonblocking(true).unwrap());
+    tail.signal("CONT");
+    let mut queued: Vec<(Instant, TcpStream)> = Vec::new();
+    let mut closed_by = Vec::new();
+    let patient_at = wait_until(Duration::from_secs(60), "a patient attempt", || {
+        let is_late = |(since, _): &mut (Instant, _)| since.elapsed() > limits::LOGIN_QUEUE_TIME;
+        closed_by.extend(queued.extract_if(.., is_late).map(|(_, it)| it.local_addr().unwrap()));
+        let (mut stream, _) = ports.iter().find_map(|port| port.accept().ok())?;
+        stream.set_read_timeout(Some(Duration::from_secs(10))).unwrap();
+        let mut record = [0; 2048];
+        let length = stream.read(&mut record).ok()?;
+        let at = stream.local_addr().unwrap();
+        queued.push((Instant::now(), stream));
+        String::from_utf8_lossy(&record[..length]).contains("rustchat-patient").then_some(at)
+    });
+    closed_by.iter().filter(|port| **port == patient_at).count()
+}
+
+#[test]
+fn a_client_of_a_healthy_cluster_is_patient_with_the_next_server() {
+    let cluster = Cluster::start(3);
+    cluster.healthy();
+    assert_eq!(closed_before_patience(cluster), 0);
+}
+
+/// The next server could be the one that is down, and frozen.
+#[test]
+fn while_a_server_is_down_a_client_is_patient_only_with_one_that_has_queued_it() {
+    let mut cluster = Cluster::start(3);
+    let leader = cluster.healthy().node_id;
+    cluster.kill(leader);
+    cluster.leader();
+    assert_ne!(closed_before_patience(cluster), 0);
 }

@@ -203,6 +203,8 @@ pub const PENDING_LOGINS_PER_ADDRESS: usize = 64;
 pub const QUEUED_LOGINS: usize = 4096;
 /// How long they wait. A client gives up after 2 s, in which its handshake must end, too.
 pub const LOGIN_QUEUE_TIME: Duration = Duration::from_millis(1400);
+/// How much longer those wait whose client has said that it is patient.
+pub const PATIENT_QUEUE_TIME: Duration = Duration::from_secs(20);
 /// Connections over the limit that get an answer that asks them to retry. Few, because each costs a
 /// handshake while the server is already full. Further ones are closed without an answer.
 pub const REJECTED_CONNECTIONS: usize = 16;

@@ -1,6 +1,7 @@
 //! Exponential backoff between attempts.
 
 use rustchat_chat::limits::LOGIN_QUEUE_TIME;
+use rustchat_net::dial::Patience;
 use std::time::Duration;
 
 /// Upper limit of the first wait, in milliseconds.
@@ -18,6 +19,7 @@ pub(super) struct Backoff {
     tries: u32,
     /// When the last attempt began.
     dialled_at: u64,
+    patience: Patience,
 }
 
 impl Backoff {
@@ -35,17 +37,27 @@ impl Backoff {
         wait
     }
 
-    pub(super) const fn on_dial(&mut self, now: u64) {
+    pub(super) const fn on_dial(&mut self, now: u64, patience: Patience) {
         self.dialled_at = now;
+        self.patience = patience;
+    }
+
+    /// Whether to return at once, with patience, to the server that has ended this attempt: it has
+    /// a queue, which is longer than a short attempt waits. Each further short attempt would cost
+    /// work that is missing for the logins.
+    pub(super) fn queues_again(&self, now: u64) -> bool {
+        self.patience == Patience::Short && self.has_queued(now)
+    }
+
+    fn has_queued(&self, now: u64) -> bool {
+        Duration::from_millis(now.saturating_sub(self.dialled_at)) >= LOGIN_QUEUE_TIME
     }
 
     /// Records that a server was full. Thousands of clients may be waiting then. If all of them
     /// retried soon, the server would do nothing but turn them away. A client that has waited in the
     /// server's queue has had its pause, and retries soon.
     pub(super) fn on_server_full(&mut self, now: u64) {
-        let has_waited =
-            Duration::from_millis(now.saturating_sub(self.dialled_at)) >= LOGIN_QUEUE_TIME;
-        self.tries = if has_waited { 0 } else { self.tries.max(FULL_TRIES) };
+        self.tries = if self.has_queued(now) { 0 } else { self.tries.max(FULL_TRIES) };
     }
 
     pub(super) const fn reset(&mut self) {
@@ -69,13 +81,23 @@ mod tests {
     #[test]
     fn a_full_server_lengthens_the_backoff_unless_it_has_kept_the_client_waiting() {
         let mut backoff = Backoff::default();
-        backoff.on_dial(1000);
+        backoff.on_dial(1000, Patience::Short);
         backoff.on_server_full(1000);
         assert_eq!(backoff.next(1.0), 1600);
-        backoff.on_dial(3000);
+        backoff.on_dial(3000, Patience::Short);
         backoff.on_server_full(4400);
         assert_eq!([1.0; 2].map(|most| backoff.next(most)), [50, 100]);
         backoff.reset();
         assert_eq!(backoff.next(1.0), 50);
+    }
+
+    #[test]
+    fn a_client_returns_once_to_a_server_that_has_queued_it() {
+        let mut backoff = Backoff::default();
+        backoff.on_dial(1000, Patience::Short);
+        assert!(!backoff.queues_again(1010), "the server has no queue, or no place in it");
+        assert!(backoff.queues_again(2400));
+        backoff.on_dial(2400, Patience::Long);
+        assert!(!backoff.queues_again(24_000), "another server may have room");
     }
 }

@@ -6,7 +6,7 @@ use super::server_finder::{FindError, FoundServer, ServerFinder};
 use bytes::Bytes;
 use futures::future::BoxFuture;
 use rustchat_net::connection::ConnError;
-use rustchat_net::dial::{self, Conn};
+use rustchat_net::dial::{self, Conn, Patience};
 use rustchat_net::security::Security;
 use std::io;
 use std::net::IpAddr;
@@ -75,10 +75,11 @@ impl LinkState {
         no_redirect: bool,
         from: Option<IpAddr>,
         security: Security,
+        patience: Patience,
     ) -> Self {
         let address = to.clone();
         let conn = Box::pin(async move {
-            dial::dial_with_timeouts(from, &address, DNS_TIMEOUT, CONNECT_TIMEOUT, security).await
+            dial::dial_with(patience, from, &address, DNS_TIMEOUT, CONNECT_TIMEOUT, security).await
         });
         Self::Dialling { to, no_redirect, conn }
     }

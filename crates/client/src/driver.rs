@@ -20,7 +20,7 @@ use rustchat_chat::event::Outcome;
 use rustchat_chat::ids::Seq;
 use rustchat_chat::write::MarkerPair;
 use rustchat_net::connection::ConnError;
-use rustchat_net::dial::Conn;
+use rustchat_net::dial::{Conn, Patience};
 use rustchat_net::security::Security;
 use rustchat_net::tls::{Fingerprint, KeyChanged};
 use rustchat_wire::client::{decode_server, encode_request};
@@ -227,7 +227,9 @@ impl Driver {
             LinkEvent::Dialled { to, no_redirect, conn: Ok(conn) } => {
                 self.on_dialled(to, no_redirect, conn)
             }
-            LinkEvent::Dialled { to, conn: Err(why), .. } => self.on_not_dialled(to, &why),
+            LinkEvent::Dialled { to, no_redirect, conn: Err(why) } => {
+                self.on_not_dialled(to, no_redirect, &why)
+            }
             LinkEvent::Visited { to, no_redirect, relayed } => {
                 self.on_guest_answer(to, no_redirect, relayed)
             }
@@ -265,7 +267,7 @@ impl Driver {
 
     /// Handles a failed connection. If the server shows another key than the named or remembered
     /// one, the client ends so that the user notices, unless it was connected before.
-    fn on_not_dialled(&mut self, to: String, why: &io::Error) {
+    fn on_not_dialled(&mut self, to: String, no_redirect: bool, why: &io::Error) {
         if let Some(back) = self.reachability.failed(&to) {
             return self.dial(back, true);
         }
@@ -289,7 +291,12 @@ impl Driver {
                     io::ErrorKind::TimedOut => self.selector.failed(),
                     // Closed right after the connection was accepted: the server is most likely
                     // full.
-                    UnexpectedEof | ConnectionReset => self.on_server_full(),
+                    UnexpectedEof | ConnectionReset => {
+                        self.on_server_full();
+                        if self.backoff.queues_again(self.now()) {
+                            return self.dial_with(to, no_redirect, Patience::Long);
+                        }
+                    }
                     _ => {}
                 }
                 self.wait(None, format!("{to}: {why}"));
@@ -426,10 +433,15 @@ impl Driver {
     }
 
     fn dial(&mut self, to: String, no_redirect: bool) {
+        self.dial_with(to, no_redirect, Patience::Short);
+    }
+
+    fn dial_with(&mut self, to: String, no_redirect: bool, patience: Patience) {
         let connecting = Connection::Connecting { to: to.clone() };
         self.events.push(ClientEvent::Connection(connecting));
-        self.backoff.on_dial(self.now());
-        self.link = LinkState::dial(to, no_redirect, self.finder.finding.from, self.security);
+        self.backoff.on_dial(self.now(), patience);
+        let from = self.finder.finding.from;
+        self.link = LinkState::dial(to, no_redirect, from, self.security, patience);
     }
 
     /// Remembers a cluster, its key and its servers.

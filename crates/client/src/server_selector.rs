@@ -5,6 +5,7 @@
 //! that others report may be unreachable for it.
 
 use rustchat_chat::ids::NodeId;
+use rustchat_net::dial::Patience;
 use rustchat_wire::message::ServerAddress;
 
 /// For this long after the loss the client only tries known servers, in milliseconds; later every
@@ -40,6 +41,8 @@ pub(super) struct ServerSelector {
     from_search: bool,
     /// The client was connected since the last loss.
     served: bool,
+    /// All servers were up when the client last heard of them, and none has failed it since.
+    all_up: bool,
 }
 
 impl ServerSelector {
@@ -51,6 +54,11 @@ impl ServerSelector {
     /// Sets the leader's node ID, as reported by a server.
     pub(super) const fn led_by(&mut self, leader: Option<NodeId>) {
         self.leader = leader;
+    }
+
+    /// Sets whether a server reports that all servers are up.
+    pub(super) const fn set_all_up(&mut self, all_up: bool) {
+        self.all_up = all_up;
     }
 
     /// Records that messages flow from this server.
@@ -102,6 +110,7 @@ impl ServerSelector {
     /// search led to this server.
     pub(super) const fn failed(&mut self) {
         self.search_next = !self.from_search;
+        self.all_up = false;
     }
 
     /// Returns the server to try now; `None` means search. `random` is any number.
@@ -130,6 +139,12 @@ impl ServerSelector {
         let chosen = candidates.get(at).copied()?;
         self.tries_lost = chosen.node_id() == node_id;
         Some(chosen)
+    }
+
+    /// For how long to wait for the chosen server. One that was up a moment ago and is silent now
+    /// is most likely busy with the other clients of the lost one.
+    pub(super) const fn patience(&self) -> Patience {
+        if self.all_up && !self.tries_lost { Patience::Long } else { Patience::Short }
     }
 
     /// Whether the attempt only checks if the lost server is back. The next one goes elsewhere.
@@ -162,6 +177,23 @@ mod tests {
             next.choose(now, random).map(|server| server.seat)
         };
         (0..50).filter_map(node_id).collect()
+    }
+
+    #[test]
+    fn a_client_waits_long_only_for_a_server_that_is_known_to_be_up() {
+        let mut next = next(2, Some(1));
+        next.lost(0);
+        let patience = |next: &mut ServerSelector, now, random| {
+            (next.choose(now, random).unwrap().seat, next.patience())
+        };
+        assert_eq!(patience(&mut next, 0, 0), (1, Patience::Short));
+        next.set_all_up(true);
+        assert_eq!(patience(&mut next, 0, 0), (1, Patience::Long));
+        next.on_server_full(NO_SEARCH_MS);
+        assert_eq!(patience(&mut next, NO_SEARCH_MS, 1), (2, Patience::Short), "the lost one");
+        assert_eq!(patience(&mut next, NO_SEARCH_MS, 0), (1, Patience::Long));
+        next.failed();
+        assert_eq!(next.patience(), Patience::Short);
     }
 
     #[test]

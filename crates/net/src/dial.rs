@@ -16,7 +16,7 @@ use socket2::TcpKeepalive;
 use std::io;
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout};
 
 /// Time limit for a DNS lookup if there is only one attempt: the system asks a second name server
 /// after 5 s.
@@ -28,6 +28,16 @@ const KEEPALIVE: TcpKeepalive = TcpKeepalive::new()
     .with_retries(2);
 /// If a name has several addresses, the next one is tried in parallel after this time.
 const NEXT_ADDRESS: Duration = Duration::from_millis(250);
+
+/// For how long an attempt waits for a server that has accepted the connection.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Patience {
+    /// The server may be frozen.
+    #[default]
+    Short,
+    /// The server is known to run, so it is silent only while it is full.
+    Long,
+}
 
 /// Both directions of a connection.
 #[derive(Debug)]
@@ -73,16 +83,40 @@ pub async fn dial_with_timeouts(
     time_limit: Duration,
     security: Security,
 ) -> io::Result<Conn> {
+    dial_with(Patience::Short, from, address, dns_time_limit, time_limit, security).await
+}
+
+/// Like [`dial_with_timeouts`]. With patience, the handshake may take as much longer than
+/// `time_limit` as a full server keeps a patient client.
+///
+/// # Errors
+/// See [`dial_from`].
+pub async fn dial_with(
+    patience: Patience,
+    from: Option<IpAddr>,
+    address: &str,
+    dns_time_limit: Duration,
+    time_limit: Duration,
+    security: Security,
+) -> io::Result<Conn> {
     let mut addresses = dns::addresses(address, dns_time_limit).await?;
     addresses.retain(|to| from.is_none_or(|from| to.is_ipv4() == from.is_ipv4()));
-    let connect = async {
-        let stream = connect_any(from, addresses).await?;
-        match security.plain {
-            true => Ok(Stream::from(stream)),
-            false => tls::connect(stream, security.expected).await,
+    let begin = Instant::now();
+    let timed_out = |_| io::ErrorKind::TimedOut;
+    let stream = timeout(time_limit, connect_any(from, addresses)).await.map_err(timed_out)??;
+    let left = time_limit.saturating_sub(begin.elapsed());
+    let stream = match patience {
+        _ if security.plain => Stream::from(stream),
+        Patience::Short => {
+            timeout(left, tls::connect(stream, security.expected)).await.map_err(timed_out)??
+        }
+        Patience::Long => {
+            let left = left.saturating_add(limits::PATIENT_QUEUE_TIME);
+            timeout(left, tls::connect_patiently(stream, security.expected))
+                .await
+                .map_err(timed_out)??
         }
     };
-    let stream = timeout(time_limit, connect).await.map_err(|_| io::ErrorKind::TimedOut)??;
     let authority = stream.authority();
     let (reader, writer) = frames(stream, limits::FRAME_SERVER)?;
     Ok(Conn { reader, writer, authority })

@@ -117,7 +117,8 @@ pub(super) async fn accept<P: Protocol>(
             tasks.spawn(reject::<P>(listener.clone(), stream, permit));
         }
     };
-    let mut queue = LoginQueue::new(pending_logins);
+    let mut queue =
+        LoginQueue::new(pending_logins, |(stream, ..): &mut (_, _, _)| tls::is_patient(stream));
     loop {
         let ((stream, peer, session), permit) = tokio::select! {
             biased;

@@ -310,6 +310,11 @@ impl ChatProcess {
         Self { what, child: Guard(child), lines, reader: Some(reader) }
     }
 
+    /// Sends a signal: `STOP`, `CONT`.
+    pub fn signal(&self, name: &str) {
+        super::signal(self.child.0.id(), name);
+    }
+
     /// The messages printed so far.
     pub fn messages(&self) -> Vec<PrintedMessage> {
         let lines = self.lines.lock();

@@ -31,6 +31,8 @@ impl Driver {
         self.events.push(event);
         let Some(state) = cluster else { return };
         self.selector.led_by(state.leader_id());
+        // A guest hears of its home cluster, but dials the servers of another.
+        self.selector.set_all_up(state.live >= state.voters.max(1) && !self.guest_pending);
         // Guests do not search: the relaying server has no influence on the leader of their home
         // cluster.
         self.leader_search.on_leader(state.leader.is_some() || self.guest_pending, rand::random());
@@ -63,7 +65,9 @@ impl Driver {
         drop(self.reachability.take_referrer());
         let to = self.selector.choose(self.now(), rand::random()).map(address);
         match to {
-            Some(to) if !self.reachability.is_limited() => self.dial(to, true),
+            Some(to) if !self.reachability.is_limited() => {
+                self.dial_with(to, true, self.selector.patience())
+            }
             _ => self.find(),
         }
     }

@@ -95,6 +95,10 @@ impl TcpStream {
         either!(self, stream => stream.set_nodelay(nodelay))
     }
 
+    pub async fn peek(&mut self, into: &mut [u8]) -> io::Result<usize> {
+        either!(self, stream => stream.peek(into).await)
+    }
+
     pub fn into_split(self) -> (OwnedReadHalf, OwnedWriteHalf) {
         match self {
             Self::Real(stream) => {

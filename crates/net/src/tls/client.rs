@@ -1,6 +1,7 @@
 //! The client's side of TLS: it accepts only servers of the cluster whose authority it expects, or
 //! finds out which authority a server has.
 
+use super::patience::PATIENT;
 use super::{Fingerprint, PROVIDER, SERVER_NAME, Stream, identity, server_name};
 use crate::socket::TcpStream;
 use rustls::client::Resumption;
@@ -46,7 +47,18 @@ pub async fn connect(
     stream: impl Into<TcpStream>,
     expected: Option<Fingerprint>,
 ) -> io::Result<Stream> {
-    Ok(Stream::Tls(Box::new(handshake(stream.into(), expected).await?)))
+    Ok(Stream::Tls(Box::new(handshake(stream.into(), expected, None).await?)))
+}
+
+/// Like [`connect`], and asks a full server to keep the connection until it has room.
+///
+/// # Errors
+/// See [`connect`].
+pub async fn connect_patiently(
+    stream: TcpStream,
+    expected: Option<Fingerprint>,
+) -> io::Result<Stream> {
+    Ok(Stream::Tls(Box::new(handshake(stream, expected, Some(PATIENT)).await?)))
 }
 
 /// Like [`connect`], but within a connection that another cluster relays and cannot read.
@@ -54,12 +66,13 @@ pub async fn connect(
 /// # Errors
 /// See [`connect`].
 pub async fn connect_within(stream: Stream, expected: Fingerprint) -> io::Result<Stream> {
-    Ok(Stream::Within(Box::new(handshake(stream, Some(expected)).await?)))
+    Ok(Stream::Within(Box::new(handshake(stream, Some(expected), None).await?)))
 }
 
 async fn handshake<S: AsyncRead + AsyncWrite + Unpin>(
     stream: S,
     expected: Option<Fingerprint>,
+    alpn: Option<&[u8]>,
 ) -> io::Result<TlsStream<S>> {
     let mut config =
         ClientConfig::builder_with_details(PROVIDER.clone(), Arc::new(super::WallClock))
@@ -70,6 +83,7 @@ async fn handshake<S: AsyncRead + AsyncWrite + Unpin>(
             .with_no_client_auth();
     config.resumption = Resumption::disabled();
     config.enable_sni = false;
+    config.alpn_protocols.extend(alpn.map(Vec::from));
     let name = server_name(SERVER_NAME).map_err(io::Error::other)?;
     let connected = TlsConnector::from(Arc::new(config)).connect(name, stream).await;
     let explain = |error| explained(error, expected.is_none());

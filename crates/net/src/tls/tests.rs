@@ -56,6 +56,24 @@ async fn a_client_learns_the_authority_and_pins_it() {
     assert_eq!(KeyChanged::of(&client.unwrap_err()), Some(changed));
 }
 
+/// The server asks more often than tokio lets a task read before it must yield.
+#[tokio::test]
+async fn a_server_can_ask_any_number_of_times_whether_a_client_is_patient() {
+    let dir = tempfile::tempdir().unwrap();
+    let server = Server::new(&identity(dir.path(), &authority("west"), NodeId(1))).unwrap();
+    for patient in [false, true] {
+        let (near, mut far) = pair().await;
+        assert!(!is_patient(&mut far), "it has sent nothing");
+        let client = tokio::spawn(async move {
+            if patient { connect_patiently(near, None).await } else { connect(near, None).await }
+        });
+        far.peek(&mut [0]).await.unwrap();
+        assert!((0..1000).all(|_| is_patient(&mut far) == patient));
+        let _far = server.accept(far).await.unwrap();
+        client.await.unwrap().unwrap();
+    }
+}
+
 /// The server sends the right authority's certificate, but its own one is from another authority of
 /// the same name.
 #[tokio::test]

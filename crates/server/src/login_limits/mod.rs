@@ -13,7 +13,7 @@ use deadline::LoginDeadline;
 use origin::Origin;
 use parking_lot::Mutex;
 use rustchat_wire::message::ServerMsg;
-use slots::{Admission, Slots, Ticket};
+use slots::{Admission, Arrival, Slots, Ticket};
 use std::net::IpAddr;
 use std::sync::Arc;
 use tokio::time::{Instant, sleep_until};
@@ -55,10 +55,14 @@ impl PendingLogins {
     /// connection is evicted for it, that one learns it from [`LoginPermit::evicted`].
     #[must_use]
     pub(crate) fn acquire(&self, address: IpAddr) -> Option<LoginPermit> {
+        self.acquire_for(address, Arrival::Alone)
+    }
+
+    fn acquire_for(&self, address: IpAddr, arrival: Arrival) -> Option<LoginPermit> {
         let origin = Origin::of(address);
         let evicted = CancellationToken::new();
         let now = Instant::now();
-        let ticket = match self.slots.lock().acquire(origin, evicted.clone(), now) {
+        let ticket = match self.slots.lock().acquire(origin, evicted.clone(), arrival, now) {
             Admission::Admitted(ticket) => ticket,
             Admission::Evicts(ticket, gone) => {
                 gone.cancel();

@@ -2,8 +2,8 @@
 //! slot is left. Sans-IO.
 //!
 //! Slots are shared fairly between origins: an origin that holds more than twice as many loses one
-//! to an origin that holds less. Otherwise a connection is evicted only after [`MIN_HOLD`].
-//! Connections that the server is working for are never evicted, so that no work is wasted.
+//! to an origin that holds less. Otherwise a connection is evicted only after [`MIN_HOLD`], and only
+//! for one that comes alone. Connections that the server is working for are never evicted, so that no work is wasted.
 
 use crate::login_limits::origin::Origin;
 use rustchat_chat::limits;
@@ -14,6 +14,15 @@ use tokio::time::Instant;
 /// For this long, a connection cannot be evicted by its own origin, or by origins that hold at
 /// least half as many slots.
 pub(super) const MIN_HOLD: Duration = Duration::from_secs(1);
+
+/// Whether other connections wait for a slot already.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Arrival {
+    Alone,
+    /// An old login is then most likely slow because so many run at once. If each new connection
+    /// evicted one, none would end.
+    InCrowd,
+}
 
 /// The number of a slot. It rises with each connection.
 pub(super) type Ticket = u64;
@@ -78,15 +87,24 @@ impl<T> Slots<T> {
 
     /// Requests a slot for a connection from `origin`. `holder` is returned when the connection is
     /// evicted.
-    pub(super) fn acquire(&mut self, origin: Origin, holder: T, now: Instant) -> Admission<T> {
+    pub(super) fn acquire(
+        &mut self,
+        origin: Origin,
+        holder: T,
+        arrival: Arrival,
+        now: Instant,
+    ) -> Admission<T> {
+        let is_old = |since: Instant| {
+            arrival == Arrival::Alone && now.saturating_duration_since(since) > MIN_HOLD
+        };
         let own = self.by_origin.get(&origin).map_or(0, BTreeMap::len);
         let gone = if self.is_at_limit(origin) {
-            let Some(ticket) = self.eviction_candidate(origin, own, own, now) else {
+            let Some(ticket) = self.eviction_candidate(origin, own, own, is_old) else {
                 return Admission::Full;
             };
             self.release(origin, ticket)
         } else if self.is_full() {
-            let Some((of, ticket)) = self.eviction_overall(own, now) else {
+            let Some((of, ticket)) = self.eviction_overall(own, is_old) else {
                 return Admission::Full;
             };
             self.release(of, ticket)
@@ -122,11 +140,15 @@ impl<T> Slots<T> {
 
     /// The connection to evict for an origin that holds `own` slots: the oldest evictable one of
     /// the origins that hold most.
-    fn eviction_overall(&self, own: usize, now: Instant) -> Option<(Origin, Ticket)> {
+    fn eviction_overall(
+        &self,
+        own: usize,
+        is_old: impl Fn(Instant) -> bool,
+    ) -> Option<(Origin, Ticket)> {
         let most = self.by_origin.values().map(BTreeMap::len).max()?;
         let greatest = self.by_origin.iter().filter(|(_, slots)| slots.len() == most);
         let oldest = greatest.filter_map(|(origin, _)| {
-            Some((*origin, self.eviction_candidate(*origin, most, own, now)?))
+            Some((*origin, self.eviction_candidate(*origin, most, own, &is_old)?))
         });
         oldest.min_by_key(|(_, ticket)| *ticket)
     }
@@ -137,7 +159,7 @@ impl<T> Slots<T> {
         origin: Origin,
         holds: usize,
         own: usize,
-        now: Instant,
+        is_old: impl Fn(Instant) -> bool,
     ) -> Option<Ticket> {
         let mut waiting = self.by_origin.get(&origin)?.iter().filter(|(_, slot)| slot.client_turn);
         let (ticket, slot) = waiting.next()?;
@@ -146,13 +168,13 @@ impl<T> Slots<T> {
         // loss of a server, would evict each other's nearly complete handshakes, and hardly any
         // would succeed.
         let holds_far_more = 2 * (own + 1) < holds;
-        let is_old_enough = now.saturating_duration_since(slot.since) > MIN_HOLD;
-        (holds_far_more || is_old_enough).then_some(*ticket)
+        (holds_far_more || is_old(slot.since)).then_some(*ticket)
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use super::Arrival::{Alone, InCrowd};
     use super::*;
     use rand::Rng;
     use rand::rngs::StdRng;
@@ -175,14 +197,14 @@ mod tests {
     fn an_origin_evicts_only_its_own_oldest_login() {
         let mut slots = Slots::new(10, 3);
         let now = Instant::now();
-        let other = ticket(&slots.acquire(origin(9), 'x', now));
+        let other = ticket(&slots.acquire(origin(9), 'x', Alone, now));
         for guest in ['a', 'b', 'c'] {
-            assert!(matches!(slots.acquire(origin(1), guest, now), Admission::Admitted(_)));
+            assert!(matches!(slots.acquire(origin(1), guest, Alone, now), Admission::Admitted(_)));
         }
-        assert_eq!(slots.acquire(origin(1), 'd', now + MIN_HOLD), Admission::Full);
+        assert_eq!(slots.acquire(origin(1), 'd', Alone, now + MIN_HOLD), Admission::Full);
         let later = now + MIN_HOLD * 2;
-        assert!(matches!(slots.acquire(origin(1), 'd', later), Admission::Evicts(_, 'a')));
-        assert!(matches!(slots.acquire(origin(1), 'e', later), Admission::Evicts(_, 'b')));
+        assert!(matches!(slots.acquire(origin(1), 'd', Alone, later), Admission::Evicts(_, 'a')));
+        assert!(matches!(slots.acquire(origin(1), 'e', Alone, later), Admission::Evicts(_, 'b')));
         assert_eq!(slots.release(origin(9), other), Some('x'));
     }
 
@@ -190,15 +212,15 @@ mod tests {
     fn work_of_the_server_is_never_thrown_away() {
         let mut slots = Slots::new(10, 2);
         let now = Instant::now();
-        let hashing = ticket(&slots.acquire(origin(1), 'a', now));
-        let second = ticket(&slots.acquire(origin(1), 'b', now));
+        let hashing = ticket(&slots.acquire(origin(1), 'a', Alone, now));
+        let second = ticket(&slots.acquire(origin(1), 'b', Alone, now));
         slots.set_client_turn(origin(1), hashing, false);
         let later = now + MIN_HOLD * 2;
-        assert!(matches!(slots.acquire(origin(1), 'c', later), Admission::Evicts(_, 'b')));
+        assert!(matches!(slots.acquire(origin(1), 'c', Alone, later), Admission::Evicts(_, 'b')));
         slots.set_client_turn(origin(1), second + 1, false);
-        assert_eq!(slots.acquire(origin(1), 'd', later), Admission::Full);
+        assert_eq!(slots.acquire(origin(1), 'd', Alone, later), Admission::Full);
         slots.set_client_turn(origin(1), hashing, true);
-        assert!(matches!(slots.acquire(origin(1), 'd', later), Admission::Evicts(_, 'a')));
+        assert!(matches!(slots.acquire(origin(1), 'd', Alone, later), Admission::Evicts(_, 'a')));
     }
 
     /// However fast many origins refill their slots, a single client from elsewhere gets in at
@@ -208,11 +230,14 @@ mod tests {
         let mut slots = Slots::new(12, 4);
         let now = Instant::now();
         for n in 0..12 {
-            assert!(matches!(slots.acquire(origin(n % 3), 'z', now), Admission::Admitted(_)));
+            assert!(matches!(
+                slots.acquire(origin(n % 3), 'z', Alone, now),
+                Admission::Admitted(_)
+            ));
         }
-        assert!(matches!(slots.acquire(origin(7), 'a', now), Admission::Evicts(..)));
+        assert!(matches!(slots.acquire(origin(7), 'a', InCrowd, now), Admission::Evicts(..)));
         assert_eq!(
-            slots.acquire(origin(0), 'z', now),
+            slots.acquire(origin(0), 'z', Alone, now),
             Admission::Full,
             "it holds as many as others"
         );
@@ -246,13 +271,13 @@ mod tests {
             self.inside.keys().copied().choose(rng)
         }
 
-        fn come(&mut self, from: Origin) {
+        fn come(&mut self, from: Origin, arrival: Arrival) {
             let own = self.holds(from);
             let crowded = own >= self.slots.per_origin;
             let need = crowded || self.inside.len() >= self.slots.capacity;
             // A connection is identified by the ticket that it will get.
             let number = self.slots.next + 1;
-            match self.slots.acquire(from, number, self.now) {
+            match self.slots.acquire(from, number, arrival, self.now) {
                 Admission::Admitted(ticket) => assert!(ticket == number && !need),
                 Admission::Evicts(ticket, gone) => {
                     assert!(ticket == number && need, "nobody goes without need");
@@ -261,7 +286,8 @@ mod tests {
                     assert!(
                         gone.awaits_client && (gone.origin == from || !crowded && theirs >= own)
                     );
-                    assert!(self.now - gone.since > MIN_HOLD || theirs > own + 1);
+                    let is_old = self.now - gone.since > MIN_HOLD;
+                    assert!(is_old && arrival == Alone || theirs > own + 1);
                 }
                 Admission::Full => {
                     assert!(need);
@@ -274,7 +300,7 @@ mod tests {
                         };
                         asked && permit.awaits_client && self.now - permit.since > MIN_HOLD
                     });
-                    assert!(!could_go, "somebody could have gone");
+                    assert!(!could_go || arrival == InCrowd, "somebody could have gone");
                     return;
                 }
             }
@@ -307,7 +333,10 @@ mod tests {
             for _ in 0..300 {
                 world.now += Duration::from_millis(rng.random_range(0..200));
                 match (rng.random_range(0..10), world.some(rng)) {
-                    (0..7, _) | (_, None) => world.come(origin(rng.random_range(0..6))),
+                    (0..7, _) | (_, None) => {
+                        let arrival = if rng.random_bool(0.3) { InCrowd } else { Alone };
+                        world.come(origin(rng.random_range(0..6)), arrival);
+                    }
                     (7..9, Some(ticket)) => world.turn(ticket, rng.random_bool(0.5)),
                     (_, Some(ticket)) => world.leave(ticket),
                 }
