@@ -297,7 +297,7 @@ impl Driver {
                             return self.dial_with(to, no_redirect, Patience::Long);
                         }
                     }
-                    _ => {}
+                    _ => self.selector.set_all_up(false),
                 }
                 self.wait(None, format!("{to}: {why}"));
             }

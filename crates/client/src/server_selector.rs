@@ -56,7 +56,7 @@ impl ServerSelector {
         self.leader = leader;
     }
 
-    /// Sets whether a server reports that all servers are up.
+    /// Sets whether all servers are up, as far as the client knows.
     pub(super) const fn set_all_up(&mut self, all_up: bool) {
         self.all_up = all_up;
     }
