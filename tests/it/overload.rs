@@ -82,7 +82,8 @@ async fn a_full_server_keeps_a_patient_client_until_it_has_room() {
     let silent = (0..=limits::PENDING_LOGINS_PER_ADDRESS).map(|_| connect_from(office, address));
     let _silent: Vec<_> = silent.map(Result::unwrap).collect();
     let short = Duration::from_secs(2);
-    let (to, security) = (address.to_string(), Security::default());
+    let to = address.to_string();
+    let security = Security::default();
     let conn =
         dial::dial_with(dial::Patience::Long, Some(office.into()), &to, short, short, security);
     let answer = dial::ask_over(conn, Purpose::Status, Duration::from_secs(10), None).await;

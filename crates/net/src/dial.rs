@@ -104,19 +104,18 @@ pub async fn dial_with(
     let begin = Instant::now();
     let timed_out = |_| io::ErrorKind::TimedOut;
     let stream = timeout(time_limit, connect_any(from, addresses)).await.map_err(timed_out)??;
-    let left = time_limit.saturating_sub(begin.elapsed());
-    let stream = match patience {
-        _ if security.plain => Stream::from(stream),
-        Patience::Short => {
-            timeout(left, tls::connect(stream, security.expected)).await.map_err(timed_out)??
-        }
-        Patience::Long => {
-            let left = left.saturating_add(limits::PATIENT_QUEUE_TIME);
-            timeout(left, tls::connect_patiently(stream, security.expected))
-                .await
-                .map_err(timed_out)??
+    let mut left = time_limit.saturating_sub(begin.elapsed());
+    if patience == Patience::Long {
+        left = left.saturating_add(limits::PATIENT_QUEUE_TIME);
+    }
+    let handshake = async {
+        match patience {
+            _ if security.plain => Ok(Stream::from(stream)),
+            Patience::Short => tls::connect(stream, security.expected).await,
+            Patience::Long => tls::connect_patiently(stream, security.expected).await,
         }
     };
+    let stream = timeout(left, handshake).await.map_err(timed_out)??;
     let authority = stream.authority();
     let (reader, writer) = frames(stream, limits::FRAME_SERVER)?;
     Ok(Conn { reader, writer, authority })

@@ -169,7 +169,8 @@ mod tests {
         let homes = (0..addresses).map(|n| IpAddr::from([10, 0, 0, n])).cycle().take(clients);
         let mut dialling: Vec<_> = homes.map(|address| (address, false)).collect();
         let mut logins = FuturesUnordered::new();
-        let (mut served, mut attempts) = (0, 0);
+        let mut served = 0;
+        let mut attempts = 0;
         while served < clients && attempts < 10 * clients {
             let answered = match dialling.pop() {
                 Some(client) => {

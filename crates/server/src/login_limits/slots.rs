@@ -3,7 +3,8 @@
 //!
 //! Slots are shared fairly between origins: an origin that holds more than twice as many loses one
 //! to an origin that holds less. Otherwise a connection is evicted only after [`MIN_HOLD`], and only
-//! for one that comes alone. Connections that the server is working for are never evicted, so that no work is wasted.
+//! for one that comes alone. Connections that the server is working for are never evicted, so that
+//! no work is wasted.
 
 use crate::login_limits::origin::Origin;
 use rustchat_chat::limits;
