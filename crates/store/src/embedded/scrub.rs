@@ -7,7 +7,7 @@ use super::journal::journals;
 use super::reclaim::{self, SCRATCH, flush, release};
 use super::records::Records;
 use crate::StoreError;
-use fjall::Keyspace;
+use fjall::{Database, Keyspace, PersistMode};
 use raft_log::RaftLog;
 use raft_log::api::raft_log_writer::RaftLogWriter as _;
 use rustchat_os::background::blocking_step;
@@ -18,12 +18,15 @@ use std::path::Path;
 const JOURNAL_BYTES: usize = 64_000_000;
 /// Just too short for the journal to compress it.
 const FILLER: [u8; 4000] = [0; 4000];
-/// Rows or records that are written at a time. Other writes wait for them.
+/// Rows between two flushes, or records that are written at a time. Appends wait for those.
 const STEP: usize = 1000;
+/// Rows of filler between two syncs. The log is on the same disk, and waits for all of such a sync.
+const SYNC_ROWS: usize = 50;
 
 /// Rewrites the state in `dir`. Returns false if `free` bytes do not suffice. Blocks.
 pub(super) fn state(
     dir: &Path,
+    db: &Database,
     state: &Keyspace,
     history: &History,
     free: u64,
@@ -37,10 +40,10 @@ pub(super) fn state(
         if journals(dir)?.pop() != old {
             break;
         }
-        blocking_step(|| {
-            (0..STEP).try_for_each(|_| state.insert(SCRATCH, FILLER)).map_err(failed)?;
-            release(state)
-        })?;
+        for _ in 0..STEP / SYNC_ROWS {
+            blocking_step(|| fill_journal(db, state)).map_err(failed)?;
+        }
+        blocking_step(|| release(state))?;
     }
     // A journal is deleted once all its rows are in tables.
     flush(history.runs())?;
@@ -48,6 +51,11 @@ pub(super) fn state(
     release(state)?;
     state.major_compact().map_err(failed)?;
     release(state).map(|()| true)
+}
+
+fn fill_journal(db: &Database, state: &Keyspace) -> fjall::Result<()> {
+    (0..SYNC_ROWS).try_for_each(|_| state.insert(SCRATCH, FILLER))?;
+    db.persist(PersistMode::SyncData)
 }
 
 /// Writes the current vote [`STEP`] times as filler. Returns whether that closed the log's open

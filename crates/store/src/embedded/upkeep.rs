@@ -91,8 +91,8 @@ impl StateTables {
         let shared = &self.shared;
         shared.buffer.flush()?;
         let _compacting = shared.compacting.lock();
-        let (state, history) =
-            shared.with(|open| Ok((open.state.clone(), open.history.clone())))?;
-        scrub::state(&shared.dir, &state, &history, free)
+        let (db, state, history) =
+            shared.with(|open| Ok((open.db.clone(), open.state.clone(), open.history.clone())))?;
+        scrub::state(&shared.dir, &db, &state, &history, free)
     }
 }
