@@ -1,5 +1,6 @@
 """The latency of 1,000 messages a second while the servers do other work on a million stored."""
 
+import itertools
 import random
 import time
 from collections.abc import Callable, Iterator
@@ -46,11 +47,11 @@ def measure(program: Path, stored: int, count: int, scope: Scope) -> Iterator[Re
     yield result("compaction, just after storing", compacting, quiet)
 
     leader = cluster.admin(cluster.leader())
-    backups = scope.directory / "backup"
+    # All are kept: deleting one can stall the disk, and is no work of the servers.
+    backups = (scope.directory / f"backup-{number}" for number in itertools.count())
 
     def back_up() -> Child:
-        backups.unlink(missing_ok=True)
-        return cluster.command("backup", "create", "--node", leader, "--out", backups)
+        return cluster.command("backup", "create", "--node", leader, "--out", next(backups))
 
     for row, work in {
         "search": lambda: cluster.user("search", "oldest"),
