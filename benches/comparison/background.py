@@ -16,6 +16,9 @@ from .rustchat import Cluster
 IDLE_LOAD = 0.1
 # They take longer than a backup, so that its end is measured too.
 PROBE_MESSAGES = 8000
+# The best of these counts. A disk can stall for half a minute after many writes, and a slow quiet
+# run would make all work look harmless.
+QUIET_PROBES = 3
 
 
 def job(plan: Plan) -> Iterator[Measurement]:
@@ -35,14 +38,17 @@ def measure(program: Path, stored: int, count: int, scope: Scope) -> Iterator[Re
             work().output()
         return sending.report()
 
+    def probe_quiet() -> Any:
+        wait_until_idle(cluster)
+        return min((probe() for _ in range(QUIET_PROBES)), key=lambda report: report["p99_ms"])
+
     def result(row: str, report: Any, quiet: Any) -> Result:
         return Result("background", row, report | {"slowdown": report["p99_ms"] / quiet["p99_ms"]})
 
     lines = ["oldest", *(random.randbytes(50).hex() for _ in range(stored - 1))]
     cluster.sender().output("\n".join(lines) + "\n")
     compacting = probe()
-    wait_until_idle(cluster)
-    quiet = probe()
+    quiet = probe_quiet()
     yield result("quiet", quiet, quiet)
     yield result("compaction, just after storing", compacting, quiet)
 
@@ -65,8 +71,7 @@ def measure(program: Path, stored: int, count: int, scope: Scope) -> Iterator[Re
     moving = probe()
     ended_early = cluster.status()["shards"]["settled"]
     cluster.status("--wait", "settled", "--within", "5m")
-    wait_until_idle(cluster)
-    quiet = probe()
+    quiet = probe_quiet()
     yield result("quiet, four servers", quiet, quiet)
     yield result("move, which ended early" if ended_early else "move", moving, quiet)
 
