@@ -94,6 +94,50 @@ fn a_restored_test_copy_attracts_no_clients() {
 }
 
 #[test]
+fn a_second_restore_of_one_backup_needs_the_users_confirmation() {
+    let mut cluster = Cluster::start(1);
+    cluster.leader();
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
+    bob.register();
+    alice.send("bob", &["before"]);
+    let (backup, conf) = (cluster.home().join("test.backup"), cluster.conf());
+    let (backup, conf) = (backup.to_str().unwrap(), conf.to_str().unwrap());
+    cluster.done(&["backup", "create", "--out", backup]);
+    let mut restore = || {
+        cluster.kill(1);
+        let words = ["backup", "restore", backup, "--successor", "--move-aside"];
+        ends(&cluster.node(1).tool(&[&words[..], &["--node", "1", "--nodes", conf]].concat()), 0);
+        cluster.up(1);
+        cluster.leader();
+        id(&cluster)
+    };
+    let first = restore();
+    let sent = alice.send("bob", &["in the first"]);
+    assert!(sent[0].id.starts_with(&first), "{sent:?}");
+
+    let second = restore();
+    let waiting = alice.start_sending("bob", &["for the first".to_owned()]);
+    wait_until(SOON, "alice is told how to agree", || {
+        let log = std::fs::read_to_string(alice.home().join("send.log")).unwrap();
+        log.contains(&format!("--cluster {second}")).then_some(())
+    });
+    drop(waiting);
+    let mut screen = alice.screen();
+    screen.wait_for(SOON, "Use the other cluster (yes)");
+    screen.keys("yes\n");
+    wait_until(SOON, "alice is there", || {
+        (cluster.status_json()["nodes"][0]["sessions"] == 1).then_some(())
+    });
+    drop(screen);
+    alice.send("bob", &["after"]);
+    // Bob never saw the first, so he follows by himself.
+    let heard = bob.tail().wait_for(2, SOON);
+    let texts: Vec<_> = heard.iter().map(|message| message.text.as_str()).collect();
+    assert_eq!(texts, ["before", "after"]);
+}
+
+#[test]
 fn a_recreated_cluster_needs_the_users_confirmation() {
     let mut real = Cluster::start(1);
     real.leader();
