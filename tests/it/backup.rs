@@ -50,20 +50,6 @@ fn inspect(cluster: &Cluster, file: &Path) -> Value {
     serde_json::from_str(&printed).unwrap()
 }
 
-#[track_caller]
-fn restore(cluster: &mut Cluster, node_id: u32, file: &Path, more: &[&str], code: i32) -> String {
-    let file = file.to_str().unwrap().to_owned();
-    let conf = cluster.conf();
-    let mut words = vec!["backup", "restore", &file];
-    let id_text = node_id.to_string();
-    let conf = conf.to_str().unwrap().to_owned();
-    if cluster.node(node_id).store().is_none() {
-        words.extend(["--node", &id_text, "--nodes", &conf]);
-    }
-    words.extend(more);
-    ends(&cluster.node(node_id).tool(&words), code)
-}
-
 fn a_stopped_server_is_backed_up_and_nothing_is_overwritten(stores: Stores) {
     let mut cluster = stores.start(1);
     cluster.leader();
@@ -91,7 +77,7 @@ fn a_stopped_server_is_backed_up_and_nothing_is_overwritten(stores: Stores) {
     let (_, printed) = create(&mut cluster, 1, "cluster.backup", REFUSED);
     assert!(printed.contains("is not overwritten"), "{printed}");
     assert_eq!(std::fs::read(&file).unwrap(), whole);
-    let printed = restore(&mut cluster, 1, &file, &[], REFUSED);
+    let printed = ends(&cluster.node(1).restore(&file, &[]), REFUSED);
     assert!(printed.contains("--move-aside"), "{printed}");
 
     let bad = cluster.home().join("bad.backup");
@@ -110,7 +96,7 @@ fn a_stopped_server_is_backed_up_and_nothing_is_overwritten(stores: Stores) {
     ends(&rustchat(&cluster, &["backup", "verify"], &bad), DAMAGED);
     ends(&rustchat(&cluster, &["backup", "inspect"], &bad), DAMAGED);
     // A damaged backup is not restored, and the existing data stay in place.
-    restore(&mut cluster, 1, &bad, &["--move-aside"], DAMAGED);
+    ends(&cluster.node(1).restore(&bad, &["--move-aside"]), DAMAGED);
     cluster.up(1);
     cluster.leader();
     assert_eq!(bob.tail().wait_for(300, SOON).len(), 300);
@@ -124,7 +110,7 @@ fn a_restore_names_the_access_and_the_old_data_that_it_leaves(stores: Stores) {
     cluster.done(&["backup", "create", "--out", file.to_str().unwrap()]);
     cluster.done(&["user", "disable", "bob"]);
     stop(&mut cluster, 1);
-    let printed = restore(&mut cluster, 1, &file, &["--successor", "--move-aside"], 0);
+    let printed = ends(&cluster.node(1).restore(&file, &["--successor", "--move-aside"]), 0);
     for part in ["can log in: bob", "undone: bob was disabled"] {
         assert!(printed.contains(part), "{printed}");
     }
@@ -310,7 +296,7 @@ fn old_clients_resume_on_a_restored_cluster(stores: Stores) {
     let lines: Vec<_> = (1..=many).map(|n| format!("late {n} {filler}")).collect();
     let acked = interrupted(&mut cluster, &alice, &lines);
 
-    let told = restore(&mut cluster, 1, &file, &["--move-aside", "--successor"], 0);
+    let told = ends(&cluster.node(1).restore(&file, &["--move-aside", "--successor"]), 0);
     let id = told.split("cluster_id = \"").nth(1).unwrap().split('"').next().unwrap().to_owned();
     assert_ne!(inspect(&cluster, &file)["cluster"]["id"], *id, "a new cluster");
     cluster.up(1);

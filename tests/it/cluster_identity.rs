@@ -1,12 +1,23 @@
 //! A client stays with the cluster that it knows. One that was restored, newly founded or renamed
 //! gets neither users nor messages, unless its administrator or the user agrees.
 
-use crate::harness::{ChatProcess, Cluster, copy, ends, wait_until, watch};
+use crate::harness::{ChatProcess, Cluster, Person, copy, ends, wait_until, watch};
 use std::time::Duration;
 
 const SOON: Duration = Duration::from_secs(20);
 /// An outage that is long enough for clients to search the network several times.
 const OUTAGE: Duration = Duration::from_secs(6);
+
+/// A cluster of one server, in which alice has written "before" to bob.
+fn known_cluster() -> (Cluster, Person, Person) {
+    let cluster = Cluster::start(1);
+    cluster.leader();
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
+    bob.register();
+    alice.send("bob", &["before"]);
+    (cluster, alice, bob)
+}
 
 /// Another cluster of the same name, with the same keys, on the same network.
 fn beside(real: &Cluster) -> Cluster {
@@ -47,14 +58,20 @@ fn stay(real: &mut Cluster, other: &Cluster, tail: &ChatProcess, heard: usize, t
     tail.wait_for(heard, SOON);
 }
 
+/// Starts the chat, which offers the other cluster, and agrees.
+fn agree(person: &Person, other: &Cluster) {
+    let mut screen = person.screen();
+    screen.wait_for(SOON, "Use the other cluster (yes)");
+    assert!(screen.text().contains(&id(other)), "{}", screen.text());
+    screen.keys("yes\n");
+    wait_until(SOON, "the user is there", || {
+        (other.status_json()["nodes"][0]["sessions"] == 1).then_some(())
+    });
+}
+
 #[test]
 fn a_restored_test_copy_attracts_no_clients() {
-    let mut real = Cluster::start(1);
-    real.leader();
-    let alice = real.person("alice");
-    let bob = real.person("bob");
-    bob.register();
-    alice.send("bob", &["before"]);
+    let (mut real, alice, bob) = known_cluster();
     let backup = real.home().join("test.backup");
     let backup = backup.to_str().unwrap();
     wait_until(SOON, "a backup", || {
@@ -62,9 +79,7 @@ fn a_restored_test_copy_attracts_no_clients() {
         made.status.success().then_some(())
     });
     let mut copy = beside(&real);
-    let conf = copy.conf();
-    let words = ["backup", "restore", backup, "--node", "1", "--nodes", conf.to_str().unwrap()];
-    let printed = ends(&copy.node(1).tool(&words), 0);
+    let printed = ends(&copy.node(1).restore(backup, &[]), 0);
     assert!(printed.contains("--successor") && printed.contains("--server"), "{printed}");
     copy.up(1);
     copy.leader();
@@ -95,19 +110,12 @@ fn a_restored_test_copy_attracts_no_clients() {
 
 #[test]
 fn a_second_restore_of_one_backup_needs_the_users_confirmation() {
-    let mut cluster = Cluster::start(1);
-    cluster.leader();
-    let alice = cluster.person("alice");
-    let bob = cluster.person("bob");
-    bob.register();
-    alice.send("bob", &["before"]);
-    let (backup, conf) = (cluster.home().join("test.backup"), cluster.conf());
-    let (backup, conf) = (backup.to_str().unwrap(), conf.to_str().unwrap());
-    cluster.done(&["backup", "create", "--out", backup]);
+    let (mut cluster, alice, bob) = known_cluster();
+    let backup = cluster.home().join("test.backup");
+    cluster.done(&["backup", "create", "--out", backup.to_str().unwrap()]);
     let mut restore = || {
         cluster.kill(1);
-        let words = ["backup", "restore", backup, "--successor", "--move-aside"];
-        ends(&cluster.node(1).tool(&[&words[..], &["--node", "1", "--nodes", conf]].concat()), 0);
+        ends(&cluster.node(1).restore(&backup, &["--successor", "--move-aside"]), 0);
         cluster.up(1);
         cluster.leader();
         id(&cluster)
@@ -123,13 +131,7 @@ fn a_second_restore_of_one_backup_needs_the_users_confirmation() {
         log.contains(&format!("--cluster {second}")).then_some(())
     });
     drop(waiting);
-    let mut screen = alice.screen();
-    screen.wait_for(SOON, "Use the other cluster (yes)");
-    screen.keys("yes\n");
-    wait_until(SOON, "alice is there", || {
-        (cluster.status_json()["nodes"][0]["sessions"] == 1).then_some(())
-    });
-    drop(screen);
+    agree(&alice, &cluster);
     alice.send("bob", &["after"]);
     // Bob never saw the first, so he follows by himself.
     let heard = bob.tail().wait_for(2, SOON);
@@ -139,12 +141,7 @@ fn a_second_restore_of_one_backup_needs_the_users_confirmation() {
 
 #[test]
 fn a_recreated_cluster_needs_the_users_confirmation() {
-    let mut real = Cluster::start(1);
-    real.leader();
-    let alice = real.person("alice");
-    let bob = real.person("bob");
-    bob.register();
-    alice.send("bob", &["before"]);
+    let (mut real, alice, bob) = known_cluster();
     let mut other = beside(&real);
     // The keys belong to an existing cluster, so a new one needs `--new`.
     other.node(1).start(&["--new"]);
@@ -156,14 +153,7 @@ fn a_recreated_cluster_needs_the_users_confirmation() {
 
     // The user is asked once.
     real.kill(1);
-    let mut screen = alice.screen();
-    screen.wait_for(SOON, "Use the other cluster (yes)");
-    assert!(screen.text().contains(&other_id), "{}", screen.text());
-    screen.keys("yes\n");
-    wait_until(SOON, "alice is there", || {
-        (other.status_json()["nodes"][0]["sessions"] == 1).then_some(())
-    });
-    drop(screen);
+    agree(&alice, &other);
     let sent = alice.send("alice", &["from now on here"]);
     assert!(sent[0].id.starts_with(&other_id), "{sent:?}");
     // Bob has not agreed.
@@ -180,12 +170,7 @@ fn a_recreated_cluster_needs_the_users_confirmation() {
 
 #[test]
 fn a_renamed_cluster_is_still_the_one_that_is_known() {
-    let mut cluster = Cluster::start(1);
-    cluster.leader();
-    let alice = cluster.person("alice");
-    let bob = cluster.person("bob");
-    bob.register();
-    alice.send("bob", &["before"]);
+    let (mut cluster, alice, bob) = known_cluster();
     let conf = std::fs::read_to_string(cluster.conf()).unwrap();
     cluster.kill(1);
     std::fs::write(cluster.conf(), conf.replace("\"test\"", "\"company\"")).unwrap();

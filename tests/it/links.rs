@@ -1,6 +1,6 @@
 //! Two clusters with their own keys and administrators, whose users write to each other.
 
-use crate::harness::{Cluster, PrintedMessage, Stores, over_every_store, wait_until};
+use crate::harness::{Cluster, PrintedMessage, Stores, ends, over_every_store, wait_until};
 use crate::rooms;
 use crate::support::tcp_proxy::{Flow, TcpProxy};
 use std::time::Duration;
@@ -122,10 +122,7 @@ fn back_up(cluster: &Cluster, name: &str) -> String {
 fn restore(cluster: &mut Cluster, backup: &str) {
     cluster.kill(1);
     std::fs::remove_dir_all(&cluster.node(1).data).unwrap();
-    let data = cluster.node(1).data.display().to_string();
-    let conf = cluster.conf().display().to_string();
-    let restore = ["backup", "restore", backup, "--data", &data, "--node", "1", "--nodes", &conf];
-    cluster.done(&[&restore[..], &["--successor"]].concat());
+    ends(&cluster.node(1).restore(backup, &["--successor"]), 0);
     cluster.up(1);
     cluster.leader();
 }

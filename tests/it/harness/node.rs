@@ -175,6 +175,17 @@ impl Node {
         command.output().unwrap()
     }
 
+    /// Runs `backup restore` on the server's data.
+    pub fn restore(&self, backup: impl AsRef<Path>, more: &[&str]) -> Output {
+        let node_id = self.node_id.to_string();
+        let mut words = vec!["backup", "restore", backup.as_ref().to_str().unwrap()];
+        if self.store().is_none() {
+            words.extend(["--node", &node_id, "--nodes", self.nodes.to_str().unwrap()]);
+        }
+        words.extend(more);
+        self.tool(&words)
+    }
+
     pub fn runs(&mut self) -> bool {
         self.child.as_mut().is_some_and(|child| child.try_wait().unwrap().is_none())
     }

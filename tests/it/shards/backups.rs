@@ -59,12 +59,8 @@ fn of_stopped(cluster: &mut Sharded, node_id: u32) -> String {
 /// Restores a backup on server 1.
 #[track_caller]
 fn restore(cluster: &mut Sharded, file: &str, more: &[&str], code: i32) -> String {
-    let conf = cluster.conf();
-    let mut words = [&["backup", "restore", file, "--successor", "--move-aside"], more].concat();
-    if cluster.node(1).store().is_none() {
-        words.extend(["--node", "1", "--nodes", conf.to_str().unwrap()]);
-    }
-    ends(&cluster.node(1).tool(&words), code)
+    let options = [&["--successor", "--move-aside"], more].concat();
+    ends(&cluster.node(1).restore(file, &options), code)
 }
 
 #[track_caller]

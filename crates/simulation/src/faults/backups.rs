@@ -76,7 +76,7 @@ pub(super) async fn restore(world: &'static World, cluster: &'static Cluster) ->
     note!("fault: {} is lost, and restored on {}", cluster.site, first.machine.name);
     destroy(world, cluster, &claims, first).await;
     cluster.id.set(succession::successor());
-    // A backup may have ended meanwhile. Clients would not follow a second successor of its cluster.
+    // A backup may have ended meanwhile, and clients do not follow a second successor.
     cluster.backups.take();
     let index = restore_into(cluster, first, file).await;
     rewind(world, cluster, index);
