@@ -294,6 +294,10 @@ pub const ACCOUNTS: u64 = 16;
 pub const HAS_TOKENS: u64 = 128;
 /// Feature bit of a hello: the client shows warnings, see [`WARNING`].
 pub const WARNINGS: u64 = 32;
+/// Feature bit of a hello: the client asks for a read-only session if the server has no leader.
+pub const READ_ONLY: u64 = 64;
+/// Feature bit of a welcome: this session is read-only, and the server's state may be behind.
+pub const IS_READ_ONLY: u64 = 256;
 
 /// The request number of a [`ServerMsg::Refused`] that refuses nothing: it warns of a message that
 /// the next [`ServerMsg::Ack`] reports as committed. No request has this number.
@@ -306,7 +310,7 @@ pub struct Hello {
     pub min: u32,
     /// Highest protocol version that the client speaks.
     pub max: u32,
-    /// Bits: [`ROOMS`], [`EDITS`], [`PRESENCE`], [`ACCOUNTS`], [`WARNINGS`].
+    /// Bits: [`ROOMS`], [`EDITS`], [`PRESENCE`], [`ACCOUNTS`], [`WARNINGS`], [`READ_ONLY`].
     pub features: u64,
     pub purpose: Purpose,
     /// Required for [`Purpose::Chat`].
@@ -389,7 +393,7 @@ pub struct Welcome {
     /// The protocol version to use.
     pub version: u32,
     /// Bits: [`CERTIFIES`], [`SUCCEEDS`], [`COPIES`], [`HAS_ROOMS`], [`HAS_EDITS`], [`HAS_SEARCH`],
-    /// [`HAS_PRESENCE`], [`HAS_TOKENS`].
+    /// [`HAS_PRESENCE`], [`HAS_TOKENS`], [`IS_READ_ONLY`].
     pub features: u64,
     pub cluster: ClusterId,
     pub cluster_name: String,
