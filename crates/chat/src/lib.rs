@@ -12,6 +12,7 @@ pub mod event;
 pub mod ids;
 pub mod limits;
 pub mod link;
+pub mod markup;
 pub mod mentions;
 pub mod message;
 pub mod name;

@@ -8,6 +8,9 @@ use std::fmt;
 pub const SERVICES: [&str; 7] =
     ["nickserv", "chanserv", "saslserv", "operserv", "memoserv", "hostserv", "botserv"];
 
+/// The words that mention everybody in a room.
+pub const ALL: [&str; 4] = ["all", "here", "channel", "everyone"];
+
 /// A valid, lower-case user name.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct UserName(String);
@@ -75,9 +78,14 @@ impl UserName {
         Self(format!("{}-{number}", status.word()))
     }
 
-    /// Whether no user may take this name: it is a service's, or looks like a deleted user's.
+    /// Whether no user may take this name.
     #[must_use]
     pub fn is_reserved(&self) -> bool {
+        self.is_misleading() || ALL.contains(&self.as_str())
+    }
+
+    /// Whether the name is a service's, or looks like a deleted user's.
+    pub(super) fn is_misleading(&self) -> bool {
         let is_placeholder = |(word, number): (&str, &str)| {
             word == UserStatus::Deleted.word() && number.parse::<u64>().is_ok()
         };

@@ -67,7 +67,7 @@ impl State {
         changes.rooms.insert(id);
         changes.index.push(SentIndex::of(&run));
         for (seq, body) in run.messages() {
-            let mentions = Mentions::in_body(body);
+            let mentions = Mentions::in_body(body, self.meta.format);
             self.mention(changes, id, sender, seq, &mentions);
         }
         self.export_posted(changes, &run);

@@ -9,7 +9,7 @@ use super::link::{KNOWS_RENAMES, Link};
 use super::name::UserName;
 use super::refusal::Refusal;
 use super::room_changes::Author;
-use super::state::{ADMIN_FORMAT, State};
+use super::state::{ADMIN_FORMAT, SAFEGUARDS_FORMAT, State};
 use super::write::{Account, RoomRole, User, UserStatus};
 
 impl State {
@@ -76,7 +76,11 @@ impl State {
     /// Checks whether a user can get this name.
     pub(crate) fn free_name(&self, name: &str) -> Result<UserName, Refusal> {
         let name = UserName::exact(name).map_err(|_| Refusal::NameInvalid)?;
-        let is_reserved = self.meta.format >= ADMIN_FORMAT && name.is_reserved();
+        let is_reserved = match self.meta.format {
+            SAFEGUARDS_FORMAT.. => name.is_reserved(),
+            ADMIN_FORMAT.. => name.is_misleading(),
+            _ => false,
+        };
         if is_reserved || self.names.contains_key(&name) {
             Err(Refusal::NameTaken)
         } else {

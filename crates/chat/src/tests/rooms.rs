@@ -126,7 +126,7 @@ impl World {
             };
             assert!(may_change, "{role:?} changed a message of {author:?}");
             self.authors.insert(run.id(seq - run.first_seq), run.sender);
-            let mentions = Mentions::in_body(body);
+            let mentions = Mentions::in_body(body, self.state.meta().format);
             for member in room.present().iter() {
                 let name = &self.state.user(*member).unwrap().name;
                 let is_named = *member != run.sender && mentions.names.contains(name);

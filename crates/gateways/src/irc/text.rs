@@ -1,7 +1,8 @@
 //! Converts between IRC's texts and stored ones. Actions and notices are stored as ordinary texts
 //! with a prefix, so that every client shows them and searches find them.
 
-const ACTION: &str = "/me ";
+use rustchat_chat::markup::ACTION;
+
 const NOTICE: &str = "[notice] ";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

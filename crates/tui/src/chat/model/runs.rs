@@ -89,7 +89,7 @@ impl Chat {
         if body.kind == KIND_NOTE {
             return Content::Note(Note::of(body));
         }
-        let found = Mentions::in_body(body);
+        let found = Mentions::in_body(body, rustchat_chat::state::FORMAT);
         let mentions_user = is_named(&found) || found.all && self.may_mention_all(sender);
         if mentions_user {
             Content::Mention(body_text(body))
