@@ -110,7 +110,7 @@ impl ScriptClient {
         while let Some(event) = events.recv().await {
             match &event {
                 ClientEvent::Connection(ready @ Connection::Ready { user, .. }) => {
-                    warn_connection(ready, &mut last_warning);
+                    warn_connection(&client, ready, &mut last_warning);
                     let me = *user;
                     let conversations = BTreeMap::new();
                     // Read this after the login only: messages get new numbers if the cluster was
@@ -131,7 +131,7 @@ impl ScriptClient {
                 }
                 ClientEvent::Connection(Connection::Failed(why)) => return Err(why.clone()),
                 ClientEvent::Connection(connection) => {
-                    warn_connection(connection, &mut last_warning)
+                    warn_connection(&client, connection, &mut last_warning)
                 }
                 ClientEvent::Restored { backup, .. } => {
                     warn_restored(*backup);
@@ -175,7 +175,7 @@ impl ScriptClient {
             }
             ClientEvent::Connection(Connection::Failed(why)) => return Err(why.clone().into()),
             ClientEvent::Connection(connection) => {
-                warn_connection(connection, &mut self.last_warning)
+                warn_connection(&self.client, connection, &mut self.last_warning)
             }
             ClientEvent::Restored { backup, .. } if self.live => warn_restored(*backup),
             ClientEvent::Committed { .. } => self.print_warnings(),
@@ -257,7 +257,8 @@ pub(super) async fn join(client: &Client, room: &str) -> Result<ConversationId, 
 
 /// Start with unread messages, or with `--all` where the same command last stopped.
 fn options(args: &ChatArgs) -> StartOptions {
-    let options = StartOptions::new();
+    let only_reads = args.tail.is_some() && !args.pipe;
+    let options = StartOptions::new().read_in_outage(only_reads);
     if !args.all {
         return options;
     }
@@ -268,8 +269,12 @@ fn options(args: &ChatArgs) -> StartOptions {
 }
 
 /// Reports a connection problem on standard error, once until the client is connected again.
-fn warn_connection(connection: &Connection, last_warning: &mut Option<String>) {
+fn warn_connection(client: &Client, connection: &Connection, last_warning: &mut Option<String>) {
     match connection {
+        Connection::Ready { seat, .. } if client.is_read_only() => {
+            *last_warning = None;
+            warn(&format!("no majority: reading from server {seat}, which may be behind"));
+        }
         Connection::Ready { cluster, via, .. } => {
             *last_warning = None;
             if let Some(via) = via {

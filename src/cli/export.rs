@@ -88,7 +88,8 @@ fn time(option: &str, text: Option<&str>) -> Result<Option<u64>, Failure> {
 
 /// Stores the client in `started`, so that the caller can close it.
 async fn write(args: &ExportArgs, request: ExportRequest, started: &mut Option<Client>) -> Outcome {
-    let mut session = ScriptClient::start_as(&args.connect, &StartOptions::new(), started).await?;
+    let options = StartOptions::new().read_in_outage(true);
+    let mut session = ScriptClient::start_as(&args.connect, &options, started).await?;
     let request = ExportRequest { own_name: session.name.clone(), ..request };
     let client = session.client.clone();
     let writing = async {

@@ -59,7 +59,8 @@ async fn search(
     json: bool,
     started: &mut Option<Client>,
 ) -> Outcome {
-    let mut session = ScriptClient::start_as(connect, &StartOptions::new(), started).await?;
+    let options = StartOptions::new().read_in_outage(true);
+    let mut session = ScriptClient::start_as(connect, &options, started).await?;
     // The names of users and rooms have arrived with the login.
     while session.try_next()?.is_some() {}
     let mut search = session.client.search(query).await?;

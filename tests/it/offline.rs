@@ -13,14 +13,14 @@ use tokio::sync::mpsc::Receiver;
 use tokio::time::timeout;
 
 /// Everything that these tests wait for happens within this time.
-const SOON: Duration = Duration::from_secs(20);
+pub const SOON: Duration = Duration::from_secs(20);
 
-fn run<T>(work: impl Future<Output = T>) -> T {
+pub fn run<T>(work: impl Future<Output = T>) -> T {
     tokio::runtime::Runtime::new().unwrap().block_on(work)
 }
 
 /// The configuration of a user's client.
-fn config(cluster: &Cluster, person: &Person) -> ClientConfig {
+pub fn config(cluster: &Cluster, person: &Person) -> ClientConfig {
     let servers =
         cluster.node_ids().into_iter().map(|node_id| cluster.address(node_id).to_string());
     ClientConfig {
@@ -36,7 +36,7 @@ fn config(cluster: &Cluster, person: &Person) -> ClientConfig {
     }
 }
 
-fn start(
+pub fn start(
     cluster: &Cluster,
     person: &Person,
     options: &StartOptions,
@@ -53,7 +53,7 @@ fn text(body: &Body) -> String {
 }
 
 /// Receives events until `select` accepts one.
-async fn until<T>(
+pub async fn until<T>(
     events: &mut Receiver<ClientEvent>,
     what: &str,
     mut select: impl FnMut(ClientEvent) -> Option<T>,

@@ -47,25 +47,26 @@ impl State {
         self.emit_login_result(changes, add.device, add.session, result);
     }
 
+    /// Checks whether a device may log in with the token that has this hash.
+    pub fn may_attach(&self, device: DeviceId, token_hash: &[u8; 32]) -> Result<(), Refusal> {
+        let row = &self.devices.get(&device).ok_or(Refusal::UnknownDevice)?.row;
+        if row.revoked || row.hook().is_some() {
+            return Err(Refusal::UnknownDevice);
+        }
+        if row.token_hash != *token_hash {
+            return Err(Refusal::BadCredentials);
+        }
+        self.active_user(row.user).map(drop).map_err(|_| Refusal::Disabled)
+    }
+
     pub(super) fn attach(&mut self, changes: &mut Changes, at_ms: u64, attach: &Attach) {
-        let is_active = self.owner(attach.device).is_some_and(|id| self.active_user(id).is_ok());
-        let result = match self.devices.get_mut(&attach.device) {
-            None => Err(Refusal::UnknownDevice),
-            Some(device) if device.row.revoked || device.row.hook().is_some() => {
-                Err(Refusal::UnknownDevice)
-            }
-            Some(device) if device.row.token_hash != attach.token_hash => {
-                Err(Refusal::BadCredentials)
-            }
-            Some(_) if !is_active => Err(Refusal::Disabled),
-            Some(device) => {
-                let result = log_in(&mut device.row, at_ms, attach.session, attach.after);
-                if result.is_ok() {
-                    changes.devices.insert(attach.device);
-                }
-                result
-            }
-        };
+        let result = self.may_attach(attach.device, &attach.token_hash).and_then(|()| {
+            let device = self.devices.get_mut(&attach.device).ok_or(Refusal::UnknownDevice)?;
+            log_in(&mut device.row, at_ms, attach.session, attach.after)
+        });
+        if result.is_ok() {
+            changes.devices.insert(attach.device);
+        }
         self.emit_login_result(changes, attach.device, attach.session, result);
     }
 

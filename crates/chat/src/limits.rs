@@ -137,6 +137,11 @@ pub const COPY_BUFFER: usize = 16 * 1024;
 pub const CERTIFICATE_TIME: Duration = Duration::from_secs(30 * 86_400);
 /// A device requests a new certificate when its own is valid for less than this.
 pub const CERTIFICATE_RENEW: Duration = Duration::from_secs(23 * 86_400);
+/// How long a server without a leader lets users read. It misses revocations and deletions, so this
+/// bounds their delay; it is long enough to repair a cluster.
+pub const READING_WITHOUT_LEADER: Duration = Duration::from_secs(24 * 3600);
+/// An idle log gets an empty entry after this time, so that its time shows when it had a leader.
+pub const IDLE_LOG: Duration = Duration::from_secs(600);
 /// Commands that may wait at the leader for a log entry.
 pub const PROPOSALS: usize = 4096;
 /// Bytes of the waiting commands.

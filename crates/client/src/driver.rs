@@ -14,7 +14,7 @@ use super::server_selector::ServerSelector;
 use super::session::{self, Identity, Output, Session, UnplacedMessages};
 use super::shared::{AnswerSender, ClientShared, OwnServer, PendingQuestion};
 use super::timer::until;
-use super::{ClientConfig, ClientError, ClientEvent, Connection, Presence};
+use super::{ClientConfig, ClientError, ClientEvent, Connection, Presence, StartOptions};
 use bytes::Bytes;
 use rustchat_chat::event::Outcome;
 use rustchat_chat::ids::Seq;
@@ -40,6 +40,7 @@ use tokio::time::Instant;
 mod found;
 mod guest_access;
 mod leader_search;
+mod outage;
 mod reconnect;
 
 /// Frames handled in a row before other events get their turn.
@@ -70,10 +71,12 @@ pub(super) struct Driver {
     /// Selects a server without a search.
     selector: ServerSelector,
     leader_search: leader_search::LeaderSearch,
+    outage: outage::OutageReading,
     /// Which addresses of the servers work from here.
     reachability: Reachability,
-    /// Describes the cluster that answers in place of the known one.
-    stand_in: Option<String>,
+    /// Why the client waits, whatever other servers say until the next search: another cluster
+    /// answers in place of the known one, or a server without a leader does not let it read.
+    lasting_reason: Option<String>,
     begin: Instant,
     sync_at: Option<Instant>,
     syncing: Option<JoinHandle<io::Result<()>>>,
@@ -82,6 +85,7 @@ pub(super) struct Driver {
 impl Driver {
     pub(super) fn new(
         config: ClientConfig,
+        options: &StartOptions,
         shared: Arc<ClientShared>,
         finder: ServerFinder,
         events: EventQueue,
@@ -117,8 +121,9 @@ impl Driver {
             backoff: Backoff::default(),
             selector: ServerSelector::default(),
             leader_search: leader_search::LeaderSearch::default(),
+            outage: outage::OutageReading::new(options.reads_in_outage),
             reachability: Reachability::default(),
-            stand_in: None,
+            lasting_reason: None,
             begin: Instant::now(),
             sync_at: None,
             syncing: None,
@@ -368,12 +373,6 @@ impl Driver {
                 }
                 Output::Begins(at) => self.shared.device().begin_at(at),
                 Output::Settle(last) => {
-                    self.backoff.reset();
-                    self.stand_in = None;
-                    self.finder.settled = true;
-                    if !self.guest_pending {
-                        self.selector.served_by(self.session.node_id);
-                    }
                     self.shared.settle(last, &self.session)?;
                     self.shared.moved.notify_waiters();
                     if lacks_certificate(&self.shared.device()) {
@@ -440,6 +439,7 @@ impl Driver {
         let connecting = Connection::Connecting { to: to.clone() };
         self.events.push(ClientEvent::Connection(connecting));
         self.backoff.on_dial(self.now(), patience);
+        self.session.asks_read_only = false;
         let from = self.finder.finding.from;
         self.link = LinkState::dial(to, no_redirect, from, self.security, patience);
     }

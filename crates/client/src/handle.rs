@@ -192,6 +192,15 @@ impl Client {
         self.shared.marks_by_hand.store(true, Ordering::Relaxed);
     }
 
+    /// Whether the latest [`Connection::Ready`](crate::Connection::Ready) is of a server without a
+    /// leader, which [`StartOptions::read_in_outage`](crate::StartOptions::read_in_outage) allows.
+    /// What it returns may be behind. Messages, markers and changes wait until the client has
+    /// connected again, which it does by itself when there is a leader.
+    #[must_use]
+    pub fn is_read_only(&self) -> bool {
+        self.shared.is_read_only.load(Ordering::Relaxed)
+    }
+
     /// The server of the latest connection; `None` for a guest of another cluster.
     pub(super) fn served_by(&self) -> Option<OwnServer> {
         self.shared.server.lock().clone()

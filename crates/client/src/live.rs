@@ -35,6 +35,9 @@ impl Session {
             ServerMsg::Busy { retry_after_ms } => {
                 self.sends.busy(now, u64::from(retry_after_ms));
             }
+            ServerMsg::Refused { request: 0, refusal, .. } if self.is_read_only => {
+                self.on_unreadable(refusal);
+            }
             // This device was revoked. It must not log in again by itself, even if it has the
             // password.
             ServerMsg::Refused { request: 0, refusal: Refusal::UnknownDevice, .. } => {
@@ -67,22 +70,11 @@ impl Session {
         if self.phase == Phase::Live {
             return;
         }
-        let group = |sends: &[(Group, u64)]| sends.iter().find(|s| s.0 == 0).map_or(0, |s| s.1);
-        let last = group(&ready.sends);
-        if last < self.sends.acked() && !self.on_lost_sends() {
+        let again = self.cluster_to_save.is_some();
+        // A read-only server may be behind, so its send numbers mean nothing.
+        if !self.is_read_only && !self.begin_sending(now, &ready) {
             return;
         }
-        let again = self.cluster_to_save.is_some();
-        if let Some(known) = self.cluster_to_save.take() {
-            self.restored = None;
-            self.out.push_back(Output::ForgetHad);
-            self.out.push_back(Output::Known(known));
-        }
-        self.redirects = 0;
-        self.out.push_back(Output::Settle(last));
-        let outcomes = std::mem::take(&mut self.room_outcomes);
-        self.out.push_back(Output::Unplaced(UnplacedMessages { outcomes, is_complete: true }));
-        self.sends.ready(now, last, ready.window, ready.window_bytes);
         let index =
             ready.cursor.positions.iter().filter(|p| p.group == 0).map(|p| p.log_index()).max();
         self.index = self.index.max(index.unwrap_or_default());
@@ -100,6 +92,26 @@ impl Session {
             user: self.user,
             via: self.via.clone(),
         }));
+    }
+
+    /// Compares the device's messages with those of the server. Returns true if the session can
+    /// continue.
+    fn begin_sending(&mut self, now: u64, ready: &Ready) -> bool {
+        let group = |sends: &[(Group, u64)]| sends.iter().find(|s| s.0 == 0).map_or(0, |s| s.1);
+        let last = group(&ready.sends);
+        if last < self.sends.acked() && !self.on_lost_sends() {
+            return false;
+        }
+        if let Some(known) = self.cluster_to_save.take() {
+            self.restored = None;
+            self.out.push_back(Output::ForgetHad);
+            self.out.push_back(Output::Known(known));
+        }
+        self.out.push_back(Output::Settle(last));
+        let outcomes = std::mem::take(&mut self.room_outcomes);
+        self.out.push_back(Output::Unplaced(UnplacedMessages { outcomes, is_complete: true }));
+        self.sends.ready(now, last, ready.window, ready.window_bytes);
+        true
     }
 
     /// Handles a cluster that has lost messages of this device after acknowledging them. Returns

@@ -8,8 +8,8 @@ use rustchat_chat::password::prepared;
 use rustchat_chat::refusal::Refusal;
 use rustchat_wire as wire;
 use rustchat_wire::message::{
-    ACCOUNTS, ClientMsg, Credentials, EDITS, Hello, Purpose, ROOMS, SUCCEEDS, ServerMsg, WARNINGS,
-    Welcome,
+    ACCOUNTS, ClientMsg, Credentials, EDITS, Hello, IS_READ_ONLY, Purpose, READ_ONLY, ROOMS,
+    SUCCEEDS, ServerMsg, WARNINGS, Welcome,
 };
 
 /// Time limit for the answer to the hello, in milliseconds.
@@ -19,7 +19,9 @@ impl Session {
     pub(super) fn send_hello(&mut self, now: u64, no_redirect: bool) {
         self.phase = Phase::Hello;
         self.deadline = now + HELLO_MS;
-        let features = ROOMS | EDITS | ACCOUNTS | WARNINGS | self.presence.hello();
+        self.is_read_only = false;
+        let read_only = if self.asks_read_only { READ_ONLY } else { 0 };
+        let features = ROOMS | EDITS | ACCOUNTS | WARNINGS | self.presence.hello() | read_only;
         self.out.push_back(Output::Send(ClientMsg::Hello(Hello {
             min: wire::VERSION,
             max: wire::VERSION,
@@ -68,7 +70,11 @@ impl Session {
             let text = "this server has old data: its cluster was recovered without it";
             return self.close(None, text);
         }
+        let is_read_only = welcome.features & IS_READ_ONLY != 0;
         if restored || (same && welcome.generation > before) {
+            if is_read_only {
+                return self.close(None, "the cluster was restored, and has no majority yet");
+            }
             self.begin_again(restored, welcome.began_ms);
         }
         self.identity.cluster = Some(welcome.cluster);
@@ -79,6 +85,7 @@ impl Session {
         self.node_id = welcome.node_id();
         self.challenge = welcome.challenge;
         self.features = welcome.features;
+        self.is_read_only = is_read_only;
         let known = Known {
             cluster: welcome.cluster,
             name: welcome.cluster_name,
@@ -147,9 +154,21 @@ impl Session {
                 self.deadline = now + login_ms;
                 self.resume();
             }
+            ServerMsg::Refused { refusal, .. } if self.is_read_only => self.on_unreadable(refusal),
             ServerMsg::Refused { refusal, text, .. } => self.on_refused(refusal, text),
             other => self.on_trouble(other),
         }
+    }
+
+    /// A server without a leader may be behind, so its refusal is not final and the token is kept.
+    pub(super) fn on_unreadable(&mut self, refusal: Refusal) {
+        let why = match refusal {
+            Refusal::UnknownDevice | Refusal::BadCredentials => {
+                "this device is not logged in there".to_owned()
+            }
+            other => other.to_string(),
+        };
+        self.close(None, format!("no majority, and server {} refuses: {why}", self.node_id));
     }
 
     fn on_refused(&mut self, refusal: Refusal, text: String) {

@@ -9,6 +9,7 @@ pub struct StartOptions {
     pub(super) reader: Option<String>,
     pub(super) recent: Option<bool>,
     pub(super) presence: PresenceSettings,
+    pub(super) reads_in_outage: bool,
 }
 
 impl StartOptions {
@@ -57,6 +58,15 @@ impl StartOptions {
     #[must_use]
     pub const fn presence(mut self, settings: PresenceSettings) -> Self {
         self.presence = settings;
+        self
+    }
+
+    /// With `true`, a device that has logged in before also connects while it finds no leader, to
+    /// read what one server has. [`Connection::Ready`](super::Connection::Ready) then does not mean
+    /// that messages can be sent: see [`Client::is_read_only`](super::Client::is_read_only).
+    #[must_use]
+    pub const fn read_in_outage(mut self, reads: bool) -> Self {
+        self.reads_in_outage = reads;
         self
     }
 }

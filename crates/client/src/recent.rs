@@ -52,6 +52,8 @@ struct RecentState {
     me: Option<UserId>,
     /// Conversations that a server has listed since the connection was last lost.
     listed: BTreeSet<ConversationId>,
+    /// The server has no leader, so its list may lack new rooms.
+    may_be_behind: bool,
     chats: BTreeMap<ConversationId, RecentConversation>,
     bytes: usize,
 }
@@ -77,6 +79,7 @@ impl Recent {
             found_by: found_by.clone(),
             me: None,
             listed: BTreeSet::new(),
+            may_be_behind: false,
             chats: BTreeMap::new(),
             bytes: 0,
         };
@@ -125,8 +128,11 @@ impl Recent {
             ClientEvent::Restored { .. } => known.forget(),
             ClientEvent::Connection(super::Connection::Ready { user, .. }) => {
                 known.me = Some(*user);
-                known.drop_unlisted_rooms();
+                if !known.may_be_behind {
+                    known.drop_unlisted_rooms();
+                }
             }
+            ClientEvent::Cluster(state) => known.may_be_behind = state.leader.is_none(),
             ClientEvent::Connection(_) => known.listed.clear(),
             _ => {}
         }

@@ -18,7 +18,7 @@ use rustchat_net::discovery::ask::{AnswerUse, ResponseTimeout, ask, broadcast_ad
 use rustchat_net::discovery::datagram::{Answer, Purpose};
 use rustchat_net::security::Security;
 use rustchat_net::tls::Fingerprint;
-use rustchat_wire::message::{ClusterState, ServerAddress};
+use rustchat_wire::message::{ClusterState, ServerAddress, Status};
 use std::collections::BTreeSet;
 
 /// Search options, and what is known about where the cluster is.
@@ -44,6 +44,8 @@ pub(super) struct ServerFinder {
     pub learned: Vec<String>,
     /// The other cluster whose guest the user was last, and its servers.
     pub away: Option<(ClusterId, Vec<String>)>,
+    /// While servers of the home cluster answer, the user does not become a guest of another one.
+    pub stays_home: bool,
     /// The clusters whose keys are remembered.
     pub pins: Pins,
 }
@@ -66,6 +68,23 @@ pub(super) struct FoundServer {
     pub successor: bool,
 }
 
+/// A server that answers, but has no leader.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Survivor {
+    /// `host:port`.
+    pub address: String,
+    /// The key that the server must prove.
+    pub security: Security,
+    pub status: Status,
+}
+
+impl Survivor {
+    pub(super) const fn state(&self) -> ClusterState {
+        let Status { leader, term, live, voters, .. } = self.status;
+        ClusterState { leader, term, live, voters }
+    }
+}
+
 /// Relation of an answering cluster to the one that the client wants.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum ClusterMatch {
@@ -82,8 +101,9 @@ enum ClusterMatch {
 pub(super) enum FindError {
     /// There is no leader or no answer: retry.
     NoLeader(String),
-    /// A server of the expected cluster answers, but the cluster has no leader: retry.
-    Leaderless(ClusterState),
+    /// These servers of the expected cluster answer, the most recent state first, but none has a
+    /// leader: retry.
+    Leaderless(Vec<Survivor>),
     /// The expected cluster does not answer, but another one does in its place: retry.
     Instead(Box<StandIn>),
     /// The user must choose.
@@ -148,6 +168,7 @@ impl ServerFinder {
             remembered,
             learned: Vec::new(),
             away: None,
+            stays_home: false,
             pins: Pins::load(state)?,
         })
     }
@@ -166,6 +187,7 @@ impl ServerFinder {
             return self.any_cluster().find_one().await.map(|found| self.as_guest(found, &home));
         }
         match self.home_only(&home).find_one().await {
+            Err(lost @ FindError::Leaderless(_)) if self.stays_home => Err(lost),
             Err(lost @ (FindError::NoLeader(_) | FindError::Leaderless(_)))
                 if finding.servers.is_empty() && finding.cluster.is_none() =>
             {
@@ -174,6 +196,20 @@ impl ServerFinder {
             }
             found => found,
         }
+    }
+
+    /// Extends later searches to the `reported` servers, and to the remembered ones if the user has
+    /// named one of those. Returns false if they were all asked already.
+    pub(super) fn widen(&mut self, reported: impl Iterator<Item = String>) -> bool {
+        let named = &self.finding.servers;
+        let asked = if named.is_empty() { &self.remembered } else { named };
+        let is_remembered = named.iter().any(|server| self.remembered.contains(server));
+        let remembered = self.remembered.iter().filter(|_| is_remembered).cloned();
+        let is_new = |server: &String| !asked.contains(server) && !self.learned.contains(server);
+        let new: BTreeSet<String> = reported.chain(remembered).filter(is_new).collect();
+        let is_wider = !new.is_empty();
+        self.learned.extend(new);
+        is_wider
     }
 
     /// A copy that searches only for the home cluster.

@@ -103,6 +103,10 @@ pub struct Session {
     holds: bool,
     /// The server knows a leader.
     has_leader: bool,
+    /// The next hello asks for a read-only session.
+    pub(super) asks_read_only: bool,
+    /// The latest hello got a read-only session.
+    pub(super) is_read_only: bool,
     pub(super) inbox: Inbox,
     pub(super) marks: Marks,
     pub(super) requests: Requests,
@@ -144,6 +148,8 @@ impl Session {
             was_live: false,
             holds: false,
             has_leader: false,
+            asks_read_only: false,
+            is_read_only: false,
             marks: Marks::default(),
             requests: Requests::default(),
             presence: PresenceTracker::default(),
@@ -186,7 +192,7 @@ impl Session {
     /// device, where they can be withdrawn.
     #[must_use]
     pub fn takes_messages(&self) -> bool {
-        self.is_live() && self.has_leader
+        self.is_live() && self.has_leader && !self.is_read_only
     }
 
     /// True if the server has said that the cluster accepts edits, deletions and reactions.
@@ -455,11 +461,21 @@ impl Session {
 
     pub(super) fn on_cluster(&mut self, state: ClusterState) {
         self.has_leader = state.leader.is_some() || state.voters == 0;
+        if self.is_read_only && state.leader.is_some() {
+            // The driver connects again at once, without waiting for the server to close.
+            self.on_lost();
+        }
         self.event(ClientEvent::Cluster(state));
     }
 
     pub(super) fn event(&mut self, event: ClientEvent) {
         self.out.push_back(Output::Event(event));
+    }
+
+    /// The cluster of which a server without a leader may let this device read. A device that has
+    /// learned of a restore needs a majority first, which says which of its messages are left.
+    pub(super) fn readable_cluster(&self) -> Option<ClusterId> {
+        self.identity.cluster.filter(|_| self.identity.token.is_some() && self.restored.is_none())
     }
 
     /// True while messages have no outcome.

@@ -18,7 +18,7 @@ use rustchat_net::security::Security;
 use std::collections::BTreeMap;
 use std::io;
 use std::panic::RefUnwindSafe;
-use std::sync::atomic::AtomicBool;
+use std::sync::atomic::{AtomicBool, Ordering};
 use tokio::sync::{Notify, mpsc, oneshot, watch};
 use tokio_util::sync::CancellationToken;
 
@@ -50,6 +50,8 @@ pub(super) struct ClientShared {
     /// Notified when messages get an outcome, or when the outbox opens.
     pub moved: Notify,
     pub reconnect: AtomicBool,
+    /// The latest connection that became ready is read-only.
+    pub is_read_only: AtomicBool,
     /// If set, only `Client::mark` marks received messages as delivered.
     pub marks_by_hand: AtomicBool,
     /// Cancelled when the program closes the client.
@@ -125,6 +127,10 @@ impl ClientShared {
 
     pub(super) fn set_server(&self, server: Option<OwnServer>) {
         *self.server.lock() = server;
+    }
+
+    pub(super) fn set_read_only(&self, is_read_only: bool) {
+        self.is_read_only.store(is_read_only, Ordering::Relaxed);
     }
 
     /// Takes the markers set since the last call.

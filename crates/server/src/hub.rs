@@ -304,9 +304,13 @@ impl SessionEntry {
     /// Ends the session if its device has a newer one.
     fn check_epoch(&self) {
         if self.epoch.is_some_and(|own| own < self.newest) {
-            self.session_queue.replaced.store(true, Ordering::Release);
-            self.session_queue.wake.notify_one();
+            self.replace();
         }
+    }
+
+    fn replace(&self) {
+        self.session_queue.replaced.store(true, Ordering::Release);
+        self.session_queue.wake.notify_one();
     }
 
     fn push_events(&self, index: LogIndex, mut events: Vec<SessionEvent>) {
@@ -372,10 +376,11 @@ impl Mailbox {
             return;
         }
         if let Some(older) = tables.devices.insert(device, self.id)
-            && let Some(older) = tables.sessions.get_mut(&older)
+            && let Some(older) = tables.sessions.get(&older).filter(|_| older != self.id)
         {
-            older.newest = older.newest.max(epoch);
-            older.check_epoch();
+            // Also with the same epoch, which a read-only session has: only the device's one
+            // session learns of a revocation.
+            older.replace();
         }
     }
 

@@ -44,6 +44,7 @@ mod placement;
 mod presence;
 mod process;
 mod propose;
+mod read_limit;
 mod read_markers;
 mod readiness;
 mod replica;

@@ -21,6 +21,7 @@ use super::login_limits::passwords::HashQueue;
 use super::old_data::{self, OldData};
 use super::open_store::{OpenedStore, open, open_replacement};
 use super::presence::{self, Presence};
+use super::read_limit::{self, ReadLimit};
 use super::read_markers::MarkerQueue;
 use super::replica::{self, Replica};
 use super::search::Searches;
@@ -420,6 +421,7 @@ impl Supervisor {
         let searches = Arc::<Searches>::default();
         let presence = Presence::default();
         let pending_logins = PendingLogins::default();
+        let read_limit = ReadLimit::default();
 
         let federation = Arc::new(Federation {
             server: server.clone(),
@@ -465,6 +467,7 @@ impl Supervisor {
             features: if config.keys.is_some() { CERTIFIES } else { 0 },
             state: server.state.clone(),
             presence: presence.clone(),
+            read_limit: read_limit.clone(),
         };
         let sessions = Arc::new(SessionServices {
             server: server.clone(),
@@ -530,6 +533,7 @@ impl Supervisor {
         tasks.spawn(presence::run(server.clone(), presence, hub));
         tasks.spawn(liveness::follow(server.clone(), self.liveness.clone()));
         tasks.spawn(watchers::cluster(server.clone(), cluster_state_sender));
+        tasks.spawn(read_limit::run(server.clone(), read_limit));
         tasks.spawn(certificate_renewal::run(server.clone()));
         if let Some(certificate) = config.public_certificate.clone() {
             tasks.spawn(certificate_renewal::follow_public(certificate, server.stop.clone()));

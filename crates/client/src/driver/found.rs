@@ -2,14 +2,14 @@
 //! address that works, or waits for the known cluster.
 
 use super::{Driver, outbox_failed, state_failed};
-use crate::server_finder::{FindError, FoundServer, address};
+use crate::server_finder::{FindError, FoundServer, Survivor, address};
 use crate::{ClientError, ClientEvent};
 use rustchat_chat::text::printable;
 use rustchat_wire::message::ClusterState;
 
 impl Driver {
     pub(super) fn on_found(&mut self, found: FoundServer) {
-        self.stand_in = None;
+        self.lasting_reason = None;
         match self.check_device(&found) {
             Ok(true) => {}
             Ok(false) => return self.find(),
@@ -26,19 +26,24 @@ impl Driver {
 
     /// Handles a search that found no leader of the expected cluster.
     pub(super) fn on_no_leader(&mut self, lost: FindError) {
+        if self.search_wider(&lost) {
+            return;
+        }
         match lost {
             FindError::NoLeader(why) => {
-                self.stand_in = None;
+                self.lasting_reason = None;
                 self.wait(None, why);
             }
-            FindError::Leaderless(state) => {
-                self.stand_in = None;
+            FindError::Leaderless(survivors) => {
+                self.lasting_reason = None;
+                let state = survivors.first().map(Survivor::state).unwrap_or_default();
                 self.events.push(ClientEvent::Cluster(state));
+                self.plan_reading(survivors);
                 self.wait(None, no_leader(state));
             }
             FindError::Instead(stand_in) => {
                 let why = stand_in.to_string();
-                self.stand_in = Some(why.clone());
+                self.lasting_reason = Some(why.clone());
                 self.wait(None, why);
             }
             // A client that was connected before may find its cluster again.

@@ -28,6 +28,9 @@ impl Driver {
             };
             self.shared.queue().record_room_outcomes(result);
         }
+        if let ClientEvent::Connection(Connection::Ready { .. }) = &event {
+            self.on_ready();
+        }
         self.events.push(event);
         let Some(state) = cluster else { return };
         self.selector.led_by(state.leader_id());
@@ -36,7 +39,11 @@ impl Driver {
         // Guests do not search: the relaying server has no influence on the leader of their home
         // cluster.
         self.leader_search.on_leader(state.leader.is_some() || self.guest_pending, rand::random());
-        if state.leader.is_none()
+        if self.session.is_read_only {
+            if state.leader.is_some() {
+                self.log_in_again();
+            }
+        } else if state.leader.is_none()
             && state.live <= state.voters / 2
             && state.voters > 0
             && !self.session.is_live()
@@ -45,6 +52,16 @@ impl Driver {
             self.selector.failed();
             self.lost(no_leader(state));
         }
+    }
+
+    fn on_ready(&mut self) {
+        self.backoff.reset();
+        self.lasting_reason = None;
+        self.finder.settled = true;
+        if !self.guest_pending {
+            self.selector.served_by(self.session.node_id);
+        }
+        self.end_outage_search();
     }
 
     /// Leaves a server without a leader for one that has a leader.
@@ -105,13 +122,20 @@ impl Driver {
     }
 
     pub(super) fn wait_for(&mut self, retry_ms: u64) {
+        self.prefer_home();
         self.link = LinkState::Waiting(Instant::now() + Duration::from_millis(retry_ms));
     }
 
     /// Schedules the next attempt: after the backoff, but not before `retry_ms` if the server gave
-    /// one.
+    /// one. Servers without a leader that may let the client read are tried first.
     pub(super) fn wait(&mut self, retry_ms: Option<u64>, why: String) {
-        let why = self.stand_in.clone().unwrap_or(why);
+        if self.read_next() {
+            return;
+        }
+        if std::mem::take(&mut self.session.asks_read_only) {
+            self.lasting_reason = Some(why.clone());
+        }
+        let why = self.lasting_reason.clone().unwrap_or(why);
         self.selector.lost(self.now());
         let wait = self.backoff.next(rand::random());
         let retry_ms = retry_ms.map_or(wait, |ms| ms.max(wait).saturating_add(wait / 4));

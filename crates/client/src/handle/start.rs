@@ -72,6 +72,7 @@ impl Client {
             wake: Notify::new(),
             moved: Notify::new(),
             reconnect: AtomicBool::new(false),
+            is_read_only: AtomicBool::new(false),
             marks_by_hand: AtomicBool::new(false),
             stop: CancellationToken::new(),
             ended: CancellationToken::new(),
@@ -81,7 +82,8 @@ impl Client {
         let tasks = TaskTracker::new();
         let end = Arc::new(shared.stop.clone().drop_guard());
         let events = EventQueue::new(events, shared.recent.clone());
-        tasks.spawn(Driver::new(config, shared.clone(), finder, events, questions).run());
+        let driver = Driver::new(config, options, shared.clone(), finder, events, questions);
+        tasks.spawn(driver.run());
         let turns = Arc::new(Semaphore::new(limits::CLIENT_REQUESTS));
         let questions = QuestionSender { shared: shared.clone(), asked, turns };
         tasks.spawn(lookup::run(questions.clone()));

@@ -1,15 +1,16 @@
 //! Asks servers by their addresses for the leader. If another cluster answers in place of the known
 //! one, asks it whether it is the successor.
 
-use super::{ClusterMatch, FindError, FoundServer, ServerFinder};
+use super::{ClusterMatch, FindError, FoundServer, ServerFinder, Survivor};
 use crate::ClientError;
 use futures::StreamExt;
+use futures::future::join_all;
 use futures::stream::FuturesUnordered;
 use rustchat_net::connection::ConnError;
 use rustchat_net::dial;
 use rustchat_net::tls::{Fingerprint, KeyChanged};
-use rustchat_wire::message::{ClusterState, Purpose, ServerMsg, Where};
-use rustchat_wire::status::Status;
+use rustchat_wire::message::{Purpose, ServerMsg, Where};
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -35,8 +36,8 @@ struct ServerAnswers {
     changed: Option<ClientError>,
     /// A server has proved the cluster's key.
     proved: bool,
-    /// A server of the expected cluster, which has no leader.
-    leaderless: Option<String>,
+    /// Servers of the expected cluster that have no leader.
+    leaderless: BTreeSet<String>,
     /// Why each of the other servers is of no use.
     why: BTreeMap<String, String>,
 }
@@ -89,8 +90,11 @@ impl ServerFinder {
                 self.ask_successors(collected.instead).await
             }
             (None, _) => {
-                if let Some(state) = self.state_of(collected.leaderless).await {
-                    return Err(FindError::Leaderless(state));
+                let asked = collected.leaderless.into_iter().map(|server| self.survivor(server));
+                let mut survivors: Vec<_> = join_all(asked).await.into_iter().flatten().collect();
+                survivors.sort_by_key(|one| Reverse((one.status.generation, one.status.applied)));
+                if !survivors.is_empty() {
+                    return Err(FindError::Leaderless(survivors));
                 }
                 // Always the same reason, because people see it again on each attempt.
                 let why = collected.why.into_values().next();
@@ -99,16 +103,15 @@ impl ServerFinder {
         }
     }
 
-    /// Asks a server without a leader how many servers are up.
-    async fn state_of(&self, server: Option<String>) -> Option<ClusterState> {
+    /// Asks a server without a leader for its status.
+    async fn survivor(&self, address: String) -> Option<Survivor> {
         let from = self.finding.from;
-        let server = server?;
-        let conn =
-            dial::dial_with_timeouts(from, &server, DNS_TIMEOUT, QUERY_TIMEOUT, self.security());
-        let (answer, _) = dial::ask_over(conn, Purpose::Status, QUERY_TIMEOUT, None).await.ok()?;
+        let security = self.security();
+        let conn = dial::dial_with_timeouts(from, &address, DNS_TIMEOUT, QUERY_TIMEOUT, security);
+        let (answer, key) =
+            dial::ask_over(conn, Purpose::Status, QUERY_TIMEOUT, None).await.ok()?;
         let ServerMsg::Status(status) = answer else { return None };
-        let Status { leader, term, live, voters, .. } = *status;
-        Some(ClusterState { leader, term, live, voters })
+        Some(Survivor { address, security: security.expecting(key), status: *status })
     }
 
     fn on_answer(
@@ -148,7 +151,7 @@ impl ServerFinder {
                 }
                 Err(FindError::NoLeader(why)) => why,
                 Err(FindError::Leaderless(_)) => {
-                    collected.leaderless.get_or_insert_with(|| server.clone());
+                    collected.leaderless.insert(server.clone());
                     "the servers have no leader".to_owned()
                 }
                 Err(_) => return,
@@ -177,9 +180,7 @@ impl ServerFinder {
                 let name = &found.cluster_name;
                 Err(FindError::NoLeader(format!("{server} belongs to the cluster {name}")))
             }
-            ClusterMatch::Meant if found.leader.is_none() => {
-                Err(FindError::Leaderless(ClusterState::default()))
-            }
+            ClusterMatch::Meant if found.leader.is_none() => Err(FindError::Leaderless(Vec::new())),
             _ if found.leader.is_none() => {
                 Err(FindError::NoLeader("the servers have no leader".to_owned()))
             }

@@ -272,6 +272,10 @@ impl Session {
     }
 
     fn on_certify(&mut self, account: Account, request: u32) {
+        // A certificate would outlast the limit on reading without a leader.
+        if self.is_read_only {
+            return self.refuse(request, Refusal::Overloaded, self.waiting_for());
+        }
         let Account { user, device, .. } = account;
         self.request(request, Query::Certify { request, user, device });
     }

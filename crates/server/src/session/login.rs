@@ -14,8 +14,8 @@ use rustchat_chat::refusal::Refusal;
 use rustchat_chat::state::EDITS_FORMAT;
 use rustchat_wire::message::{
     ACCOUNTS, Challenge, ClientMsg, Credentials, Cursor, EDITS, HAS_EDITS, HAS_PRESENCE, HAS_ROOMS,
-    HAS_SEARCH, HAS_TOKENS, Hello, PRESENCE, PublicKey, Purpose, ROOMS, ServerMsg, WARNINGS,
-    Welcome,
+    HAS_SEARCH, HAS_TOKENS, Hello, IS_READ_ONLY, PRESENCE, PublicKey, Purpose, READ_ONLY, ROOMS,
+    ServerMsg, WARNINGS, Welcome,
 };
 use rustchat_wire::proof::login;
 use rustchat_wire::{self as wire, invitation};
@@ -32,6 +32,9 @@ impl Session {
             (Phase::Hello, ClientMsg::Hello(hello)) => self.on_hello(&hello),
             (_, ClientMsg::Register(_) | ClientMsg::Login(_)) if self.relayed_for.is_some() => {
                 self.reject("through another cluster a device logs in with its token only");
+            }
+            (_, ClientMsg::Register(_) | ClientMsg::Login(_)) if self.is_read_only => {
+                self.close_with(&self.waiting_for());
             }
             (&Phase::Login { device, attempt: Attempt::None }, ClientMsg::Register(c)) => {
                 self.on_register(device, c);
@@ -71,6 +74,7 @@ impl Session {
         self.knows_edits = hello.features & EDITS != 0;
         self.knows_accounts = hello.features & ACCOUNTS != 0;
         self.knows_warnings = hello.features & WARNINGS != 0;
+        self.asks_read_only = hello.features & READ_ONLY != 0;
         self.presence.watch(hello.features & PRESENCE != 0);
         match hello.purpose {
             purpose if self.relayed_for.is_some() && purpose != Purpose::Chat => {
@@ -154,7 +158,8 @@ impl Session {
             (meta.cluster, meta.former.clone(), meta.format)
         });
         let edits = if format >= EDITS_FORMAT { HAS_EDITS } else { 0 };
-        let known = HAS_ROOMS | HAS_SEARCH | HAS_PRESENCE | HAS_TOKENS | edits;
+        let read_only = if self.is_read_only { IS_READ_ONLY } else { 0 };
+        let known = HAS_ROOMS | HAS_SEARCH | HAS_PRESENCE | HAS_TOKENS | edits | read_only;
         self.context.features | succession::features(cluster, &former) | known
     }
 
@@ -427,8 +432,13 @@ impl Session {
             Command::AddDevice(_) => LoginResult::WithPassword,
             _ => LoginResult::WithToken,
         };
+        self.finish_login(Account { user, device, epoch }, name, token, result);
+    }
+
+    fn finish_login(&mut self, account: Account, name: String, token: Bytes, result: LoginResult) {
+        let Account { user, device, epoch } = account;
         self.record_login(name.clone(), result);
-        self.phase = Phase::Authenticated(Account { user, device, epoch });
+        self.phase = Phase::Authenticated(account);
         self.out.push(Output::FinishLogin { user, device, epoch });
         self.send(ServerMsg::Authenticated { user, name, token });
     }
@@ -454,12 +464,30 @@ impl Session {
     /// looks invalid is checked again after a quorum read, since it may be newer than this server's
     /// state.
     fn on_token(&mut self, device: DeviceId, proof: TokenProof, now: Instant) {
+        if self.is_read_only {
+            return self.on_token_to_read(device, &proof);
+        }
         match self.verify_token(device, &proof) {
             Ok(name) => self.attach(device, name, proof.hash, now),
             Err(_) => {
                 self.phase = Phase::Login { device, attempt: Attempt::Token(proof) };
                 self.ask(Query::Barrier);
             }
+        }
+    }
+
+    /// Decides by this server's state alone. The session shares the epoch of the last login.
+    fn on_token_to_read(&mut self, device: DeviceId, proof: &TokenProof) {
+        let account = |r: &AppliedState| {
+            r.state.may_attach(device, proof.hash.as_bytes())?;
+            let row = &r.state.device(device).ok_or(Refusal::UnknownDevice)?.row;
+            Ok(Account { user: row.user, device, epoch: row.epoch })
+        };
+        match self.verify_token(device, proof).and_then(|_| self.context.state.read(account)) {
+            Ok(account) => {
+                self.finish_login(account, proof.name.clone(), Bytes::new(), LoginResult::ReadOnly);
+            }
+            Err(refusal) => self.refuse_login(refusal, ""),
         }
     }
 
@@ -540,7 +568,11 @@ impl Session {
         let seen = cursor.positions.iter().filter(|p| p.group == 0).map(|p| p.log_index()).max();
         let seen = if ours && !fresh { seen.unwrap_or_default() } else { LogIndex::ZERO };
         let behind = self.context.state.read(|r| r.applied < seen);
-        if behind {
+        if self.is_read_only {
+            self.start(account, received);
+            // An entry may have been applied between the login and the hub's learning of it.
+            self.check_epoch();
+        } else if behind {
             self.phase = Phase::Waiting { account, received };
             self.ask(Query::Applied(seen));
         } else {

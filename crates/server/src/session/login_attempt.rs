@@ -9,6 +9,7 @@ pub(super) enum LoginResult {
     Registered,
     WithPassword,
     WithToken,
+    ReadOnly,
     Refused(Refusal),
     /// The password was not checked.
     Deferred,
@@ -27,6 +28,7 @@ impl LoginAttempt {
             LoginResult::Registered => "registered",
             LoginResult::WithPassword => "logged in with the password",
             LoginResult::WithToken => "logged in with a token",
+            LoginResult::ReadOnly => "logged in with a token, to read without a majority",
             LoginResult::Refused(why) => return Entry::refused(self.user, from, via, why),
             LoginResult::Deferred => {
                 return Entry::refused(self.user, from, via, "too many attempts");

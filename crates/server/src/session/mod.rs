@@ -16,6 +16,7 @@ mod phase;
 mod presence;
 mod presence_feed;
 pub(super) mod queries;
+mod read_only;
 mod redirect;
 mod rooms;
 mod search;
@@ -32,6 +33,7 @@ pub(crate) use output::{Output, PasswordChange, PeerKind, Query, QueryResult, Ve
 
 use super::hub::{SessionEvent, SessionEvents};
 use super::presence::Presence;
+use super::read_limit::ReadLimit;
 use super::state_reader::StateReader;
 use bytes::Bytes;
 use login_attempt::LoginAttempt;
@@ -67,6 +69,7 @@ pub(crate) struct SessionContext {
     pub features: u64,
     pub state: StateReader,
     pub presence: Presence,
+    pub read_limit: ReadLimit,
 }
 
 #[derive(Debug)]
@@ -90,6 +93,11 @@ pub(crate) struct Session {
     /// The client knows the refusals about disabled accounts and quotas.
     knows_accounts: bool,
     knows_warnings: bool,
+    asks_read_only: bool,
+    /// The login was no log entry, and nothing else of this session becomes one.
+    is_read_only: bool,
+    /// When to check whether the state may still be read; `None` while there is a leader.
+    read_limit_at: Option<Instant>,
     /// The name in the login that is in progress.
     claimed_name: Option<UserName>,
     logins: Vec<LoginAttempt>,
@@ -127,6 +135,9 @@ impl Session {
             knows_edits: false,
             knows_accounts: false,
             knows_warnings: false,
+            asks_read_only: false,
+            is_read_only: false,
+            read_limit_at: None,
             claimed_name: None,
             logins: Vec::new(),
             sent_features: 0,
@@ -147,6 +158,7 @@ impl Session {
     /// Takes what the driver must do. Call it after every input.
     #[must_use]
     pub(crate) fn outputs(&mut self) -> Vec<Output> {
+        self.drop_writes();
         std::mem::take(&mut self.out)
     }
 
@@ -222,7 +234,7 @@ impl Session {
     pub(crate) fn on_answer(&mut self, answer: QueryResult, now: Instant) {
         match answer {
             QueryResult::Destination(destination, address) => {
-                self.on_destination(destination, address)
+                self.on_destination(destination, address, now)
             }
             QueryResult::Message(message) => self.send_encoded(message),
             QueryResult::Hashed(result) => self.on_hashed(result, now),
@@ -342,6 +354,7 @@ impl Session {
             return;
         }
         self.send(ServerMsg::Cluster(cluster));
+        self.follow_leader(now);
         let is_new = (before.leader, before.term) != (cluster.leader, cluster.term);
         if cluster.leader.is_some() && (is_new || cluster.live > before.live) {
             // Commands are lost if the old leader had not committed them, or if a connection broke.
@@ -386,6 +399,9 @@ impl Session {
             self.close_with("the login took too long");
             return;
         }
+        if self.read_limit_at.is_some_and(|at| now >= at) && self.check_read_limit(now).is_err() {
+            return;
+        }
         self.check_login();
         self.submit_login(now);
         self.submit_changes(now);
@@ -412,6 +428,7 @@ impl Session {
         [self.login_deadline(), self.login_tick(), self.changes_tick(), presence, live]
             .into_iter()
             .flatten()
+            .chain(self.read_limit_at)
             .min()
     }
 

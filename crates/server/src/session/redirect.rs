@@ -1,9 +1,10 @@
 //! Chooses where a connection continues: here, at another server, or as a link or relay.
 
-use super::phase::{Attempt, Phase};
+use super::phase::Phase;
 use super::{Output, PeerKind, Session};
 use crate::placement::Destination;
 use rustchat_wire::message::{ServerAddress, ServerMsg};
+use tokio::time::Instant;
 
 impl Session {
     /// Gives up the connection, because it is not for chat. `asked` are the hello's features.
@@ -17,6 +18,7 @@ impl Session {
         &mut self,
         destination: Destination,
         address: Option<ServerAddress>,
+        now: Instant,
     ) {
         let Phase::Locating { device } = self.phase else { return };
         match (destination, device, address) {
@@ -24,10 +26,7 @@ impl Session {
             (Destination::Here | Destination::Nowhere, None, _) => {
                 self.hand_off(PeerKind::Guest, 0)
             }
-            (Destination::Here, Some(device), _) => {
-                self.phase = Phase::Login { device, attempt: Attempt::None };
-                self.send_welcome(0);
-            }
+            (Destination::Here, Some(device), _) => self.welcome_device(device, now),
             // A relayed client cannot be redirected: the other cluster knows only this server.
             (Destination::At(_), ..) if self.relayed_for.is_some() => {
                 self.close_with("this server is drained");

@@ -69,7 +69,8 @@ pub async fn run(config: ClientConfig, options: ChatOptions) -> anyhow::Result<E
     let mut memory = memory.unwrap_or_default();
     settings.presence.apply(&mut memory);
     // Local data is shown before any server answers.
-    let start = StartOptions::new().recent(true).presence(presence_settings(&memory));
+    let start =
+        StartOptions::new().recent(true).read_in_outage(true).presence(presence_settings(&memory));
     let (client, events) = match Client::start_with(config, &start) {
         Ok(started) => started,
         Err(error) => return Ok(Ended::Failed(error)),

@@ -2,6 +2,7 @@
 
 use crate::history::History;
 use crate::hub::Hub;
+use crate::read_limit::ReadLimit;
 use crate::replica::Replica;
 use crate::session::SessionContext;
 use crate::state_reader::StateReader;
@@ -29,6 +30,7 @@ pub(super) struct Server {
     pub store: Arc<dyn Store>,
     pub history: History,
     pub state: StateReader,
+    pub read_limit: ReadLimit,
     applied: usize,
 }
 
@@ -39,7 +41,9 @@ impl Server {
         let load = Replica::load(Arc::clone(&store), hub.clone(), "west".to_owned());
         let (replica, state) = block_on(load).unwrap();
         let history = History::local(Arc::clone(&store), state.clone());
-        Self { replica, hub, store, history, state, applied: 0 }
+        let read_limit = ReadLimit::default();
+        read_limit.on_leader(0);
+        Self { replica, hub, store, history, state, read_limit, applied: 0 }
     }
 
     /// Applies the next entry of the log, if there is one.
@@ -66,6 +70,7 @@ impl Server {
             features: 0,
             state,
             presence: Default::default(),
+            read_limit: self.read_limit.clone(),
         })
     }
 }

@@ -6,6 +6,7 @@ mod hostile;
 mod irc;
 mod login;
 mod presence;
+mod read_only;
 mod reads;
 mod rooms_cost;
 mod search;

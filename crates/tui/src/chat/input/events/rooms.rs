@@ -105,9 +105,12 @@ fn on_left(model: &mut Model, key: ChatKey, role: RoomRole) {
 }
 
 /// A server lists all rooms of the user before it is ready. The user has left any unlisted room on
-/// another device.
+/// another device, unless the server has no leader: it may not know the room yet.
 pub(super) fn on_connection(model: &mut Model, connection: &Connection) {
     let is_ready = matches!(connection, Connection::Ready { .. });
+    if is_ready && model.network.cluster.is_some_and(|state| state.leader.is_none()) {
+        return;
+    }
     let mut gone = Vec::new();
     for chat in &mut model.chats {
         let Some(room) = &mut chat.room else { continue };

@@ -1,0 +1,90 @@
+//! Reads from a server without a leader, if the program allows that. Only a search that finds no
+//! leader leads there, so an ordinary failover never does.
+
+use super::Driver;
+use crate::server_finder::{FindError, Survivor, address};
+use std::collections::VecDeque;
+
+/// While a majority is up, an election gets this long before the client reads without a leader. In
+/// milliseconds.
+const ELECTION_MS: u64 = 3000;
+
+#[derive(Debug, Default)]
+pub(super) struct OutageReading {
+    is_allowed: bool,
+    /// The search was repeated with more servers since the client last waited.
+    has_widened: bool,
+    /// The servers that are asked before the client waits, the most recent state first.
+    untried: VecDeque<Survivor>,
+}
+
+impl OutageReading {
+    pub(super) fn new(is_allowed: bool) -> Self {
+        Self { is_allowed, ..Self::default() }
+    }
+}
+
+impl Driver {
+    /// Repeats a search that found no leader, if it left out servers of the device's cluster: they
+    /// may have a leader, or be the only survivors.
+    pub(super) fn search_wider(&mut self, lost: &FindError) -> bool {
+        let survivors = match lost {
+            FindError::Leaderless(survivors) => survivors.as_slice(),
+            FindError::NoLeader(_) => &[],
+            _ => return false,
+        };
+        let Some(cluster) = self.session.readable_cluster() else { return false };
+        let own = survivors.iter().filter(|one| one.status.cluster == cluster);
+        let reported = own.flat_map(|one| &one.status.servers).map(address);
+        let is_wider =
+            self.outage.is_allowed && !self.outage.has_widened && self.finder.widen(reported);
+        if is_wider {
+            self.outage.has_widened = true;
+            self.find();
+        }
+        is_wider
+    }
+
+    /// Chooses the servers for [`Driver::read_next`].
+    pub(super) fn plan_reading(&mut self, survivors: Vec<Survivor>) {
+        let cluster = self.session.readable_cluster().filter(|_| self.outage.is_allowed);
+        let is_of_use = |Survivor { status, .. }: &Survivor| {
+            let leaderless_ms = status.elections.leaderless_ms.unwrap_or_default();
+            let is_outage = status.live <= status.voters / 2 || leaderless_ms >= ELECTION_MS;
+            is_outage && Some(status.cluster) == cluster
+        };
+        self.outage.untried = survivors.into_iter().filter(is_of_use).collect();
+    }
+
+    /// After a failed attempt, asks the next server for a read-only session. Returns false if none
+    /// is left.
+    pub(super) fn read_next(&mut self) -> bool {
+        let Some(survivor) = self.outage.untried.pop_front() else {
+            self.outage.has_widened = false;
+            return false;
+        };
+        self.security = survivor.security;
+        self.guest_pending = false;
+        self.dial(survivor.address, true);
+        self.session.asks_read_only = true;
+        true
+    }
+
+    /// Handles a failed attempt. After one as a guest, the next search prefers servers of the home
+    /// cluster even if they have no leader.
+    pub(super) const fn prefer_home(&mut self) {
+        self.finder.stays_home = self.outage.is_allowed && self.guest_pending;
+    }
+
+    /// Handles a connection that has become ready.
+    pub(super) fn end_outage_search(&mut self) {
+        self.outage = OutageReading::new(self.outage.is_allowed);
+        self.shared.set_read_only(self.session.is_read_only);
+    }
+
+    /// Leaves a read-only session, because its server has a leader again.
+    pub(super) fn log_in_again(&mut self) {
+        self.selector.lost(self.now());
+        self.dial(self.session.server().to_owned(), false);
+    }
+}

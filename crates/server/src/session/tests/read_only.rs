@@ -1,0 +1,202 @@
+//! Sessions on a server without a leader: who may read, that nothing is written, and the end.
+
+use super::fixture::Server;
+use super::login::{hello, server};
+use super::reads::{Caller, session, talk};
+use crate::placement::Destination;
+use crate::session::{Output, Query, QueryResult, Session};
+use bytes::Bytes;
+use rustchat_chat::command::{
+    AccountCommand, AddDevice, ChangeUser, Command, Target, UserAction as Action,
+};
+use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, LoginId, Position, UserId};
+use rustchat_chat::limits;
+use rustchat_chat::message::Body;
+use rustchat_chat::refusal::Refusal;
+use rustchat_chat::state::FORMAT;
+use rustchat_client::key::DeviceKey;
+use rustchat_wire::message::{
+    ClientMsg, ClusterState, Credentials, Cursor, Fetch, Hello, IS_READ_ONLY, MarkEntry, READ_ONLY,
+    SendRun, ServerMsg, Welcome,
+};
+use tokio::time::Instant;
+
+const CLUSTER: ClusterId = ClusterId([7; 16]);
+const BOB: UserId = UserId { cluster: CLUSTER, number: 2 };
+const DEVICE: DeviceId = DeviceId([2; 16]);
+const TALK: ConversationId = ConversationId(1);
+const ALONE: ClusterState = ClusterState { leader: None, term: 1, live: 1, voters: 3 };
+const LED: ClusterState = ClusterState { leader: Some(2), term: 2, live: 2, voters: 3 };
+
+fn outputs_after(session: &mut Session, message: ClientMsg) -> Vec<Output> {
+    session.on_frame(message, Instant::now());
+    session.outputs()
+}
+
+fn new_session(server: &Server, cluster: ClusterState) -> Session {
+    Session::new(server.context(1), cluster, [9; 32], Instant::now())
+}
+
+fn greet(session: &mut Session, device: u8, features: u64) -> Vec<Output> {
+    drop(outputs_after(session, ClientMsg::Hello(Hello { features, ..hello(device) })));
+    session.on_answer(QueryResult::Destination(Destination::Here, None), Instant::now());
+    session.outputs()
+}
+
+fn welcome(outputs: &[Output]) -> &Welcome {
+    let [Output::Send(ServerMsg::Welcome(welcome))] = outputs else { panic!("{outputs:?}") };
+    welcome
+}
+
+fn token(name: &str, byte: u8) -> ClientMsg {
+    let token = Bytes::from(vec![byte; 32]);
+    ClientMsg::Token { name: name.to_owned(), token, signature: Bytes::new() }
+}
+
+fn refusal(outputs: &[Output]) -> Option<Refusal> {
+    match outputs {
+        [Output::Send(ServerMsg::Refused { refusal, .. }), ..] => Some(*refusal),
+        _ => None,
+    }
+}
+
+fn is_sent_away(outputs: &[Output]) -> bool {
+    matches!(outputs, [.., Output::Send(ServerMsg::GoAway { .. }), Output::Close])
+}
+
+/// A read-only session of a client that has seen more of the log than the server.
+fn reading(server: &Server, name: &str, device: u8) -> Session {
+    let mut session = new_session(server, ALONE);
+    drop(greet(&mut session, device, READ_ONLY));
+    let outputs = outputs_after(&mut session, token(name, device));
+    let is_let_in = matches!(outputs[..], [Output::FinishLogin { .. }, Output::Send(_)]);
+    assert!(is_let_in, "{outputs:?}");
+    let positions = vec![Position { group: 0, index: 1000 }];
+    let cursor = Cursor { cluster: CLUSTER, generation: 1, positions };
+    session.on_frame(ClientMsg::Resume { cursor, have: Vec::new() }, Instant::now());
+    while session.advance(Instant::now()) {}
+    assert!(session.outputs().iter().any(|o| matches!(o, Output::Send(ServerMsg::Ready(_)))));
+    session
+}
+
+#[test]
+fn only_a_client_that_asks_a_server_without_a_leader_is_read_only() {
+    let server = talk();
+    for (cluster, features, relayed_for, expected) in [
+        (ALONE, READ_ONLY, None, true),
+        (ALONE, 0, None, false),
+        (LED, READ_ONLY, None, false),
+        (ALONE, READ_ONLY, Some(BOB), false),
+    ] {
+        let mut session = new_session(&server, cluster).relayed_for(relayed_for);
+        let outputs = greet(&mut session, 2, features);
+        assert_eq!(welcome(&outputs).features & IS_READ_ONLY != 0, expected);
+    }
+}
+
+#[test]
+fn the_local_state_decides_who_may_read() {
+    let change = |action| {
+        let change = ChangeUser { user: BOB, version: 0, action };
+        vec![Command::SetFormat(FORMAT), Command::Account(AccountCommand::ChangeUser(change))]
+    };
+    let with_key = Command::AddDevice(AddDevice {
+        user: BOB,
+        device: DEVICE,
+        token_hash: *blake3::hash(&[2; 32]).as_bytes(),
+        device_key: Bytes::copy_from_slice(&DeviceKey::generate().unwrap().public()),
+        session: LoginId([8; 16]),
+        after: 1,
+        passwords: 0,
+    });
+    for (log, device, login, expected) in [
+        (vec![], 2, token("bob", 2), None),
+        (vec![], 2, token("bob", 1), Some(Refusal::BadCredentials)),
+        (vec![], 2, token("alice", 2), Some(Refusal::BadCredentials)),
+        (vec![], 9, token("bob", 2), Some(Refusal::UnknownDevice)),
+        (vec![with_key], 2, token("bob", 2), Some(Refusal::BadCredentials)),
+        (change(Action::Revoke(vec![DEVICE])), 2, token("bob", 2), Some(Refusal::UnknownDevice)),
+        (change(Action::Disable), 2, token("bob", 2), Some(Refusal::UnknownDevice)),
+        (change(Action::Delete), 2, token("bob", 2), Some(Refusal::UnknownDevice)),
+    ] {
+        let mut session = new_session(&server(log.clone()), ALONE);
+        drop(greet(&mut session, device, READ_ONLY));
+        assert_eq!(refusal(&outputs_after(&mut session, login)), expected, "{log:?}");
+        assert_eq!(session.is_logged_in(), expected.is_none());
+    }
+}
+
+#[test]
+fn no_password_is_checked() {
+    let name = "bob".to_owned();
+    let credentials = Credentials { name, password: "secret".into(), ..Credentials::default() };
+    for login in [ClientMsg::Login(credentials.clone()), ClientMsg::Register(credentials)] {
+        let mut session = new_session(&talk(), ALONE);
+        drop(greet(&mut session, 2, READ_ONLY));
+        assert!(is_sent_away(&outputs_after(&mut session, login)));
+    }
+}
+
+#[test]
+fn only_members_read() {
+    let server = talk();
+    let fetch = Fetch { request: 5, conversation: TALK, from: 1, to: 9, current: false };
+    let of_bob = outputs_after(&mut reading(&server, "bob", 2), ClientMsg::Fetch(fetch));
+    assert_eq!(of_bob, [Output::Ask(Query::History(BOB, fetch))]);
+    let of_carol = outputs_after(&mut reading(&server, "carol", 3), ClientMsg::Fetch(fetch));
+    assert_eq!(refusal(&of_carol), Some(Refusal::NotMember));
+}
+
+#[test]
+fn nothing_is_written() {
+    let server = talk();
+    let to = Target::Conversation(TALK);
+    let runs = vec![SendRun { group: 0, first_number: 1, to, bodies: vec![Body::text("hi")] }];
+    let mark = MarkEntry { conversation: TALK, user: None, delivered: 1, read: 1 };
+    for write in [
+        ClientMsg::Send { runs, confirmed: 0 },
+        ClientMsg::Mark(vec![mark]),
+        ClientMsg::Revoke { request: 5, device: DEVICE },
+    ] {
+        let ordinary = outputs_after(&mut session(&server, Caller::Resumed(2)), write.clone());
+        assert!(matches!(ordinary[..], [Output::Submit(_) | Output::Marks(_)]), "{ordinary:?}");
+        let mut session = reading(&server, "bob", 2);
+        assert_eq!(outputs_after(&mut session, write), []);
+        session.on_tick(session.next_tick().unwrap());
+        assert_eq!(session.outputs(), [], "nor is it submitted later");
+        session.on_cluster(LED, Instant::now());
+        let outputs = session.outputs();
+        assert!(is_sent_away(&outputs) && outputs.len() == 3, "{outputs:?}");
+    }
+    let certify = ClientMsg::Certify { request: 5 };
+    let outputs = outputs_after(&mut reading(&server, "bob", 2), certify);
+    assert_eq!(refusal(&outputs), Some(Refusal::Overloaded));
+}
+
+#[test]
+fn new_and_open_sessions_end_at_the_limit() {
+    let server = talk();
+    let mut ordinary = session(&server, Caller::Resumed(1));
+    ordinary.on_cluster(ALONE, Instant::now());
+    drop(ordinary.outputs());
+    let mut open = [reading(&server, "bob", 2), ordinary];
+    let limit_ms = u64::try_from(limits::READING_WITHOUT_LEADER.as_millis()).unwrap();
+    for (now_ms, is_over) in [(limit_ms - 600_000, false), (limit_ms + 600_000, true)] {
+        server.read_limit.on_leader(now_ms);
+        for session in &mut open {
+            session.on_tick(session.next_tick().unwrap());
+            assert_eq!(is_sent_away(&session.outputs()), is_over);
+        }
+        let greeted = greet(&mut new_session(&server, ALONE), 2, READ_ONLY);
+        assert_eq!(is_sent_away(&greeted), is_over);
+    }
+}
+
+#[test]
+fn a_device_has_one_session_also_with_one_epoch() {
+    let server = talk();
+    let [older, newer] = [(); 2].map(|()| server.hub.attach());
+    older.finish_login(BOB, DEVICE, 1);
+    newer.finish_login(BOB, DEVICE, 1);
+    assert!(older.replaced() && !newer.replaced());
+}
