@@ -1,33 +1,12 @@
 //! Finds words in texts: any part of a word, in any script, without regard to case, accents and
-//! width. Word and text are folded to a common form, which for ASCII is only the lower case.
+//! typographic variants. A phrase is also found across the marks of emphasis and code.
 
+mod fold;
+mod unicode;
+
+use fold::{fold, fold_char};
 use memchr::memmem::Finder;
 use std::ops::Range;
-use std::sync::LazyLock;
-use unicode_normalization::char::{compose, decompose_compatible};
-
-/// Number of characters in the table: the Basic Multilingual Plane.
-const PLANE: u32 = 0x1_0000;
-/// Table entry for characters that are dropped. Not a character itself.
-const NOTHING: char = '\u{10fffe}';
-/// Table entry for characters that expand to several. Not a character itself.
-const SEVERAL: char = '\u{10ffff}';
-
-/// The folded form of each character below [`PLANE`].
-static TABLE: LazyLock<Vec<char>> = LazyLock::new(|| {
-    let mut folded = String::new();
-    let mut of = |c: char| {
-        folded.clear();
-        add_parts(&mut folded, c);
-        let mut parts = folded.chars();
-        match (parts.next(), parts.next()) {
-            (None, _) => NOTHING,
-            (Some(only), None) => only,
-            (Some(_), Some(_)) => SEVERAL,
-        }
-    };
-    (0..PLANE).map(|code| char::from_u32(code).map_or(NOTHING, &mut of)).collect()
-});
 
 /// The words that a text must contain.
 #[derive(Clone, Debug, Default)]
@@ -41,6 +20,8 @@ struct Word {
     given: String,
     folded: String,
     finder: Finder<'static>,
+    /// Not only ASCII letters and digits, so a text may have delimiters within it.
+    may_span_delimiters: bool,
 }
 
 impl Pattern {
@@ -52,7 +33,9 @@ impl Pattern {
             let mut folded = String::new();
             fold(word, &mut folded);
             let finder = Finder::new(folded.as_bytes()).into_owned();
-            (!folded.is_empty()).then_some(Word { given: word.clone(), folded, finder })
+            let may_span_delimiters = !folded.bytes().all(|byte| byte.is_ascii_alphanumeric());
+            let given = word.clone();
+            (!folded.is_empty()).then_some(Word { given, folded, finder, may_span_delimiters })
         };
         let mut words = words.iter().map(word).collect::<Option<Vec<_>>>()?;
         words.sort_by_key(|word| std::cmp::Reverse(word.folded.len()));
@@ -70,10 +53,14 @@ impl Pattern {
         self.words.iter().map(|word| word.given.as_str())
     }
 
-    /// The longest word, folded.
+    /// A part that each matching text in ASCII has, apart from its case: the longest run of letters
+    /// and digits in the words. It is not ASCII if no such text matches.
     #[must_use]
-    pub fn longest(&self) -> Option<&str> {
-        self.words.first().map(|word| word.folded.as_str())
+    pub fn required_part(&self) -> Option<&str> {
+        let words = self.words.iter().map(|word| word.folded.as_str());
+        let runs =
+            words.flat_map(|word| word.split(|c: char| c.is_ascii() && !c.is_alphanumeric()));
+        runs.filter(|run| !run.is_empty()).max_by_key(|run| (!run.is_ascii(), run.len()))
     }
 
     /// Whether a text contains all words. `scratch` is a scratch buffer; reuse it for the next text.
@@ -84,90 +71,69 @@ impl Pattern {
         }
         scratch.clear();
         match std::str::from_utf8(text) {
-            Ok(text) if text.is_ascii() => {
-                scratch.push_str(text);
-                scratch.make_ascii_lowercase();
-            }
             Ok(text) => fold(text, scratch),
             Err(_) => fold(&String::from_utf8_lossy(text), scratch),
         }
-        self.words.iter().all(|word| word.finder.find(scratch.as_bytes()).is_some())
+        self.words.iter().all(|word| word.find(scratch.as_bytes()).is_some())
     }
 
     /// The byte range of the first match in a text.
     #[must_use]
     pub fn find(&self, text: &str) -> Option<Range<usize>> {
         let mut folded = String::new();
-        // Where each character begins, in the folded text and in the original one.
-        let mut begins = Vec::new();
+        // Where each character ends, in the folded text and in the original one.
+        let mut ends = Vec::new();
         for (at, c) in text.char_indices() {
-            begins.push((folded.len(), at));
             fold_char(c, &mut folded);
+            ends.push((folded.len(), at + c.len_utf8()));
         }
-        let found = self.words.iter().filter_map(|word| {
-            let at = word.finder.find(folded.as_bytes())?;
-            Some((at, at + word.folded.len()))
-        });
-        let (from, to) = found.min()?;
-        let begin = begins.iter().take_while(|(at, _)| *at <= from).last();
-        let end = begins.iter().find(|(at, _)| *at >= to);
-        Some(begin.map_or(0, |(_, at)| *at)..end.map_or(text.len(), |(_, at)| *at))
+        let found = self.words.iter().filter_map(|word| word.find(folded.as_bytes()));
+        let found = found.min_by_key(|found| (found.start, found.end))?;
+        let before = ends.iter().take_while(|(end, _)| *end <= found.start).last();
+        // With the accents that follow its last letter.
+        let (folded_end, _) = ends.iter().find(|(end, _)| *end >= found.end)?;
+        let (_, end) = ends.iter().rfind(|(end, _)| end == folded_end)?;
+        Some(before.map_or(0, |(_, end)| *end)..*end)
     }
 }
 
-/// Appends the folded form of a text.
-fn fold(text: &str, out: &mut String) {
-    text.chars().for_each(|c| fold_char(c, out));
+impl Word {
+    /// Where the word is in a folded text: as it is, or else with delimiters in between.
+    fn find(&self, text: &[u8]) -> Option<Range<usize>> {
+        if let Some(at) = self.finder.find(text) {
+            return Some(at..at + self.folded.len());
+        }
+        if !self.may_span_delimiters || delimiters(text).next().is_none() {
+            return None;
+        }
+        let mut bare = Vec::with_capacity(text.len());
+        let mut next = 0;
+        for at in delimiters(text).chain([text.len()]) {
+            bare.extend_from_slice(text.get(next..at)?);
+            next = at + 1;
+        }
+        let first = self.finder.find(&bare)?;
+        let last = first + self.folded.len() - 1;
+        let in_text = |at| delimiters(text).fold(at, |at, skipped| at + usize::from(skipped <= at));
+        Some(in_text(first)..in_text(last) + 1)
+    }
 }
 
-fn fold_char(c: char, out: &mut String) {
-    if c.is_ascii() {
-        return out.push(c.to_ascii_lowercase());
-    }
-    match TABLE.get(c as usize) {
-        Some(&NOTHING) => {}
-        Some(&SEVERAL) | None => add_parts(out, c),
-        Some(&folded) => add(out, folded),
-    }
-}
-
-/// Appends a character's decomposition: base letters in lower case, without accents.
-fn add_parts(out: &mut String, c: char) {
-    decompose_compatible(c, |part| match part {
-        _ if is_ignored(part) => {}
-        'ß' | 'ẞ' => out.push_str("ss"),
-        'ς' => out.push('σ'),
-        _ => part.to_lowercase().filter(|lower| !is_ignored(*lower)).for_each(|c| add(out, c)),
+/// The offsets of the characters that may mark emphasis or code. Those within a word, as in
+/// `snake_case`, do not.
+fn delimiters(text: &[u8]) -> impl Iterator<Item = usize> {
+    let is_letter = |at: usize| text.get(at).is_some_and(u8::is_ascii_alphanumeric);
+    let mut all = memchr::memchr3_iter(b'*', b'_', b'`', text).peekable();
+    let runs = std::iter::from_fn(move || {
+        let start = all.next()?;
+        let mut end = start + 1;
+        while all.next_if_eq(&end).is_some() {
+            end += 1;
+        }
+        Some(start..end)
     });
-}
-
-/// Appends a character. Japanese voicing marks and Hangul jamo are recomposed with the preceding
-/// character, because they form a different letter rather than an accent.
-fn add(out: &mut String, c: char) {
-    let joins = matches!(c, '\u{3099}' | '\u{309a}' | '\u{1161}'..='\u{11c2}');
-    if joins
-        && let Some(before) = out.chars().next_back()
-        && let Some(whole) = compose(before, c)
-    {
-        out.pop();
-        return out.push(whole);
-    }
-    out.push(c);
-}
-
-/// Accents, vowel points, and characters without a width of their own.
-const fn is_ignored(c: char) -> bool {
-    matches!(c,
-        // Latin, Greek and Cyrillic.
-        '\u{300}'..='\u{36f}' | '\u{483}'..='\u{487}' | '\u{1ab0}'..='\u{1aff}'
-        | '\u{1dc0}'..='\u{1dff}' | '\u{20d0}'..='\u{20ff}' | '\u{fe20}'..='\u{fe2f}'
-        // Hebrew and Arabic, including the tatweel.
-        | '\u{591}'..='\u{5bd}' | '\u{5bf}' | '\u{5c1}' | '\u{5c2}' | '\u{5c4}' | '\u{5c5}'
-        | '\u{5c7}' | '\u{610}'..='\u{61a}' | '\u{640}' | '\u{64b}'..='\u{65f}' | '\u{670}'
-        | '\u{6d6}'..='\u{6dc}'
-        // Soft hyphen, joiners, direction marks, variation selectors.
-        | '\u{ad}' | '\u{200b}'..='\u{200f}' | '\u{2060}' | '\u{fe00}'..='\u{fe0f}' | '\u{feff}'
-    )
+    runs.filter(move |run| !(run.start > 0 && is_letter(run.start - 1) && is_letter(run.end)))
+        .flatten()
 }
 
 #[cfg(test)]
@@ -210,6 +176,28 @@ mod tests {
             ("việt", "Viet Nam"),
             ("👩", "a 👩‍💻 writes"),
             ("two words", "Two Words, in this order"),
+            ("KIRMIZI", "kırmızı"),
+            ("yazılım", "YAZILIM"),
+            ("lodz", "Łódź"),
+            ("da nang", "Đà Nẵng"),
+            ("kobenhavn", "København"),
+            ("oeuvre", "Œuvre"),
+            ("thordur", "Þórður"),
+            ("can't", "it can’t start"),
+            ("п'ять", "пʼять"),
+            ("\"ok\"", "„ok“"),
+            ("1-3", "pages 1–3"),
+            ("-5", "−5 °C"),
+            ("wait...", "wait…"),
+            ("a b", "a\u{a0}b"),
+            ("2026", "٢٠٢٦"),
+            ("احمد", "أحمد"),
+            ("जरूर", "ज़रूर"),
+            ("мой", "МОИ\u{306}"),
+            ("disk is full", "the **disk** is full"),
+            ("max_size is 5", "`max_size` is _5_"),
+            ("**disk**", "the **disk** is full"),
+            ("これは重要", "これは**重要**です"),
         ] {
             assert!(finds(word, text), "{word} in {text}");
         }
@@ -220,6 +208,15 @@ mod tests {
             ("障害", "the database is down"),
             ("a", ""),
             ("国", "中"),
+            ("privet", "привет"),
+            ("pop", "рор"),
+            ("мои", "мой"),
+            ("かな", "カナ"),
+            ("하", "한"),
+            ("कल", "काल"),
+            ("*disk*", "the disk"),
+            ("a maxsize", "a max_size"),
+            ("a maxsize", "a max__size"),
         ] {
             assert!(!finds(word, text), "{word} in {text}");
         }
@@ -228,7 +225,6 @@ mod tests {
     #[test]
     fn every_word_must_be_there_and_no_word_means_all() {
         let both = pattern(&["disk", "db2"]);
-        assert_eq!(both.longest(), Some("disk"));
         let has = |text: &str| both.matches(text.as_bytes(), &mut String::new());
         assert_eq!(
             [has("DB2: the disk is full"), has("the disk"), has("db2")],
@@ -240,6 +236,14 @@ mod tests {
     }
 
     #[test]
+    fn the_required_part_has_no_place_for_a_delimiter() {
+        let part = |words: &[&str]| pattern(words).required_part().map(str::to_owned);
+        assert_eq!(part(&["db2", "the Disk is"]).as_deref(), Some("disk"));
+        assert_eq!(part(&["database", "ж"]).as_deref(), Some("ж"));
+        assert_eq!(part(&["->"]), None);
+    }
+
+    #[test]
     fn match_offsets_refer_to_the_original_text() {
         let found =
             |words: &[&str], text: &str| pattern(words).find(text).map(|at| text[at].to_owned());
@@ -247,6 +251,11 @@ mod tests {
         assert_eq!(found(&["b", "a"], "c a b").as_deref(), Some("a"), "the first one");
         assert_eq!(found(&["ss"], "Straße").as_deref(), Some("ß"));
         assert_eq!(found(&["x"], "Straße"), None);
+        assert_eq!(found(&["s"], "ße").as_deref(), Some("ß"));
+        assert_eq!(found(&["cafe"], "e\u{301}cafe\u{301}!").as_deref(), Some("cafe\u{301}"));
+        assert_eq!(found(&["ガ"], "カカ\u{3099}カ").as_deref(), Some("カ\u{3099}"));
+        let phrase = found(&["disk is full"], "*Łódź*: the **disk** is `full` now");
+        assert_eq!(phrase.as_deref(), Some("disk** is `full"));
     }
 
     /// A text of letters that differ in case, accents and width, with the plain form of each.

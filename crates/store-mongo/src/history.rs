@@ -341,28 +341,16 @@ async fn find(
     }
 }
 
-/// Lets the database leave out texts without the longest word. Texts with letters beyond ASCII are
+/// Lets the database leave out texts without a part of the words. Texts with letters beyond ASCII are
 /// all returned, because the database does not fold them as [`Pattern`] does.
 fn text_filter(pattern: &Pattern) -> Document {
     const BEYOND_ASCII: &str = r"[^\x00-\x7f]";
-    match pattern.longest() {
+    match pattern.required_part() {
         None => doc! { "$exists": true },
         Some(word) if word.is_ascii() => {
-            let literal: String = word.chars().map(literal).collect();
-            doc! { "$regex": format!("{literal}|{BEYOND_ASCII}"), "$options": "i" }
+            doc! { "$regex": format!("{word}|{BEYOND_ASCII}"), "$options": "i" }
         }
         Some(_) => doc! { "$regex": BEYOND_ASCII },
-    }
-}
-
-/// An ASCII character in a regular expression that matches only itself.
-fn literal(c: char) -> String {
-    if c.is_ascii_alphanumeric() {
-        c.to_string()
-    } else if c.is_ascii_control() {
-        format!("\\x{:02x}", u32::from(c))
-    } else {
-        format!("\\{c}")
     }
 }
 
