@@ -1,6 +1,8 @@
 //! Makes untrusted text safe to display: it cannot move the cursor, change colours, write to the
 //! clipboard or reverse the reading direction.
 
+pub mod links;
+
 use std::borrow::Cow;
 use unicode_segmentation::UnicodeSegmentation;
 use unicode_width::UnicodeWidthChar;

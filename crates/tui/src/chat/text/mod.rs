@@ -4,7 +4,8 @@ pub(super) mod bundle;
 pub(super) mod clipboard;
 pub mod emoji;
 pub(super) mod lines;
-pub(super) mod links;
 pub(super) mod long;
 pub(super) mod markdown;
 pub(super) mod notes;
+
+pub(super) use rustchat_chat::text::links;

@@ -7,7 +7,7 @@ const SCHEMES: [&str; 2] = ["http://", "https://"];
 
 /// The links in a text, as byte ranges in order.
 #[must_use]
-pub(crate) fn find(text: &str) -> Vec<Range<usize>> {
+pub fn find(text: &str) -> Vec<Range<usize>> {
     if !text.contains("://") {
         return Vec::new();
     }
