@@ -302,7 +302,7 @@ impl Printer {
     ) -> Result<bool, Failure> {
         let mut all: Vec<_> = entries.into_iter().map(|entry| (entry, None)).collect();
         for (event, record) in records {
-            all.push((TimelineEntry { at_ms: timeline.at_ms(event), event }, Some(record)));
+            all.push((timeline.entry(event), Some(record)));
         }
         all.sort_by_key(|(entry, _)| entry.at_ms);
         let mut out = io::stdout().lock();
@@ -334,11 +334,12 @@ fn json(entry: &TimelineEntry<'_>, record: Option<&Record>) -> String {
 }
 
 fn line(entry: &TimelineEntry<'_>) -> String {
-    let line = event_text::event(entry.event, entry.at_ms);
-    let term = if line.term > 0 { format!("t{}", line.term) } else { "-".to_owned() };
+    let event = entry.event;
+    let term = if event.term > 0 { format!("t{}", event.term) } else { "-".to_owned() };
     let at = document::time(entry.at_ms).unwrap_or_default();
     let day = at.get(..10).unwrap_or_default();
     let clock = event_text::clock(entry.at_ms);
-    let text = format!("{day}T{clock}Z  {term:<5} n{:<3} {}", line.node_id, line.text);
+    let what = event_text::event_text(event);
+    let text = format!("{day}T{clock}Z  {term:<5} n{:<3} {what}", event.node_id());
     printable(text.trim_end()).into_owned()
 }

@@ -96,10 +96,9 @@ fn an_election_is_seen_as_it_happens() {
     // After a split vote, the history is longer than its part of the first view.
     screen.keys("2");
     for part in [
-        format!("n{} LEADER, 2 of 3 votes in ", new.node_id),
-        format!("n{} CANDIDATE, votes for itself; yes ", new.node_id),
-        format!("n{} PRECANDIDATE (", new.node_id),
-        format!("lost n{}: ", old.node_id),
+        format!("server {} was elected in ", new.node_id),
+        format!("server {} asked for votes; server ", new.node_id),
+        format!("lost the leader: the connection to server {} ", old.node_id),
     ] {
         screen.wait_for(SOON, &part);
     }
@@ -180,8 +179,8 @@ fn a_recording_can_be_replayed() {
     cluster.kill(old.node_id);
     screen.wait_for(SOON, " CANDIDATE");
     screen.wait_for(SOON, "DEGRADED");
-    screen.wait_for(SOON, "LEADER, 2 of 3 votes");
-    // The first election may have had two votes, too.
+    screen.wait_for(SOON, " was elected in ");
+    // The first election has such a line, too.
     screen.wait_for(SOON, &format!(" leader n{} t", cluster.leader().node_id));
     quit(screen);
     cluster.kill_all();
@@ -200,7 +199,7 @@ fn a_recording_can_be_replayed() {
     let output = piped(&cluster, &["--once", "--replay", "tape.ndjson"]);
     let (out, err) = texts(&output);
     assert_eq!(output.status.code(), Some(1), "{out}{err}");
-    assert!(out.contains("DEGRADED") && out.contains("LEADER, 2 of 3 votes"), "{out}");
+    assert!(out.contains("DEGRADED") && out.contains(" was elected in "), "{out}");
     let again: Vec<OsString> = ["dash", "--replay", "tape.ndjson"].map(OsString::from).into();
     let mut played = Terminal::run(cluster.home(), again);
     played.wait_for(SOON, "REPLAY");

@@ -34,6 +34,7 @@ mod edits;
 mod elections;
 mod events;
 mod exactly_once;
+mod export;
 mod founding;
 mod full_disk;
 mod guests;

@@ -63,43 +63,6 @@ fn words_are_found_by_those_who_may_read_them(stores: Stores) {
 }
 
 #[test]
-fn an_export_tells_what_people_and_servers_did() {
-    let mut cluster = Cluster::start(3);
-    let leader = cluster.healthy().node_id;
-    let alice = cluster.person("alice");
-    alice.register();
-    create(&cluster, &["ops", "--owner", "alice"]);
-    alice.send("#ops", &["is everything up?"]);
-    cluster.kill(leader);
-    let others: Vec<u32> = cluster.node_ids().into_iter().filter(|id| *id != leader).collect();
-    cluster.leader_among(&others);
-    alice.send("#ops", &["it is again"]);
-    let words = ["#ops", "--since", "1h", "--format", "text"];
-    // The server that is down may know more.
-    let output = alice.command("export", &words);
-    let (out, err) = texts(&output);
-    assert_eq!(output.status.code(), Some(1), "{out}{err}");
-    assert!(err.contains(&format!("n{leader} does not answer")), "{err}");
-    let times: Vec<&str> =
-        out.lines().map(|line| &line[.."2026-12-24T12:00:00.000Z".len()]).collect();
-    assert!(times.is_sorted(), "{out}");
-    let offset_of = |part: &str| out.find(part).unwrap_or_else(|| panic!("no {part:?} in {out}"));
-    let lost = offset_of(&format!("lost n{leader}"));
-    assert!(offset_of("alice: is everything up?") < lost, "{out}");
-    assert!(lost < offset_of("alice: it is again"), "{out}");
-    assert!(out[lost..].contains("LEADER"), "{out}");
-
-    let file = alice.home().join("outage.md");
-    let file = file.to_str().unwrap();
-    let output = alice.command("export", &["#ops", "--output", file]);
-    assert_eq!(output.status.code(), Some(1), "{}", texts(&output).1);
-    let text = std::fs::read_to_string(file).unwrap();
-    assert!(text.starts_with("# #ops\n") && text.contains("**alice**: it is again"), "{text}");
-    let again = ends(&alice.command("export", &["#ops", "--output", file]), 5);
-    assert!(again.contains("outage.md is there already"), "{again}");
-}
-
-#[test]
 fn searches_and_exports_know_edits_and_deletions() {
     let cluster = Cluster::start(1);
     cluster.leader();

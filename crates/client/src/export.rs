@@ -9,11 +9,13 @@ use rustchat_chat::refusal::Refusal;
 use rustchat_net::survey::{ask_all, read_back};
 use rustchat_os::clock::now_ms;
 use rustchat_report::NodeReport;
-use rustchat_report::event_text::{self, EventLine};
+use rustchat_report::event_words::EventLine;
+use rustchat_report::story::Story;
 use rustchat_report::timeline::Timeline;
 use rustchat_report::transcript::{Format, Transcript};
 use std::fs::{self, File};
 use std::io::{self, BufWriter, Write};
+use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
 use std::time::Duration;
 
@@ -67,13 +69,20 @@ pub async fn export(
     out.write_all(transcript.head(request.from_ms, request.to_ms.min(now_ms())).as_bytes())?;
     let mut exported = Exported { silent, ..Exported::default() };
     let mut next = first(client, request).await?.max(visible_from);
+    let mut has_begun = false;
     let mut is_over = false;
     while !is_over {
         let page = client.history(id, next.0, next.0 + limits::FETCH_MESSAGES - 1, false).await?;
         let is_late = |run: &Run| is_ordered && !run.is_placeholder() && run.at_ms >= request.to_ms;
         is_over = page.last().is_none_or(is_late);
         next = page.last().map_or(next, |last| last.last() + 1);
-        for run in page.iter().filter(|run| !run.is_placeholder() && times.contains(&run.at_ms)) {
+        let runs = page.iter().filter(|run| !run.is_placeholder());
+        if !has_begun && let Some(first) = runs.clone().next() {
+            // What happened before the conversation began is no part of it.
+            while events.next_if(|event| event.at_ms < first.at_ms).is_some() {}
+            has_begun = true;
+        }
+        for run in runs.filter(|run| times.contains(&run.at_ms)) {
             while let Some(event) = events.next_if(|event| event.at_ms <= run.at_ms) {
                 out.write_all(transcript.event(&event).as_bytes())?;
                 exported.events += 1;
@@ -84,7 +93,7 @@ pub async fn export(
             exported.messages += run.count() - changes;
         }
     }
-    for event in events {
+    for event in events.filter(|_| has_begun) {
         out.write_all(transcript.event(&event).as_bytes())?;
         exported.events += 1;
     }
@@ -92,14 +101,15 @@ pub async fn export(
     Ok(exported)
 }
 
-/// Like [`export`], into a new file. Deletes the file if the export fails.
+/// Like [`export`], into a new file that only this user can read. Deletes the file if the export
+/// fails.
 pub async fn export_to(
     client: &Client,
     request: &ExportRequest,
     file: &Path,
 ) -> Result<Exported, ExportError> {
     let named = |why: io::Error| io::Error::new(why.kind(), format!("{}: {why}", file.display()));
-    let new = File::options().write(true).create_new(true).open(file).map_err(named)?;
+    let new = File::options().write(true).create_new(true).mode(0o600).open(file).map_err(named)?;
     let exported = export(client, request, &mut BufWriter::new(new)).await;
     if exported.is_err() {
         // A partial file could be mistaken for a complete one.
@@ -179,7 +189,6 @@ async fn events(client: &Client, from_ms: u64) -> (Vec<EventLine>, Vec<String>) 
     let answers = rows.iter().filter_map(NodeReport::fresh);
     let voters = answers.map(|status| status.voters).max();
     let silent = rows.iter().filter(|row| row.fresh().is_none()).map(NodeReport::name);
-    let mut lines = event_text::lines(&timeline, voters);
-    lines.reverse();
-    (lines, silent.collect())
+    let story = Story::of(&timeline, voters.unwrap_or(0));
+    (story.lines().cloned().collect(), silent.collect())
 }

@@ -1,19 +1,18 @@
-//! Merges the events of all nodes into one history by the local clock, without duplicates, and
-//! combines them into elections: who campaigned and why, who voted how, and who won. Does no I/O;
-//! [`super::event_text`] formats the result.
+//! Merges the events of all nodes into one history by the local clock, without duplicates. Does no
+//! I/O; [`super::story`] tells the result in words.
 
 use super::NodeReport;
 use rustchat_chat::ids::NodeId;
 use rustchat_chat::limits;
-use rustchat_wire::code::{Cause, Code, EventKind};
+use rustchat_wire::code::EventKind;
 use rustchat_wire::status::Event;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// Maximum number of events events: the first pages of all servers in a cluster.
+/// Maximum number of events: the first pages of all servers in a cluster.
 const MAX_EVENTS: usize = limits::NODES * limits::EVENTS_PAGE;
 /// Maximum number of events kept when the whole history is requested: all that the servers store.
-const MAX_HISTORY: usize = limits::NODES * 2 * limits::EVENTS;
+pub(crate) const MAX_HISTORY: usize = limits::NODES * 2 * limits::EVENTS;
 /// If a clock's offset differs by more than this from the best measurement, the clock was adjusted.
 const STEP_MS: u64 = 100;
 
@@ -40,96 +39,26 @@ pub struct TimelineEntry<'a> {
     pub event: &'a Event,
 }
 
-/// A node's answer to a candidate.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct VoteReply {
-    pub granted: bool,
-    /// The reason for a refusal.
-    pub cause: Code<Cause>,
-    /// Time until the answer, in milliseconds, measured by the candidate.
-    pub took_ms: Option<u64>,
-}
-
-/// A node that campaigned in an election.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Candidate {
-    pub node_id: NodeId,
-    /// When the campaign began, by the local clock.
+/// An event's position in the history. Events with the same time are in the order in which they
+/// must have happened.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Position {
     pub at_ms: u64,
-    /// The reason for the campaign; empty if unknown.
-    pub cause: Code<Cause>,
-    /// Whether it asked for pre-votes.
-    pub prevoted: bool,
-    /// The answers to its pre-vote requests, by node ID.
-    pub prevotes: BTreeMap<NodeId, VoteReply>,
-    /// When it asked for votes, if it did.
-    pub asked_ms: Option<u64>,
-    /// The answers to its vote requests, by node ID.
-    pub votes: BTreeMap<NodeId, VoteReply>,
-}
-
-impl Candidate {
-    /// False if the node only learned of a leadership transfer.
-    #[must_use]
-    pub(crate) fn took_part(&self) -> bool {
-        self.prevoted || self.asked_ms.is_some() || self.cause != Cause::Transfer
-    }
-}
-
-/// The loss of a leader, as noticed by one or more nodes.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Loss {
-    /// When the first node noticed.
-    pub at_ms: u64,
-    pub leader: Option<NodeId>,
-    pub cause: Code<Cause>,
-    /// IDs of the nodes that lost the leader.
-    pub by: BTreeSet<NodeId>,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Winner {
-    pub node_id: NodeId,
-    /// When it was elected, by the local clock.
-    pub at_ms: u64,
-}
-
-/// The events of one term's election.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Election {
     pub term: u64,
-    /// The losses of the previous leader that caused the election.
-    pub losses: Vec<Loss>,
-    /// The candidates, in order of their campaigns.
-    pub candidates: Vec<Candidate>,
-    pub winner: Option<Winner>,
-    /// IDs of the nodes that follow the winner.
-    pub followers: BTreeSet<NodeId>,
-    /// Time without a leader, in milliseconds, as reported by the winner, else by a follower.
-    pub leaderless_ms: Option<u64>,
+    step: u8,
+    pub node_id: NodeId,
+    id: u64,
 }
 
-impl Election {
-    /// The time of the last campaign or of the winner's election.
-    fn last_ms(&self) -> u64 {
-        let begun = self.candidates.iter().map(|c| c.asked_ms.unwrap_or(c.at_ms).max(c.at_ms));
-        begun.chain(self.winner.map(|winner| winner.at_ms)).max().unwrap_or(0)
-    }
-
-    /// The winner's campaign.
-    #[must_use]
-    pub(crate) fn won_by(&self) -> Option<&Candidate> {
-        let node_id = self.winner?.node_id;
-        self.candidates.iter().find(|c| c.node_id == node_id)
-    }
-
-    fn candidate(&mut self, node_id: NodeId, at_ms: u64) -> &mut Candidate {
-        let index = self.candidates.iter().position(|c| c.node_id == node_id);
-        let index = index.unwrap_or_else(|| {
-            self.candidates.push(Candidate { node_id, at_ms, ..Candidate::default() });
-            self.candidates.len() - 1
-        });
-        &mut self.candidates[index]
+impl TimelineEntry<'_> {
+    pub(crate) fn position(&self) -> Position {
+        Position {
+            at_ms: self.at_ms,
+            term: self.event.term,
+            step: step(self.event.kind.known()),
+            node_id: self.event.node_id(),
+            id: self.event.id,
+        }
     }
 }
 
@@ -171,36 +100,23 @@ impl Timeline {
         event.at_ms.saturating_add_signed(skew.saturating_neg())
     }
 
-    /// All events, oldest first. Events with the same time are in the order in which they must have
-    /// happened.
+    /// An event with its time by the local clock.
     #[must_use]
-    pub fn entries(&self) -> Vec<TimelineEntry<'_>> {
-        let entry = |event| TimelineEntry { at_ms: self.at_ms(event), event };
-        let mut all: Vec<_> = self.events.values().map(entry).collect();
-        all.sort_by_key(|e| {
-            (e.at_ms, e.event.term, step(e.event.kind.known()), e.event.node_id(), e.event.id)
-        });
-        all
+    pub fn entry<'a>(&self, event: &'a Event) -> TimelineEntry<'a> {
+        TimelineEntry { at_ms: self.at_ms(event), event }
     }
 
+    /// The events of one node after the other, each node's in the order of their IDs.
+    pub(crate) fn by_node(&self) -> impl Iterator<Item = TimelineEntry<'_>> {
+        self.events.values().map(|event| self.entry(event))
+    }
+
+    /// All events, oldest first.
     #[must_use]
-    pub fn elections(&self) -> Vec<Election> {
-        let mut terms: BTreeMap<u64, Election> = BTreeMap::new();
-        let mut lost: Vec<(u64, Loss)> = Vec::new();
-        for entry in self.entries() {
-            match entry.event.kind.known() {
-                Some(EventKind::LostLeader) => add_loss(&mut lost, entry),
-                Some(kind) if entry.event.term > 0 => add(&mut terms, kind, entry),
-                _ => {}
-            }
-        }
-        for (term, loss) in lost {
-            let mut later = terms.range_mut(term + 1..).map(|(_, election)| election);
-            if let Some(election) = later.find(|e| e.last_ms() >= loss.at_ms) {
-                election.losses.push(loss);
-            }
-        }
-        terms.into_values().filter(|e| !e.candidates.is_empty() || e.winner.is_some()).collect()
+    pub fn entries(&self) -> Vec<TimelineEntry<'_>> {
+        let mut all: Vec<_> = self.by_node().collect();
+        all.sort_by_key(TimelineEntry::position);
+        all
     }
 
     /// Keeps the clock measurement with the smallest error.
@@ -250,90 +166,4 @@ fn step(kind: Option<EventKind>) -> u8 {
     ];
     let index = ORDER.iter().position(|known| Some(*known) == kind).unwrap_or(ORDER.len());
     u8::try_from(index).unwrap_or(u8::MAX)
-}
-
-/// Losses of the same leader within this time, in milliseconds, are combined.
-const MERGE_WINDOW_MS: u64 = 5000;
-
-fn add_loss(lost: &mut Vec<(u64, Loss)>, TimelineEntry { at_ms, event }: TimelineEntry<'_>) {
-    let same = |(term, loss): &&mut (u64, Loss)| {
-        *term == event.term
-            && loss.leader == event.peer_id()
-            && loss.at_ms + MERGE_WINDOW_MS >= at_ms
-    };
-    match lost.iter_mut().rev().find(same) {
-        Some((_, loss)) => drop(loss.by.insert(event.node_id())),
-        None => lost.push((
-            event.term,
-            Loss {
-                at_ms,
-                leader: event.peer_id(),
-                cause: event.cause.clone(),
-                by: BTreeSet::from([event.node_id()]),
-            },
-        )),
-    }
-}
-
-fn add(
-    terms: &mut BTreeMap<u64, Election>,
-    kind: EventKind,
-    TimelineEntry { at_ms, event }: TimelineEntry<'_>,
-) {
-    let of_election = kind.is_detail()
-        || matches!(kind, EventKind::Timeout | EventKind::Elected | EventKind::NewLeader);
-    if !of_election {
-        return;
-    }
-    let election = terms.entry(event.term).or_default();
-    election.term = event.term;
-    let answer = VoteReply {
-        granted: event.granted.unwrap_or(false),
-        cause: event.cause.clone(),
-        took_ms: event.took_ms,
-    };
-    let own = event.node_id();
-    let peer = event.peer_id();
-    match (kind, peer) {
-        (EventKind::Timeout, _) => {
-            let candidate = election.candidate(own, at_ms);
-            candidate.cause.clone_from(&event.cause);
-            candidate.at_ms = candidate.at_ms.min(at_ms);
-        }
-        (EventKind::PreVoteRequested, _) => election.candidate(own, at_ms).prevoted = true,
-        (EventKind::VoteRequested, _) => {
-            election.candidate(own, at_ms).asked_ms.get_or_insert(at_ms);
-        }
-        (EventKind::PreVoteAnswered, Some(peer)) => {
-            let candidate = election.candidate(own, at_ms);
-            candidate.prevoted = true;
-            candidate.prevotes.insert(peer, answer);
-        }
-        (EventKind::VoteAnswered, Some(peer)) => {
-            let candidate = election.candidate(own, at_ms);
-            candidate.asked_ms.get_or_insert(at_ms);
-            candidate.votes.insert(peer, answer);
-        }
-        // The voter's own record is used if the candidate's is missing.
-        (EventKind::PreVoted, Some(peer)) => {
-            let candidate = election.candidate(peer, at_ms);
-            candidate.prevoted = true;
-            candidate.prevotes.entry(own).or_insert(answer);
-        }
-        (EventKind::Voted, Some(peer)) => {
-            let candidate = election.candidate(peer, at_ms);
-            candidate.asked_ms.get_or_insert(at_ms);
-            candidate.votes.entry(own).or_insert(answer);
-        }
-        (EventKind::Elected, _) => {
-            election.winner = Some(Winner { node_id: own, at_ms });
-            election.leaderless_ms = event.took_ms.or(election.leaderless_ms);
-        }
-        (EventKind::NewLeader, Some(peer)) => {
-            election.winner = election.winner.or(Some(Winner { node_id: peer, at_ms }));
-            election.followers.insert(own);
-            election.leaderless_ms = election.leaderless_ms.or(event.took_ms);
-        }
-        _ => {}
-    }
 }

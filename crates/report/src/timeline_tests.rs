@@ -1,15 +1,15 @@
 //! Timelines built from hand-written events, such as two nodes reporting the loss of their leader.
 
 use super::NodeReport;
-use super::event_text::{self, LineTone};
-use super::timeline::{Timeline, Winner};
+use super::timeline::Timeline;
+use super::{event_text, event_words};
 use rustchat_chat::ids::NodeId;
 use rustchat_wire::status::{Event, Status};
 use std::time::Duration;
 
-const T: u64 = 43_268_000;
+pub(super) const T: u64 = 43_268_000;
 
-fn event(node_id: u32, at_ms: u64, term: u64, kind: &str) -> Event {
+pub(super) fn event(node_id: u32, at_ms: u64, term: u64, kind: &str) -> Event {
     Event {
         id: at_ms * 1000 + u64::from(node_id),
         at_ms,
@@ -20,14 +20,14 @@ fn event(node_id: u32, at_ms: u64, term: u64, kind: &str) -> Event {
     }
 }
 
-fn answer(mut e: Event, peer: u32, granted: bool, cause: &str) -> Event {
+pub(super) fn answer(mut e: Event, peer: u32, granted: bool, cause: &str) -> Event {
     e.peer = Some(peer);
     e.granted = Some(granted);
     e.cause = cause.into();
     e
 }
 
-fn of(mut e: Event, peer: Option<u32>, cause: &str, took_ms: Option<u64>) -> Event {
+pub(super) fn of(mut e: Event, peer: Option<u32>, cause: &str, took_ms: Option<u64>) -> Event {
     e.peer = peer;
     e.cause = cause.into();
     e.took_ms = took_ms;
@@ -35,7 +35,7 @@ fn of(mut e: Event, peer: Option<u32>, cause: &str, took_ms: Option<u64>) -> Eve
 }
 
 /// A status with these events, from a node whose clock is `skew_ms` ahead.
-fn row(node_id: u32, events: Vec<Event>, skew_ms: i64) -> NodeReport {
+pub(super) fn row(node_id: u32, events: Vec<Event>, skew_ms: i64) -> NodeReport {
     let mut events = events;
     for (n, event) in events.iter_mut().enumerate() {
         event.at_ms = event.at_ms.saturating_add_signed(skew_ms);
@@ -52,7 +52,7 @@ fn row(node_id: u32, events: Vec<Event>, skew_ms: i64) -> NodeReport {
 }
 
 /// The leader n1 of term 41 dies; n2 is elected with the vote of n3.
-fn election(skew_of_3: i64) -> Timeline {
+pub(super) fn election(skew_of_3: i64) -> Timeline {
     let n2 = vec![
         of(event(2, T, 41, "lost_leader"), Some(1), "connection_lost", None),
         of(event(2, T + 3, 42, "timeout"), None, "connection_lost", None),
@@ -78,41 +78,6 @@ fn election(skew_of_3: i64) -> Timeline {
 }
 
 #[test]
-fn an_election_is_assembled_from_the_events_of_all_servers() {
-    let timeline = election(0);
-    let all = timeline.elections();
-    assert_eq!(all.len(), 1, "{all:#?}");
-    let e = &all[0];
-    assert_eq!(
-        (e.term, e.winner, e.leaderless_ms),
-        (42, Some(Winner { node_id: NodeId(2), at_ms: T + 9 }), Some(1210))
-    );
-    assert_eq!((e.losses.len(), e.losses[0].by.len()), (1, 2));
-    let lines: Vec<_> = event_text::lines(&timeline, Some(3)).into_iter().rev().collect();
-    let texts: Vec<_> = lines.iter().map(|l| (l.term, l.node_id.0, l.text.as_str())).collect();
-    assert_eq!(
-        texts,
-        [
-            (41, 2, "lost n1: connection_lost (so did n3)"),
-            (42, 2, "PRECANDIDATE (connection_lost): yes n3; silent n1"),
-            (42, 2, "CANDIDATE, votes for itself; yes n3"),
-            (42, 2, "LEADER, 2 of 3 votes in 6ms, leaderless 1.2s"),
-        ]
-    );
-    assert_eq!(lines[3].tone, LineTone::Good);
-}
-
-#[test]
-fn an_earlier_failed_campaign_does_not_hide_the_loss_of_the_leader() {
-    let mut timeline = election(0);
-    // While n1 still led, n3 had campaigned for the same term.
-    let early = of(event(3, T - 9000, 42, "timeout"), None, "no_leader", None);
-    timeline.add_events(&row(3, vec![early], 0));
-    let e = &timeline.elections()[0];
-    assert_eq!((e.losses.len(), e.candidates.len()), (1, 2), "{e:#?}");
-}
-
-#[test]
 fn clocks_that_differ_change_nothing() {
     let ordered = |t: &Timeline| {
         t.entries().iter().map(|e| (e.at_ms, e.event.kind.clone())).collect::<Vec<_>>()
@@ -120,53 +85,6 @@ fn clocks_that_differ_change_nothing() {
     assert_eq!(ordered(&election(5000)), ordered(&election(0)));
     // A difference that the round trip can explain is not a clock difference.
     assert_eq!(election(1).at_ms(&event(3, T, 0, "")), T);
-}
-
-#[test]
-fn voters_report_an_election_whose_candidate_is_gone() {
-    let mut timeline = Timeline::default();
-    timeline.add_events(&row(3, vec![answer(event(3, T, 7, "voted"), 2, true, "")], 0));
-    let all = timeline.elections();
-    assert!(all[0].candidates[0].votes[&NodeId(3)].granted, "{all:?}");
-    assert_eq!(all[0].candidates[0].node_id, NodeId(2));
-    assert_eq!(event_text::lines(&timeline, None)[0].text, "no majority yet: 2 votes");
-}
-
-#[test]
-fn an_observer_of_a_leader_transfer_is_not_a_candidate() {
-    let mut timeline = Timeline::default();
-    let campaigns = |node_id| of(event(node_id, T, 7, "timeout"), None, "transfer", None);
-    timeline.add_events(&row(2, vec![campaigns(2)], 0));
-    let heir = vec![
-        campaigns(3),
-        answer(event(3, T + 2, 7, "vote"), 1, true, ""),
-        of(event(3, T + 3, 7, "elected"), None, "transfer", Some(40)),
-    ];
-    timeline.add_events(&row(3, heir, 0));
-    let lines: Vec<_> =
-        event_text::lines(&timeline, Some(3)).into_iter().map(|l| (l.node_id.0, l.text)).collect();
-    let lines: Vec<_> =
-        lines.iter().map(|(node_id, text)| (*node_id, text.as_str())).rev().collect();
-    assert_eq!(
-        lines,
-        [
-            (3, "campaigns (transfer)"),
-            (3, "CANDIDATE, votes for itself; yes n1"),
-            (3, "LEADER, 2 of 3 votes in 3ms, leaderless 40ms"),
-        ]
-    );
-}
-
-#[test]
-fn a_leader_that_is_heard_again_has_a_line_of_its_own() {
-    let mut timeline = Timeline::default();
-    let heard = of(event(3, T, 7, "new_leader"), Some(2), "", Some(1600));
-    let again =
-        Event { same_leader: true, ..of(event(3, T + 9, 7, "new_leader"), Some(2), "", None) };
-    timeline.add_events(&row(3, vec![heard, again], 0));
-    let lines = event_text::lines(&timeline, None);
-    let lines: Vec<_> = lines.iter().map(|line| (line.at_ms, line.text.as_str())).collect();
-    assert_eq!(lines, [(T + 9, "follows n2"), (T, "LEADER, leaderless 1.6s")]);
 }
 
 #[test]
@@ -183,10 +101,10 @@ fn vote_replies_explain_a_failed_election() {
             vec![answer(event(2, T + 99, 43, "vote"), 3, false, cause)],
             0,
         ));
-        let why = event_text::why_no_leader(&timeline).unwrap();
+        let why = event_words::why_no_leader(&timeline).unwrap();
         assert!(why.contains(expected), "{cause}: {why}");
     }
-    assert_eq!(event_text::why_no_leader(&election(0)), None, "somebody is");
+    assert_eq!(event_words::why_no_leader(&election(0)), None, "somebody is");
 }
 
 #[test]

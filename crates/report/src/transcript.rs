@@ -1,10 +1,12 @@
 //! Writes a conversation as a timeline for a post-mortem: messages, changes of the room and the
 //! cluster's own events. Does no I/O.
 
-use super::event_text::EventLine;
+use super::event_words::EventLine;
 use super::format::time;
+use super::markdown::{self, escaped};
 use super::message_object::{MessageObject, note_of, text_of};
 use rustchat_chat::ids::MessageId;
+use rustchat_chat::markup;
 use rustchat_chat::message::{
     Body, KIND_DELETED, KIND_DELETION, KIND_EDIT, KIND_NOTE, KIND_REACTION, Run,
 };
@@ -131,6 +133,9 @@ impl Transcript {
             _ => printable(author).into_owned(),
         };
         let of = body.refers_to.map(|id| self.reference(id)).unwrap_or_default();
+        if let Some(action) = text_of(body).and_then(markup::action).filter(|_| of.is_empty()) {
+            return self.line(run.at_ms, &format!("{} {author} ", self.plain("*")), action);
+        }
         let who = match body.kind {
             // A deleted edit or reaction gets no entry; its deletion does.
             KIND_DELETED if body.is_change() => return String::new(),
@@ -163,16 +168,21 @@ impl Transcript {
             return json(&EventObject { at, event, node: node.to_string(), term });
         }
         let term = term.map_or_else(String::new, |term| format!(", term {term}"));
-        self.line(event.at_ms, &format!("[server n{node}{term}] "), &event.text)
+        // A post-mortem is about other servers, too.
+        let who = match self.format {
+            Format::Markdown => format!("*chat server {node}{term}:* "),
+            _ => format!("[server n{node}{term}] "),
+        };
+        self.line(event.at_ms, &who, &event.text)
     }
 
-    /// Formats a line of text or Markdown. `who` is not escaped.
+    /// Formats an entry as text or Markdown. `who` is not escaped.
     fn line(&self, at_ms: u64, who: &str, text: &str) -> String {
-        let lines: Vec<String> = printable_lines(text).map(|line| self.plain(&line)).collect();
-        match self.format {
-            Format::Markdown => format!("- `{}` {who}{}\n", at(at_ms), lines.join("<br>")),
-            _ => format!("{} {who}{}\n", at(at_ms), lines.join("\n    ")),
+        if self.format == Format::Markdown {
+            return markdown::item(&format!("`{}` {who}", at(at_ms)), text);
         }
+        let lines: Vec<_> = printable_lines(text).collect();
+        format!("{} {who}{}\n", at(at_ms), lines.join("\n    "))
     }
 
     /// Escapes a text for this format.
@@ -207,7 +217,9 @@ fn summary(body: &Body) -> String {
         _ if body.is_deleted() && body.is_change() => "an edit or a reaction".to_owned(),
         None => "a message".to_owned(),
         Some(text) => {
-            let line = text.lines().next().unwrap_or_default();
+            let block = markup::code(text).into_iter().next().filter(|code| code.whole.start == 0);
+            let start = block.filter(|code| code.info.is_some()).map_or(0, |it| it.content.start);
+            let line = text[start..].lines().next().unwrap_or_default();
             let end = line.char_indices().nth(QUOTED).map(|(end, _)| end);
             end.map_or_else(|| format!("\"{line}\""), |end| format!("\"{}…\"", &line[..end]))
         }
@@ -228,28 +240,10 @@ fn sentence(by: &str, note: &Body) -> String {
     }
 }
 
-/// Escapes a line of text for Markdown.
-fn escaped(text: &str) -> String {
-    let text = printable(text);
-    let mut out = String::with_capacity(text.len());
-    let mut before = ' ';
-    let mut all = text.chars().peekable();
-    while let Some(c) = all.next() {
-        // An underscore within a word is not markup.
-        let in_word = before.is_alphanumeric() && all.peek().is_some_and(|c| c.is_alphanumeric());
-        if matches!(c, '\\' | '`' | '*' | '[' | ']' | '<' | '~') || (c == '_' && !in_word) {
-            out.push('\\');
-        }
-        out.push(c);
-        before = c;
-    }
-    out
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::event_text::LineTone;
+    use crate::event_words::LineTone;
     use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, NodeId, UserId};
 
     fn run(first_number: u64, bodies: Vec<Body>) -> Run {
@@ -280,7 +274,7 @@ mod tests {
             at_ms: 1_700_000_000_006,
             term: 7,
             node_id: NodeId(2),
-            text: "LEADER, 2 of 3 votes in 12ms".to_owned(),
+            text: "was elected in 12ms".to_owned(),
             tone: LineTone::Good,
         };
         [
@@ -301,14 +295,14 @@ mod tests {
             written(Format::Markdown),
             "# #ops\n\n\
              From the beginning to 2023-11-14T22:13:21.000Z.\n\n\
-             - `2023-11-14T22:13:20.001Z` **bob**: the \\*disk\\* of db_2 is full<br>see \\<log>\n\
+             - `2023-11-14T22:13:20.001Z` **bob**: the \\*disk\\* of db_2 is full\\\n  see \\<log>\n\
              - `2023-11-14T22:13:20.001Z` **bob**: (deleted)\n\
              - `2023-11-14T22:13:20.003Z` alice set the topic: db2: disk full\n\
              - `2023-11-14T22:13:20.004Z` **alice** answered \"the \\*disk\\* of db_2 is full\" \
              (bob, 2023-11-14T22:13:20.001Z): on it\n\
              - `2023-11-14T22:13:20.004Z` **alice** reacted to \"the \\*disk\\* of db_2 is full\" \
              (bob, 2023-11-14T22:13:20.001Z): 👍\n\
-             - `2023-11-14T22:13:20.006Z` [server n2, term 7] LEADER, 2 of 3 votes in 12ms\n\
+             - `2023-11-14T22:13:20.006Z` *chat server 2, term 7:* was elected in 12ms\n\
              - `2023-11-14T22:13:20.007Z` **bob** edited \"the \\*disk\\* of db_2 is full\" \
              (bob, 2023-11-14T22:13:20.001Z): db_2 is full\n\
              - `2023-11-14T22:13:20.007Z` **bob** deleted a message \
@@ -321,7 +315,7 @@ mod tests {
             "2023-11-14T22:13:20.001Z bob: the *disk* of db_2 is full\n    see <log>\n",
             "2023-11-14T22:13:20.003Z alice set the topic: db2: disk full\n",
             " alice answered \"db_2 is full\" (bob, 2023-11-14T22:13:20.001Z): thanks\n",
-            "2023-11-14T22:13:20.006Z [server n2, term 7] LEADER, 2 of 3 votes in 12ms\n",
+            "2023-11-14T22:13:20.006Z [server n2, term 7] was elected in 12ms\n",
         ] {
             assert!(text.contains(part), "{part}{text}");
         }
@@ -337,9 +331,24 @@ mod tests {
         assert_eq!(lines[2]["note"], "topic db2: disk full");
         assert_eq!((&lines[3]["reply_to"], &lines[4]["reacts"]), (disk, disk));
         assert_eq!((&lines[3]["from"], &lines[3]["room"]), (&"alice".into(), &"#ops".into()));
-        assert_eq!(lines[5]["event"], "LEADER, 2 of 3 votes in 12ms");
+        assert_eq!(lines[5]["event"], "was elected in 12ms");
         assert_eq!((&lines[5]["node"], &lines[5]["term"]), (&"2".into(), &7.into()));
         assert_eq!((&lines[6]["edits"], &lines[7]["deletes"]), (disk, secret));
+    }
+
+    #[test]
+    fn an_action_follows_its_author_and_a_block_is_quoted_by_its_code() {
+        let bodies = vec![Body::text("/me restarts db2"), Body::text("```sh\nreboot\n```")];
+        let first = run(1, bodies);
+        let answer = run(3, vec![Body::reply("done", first.id(1))]);
+        for (format, action) in [
+            (Format::Markdown, "` \\* **bob** restarts db2\n"),
+            (Format::Text, "Z * bob restarts db2\n"),
+        ] {
+            let mut transcript = Transcript::new(format, "#ops");
+            let text = transcript.run(&first, "bob") + &transcript.run(&answer, "ann");
+            assert!(text.contains(action) && text.contains("answered \"reboot\" (bob"), "{text}");
+        }
     }
 
     #[test]

@@ -5,6 +5,7 @@ use super::history::History;
 use rustchat_chat::ids::{LogIndex, NodeId};
 use rustchat_report::NodeReport;
 use rustchat_report::judge::{Judgement, judge};
+use rustchat_report::story::Story;
 use rustchat_report::timeline::Timeline;
 use rustchat_wire::code::{EventKind, Role};
 use rustchat_wire::status::{Event, Status};
@@ -134,6 +135,8 @@ pub(crate) struct ClusterView {
     pub led: Option<(NodeId, u64)>,
     /// The events that all nodes reported.
     pub timeline: Timeline,
+    /// The same in words.
+    pub story: Story,
     /// When one node last heard another, as reported by the first: node IDs (who, whom).
     pub heard: BTreeMap<(NodeId, NodeId), u64>,
     /// What this dashboard has observed, by the second.
@@ -154,6 +157,7 @@ impl ClusterView {
             led_ms: 0,
             led: None,
             timeline: Timeline::default(),
+            story: Story::default(),
             heard: BTreeMap::new(),
             history: History::default(),
             rows: Vec::new(),
@@ -184,6 +188,7 @@ impl ClusterView {
         }
         let new = self.timeline.add_events(&row);
         let Some(status) = &mut row.status else { return };
+        self.story.add(new.iter().map(|event| self.timeline.entry(event)), status.voters);
         status.events.clear();
         let status = status.clone();
         let first = node.answered_ms == 0;

@@ -9,8 +9,6 @@ pub(super) type StyledLine = Vec<(String, Role)>;
 
 /// Shown for an unknown value.
 pub(super) const UNKNOWN: &str = "-";
-/// The steps of a curve, lowest first.
-const STEPS: [char; 8] = ['▁', '▂', '▃', '▄', '▅', '▆', '▇', '█'];
 
 /// Separates thousands: `88,412`.
 #[must_use]
@@ -70,22 +68,6 @@ pub(super) fn signed(ms: i64) -> String {
     format!("{sign}{}", event_text::time(ms.unsigned_abs()))
 }
 
-/// Draws values as a curve of `width` cells, newest on the right; blank where a value is unknown.
-#[must_use]
-pub(super) fn curve(values: &[Option<u64>], width: usize) -> String {
-    let shown = values.get(values.len().saturating_sub(width)..).unwrap_or_default();
-    let most = shown.iter().copied().flatten().max().unwrap_or(0).max(1);
-    let step = |value: &Option<u64>| match value {
-        None => ' ',
-        Some(value) => {
-            let at = value.saturating_mul(STEPS.len() as u64 - 1).div_ceil(most);
-            usize::try_from(at).ok().and_then(|at| STEPS.get(at)).copied().unwrap_or('█')
-        }
-    };
-    let drawn: String = shown.iter().map(step).collect();
-    format!("{}{drawn}", " ".repeat(width - shown.len()))
-}
-
 /// Pads or clips the text to exactly `width` cells.
 #[must_use]
 pub(super) fn pad(text: &str, width: usize) -> String {
@@ -111,14 +93,5 @@ mod tests {
         assert_eq!([400, 3100, 12_000, 810_000].map(micros), ["0.4ms", "3.1ms", "12ms", "810ms"]);
         assert_eq!([12, 4096, 96 << 20, 20 << 30].map(bytes), ["12B", "4K", "96M", "20G"]);
         assert_eq!([-2, 5000].map(signed), ["-2ms", "5.0s"]);
-    }
-
-    #[test]
-    fn curves_fill_their_width_and_show_gaps() {
-        let some = |values: &[u64]| values.iter().map(|v| Some(*v)).collect::<Vec<_>>();
-        assert_eq!(curve(&some(&[0, 1, 50, 100]), 6), "  ▁▂▅█");
-        assert_eq!(curve(&[Some(3), None, Some(3)], 3), "█ █");
-        assert_eq!(curve(&some(&[9, 0, 0]), 2), "▁▁", "what is out of sight sets no scale");
-        assert_eq!(curve(&[], 2), "  ");
     }
 }

@@ -10,7 +10,7 @@ use rustchat_chat::ids::NodeId;
 use rustchat_report::judge::Verdict;
 use rustchat_report::links::{LinkCondition, links};
 use rustchat_report::reason::Reason;
-use rustchat_report::{NodeReport, event_text};
+use rustchat_report::{NodeReport, event_text, event_words};
 use rustchat_wire::code::{self, EventKind};
 
 /// Maximum lines for what is wrong.
@@ -120,18 +120,20 @@ fn leader(state: &ClusterView) -> StyledLine {
     line
 }
 
-/// When this node began to lead.
+/// Since when this node has led without a break. It keeps its term while it has no majority.
 fn since(state: &ClusterView, node_id: NodeId, term: u64) -> Option<u64> {
-    let entries = state.timeline.entries();
-    let found = entries.iter().find(|e| {
-        let who = match e.event.kind.known() {
-            Some(EventKind::Elected) => Some(e.event.node_id()),
-            Some(EventKind::NewLeader) => e.event.peer_id(),
+    let mut entries = state.timeline.entries();
+    entries.retain(|entry| {
+        let event = entry.event;
+        let leader = match event.kind.known() {
+            Some(EventKind::Elected) => Some(event.node_id()),
+            Some(EventKind::NewLeader) => event.peer_id(),
             _ => None,
         };
-        who == Some(node_id) && e.event.term == term
+        leader == Some(node_id) && event.term == term
     });
-    found.map(|e| e.at_ms)
+    let own = entries.iter().rfind(|entry| entry.event.node_id() == node_id);
+    own.or(entries.first()).map(|entry| entry.at_ms)
 }
 
 /// The last leader, its term, and why it stopped leading, if known.
@@ -253,7 +255,7 @@ fn why(state: &ClusterView) -> String {
             }
         }
     }
-    all.extend(event_text::why_no_leader(&state.timeline));
+    all.extend(event_words::why_no_leader(&state.timeline).map(str::to_owned));
     if all.is_empty() { "the events show no reason".to_owned() } else { all.join("; ") }
 }
 

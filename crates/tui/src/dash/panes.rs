@@ -1,92 +1,20 @@
-//! The panes below the nodes: curves, the leader strip and the timeline.
+//! The panes below the nodes: the leader strip and the timeline.
 
 use super::cluster::ClusterView;
-use super::figures::{StyledLine, curve, micros, one, short};
-use super::history::{HistorySecond, LeaderSpan};
+use super::figures::{StyledLine, one, pad};
+use super::history::LeaderSpan;
 use super::model::Model;
 use super::settings::ZOOM;
 use crate::cells;
 use crate::theme::Role;
 use rustchat_chat::ids::NodeId;
 use rustchat_report::NodeReport;
-use rustchat_report::event_text::{self, LineTone};
+use rustchat_report::event_text;
+use rustchat_report::event_words::{self, EventLine, LineTone};
+use std::borrow::Cow;
 
 /// Cells of the labels on the left.
 const LABEL: usize = 9;
-
-/// A value over time.
-struct Figure {
-    label: String,
-    value: Value,
-    format: fn(u64) -> String,
-}
-
-type Value = Box<dyn Fn(&HistorySecond) -> Option<u64>>;
-
-/// Two lines of curves.
-#[must_use]
-pub(super) fn curves(state: &ClusterView, width: usize) -> Vec<StyledLine> {
-    let figure = |label: &str, of: fn(&HistorySecond) -> Option<u64>, words: fn(u64) -> String| {
-        Figure { label: label.to_owned(), value: Box::new(of), format: words }
-    };
-    let mut first = vec![
-        figure("commit/s", |s| s.commits, short),
-        figure("commit p99", |s| s.commit_us, micros),
-        figure("msgs/s", |s| s.messages, short),
-    ];
-    let node_ids = state.rows.iter().filter_map(|row| Some(row.fresh()?.node_id()));
-    let mut second: Vec<Figure> = node_ids
-        .map(|node_id| -> Figure {
-            let of = move |s: &HistorySecond| s.fsync_us.get(&node_id).copied();
-            Figure { label: format!("n{node_id}"), value: Box::new(of), format: micros }
-        })
-        .collect();
-    let sessions = figure("sessions", |s| s.sessions, short);
-    if width >= 100 {
-        first.push(sessions);
-    } else if second.len() <= 3 {
-        second.push(figure("sess", |s| s.sessions, short));
-    }
-    let mut lines = vec![spread(state, first, width.saturating_sub(2))];
-    let label = " fsync p99 ";
-    let mut line = one(label, Role::Dim);
-    line.extend(spread(state, second, width.saturating_sub(label.len() + 2)));
-    lines.push(line);
-    lines
-}
-
-/// Puts figures next to each other, as many as fit into `width`.
-fn spread(state: &ClusterView, figures: Vec<Figure>, width: usize) -> StyledLine {
-    /// Minimum width of a figure.
-    const LEAST: usize = 12;
-    let count = figures.len().min(width / LEAST).max(1);
-    // A few figures stay close together.
-    let each = (width / count).min(40);
-    let shown = figures.into_iter().take(count);
-    shown
-        .flat_map(|Figure { label, value, format }| figure(state, &label, each, value, format))
-        .collect()
-}
-
-/// A label, its curve and its newest value in `width` cells.
-fn figure(
-    state: &ClusterView,
-    label: &str,
-    width: usize,
-    of: impl Fn(&HistorySecond) -> Option<u64>,
-    words: fn(u64) -> String,
-) -> StyledLine {
-    /// Cells of the newest value.
-    const VALUE: usize = 7;
-    let available = width.saturating_sub(cells::width(label) + VALUE + 2);
-    let values = state.history.curve(available.max(1), of);
-    let now = values.last().copied().flatten().map_or_else(|| "-".to_owned(), words);
-    vec![
-        (format!(" {label} "), Role::Dim),
-        (if available == 0 { String::new() } else { curve(&values, available) }, Role::Good),
-        (format!(" {}", super::figures::pad(&now, VALUE - 1)), Role::Text),
-    ]
-}
 
 /// The leader strip, with the terms below it.
 #[must_use]
@@ -132,24 +60,24 @@ fn put(line: &mut String, at: usize, run: usize, text: &str, fill: char) {
     line.extend(std::iter::repeat_n(fill, rest));
 }
 
-/// The lines of the timeline that pass the filter, newest first.
-fn visible_events(model: &Model) -> Vec<event_text::EventLine> {
+/// The entries of the timeline that pass the filter, newest first.
+fn visible_events(model: &Model) -> Vec<Cow<'_, EventLine>> {
     let state = model.shown();
-    let mut lines = if model.settings.expanded {
-        event_text::all(&state.timeline)
+    let mut lines: Vec<_> = if model.settings.expanded {
+        state.timeline.entries().into_iter().map(event_words::line).map(Cow::Owned).collect()
     } else {
-        event_text::lines(&state.timeline, state.judgement.voters)
+        state.story.lines().map(Cow::Borrowed).collect()
     };
+    lines.reverse();
     lines.retain(|line| {
+        let EventLine { node_id, term, text, .. } = &**line;
         model.settings.filter.is_empty()
-            || model
-                .settings
-                .matches_filter(&format!("n{} t{} {}", line.node_id, line.term, line.text))
+            || model.settings.matches_filter(&format!("n{node_id} t{term} server {node_id} {text}"))
     });
     lines
 }
 
-/// Number of lines in the timeline.
+/// Number of entries in the timeline.
 #[must_use]
 pub(super) fn count(model: &Model) -> usize {
     visible_events(model).len()
@@ -175,24 +103,29 @@ pub(super) fn timeline(model: &Model, width: usize, height: usize) -> Vec<Styled
     if lines.is_empty() {
         out.push(one(" no events yet", Role::Dim));
     }
-    for line in lines.iter().skip(first).take(height.saturating_sub(1)) {
-        out.push(event(line, width));
-    }
+    let rows = lines.iter().skip(first).flat_map(|line| event(line, width));
+    out.extend(rows.take(height.saturating_sub(1)));
     out
 }
 
-/// One line of the timeline.
-fn event(line: &event_text::EventLine, width: usize) -> StyledLine {
+/// The rows of an entry. It is wrapped, because its end has the reason.
+fn event(line: &EventLine, width: usize) -> Vec<StyledLine> {
     let term = if line.term > 0 { format!("t{}", line.term) } else { "-".to_owned() };
-    let start = format!(" {} {} ", event_text::clock(line.at_ms), super::figures::pad(&term, 4));
+    let start = format!(" {} {} ", event_text::clock(line.at_ms), pad(&term, 4));
     let role = match line.tone {
         LineTone::Plain => Role::Text,
         LineTone::Good => Role::Good,
         LineTone::Bad => Role::Warning,
     };
-    let name = format!("n{} ", line.node_id);
-    let available = width.saturating_sub(cells::width(&start) + cells::width(&name));
-    vec![(start, Role::Dim), (name, Role::Title), (cells::clip(&line.text, available), role)]
+    let name = format!("server {} ", line.node_id);
+    let indent = cells::width(&start) + cells::width(&name);
+    let mut left = Some(vec![(start, Role::Dim), (name, Role::Title)]);
+    let row = |text| {
+        let mut row = left.take().unwrap_or_else(|| one(" ".repeat(indent), role));
+        row.push((text, role));
+        row
+    };
+    cells::wrap(&line.text, width.saturating_sub(indent)).into_iter().map(row).collect()
 }
 
 /// The IDs of all known nodes, sorted.

@@ -4,7 +4,7 @@ use super::figures::{StyledLine, one};
 use super::keys::{KEYS, When, is_active};
 use super::model::Model;
 use super::settings::View;
-use super::{admin, head, links, panes, shards, table, views};
+use super::{admin, graphs, head, links, panes, shards, table, views};
 use crate::theme::{Role, Theme};
 use crate::{cells, paint};
 use ratatui::Frame;
@@ -12,12 +12,16 @@ use ratatui::Frame;
 /// Smallest supported screen.
 const MIN_WIDTH: usize = 40;
 const MIN_HEIGHT: usize = 8;
-/// Events in the plain text.
-const PLAIN_EVENTS: usize = 12;
+/// Lines of the timeline in the plain text.
+const PLAIN_EVENTS: usize = 16;
 /// The timeline gets this many lines before anything else is shown below the nodes.
 const TIMELINE: usize = 4;
-/// Lines of the curves and the leader strip, with the blank ones around them.
-const CHARTS: usize = 6;
+/// With graphs of the servers' disks, the timeline keeps this many lines.
+const LONG_TIMELINE: usize = 8;
+/// Lines of the first graphs and the leader strip, with the blank ones around them.
+const CHARTS: usize = 7;
+/// With this many lines below the nodes, graphs are two lines high.
+const TALL: usize = 26;
 
 pub(crate) fn draw(model: &Model, theme: &Theme, frame: &mut Frame<'_>) {
     let area = frame.area();
@@ -44,9 +48,9 @@ pub fn plain(model: &Model, width: usize) -> String {
     lines.extend(shards::servers(model.shown(), width));
     lines.extend(links::panel(model.shown(), width));
     lines.push(StyledLine::new());
-    // Curves need more than one sample.
+    // Graphs need more than one sample.
     if model.shown().history.seconds.len() > 1 {
-        lines.extend(panes::curves(model.shown(), width));
+        lines.extend(graphs::bands(model.shown(), width, 1).concat());
     }
     lines.extend(panes::strip(model, width));
     lines.extend(panes::timeline(model, width, PLAIN_EVENTS));
@@ -116,28 +120,32 @@ fn nodes(model: &Model, width: usize, available: usize) -> Vec<StyledLine> {
             lines.extend(panel);
         }
     }
-    let mut rest = available - lines.len();
-    let mut below = Vec::new();
-    let mut take = |more: Vec<StyledLine>| {
-        if rest >= more.len() + TIMELINE {
-            rest -= more.len();
-            below.push(more);
-        }
-    };
-    take(vec![StyledLine::new()]);
-    take(panes::strip(model, width));
-    take(panes::curves(state, width));
-    take(vec![StyledLine::new()]);
-    // The curves go above the strip, and the blank lines around both.
-    let order: &[usize] = match below.len() {
-        4 => &[0, 2, 1, 3],
-        3 => &[0, 2, 1],
-        _ => &[0, 1],
-    };
-    for at in order {
-        lines.extend(below.get(*at).cloned().unwrap_or_default());
+    lines.extend(charts(model, width, available - lines.len()));
+    lines.extend(panes::timeline(model, width, available - lines.len()));
+    lines
+}
+
+/// The graphs and the leader strip, as far as they leave the timeline its share of `height` lines.
+fn charts(model: &Model, width: usize, height: usize) -> Vec<StyledLine> {
+    let mut strip = panes::strip(model, width);
+    let mut lines = vec![StyledLine::new()];
+    if lines.len() + strip.len() + TIMELINE > height {
+        lines.truncate(height.saturating_sub(TIMELINE));
+        return lines;
     }
-    lines.extend(panes::timeline(model, width, rest));
+    let rows = if height >= TALL { 2 } else { 1 };
+    let mut reserved = TIMELINE;
+    for band in graphs::bands(model.shown(), width, rows) {
+        if lines.len() + band.len() + strip.len() + reserved > height {
+            break;
+        }
+        lines.extend(band);
+        reserved = LONG_TIMELINE;
+    }
+    lines.append(&mut strip);
+    if lines.len() + TIMELINE < height {
+        lines.push(StyledLine::new());
+    }
     lines
 }
 

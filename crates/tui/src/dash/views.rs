@@ -214,15 +214,7 @@ fn facts(state: &ClusterView, node: &Node, s: &Status) -> Vec<(&'static str, Str
                 snapshot.unwrap_or_default()
             ),
         ),
-        (
-            "leader",
-            format!(
-                "{}, heartbeat {} old, quorum ack {} old",
-                or(s.leader.map(|node_id| format!("n{node_id}"))),
-                or(s.heartbeat_age_ms.map(age)),
-                or(s.quorum_ack_age_ms.map(age))
-            ),
-        ),
+        ("leader", leader(s)),
         (
             "elections",
             format!(
@@ -254,6 +246,22 @@ fn facts(state: &ClusterView, node: &Node, s: &Status) -> Vec<(&'static str, Str
             ),
         ),
     ]
+}
+
+/// Whom a node follows, or that it leads, and when that was last confirmed.
+fn leader(s: &Status) -> String {
+    let mut text = match s.leader {
+        Some(node_id) if NodeId(node_id) == s.node_id() => "this server".to_owned(),
+        Some(node_id) => format!("n{node_id}"),
+        None => "none".to_owned(),
+    };
+    if let Some(ms) = s.heartbeat_age_ms {
+        text += &format!(", last heartbeat {} ago", age(ms));
+    }
+    if let Some(ms) = s.quorum_ack_age_ms {
+        text += &format!(", a majority answered {} ago", age(ms));
+    }
+    text
 }
 
 fn peers(state: &ClusterView, s: &Status) -> Vec<StyledLine> {

@@ -111,9 +111,9 @@ fn the_filter_is_for_nodes_and_for_the_timeline() {
     let rows = text.lines().filter(|l| l.contains("FOLLOWER") || l.contains("UNREACHABLE")).count();
     assert_eq!(rows, 1, "{text}");
     press(&mut model, "Esc");
-    type_in(&mut model, "2/n2 t42");
+    type_in(&mut model, "2/n1 t41");
     let text = screen(&model, 80, 24);
-    assert!(text.contains("CANDIDATE, votes for itself") && !text.contains("lost n1"), "{text}");
+    assert!(text.contains("server 1 asked for votes") && !text.contains("lost the"), "{text}");
 }
 
 #[test]
@@ -212,12 +212,13 @@ fn views_details_and_every_event() {
         &model,
         &["DETAILS OF n1", "conn_refused: Connection refused", "n2, 2.0s ago", "raft id 1"],
     );
+    shows(&model, &["leader        this server, a majority answered 0.0s ago\n"]);
     type_in(&mut model, "j");
     shows(&model, &["DETAILS OF n2", "peer n1", "NOT connected, seen 2.0s ago", "no_leader"]);
     type_in(&mut model, "2");
-    shows(&model, &["PRECANDIDATE (connection_lost): yes n3; silent n1"]);
+    shows(&model, &["server 3 lost the leader: the connection to server 1 broke"]);
     press(&mut model, "Enter");
-    shows(&model, &["pre-vote of n3: yes in 3ms", "CANDIDATE, asks n3 for its vote"]);
+    shows(&model, &["got a pre-vote from server 3 in 3ms", "asked server 3 for a vote"]);
     type_in(&mut model, "3");
     shows(&model, &["CONNECTIONS", "X 2.0s", "0.4ms", "dash"]);
     type_in(&mut model, "4");

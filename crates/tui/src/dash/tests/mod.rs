@@ -176,6 +176,7 @@ fn born(node_id: u32) -> Vec<Event> {
         1 => vec![
             event(1, then - 900, 0, "started", None, ""),
             event(1, then, 41, "timeout", None, "no_leader"),
+            event(1, then + 1, 41, "prevote_asked", Some(2), ""),
             answered(event(1, then + 2, 41, "prevote", Some(2), ""), true, 2),
             answered(event(1, then + 3, 41, "prevote", Some(3), ""), true, 2),
             event(1, then + 4, 41, "vote_asked", Some(2), ""),
@@ -236,8 +237,9 @@ fn lost(node_id: u32) -> Vec<Event> {
     if node_id == 2 {
         events.extend([
             event(2, then + 20, 42, "timeout", None, "connection_lost"),
+            event(2, then + 21, 42, "prevote_asked", Some(1), ""),
             event(2, then + 22, 42, "prevote_asked", Some(3), ""),
-            answered(event(2, then + 21, 42, "prevote", Some(1), "not_answered"), false, 1),
+            answered(event(2, then + 23, 42, "prevote", Some(1), "not_answered"), false, 1),
             answered(event(2, then + 24, 42, "prevote", Some(3), ""), true, 3),
             event(2, then + 25, 42, "vote_asked", Some(3), ""),
         ]);

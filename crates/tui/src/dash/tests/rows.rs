@@ -319,3 +319,16 @@ fn roles_are_never_shown_by_colour_alone() {
         assert_eq!(terminal.backend().buffer()[at].fg, fg, "{word}");
     }
 }
+
+#[test]
+fn a_leader_that_was_without_a_majority_leads_since_it_came_back() {
+    let mut model = healthy();
+    let again = |node_id| Event {
+        same_leader: true,
+        ..event(node_id, NOW - 5000, 41, "new_leader", Some(1), "")
+    };
+    tell(&mut model, Status { events: vec![again(2)], ..at(60, 2, "follower", 41) });
+    assert!(screen(&model, 80, 24).contains("leader n1 t41 for 11m"), "only a follower was away");
+    tell(&mut model, Status { events: vec![again(1)], ..at(60, 1, "leader", 41) });
+    assert!(screen(&model, 80, 24).contains("leader n1 t41 for 5.0s"));
+}

@@ -6,10 +6,8 @@ use crate::dash::update::{Msg, update};
 
 #[track_caller]
 fn check(model: &Model, at_80: &str, at_120: &str) {
-    for (expected, width, height) in [(at_80, 80, 24), (at_120, 120, 40)] {
-        let shown = screen(model, width, height);
-        assert_eq!(shown, expected[1..], "\n{shown}");
-    }
+    let shown = [screen(model, 80, 24), screen(model, 120, 40)];
+    assert!(shown == [&at_80[1..], &at_120[1..]], "\n{}", shown.concat());
 }
 
 #[test]
@@ -44,18 +42,18 @@ const OK_80: &str = "
  n2   FOLLOWER        41  89,132    0  0.2s    2.9ms  212  0.0s
  n3   FOLLOWER        41  89,132    0  0.2s    2.9ms  213  0.0s
 
- commit/s ██▆█▆██▆█ 14     commit p99 ███████ 5.2ms  msgs/s ▅██████▅███ 129
- fsync p99  n1 ▇████ 3.5ms  n2 ▇████ 3.5ms  n3 ▇████ 3.5ms  sess ███ 636
+ commit/s 14         0-20   commit p99 5.2ms  0-10ms   msgs/s 129         0-200
+ ▆▆▅▆▅▆▆▅▆▅▆▆▅▆▅▆▆▅▆▅▆▆▅▆   ▅▅▅▅▅▅▅▅▅▅▅▅▅▅▅▅▅▅▅▅▅▅▅▅   ▆▆▆▆▆▆▄▆▆▆▆▆▆▄▆▆▆▆▆▆▄▆▆▆
+
  leader  n1========================================================== 2s/column
  term    41
 
  TIMELINE  newest first, UTC
- 11:49:08.010 t41  n1 LEADER, 3 of 3 votes in 10ms, leaderless 910ms
- 11:49:08.004 t41  n1 CANDIDATE, votes for itself; yes n2 n3
- 11:49:08.000 t41  n1 PRECANDIDATE (no_leader): yes n2 n3
- 11:49:07.100 -    n1 started
-
-
+ 11:49:08.012 t41  server 3 followed server 1, after 912ms without a leader
+ 11:49:08.012 t41  server 2 followed server 1, after 912ms without a leader
+ 11:49:08.010 t41  server 1 was elected in 9ms, after 910ms without a leader
+ 11:49:08.001 t41  server 1 asked for votes; servers 2 and 3 agreed
+ 11:49:07.100 -    server 1 started
 
 
 
@@ -71,23 +69,23 @@ const OK_120: &str = "
  n2   FOLLOWER        41   n1  89,132  89,130  89,130    0  0.2s    2.9ms  212  0.0s
  n3   FOLLOWER        41   n1  89,132  89,130  89,130    0  0.2s    2.9ms  213  0.0s
 
- commit/s ▆█▆██▆█▆██▆█ 14     commit p99 ██████████ 5.2ms  msgs/s ███▅██████▅███ 129    sessions ████████████ 636
- fsync p99  n1 ████▇████▇████▇████▇████ 3.5ms  n2 ████▇████▇████▇████▇████ 3.5ms  n3 ████▇████▇████▇████▇████ 3.5ms
+ commit/s 14            0-20   commit p99 5.2ms     0-10ms   msgs/s 129            0-200   sessions 636         0-1000
+  ▄ ▄▄ ▄ ▄▄ ▄ ▄▄ ▄ ▄▄ ▄ ▄▄ ▄   ▁▁▁▁▁▁▁▁▁▁▁▁▁▁▁▁▁▁▁▁▁▁▁▁▁▁▁   ▃▃ ▃▃▃▃▃▃ ▃▃▃▃▃▃ ▃▃▃▃▃▃ ▃▃▃   ▃▃▃▃▃▃▃▃▃▃▃▃▃▃▃▃▃▃▃▃▃▃▃▃▃▃▃
+ ███████████████████████████   ███████████████████████████   ██▆██████▆██████▆██████▆███   ███████████████████████████
+
+ n1 fsync 3.5ms        0-5ms   n2 fsync 3.5ms        0-5ms   n3 fsync 3.5ms        0-5ms
+ ▄▄▂▃▃▄▄▂▃▃▄▄▂▃▃▄▄▂▃▃▄▄▂▃▃▄▄   ▄▄▂▃▃▄▄▂▃▃▄▄▂▃▃▄▄▂▃▃▄▄▂▃▃▄▄   ▄▄▂▃▃▄▄▂▃▃▄▄▂▃▃▄▄▂▃▃▄▄▂▃▃▄▄
+ ███████████████████████████   ███████████████████████████   ███████████████████████████
+
  leader  n1================================================================================================== 2s/column
  term    41
 
  TIMELINE  newest first, UTC
- 11:49:08.010 t41  n1 LEADER, 3 of 3 votes in 10ms, leaderless 910ms
- 11:49:08.004 t41  n1 CANDIDATE, votes for itself; yes n2 n3
- 11:49:08.000 t41  n1 PRECANDIDATE (no_leader): yes n2 n3
- 11:49:07.100 -    n1 started
-
-
-
-
-
-
-
+ 11:49:08.012 t41  server 3 followed server 1, after 912ms without a leader
+ 11:49:08.012 t41  server 2 followed server 1, after 912ms without a leader
+ 11:49:08.010 t41  server 1 was elected in 9ms, after 910ms without a leader
+ 11:49:08.001 t41  server 1 asked for votes; servers 2 and 3 agreed
+ 11:49:07.100 -    server 1 started
 
 
 
@@ -115,20 +113,20 @@ const ELECTING_80: &str = "
  n2   CANDIDATE       42  89,132    -  2.0s    2.9ms  212  0.4s  no_leader
  n3   FOLLOWER        42  89,132    -  2.0s  810ms!!  213  0.4s  slow_disk …
 
- commit/s ▆█▆██▆█▆▁ 0      commit p99 ██████  -      msgs/s █████▅████▁ 0
- fsync p99  n2 ████▇████▇▇ 2.9ms  n3 ▂▂▂▂▂▂▂▂▂▂█ 810ms  sess ████████▆ 425
+ commit/s 0          0-20   commit p99 -      0-10ms   msgs/s 0           0-200
+ ▅▆▅▆▆▅▆▅▆▆▅▆▅▆▆▅▆▅▆▆▅▆▅▁   ▅▅▅▅▅▅▅▅▅▅▅▅▅▅▅▅▅▅▅▅▅▅▅    ▆▆▆▆▄▆▆▆▆▆▆▄▆▆▆▆▆▆▄▆▆▆▆▁
+
  leader  n1========================================================?? 2s/column
  term    41
 
  TIMELINE  newest first, UTC
- 12:01:09.235 t42  n2 no majority yet: 1 of 3 votes
- 12:01:09.235 t42  n2 CANDIDATE, votes for itself
- 12:01:09.230 t42  n2 PRECANDIDATE (connection_lost): yes n3; silent n1
- 12:01:09.210 t41  n2 lost n1: connection_lost (so did n3)
- 11:49:08.010 t41  n1 LEADER, 3 of 3 votes in 10ms, leaderless 910ms
- 11:49:08.004 t41  n1 CANDIDATE, votes for itself; yes n2 n3
- 11:49:08.000 t41  n1 PRECANDIDATE (no_leader): yes n2 n3
- 11:49:07.100 -    n1 started
+ 12:01:09.210 t41  server 3 lost the leader: the connection to server 1 broke
+ 12:01:09.210 t41  server 2 lost the leader: the connection to server 1 broke
+ 11:49:08.012 t41  server 3 followed server 1, after 912ms without a leader
+ 11:49:08.012 t41  server 2 followed server 1, after 912ms without a leader
+ 11:49:08.010 t41  server 1 was elected in 9ms, after 910ms without a leader
+ 11:49:08.001 t41  server 1 asked for votes; servers 2 and 3 agreed
+ 11:49:07.100 -    server 1 started
   q quit  ? help  Enter detail  Tab pane  1-5 views  / filter  f freeze
 ";
 
@@ -142,25 +140,25 @@ const ELECTING_120: &str = "
  n2   CANDIDATE       42   n2  89,132  89,130  89,130    -  2.0s    2.9ms  212  0.4s  no_leader
  n3   FOLLOWER        42   n2  89,132  89,130  89,130    -  2.0s  810ms!!  213  0.4s  slow_disk no_leader
 
- commit/s ▆██▆█▆██▆█▆▁ 0      commit p99 █████████  -      msgs/s █▅██████▅████▁ 0      sessions ███████████▆ 425
- fsync p99  n2 ██▇████▇████▇████▇████▇████▇▇ 2.9ms  n3 ▂▂▂▂▂▂▂▂▂▂▂▂▂▂▂▂▂▂▂▂▂▂▂▂▂▂▂▂█ 810ms
+ commit/s 0             0-20   commit p99 -         0-10ms   msgs/s 0              0-200   sessions 425         0-1000
+  ▄▄ ▄ ▄▄ ▄ ▄▄ ▄ ▄▄ ▄ ▄▄ ▄     ▁▁▁▁▁▁▁▁▁▁▁▁▁▁▁▁▁▁▁▁▁▁▁▁▁▁     ▃▃▃▃▃▃ ▃▃▃▃▃▃ ▃▃▃▃▃▃ ▃▃▃▃    ▃▃▃▃▃▃▃▃▃▃▃▃▃▃▃▃▃▃▃▃▃▃▃▃▃▃
+ ██████████████████████████▁   ██████████████████████████    ▆██████▆██████▆██████▆████▁   ███████████████████████████
+
+ n1 fsync -             0-2s   n2 fsync 2.9ms         0-2s   n3 fsync 810ms         0-2s
+
+ ▂▂▂▂▂▂▂▂▂▂▂▂▂▂▂▂▂▂▂▂▂▂▂▂▂▂    ▂▂▂▂▂▂▂▂▂▂▂▂▂▂▂▂▂▂▂▂▂▂▂▂▂▂▂   ▂▂▂▂▂▂▂▂▂▂▂▂▂▂▂▂▂▂▂▂▂▂▂▂▂▂█
+
  leader  n1================================================================================================?? 2s/column
  term    41
 
  TIMELINE  newest first, UTC
- 12:01:09.235 t42  n2 no majority yet: 1 of 3 votes
- 12:01:09.235 t42  n2 CANDIDATE, votes for itself
- 12:01:09.230 t42  n2 PRECANDIDATE (connection_lost): yes n3; silent n1
- 12:01:09.210 t41  n2 lost n1: connection_lost (so did n3)
- 11:49:08.010 t41  n1 LEADER, 3 of 3 votes in 10ms, leaderless 910ms
- 11:49:08.004 t41  n1 CANDIDATE, votes for itself; yes n2 n3
- 11:49:08.000 t41  n1 PRECANDIDATE (no_leader): yes n2 n3
- 11:49:07.100 -    n1 started
-
-
-
-
-
+ 12:01:09.210 t41  server 3 lost the leader: the connection to server 1 broke
+ 12:01:09.210 t41  server 2 lost the leader: the connection to server 1 broke
+ 11:49:08.012 t41  server 3 followed server 1, after 912ms without a leader
+ 11:49:08.012 t41  server 2 followed server 1, after 912ms without a leader
+ 11:49:08.010 t41  server 1 was elected in 9ms, after 910ms without a leader
+ 11:49:08.001 t41  server 1 asked for votes; servers 2 and 3 agreed
+ 11:49:07.100 -    server 1 started
 
 
 
@@ -187,18 +185,18 @@ const NO_QUORUM_80: &str = "
  n2   UNREACHABLE    ~41 ~89,132    -     -   ~2.9ms ~212 41.0s  timeout, …
  n3   FOLLOWER        41  89,552    -  6.0s    2.9ms  213  0.0s  no_leader
 
- commit/s █▆█▆▁▁▁▁▁ 0      commit p99 ██      -      msgs/s █▅████▁▁▁▁▁ 0
- fsync p99  n3 █▇████▇████▇████▇▇▇▇▇▇ 2.9ms  sess ███████████████▅▅▅▅▅ 213
+ commit/s 0          0-20   commit p99 -      0-10ms   msgs/s 0           0-200
+ ▆▅▆▅▆▆▅▆▅▆▆▅▆▅▆▆▅▆▅▁▁▁▁▁   ▅▅▅▅▅▅▅▅▅▅▅▅▅▅▅▅▅▅▅        ▃▅▅▅▅▅▅▃▅▅▅▅▅▅▃▅▅▅▅▁▁▁▁▁
+
  leader  n1=======================================================??? 2s/column
  term    41
 
  TIMELINE  newest first, UTC
- 12:01:44.200 t41  n3 lost n1: connection_lost; node 1 was not heard for 1200 ms
- 11:49:08.010 t41  n1 LEADER, 3 of 3 votes in 10ms, leaderless 910ms
- 11:49:08.004 t41  n1 CANDIDATE, votes for itself; yes n2 n3
- 11:49:08.000 t41  n1 PRECANDIDATE (no_leader): yes n2 n3
- 11:49:07.100 -    n1 started
-
+ 12:01:44.200 t41  server 3 lost the leader: the connection to server 1 broke
+ 11:49:08.012 t41  server 3 followed server 1, after 912ms without a leader
+ 11:49:08.012 t41  server 2 followed server 1, after 912ms without a leader
+ 11:49:08.010 t41  server 1 was elected in 9ms, after 910ms without a leader
+ 11:49:08.001 t41  server 1 asked for votes; servers 2 and 3 agreed
   q quit  ? help  Enter detail  Tab pane  1-5 views  / filter  f freeze
 ";
 
@@ -213,24 +211,24 @@ const NO_QUORUM_120: &str = "
  n2   UNREACHABLE    ~41  ~n1 ~89,132 ~89,130 ~89,130    -     -   ~2.9ms ~212 41.0s  timeout, seen by n3 41.1s ago
  n3   FOLLOWER        41   n1  89,552  89,550  89,550    -  6.0s    2.9ms  213  0.0s  no_leader
 
- commit/s █▆██▆█▆▁▁▁▁▁ 0      commit p99 █████      -      msgs/s ████▅████▁▁▁▁▁ 0      sessions ███████▅▅▅▅▅ 213
- fsync p99  n3 ███▇████▇████▇████▇████▇▇▇▇▇▇ 2.9ms
+ commit/s 0             0-20   commit p99 -         0-10ms   msgs/s 0              0-200   sessions 213         0-1000
+ ▄ ▄▄ ▄ ▄▄ ▄ ▄▄ ▄ ▄▄ ▄         ▁▁▁▁▁▁▁▁▁▁▁▁▁▁▁▁▁▁▁▁▁▁
+ ██████████████████████▁▁▁▁▁   ██████████████████████        ███▅██████▅██████▅████▁▁▁▁▁   ██████████████████████▅▅▅▅▅
+
+ n1 fsync -            0-5ms   n2 fsync -            0-5ms   n3 fsync 2.9ms        0-5ms
+ ▄▂▃▃▄▄▂▃▃▄▄▂▃▃▄▄▂▃▃▄▄▂                                      ▄▂▃▃▄▄▂▃▃▄▄▂▃▃▄▄▂▃▃▄▄▂▂▂▂▂▂
+ ██████████████████████                                      ███████████████████████████
+
  leader  n1===============================================================================================??? 2s/column
  term    41
 
  TIMELINE  newest first, UTC
- 12:01:44.200 t41  n3 lost n1: connection_lost; node 1 was not heard for 1200 ms
- 11:49:08.010 t41  n1 LEADER, 3 of 3 votes in 10ms, leaderless 910ms
- 11:49:08.004 t41  n1 CANDIDATE, votes for itself; yes n2 n3
- 11:49:08.000 t41  n1 PRECANDIDATE (no_leader): yes n2 n3
- 11:49:07.100 -    n1 started
-
-
-
-
-
-
-
+ 12:01:44.200 t41  server 3 lost the leader: the connection to server 1 broke
+ 11:49:08.012 t41  server 3 followed server 1, after 912ms without a leader
+ 11:49:08.012 t41  server 2 followed server 1, after 912ms without a leader
+ 11:49:08.010 t41  server 1 was elected in 9ms, after 910ms without a leader
+ 11:49:08.001 t41  server 1 asked for votes; servers 2 and 3 agreed
+ 11:49:07.100 -    server 1 started
 
 
 
@@ -255,18 +253,18 @@ const SPLIT_80: &str = "
  n2   FOLLOWER        41  89,146    0  0.2s    3.0ms  212  0.0s
  n3   LEADER          41  89,146    0     -    3.0ms  213  0.0s
 
- commit/s █▆█▆██▆█▆ 9      commit p99 ███████ 5.2ms  msgs/s ██████▅████ 129
- fsync p99  n1 ████▇ 2.9ms  n2 ████▇ 2.9ms  n3 ████▇ 2.9ms  sess ███ 636
+ commit/s 9          0-20   commit p99 5.2ms  0-10ms   msgs/s 129         0-200
+ ▆▅▆▅▆▆▅▆▅▆▆▅▆▅▆▆▅▆▅▆▆▅▆▅   ▅▅▅▅▅▅▅▅▅▅▅▅▅▅▅▅▅▅▅▅▅▅▅▅   ▆▆▆▆▆▄▆▆▆▆▆▆▄▆▆▆▆▆▆▄▆▆▆▆
+
  leader  n1=========================================================| 2s/column
  term    41
 
  TIMELINE  newest first, UTC
- 11:49:08.010 t41  n1 LEADER, 3 of 3 votes in 10ms, leaderless 910ms
- 11:49:08.004 t41  n1 CANDIDATE, votes for itself; yes n2 n3
- 11:49:08.000 t41  n1 PRECANDIDATE (no_leader): yes n2 n3
- 11:49:07.100 -    n1 started
-
-
+ 11:49:08.012 t41  server 3 followed server 1, after 912ms without a leader
+ 11:49:08.012 t41  server 2 followed server 1, after 912ms without a leader
+ 11:49:08.010 t41  server 1 was elected in 9ms, after 910ms without a leader
+ 11:49:08.001 t41  server 1 asked for votes; servers 2 and 3 agreed
+ 11:49:07.100 -    server 1 started
 
 
   q quit  ? help  Enter detail  Tab pane  1-5 views  / filter  f freeze
@@ -282,23 +280,23 @@ const SPLIT_120: &str = "
  n2   FOLLOWER        41   n1  89,146  89,144  89,144    0  0.2s    3.0ms  212  0.0s
  n3   LEADER          41   n3  89,146  89,144  89,144    0     -    3.0ms  213  0.0s
 
- commit/s █▆██▆█▆██▆█▆ 9      commit p99 ██████████ 5.2ms  msgs/s ██▅██████▅████ 129    sessions ████████████ 636
- fsync p99  n1 ███▇████▇████▇████▇████▇ 2.9ms  n2 ███▇████▇████▇████▇████▇ 2.9ms  n3 ███▇████▇████▇████▇████▇ 2.9ms
+ commit/s 9             0-20   commit p99 5.2ms     0-10ms   msgs/s 129            0-200   sessions 636         0-1000
+ ▄ ▄▄ ▄ ▄▄ ▄ ▄▄ ▄ ▄▄ ▄ ▄▄ ▄    ▁▁▁▁▁▁▁▁▁▁▁▁▁▁▁▁▁▁▁▁▁▁▁▁▁▁▁   ▃ ▃▃▃▃▃▃ ▃▃▃▃▃▃ ▃▃▃▃▃▃ ▃▃▃▃   ▃▃▃▃▃▃▃▃▃▃▃▃▃▃▃▃▃▃▃▃▃▃▃▃▃▃▃
+ ███████████████████████████   ███████████████████████████   █▆██████▆██████▆██████▆████   ███████████████████████████
+
+ n1 fsync 2.9ms        0-5ms   n2 fsync 2.9ms        0-5ms   n3 fsync 2.9ms        0-5ms
+ ▄▂▃▃▄▄▂▃▃▄▄▂▃▃▄▄▂▃▃▄▄▂▃▃▄▄▂   ▄▂▃▃▄▄▂▃▃▄▄▂▃▃▄▄▂▃▃▄▄▂▃▃▄▄▂   ▄▂▃▃▄▄▂▃▃▄▄▂▃▃▄▄▂▃▃▄▄▂▃▃▄▄▂
+ ███████████████████████████   ███████████████████████████   ███████████████████████████
+
  leader  n1=================================================================================================| 2s/column
  term    41
 
  TIMELINE  newest first, UTC
- 11:49:08.010 t41  n1 LEADER, 3 of 3 votes in 10ms, leaderless 910ms
- 11:49:08.004 t41  n1 CANDIDATE, votes for itself; yes n2 n3
- 11:49:08.000 t41  n1 PRECANDIDATE (no_leader): yes n2 n3
- 11:49:07.100 -    n1 started
-
-
-
-
-
-
-
+ 11:49:08.012 t41  server 3 followed server 1, after 912ms without a leader
+ 11:49:08.012 t41  server 2 followed server 1, after 912ms without a leader
+ 11:49:08.010 t41  server 1 was elected in 9ms, after 910ms without a leader
+ 11:49:08.001 t41  server 1 asked for votes; servers 2 and 3 agreed
+ 11:49:07.100 -    server 1 started
 
 
 
