@@ -12,7 +12,7 @@ mod testing;
 mod tests;
 mod text;
 
-use files::{Files, Reopen};
+use files::{Files, Reopen, Series};
 use journal::StandardError;
 pub use journal::error_prefix;
 use json::Json;
@@ -26,7 +26,7 @@ use tracing_subscriber::registry::LookupSpan;
 use tracing_subscriber::{EnvFilter, Layer, Registry, fmt, reload};
 
 /// Days of log files that a full-screen program keeps.
-const DAYS_OF_FILES: usize = 5;
+const DAYS_OF_FILES: usize = 7;
 
 /// The settings of a server's log.
 #[derive(Clone, Debug)]
@@ -97,7 +97,10 @@ pub fn server(setup: Setup) -> io::Result<Log> {
     let (file, guard, reopen) = match &setup.dir {
         None => (None, None, None),
         Some(dir) => {
-            let files = Files::open(dir, &format!("rustchat-{}", setup.node), setup.keep)?;
+            let name = format!("rustchat-{}", setup.node);
+            // The umask decides, so that a log collector can be allowed to read them.
+            let files =
+                Files::open(Series { dir: dir.clone(), name, keep: setup.keep, mode: 0o666 })?;
             let text = setup.json == Some(false);
             let layer = lines(files.lines, text.then_some(false), json.clone());
             (Some(layer), Some(files.guard), Some(files.reopen))
@@ -127,12 +130,14 @@ where
     }
 }
 
-/// Logs to daily files in `dir/log`, for programs with a full-screen display. `RUSTCHAT_LOG` sets
-/// the level or filters. Dropping the guard writes buffered lines. Returns `None`, and logs
-/// nothing, if the file cannot be opened.
+/// Logs to private daily files in `dir/log`, for programs with a full-screen display.
+/// `RUSTCHAT_LOG` sets the level or filters. Dropping the guard writes buffered lines. Returns
+/// `None`, and logs nothing, if the file cannot be opened.
 #[must_use]
 pub(crate) fn to_file(dir: &Path, name: &str) -> Option<WorkerGuard> {
-    let Files { lines, guard, .. } = Files::open(&dir.join("log"), name, DAYS_OF_FILES).ok()?;
+    let series =
+        Series { dir: dir.join("log"), name: name.to_owned(), keep: DAYS_OF_FILES, mode: 0o600 };
+    let Files { lines, guard, .. } = Files::open(series).ok()?;
     let level = std::env::var("RUSTCHAT_LOG").ok().filter(|level| !level.is_empty());
     let filter = level.and_then(|level| filters(&level, "").ok());
     let filter = filter.or_else(|| filters("info", "").ok())?;
