@@ -2,6 +2,7 @@
 //! removed at the end, unless the data is to be kept.
 
 mod guide;
+mod restart;
 pub(crate) mod servers;
 
 use anyhow::{Context, bail};
@@ -28,7 +29,7 @@ const WELCOME_IN_ROOM: &str = "@{user}, this room is yours: /who lists its membe
     changes what it is about. An @ before a name makes a message stand out, like this one.";
 /// Time limit for the first election; far more than it needs.
 const LEADER_TIMEOUT: Duration = Duration::from_secs(30);
-/// Poll interval while waiting for a leader.
+/// Poll interval for a leader, and for requests to restart servers.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Opens the chat of `user` once the servers have a leader. Without a terminal, prints how to join.
@@ -39,8 +40,11 @@ pub(crate) async fn show(servers: &mut Servers, user: &str) -> anyhow::Result<()
     let guide = if user == "guide" { "host" } else { "guide" };
     let second = command_for(servers, guest)?;
     let dash = dash_command(servers)?;
+    let restart = restart::script(servers)?;
     if !(std::io::stdin().is_terminal() && std::io::stdout().is_terminal()) {
         print(&format!("{}\n{second}\n{dash}\n", command_for(servers, user)?))?;
+        print_line(&format!("the servers' process IDs: {}", servers.processes(Some(leader))));
+        print_line(&format!("to start those that you have killed: {restart}"));
         print_line("the servers are running; press Ctrl-C to stop them");
         return watch(servers).await;
     }
@@ -50,13 +54,21 @@ pub(crate) async fn show(servers: &mut Servers, user: &str) -> anyhow::Result<()
         .replace("{room}", guide::ROOM)
         .replace("{second}", &script(servers, guest, &second)?)
         .replace("{dash}", &script(servers, "dash", &dash)?)
-        .replace("{servers}", &servers.processes(leader));
+        .replace("{restart}", &restart)
+        .replace("{servers}", &servers.processes(Some(leader)));
     let text = Welcome { direct, room: WELCOME_IN_ROOM.replace("{user}", user) };
     guide::welcome(&config, guide, &text).await.context("writing the welcome")?;
     print_line("to join as another user, run this in a second terminal:");
     print_line(&second);
-    let chat = Box::pin(rustchat_tui::chat::run(config, ChatOptions::default()));
-    match chat.await? {
+    let mut chat = Box::pin(rustchat_tui::chat::run(config, ChatOptions::default()));
+    let mut poll = tokio::time::interval(POLL_INTERVAL);
+    let ended = loop {
+        tokio::select! {
+            ended = &mut chat => break ended?,
+            _ = poll.tick() => restart::answer_request(servers),
+        }
+    };
+    match ended {
         Ended::Quit { .. } => Ok(()),
         Ended::Failed(why) => bail!(why),
     }
@@ -95,9 +107,10 @@ async fn wait_for_leader(servers: &mut Servers) -> anyhow::Result<NodeId> {
 
 /// Waits until all servers have stopped.
 async fn watch(servers: &mut Servers) -> anyhow::Result<()> {
-    let mut look = tokio::time::interval(Duration::from_secs(1));
+    let mut poll = tokio::time::interval(POLL_INTERVAL);
     while servers.running() > 0 {
-        look.tick().await;
+        poll.tick().await;
+        restart::answer_request(servers);
     }
     bail!("all servers have stopped")
 }

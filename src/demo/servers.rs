@@ -173,9 +173,9 @@ impl Servers {
     }
 
     /// The process ID of each server, for users who want to kill one.
-    pub(crate) fn processes(&self, leader: NodeId) -> String {
+    pub(crate) fn processes(&self, leader: Option<NodeId>) -> String {
         let each = self.children.iter().map(|(node_id, child)| {
-            let leads = if *node_id == leader { ", leader" } else { "" };
+            let leads = if Some(*node_id) == leader { ", leader" } else { "" };
             format!("{} (n{node_id}{leads})", child.id())
         });
         each.collect::<Vec<_>>().join(", ")
@@ -186,10 +186,17 @@ impl Servers {
         log(&self.dir, node_id)
     }
 
+    /// The servers whose processes have ended.
+    pub(crate) fn stopped(&mut self) -> Vec<NodeId> {
+        let ended = |(node_id, child): &mut (NodeId, Child)| {
+            (!matches!(child.try_wait(), Ok(None))).then_some(*node_id)
+        };
+        self.children.iter_mut().filter_map(ended).collect()
+    }
+
     /// Number of servers that are running.
     pub(crate) fn running(&mut self) -> usize {
-        let running = |child: &mut Child| matches!(child.try_wait(), Ok(None));
-        self.children.iter_mut().filter_map(|(_, child)| running(child).then_some(())).count()
+        self.children.len() - self.stopped().len()
     }
 
     /// Finds free ports and writes `nodes.conf`. All ports stay bound until then, so that none is
@@ -379,7 +386,7 @@ mod tests {
         let dir = servers.dir.clone();
         let pids: Vec<_> = servers.children.iter().map(|(_, child)| child.id()).collect();
         let named = format!("{} (n1), {} (n2, leader)", pids[0], pids[1]);
-        assert_eq!(servers.processes(NodeId(2)), named);
+        assert_eq!(servers.processes(Some(NodeId(2))), named);
         let panicked = std::panic::catch_unwind(std::panic::AssertUnwindSafe(move || {
             let _servers = servers;
             panic!("on purpose");

@@ -90,6 +90,33 @@ fn its_commands_work_and_a_signal_removes_everything() {
 }
 
 #[test]
+fn a_killed_server_comes_back_and_ends_with_the_demo() {
+    let mut demo = Demo::start(&[]);
+    demo.command();
+    let dir = demo.dirs().pop().expect("a directory");
+    let restart = || {
+        let output = Command::new("sh").arg(dir.join("restart")).output().unwrap();
+        assert!(output.status.success(), "{}", texts(&output).1);
+        texts(&output).0
+    };
+    // The second round needs the process ID that the first one has printed.
+    for _ in 0..2 {
+        let running = restart();
+        let ids = running.strip_prefix("All servers are running.\nProcess IDs: ").expect(&running);
+        signal(ids.split(' ').next().unwrap().parse().unwrap(), "KILL");
+        let is_back = || restart().starts_with("Server 1 starts again.").then_some(());
+        wait_until(END, "the demo finds that it has ended", is_back);
+        let mut status = program(demo.home.path());
+        status.args(["status", "--wait", "healthy", "--within", "30s", "--nodes"]);
+        let status = status.arg(dir.join("nodes.conf")).output().unwrap();
+        assert!(status.status.success(), "{:?}", texts(&status));
+    }
+    signal(demo.child.id(), "INT");
+    assert_eq!(demo.ended(), Some(0));
+    gone(&dir);
+}
+
+#[test]
 fn kept_data_stays_and_its_servers_do_not() {
     let mut demo = Demo::start(&["--keep"]);
     demo.command();
