@@ -34,7 +34,8 @@ impl NotifyMethods {
             is_modern: !["", "linux", "dumb"].contains(&term.as_str()),
             has_tmux: is_set("TMUX"),
             has_777: is(&["rxvt", "foot"]) || is_set("VTE_VERSION"),
-            shows: is(&["rxvt", "foot", "kitty", "ghostty", "iterm", "wezterm"]),
+            // urxvt shows them only with an extension that distributions do not include.
+            shows: is(&["foot", "kitty", "ghostty", "iterm", "wezterm"]),
             has_desktop: has_program && has_screen && !is_set("SSH_CONNECTION"),
         }
     }
@@ -110,6 +111,8 @@ mod tests {
                 false,
             ),
             (&[("TERM", "foot")], seven, false),
+            (&[("TERM", "rxvt-unicode-256color")], seven, false),
+            (&[("TERM", "rxvt-unicode-256color"), ("DISPLAY", ":0")], "\x07", true),
             (&[("TERM", "xterm-256color"), ("VTE_VERSION", "7600")], seven, false),
             (&[("TERM", "tmux-256color"), ("TMUX", "/tmp/tmux")], wrapped, false),
             (&[("TERM", "linux")], "\x07", false),

@@ -1,9 +1,10 @@
 //! Other programs that the chat screen starts: the browser, the clipboard of the desktop, and the
-//! user's editor. None is run through a shell.
+//! user's editor. No text or link passes through a shell.
 
 use rustchat_chat::limits;
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, ErrorKind, Read, Write};
+use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::time::Duration;
@@ -17,6 +18,10 @@ const CLIPBOARD_TIMEOUT: Duration = Duration::from_secs(2);
 const MAX_EDITED_BYTES: u64 = 8 * limits::BODY_BYTES as u64;
 /// The editor if the environment names none.
 const EDITOR: &str = "vi";
+/// Exit codes with which a shell reports the fate of a command.
+const NOT_EXECUTABLE: i32 = 126;
+const NOT_FOUND: i32 = 127;
+const KILLED: RangeInclusive<i32> = 129..=192;
 /// Clipboard programs: the variable that indicates their desktop, their name and their arguments.
 const COPIERS: [(&str, &str, &[&str]); 3] = [
     ("WAYLAND_DISPLAY", "wl-copy", &[]),
@@ -106,9 +111,9 @@ pub(super) async fn edit(text: String) -> Result<String, String> {
 
 async fn edit_by(editor: &str, text: &str) -> Result<String, String> {
     let path = create(text).map_err(|why| format!("Cannot create a file for the editor: {why}"))?;
-    let mut words = editor.split_whitespace();
-    let program = words.next().unwrap_or(EDITOR);
-    let ended = Command::new(program).args(words).arg(&path).status().await;
+    // The variable is a shell command, as it is for git.
+    let script = format!("{editor} \"$@\"");
+    let ended = Command::new("sh").args(["-c", &script, "sh"]).arg(&path).status().await;
     let result = match ended {
         Ok(status) if status.success() => match read(&path) {
             Ok(Some(text)) => Ok(text),
@@ -119,16 +124,19 @@ async fn edit_by(editor: &str, text: &str) -> Result<String, String> {
             Err(why) => return Err(format!("{} cannot be read: {why}", path.display())),
         },
         Ok(status) => match status.code() {
-            Some(code) => Err(format!("The text is unchanged: {program} exited with code {code}")),
+            Some(NOT_EXECUTABLE | NOT_FOUND) => {
+                Err(format!("{editor} cannot be started: set VISUAL or EDITOR to an editor"))
+            }
+            Some(code) if !KILLED.contains(&code) => {
+                Err(format!("The text is unchanged: {editor} exited with code {code}"))
+            }
             // The editor was killed, not aborted by the user, so keep the saved text.
-            None => {
+            _ => {
                 let path = path.display();
-                return Err(format!("{program} was killed. The saved text is in {path}"));
+                return Err(format!("{editor} was killed. The saved text is in {path}"));
             }
         },
-        Err(why) => {
-            Err(format!("{program} cannot be started ({why}): set VISUAL or EDITOR to an editor"))
-        }
+        Err(why) => Err(format!("The editor needs sh, which cannot be started: {why}")),
     };
     drop(fs::remove_file(&path));
     result
@@ -197,6 +205,17 @@ mod tests {
     }
 
     #[tokio::test]
+    async fn the_editor_is_a_shell_command() {
+        let dir = tempfile::tempdir().unwrap();
+        let script = dir.path().join("my editor");
+        fs::write(&script, "printf '%s' \"$WORD $1\" >> \"$2\"").unwrap();
+        let editor = format!("WORD=b sh '{}' \"c  d\"", script.display());
+        assert_eq!(edit_by(&editor, "a ").await.as_deref(), Ok("a b c  d"));
+        let why = edit_by("2>/dev/null /no/such/editor", "a").await.unwrap_err();
+        assert!(why.contains("cannot be started: set VISUAL"), "{why}");
+    }
+
+    #[tokio::test]
     async fn saved_text_survives_a_crash_of_the_editor() {
         let dir = tempfile::tempdir().unwrap();
         let script = dir.path().join("editor.sh");
@@ -205,10 +224,8 @@ mod tests {
             edit_by(&format!("sh {}", script.display()), "text").await
         };
         assert_eq!(edited("exit 0").await.as_deref(), Ok("saved"));
-        assert_eq!(
-            edited("exit 1").await,
-            Err("The text is unchanged: sh exited with code 1".into())
-        );
+        let why = edited("exit 1").await.unwrap_err();
+        assert!(why.starts_with("The text is unchanged: sh ") && why.ends_with(" code 1"), "{why}");
         let why = edited("kill -KILL $$").await.unwrap_err();
         let path = Path::new(why.rsplit(' ').next().unwrap());
         assert_eq!(fs::read_to_string(path).unwrap(), "saved", "{why}");
