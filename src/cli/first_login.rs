@@ -21,8 +21,11 @@ use tokio::time::timeout;
 const ATTEMPTS: usize = 5;
 /// Time limit for the logins. After it, the chat opens and keeps retrying.
 const LOGIN_TIMEOUT: Duration = Duration::from_secs(15);
-/// Time limit for the login of a second device.
-const SECOND_LOGIN_TIMEOUT: Duration = Duration::from_secs(5);
+/// Devices that a login with the password prepares besides its own: for another chat, and for a
+/// command or a third chat.
+const SPARE_DEVICES: usize = 2;
+/// Time limit for the login of a spare device.
+const SPARE_LOGIN_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Remembers a user who is logged in on this machine. Errors are only logged: the next chat asks
 /// for the name.
@@ -122,23 +125,23 @@ async fn offer_registration(config: &mut ClientConfig) -> Result<bool, Failure> 
     Ok(true)
 }
 
-/// Logs in with the password, also with a second device. The next chat on this machine, at the same
-/// time as this one, then needs no password.
+/// Logs in with the password, also with spare devices. A device serves one process at a time, and
+/// only the password can add one.
 async fn enroll(config: &ClientConfig) -> Result<(), ClientError> {
-    let client = try_log_in(config.clone()).await?;
-    let is_free = |state: &Path| {
-        let all = Device::look(state, &config.account.name).unwrap_or_default();
-        all.iter().any(|device| device.known && !device.held)
-    };
-    if !config.state_dir.as_deref().is_some_and(is_free) {
-        let mut second = config.clone();
-        second.account.register = false;
-        // A failure is ignored: the next chat then asks for the password.
-        if let Ok(Ok(second)) = timeout(SECOND_LOGIN_TIMEOUT, try_log_in(second)).await {
-            second.close().await;
-        }
+    let mut clients = vec![try_log_in(config.clone()).await?];
+    let mut spare = config.clone();
+    spare.account.register = false;
+    // Each client holds its device, so that the next one takes another.
+    while clients.len() <= SPARE_DEVICES {
+        // After a failure, a later process asks for the password.
+        let Ok(Ok(client)) = timeout(SPARE_LOGIN_TIMEOUT, try_log_in(spare.clone())).await else {
+            break;
+        };
+        clients.push(client);
     }
-    client.close().await;
+    for client in clients {
+        client.close().await;
+    }
     Ok(())
 }
 

@@ -3,6 +3,7 @@
 
 use crate::harness::{Cluster, Person, Terminal, wait_until};
 use crate::support::terminal;
+use std::os::unix::fs::MetadataExt;
 use std::time::Duration;
 
 /// Time for a change to show.
@@ -34,7 +35,7 @@ fn write_settings(person: &Person, text: &str) {
 }
 
 #[test]
-fn a_new_user_is_asked_once_and_a_second_terminal_asks_nothing() {
+fn a_new_user_is_asked_once_and_two_more_terminals_ask_nothing() {
     let cluster = Cluster::start(1);
     cluster.leader();
     let home = cluster.person("alice").home().to_owned();
@@ -51,11 +52,13 @@ fn a_new_user_is_asked_once_and_a_second_terminal_asks_nothing() {
         first.keys(answer);
     }
     first.wait_for(SOON, "alice@n1");
-    let second = Terminal::run(&home, words);
-    second.wait_for(SOON, "alice@n1");
-    let written = String::from_utf8_lossy(&second.written()).into_owned();
-    assert!(!written.contains("Password") && !written.contains("user name"), "{written}");
-    quit(second);
+    let others = [(); 2].map(|()| Terminal::run(&home, words));
+    for other in &others {
+        other.wait_for(SOON, "alice@n1");
+        let written = String::from_utf8_lossy(&other.written()).into_owned();
+        assert!(!written.contains("Password") && !written.contains("user name"), "{written}");
+    }
+    others.into_iter().for_each(quit);
     quit(first);
 }
 
@@ -77,6 +80,21 @@ fn a_wrong_password_does_not_register_a_user() {
     screen.keys("the password of alice\r");
     screen.wait_for(SOON, "alice@n1");
     quit(screen);
+}
+
+#[test]
+fn the_plain_mode_greets_once_and_only_the_user_can_read_the_log() {
+    let cluster = Cluster::start(1);
+    cluster.leader();
+    cluster.person("alice").register();
+    let laptop = cluster.person("alice").elsewhere("laptop").known().without_password();
+    let mut plain = screen(&laptop, &["--plain"], &[]);
+    plain.wait_for(SOON, "Password for alice:");
+    plain.keys("the password of alice\r");
+    plain.wait_for(SOON, "Connected to");
+    assert_eq!(plain.text().matches("You are alice.").count(), 1, "{}", plain.text());
+    let log = std::fs::read_dir(laptop.state().join("log")).unwrap().next().unwrap().unwrap();
+    assert_eq!(log.metadata().unwrap().mode() & 0o777, 0o600);
 }
 
 #[test]

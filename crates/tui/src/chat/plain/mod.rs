@@ -54,7 +54,8 @@ pub(super) async fn show(
     let mut output = PlainOutput { lines, commands, notify_methods: notify_methods(), reload };
     let mut printer = Printer::default();
     model.is_plain = true;
-    output.lines.push(format!("You are {}. /help lists the commands, /quit exits", model.name));
+    let mut greeting =
+        Some(format!("You are {}. /help lists the commands, /quit exits", model.name));
     let mut changes = client.changes();
     changes.mark_changed();
     let mut people = client.presence();
@@ -82,6 +83,11 @@ pub(super) async fn show(
         // The user's editor may have the terminal. A closed terminal ends the chat.
         let is_there = model.is_composing || {
             output.lines.extend(printer.lines(model));
+            // If the login needs a password, the chat ends and starts again.
+            let has_begun = model.ready() || !output.lines.is_empty();
+            if has_begun && !matches!(next, LoopStep::End(Some(_))) {
+                output.lines.splice(..0, greeting.take());
+            }
             input.resume().is_ok() && output.write().is_ok()
         };
         match next {
