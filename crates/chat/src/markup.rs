@@ -48,6 +48,14 @@ pub fn code(text: &str) -> Vec<Code> {
     found
 }
 
+/// Whether a text that is still being written ends in a span or a block, which is not closed yet.
+#[must_use]
+pub fn ends_in_code(text: &str) -> bool {
+    let last = code(&format!("{text}\n```")).pop().map_or(0, |code| code.whole.end);
+    let line = text.rfind('\n').map_or(0, |at| at + 1);
+    text.get(last.max(line)..).is_none_or(|rest| rest.contains('`'))
+}
+
 /// What its sender does, if the text is an action such as `/me waves`.
 #[must_use]
 pub fn action(text: &str) -> Option<&str> {
@@ -124,6 +132,16 @@ mod tests {
         assert_eq!(parts(text), [block, ("`y`", "y", None)]);
         assert_eq!(parts("```\n```"), [("```\n```", "", Some(""))]);
         assert_eq!(parts("```sh\nls `x`"), [("`x`", "x", None)]);
+    }
+
+    #[test]
+    fn unfinished_code_lasts_until_it_is_closed() {
+        for text in ["a `b", "`a` ``b`c", "```", "a\n```sh\nb\n"] {
+            assert!(ends_in_code(text), "{text}");
+        }
+        for text in ["", "a `b` c", "a `b\nc", "```\n`\n```\n"] {
+            assert!(!ends_in_code(text), "{text}");
+        }
     }
 
     #[test]

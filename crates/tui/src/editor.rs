@@ -109,10 +109,9 @@ impl Editor {
         !self.begins_pasted() && is_command(&self.text)
     }
 
-    /// Byte offset of the cursor.
     #[must_use]
-    pub(crate) const fn cursor(&self) -> usize {
-        self.cursor
+    pub(crate) fn before_cursor(&self) -> &str {
+        &self.text[..self.cursor]
     }
 
     #[must_use]
@@ -132,11 +131,6 @@ impl Editor {
     pub(crate) fn set_pasted(&mut self, text: &str) {
         self.set(text);
         self.pasted = 0..text.len();
-    }
-
-    /// Like [`Editor::set`], for a text that differs only in its last word.
-    pub(crate) fn complete(&mut self, text: &str) {
-        if self.begins_pasted() { self.set_pasted(text) } else { self.set(text) }
     }
 
     /// Takes the text out as it would have been typed, and adds it to the history.
@@ -228,6 +222,14 @@ impl Editor {
         }
         self.remember(Change::Other);
         self.splice(start..self.cursor, text);
+    }
+
+    /// Adds a space after a completed word, unless a space or punctuation follows.
+    pub(crate) fn end_word(&mut self) {
+        let next = self.text[self.cursor..].chars().next();
+        if next.is_none_or(|c| c == '\n' || c.is_alphanumeric()) {
+            self.splice(self.cursor..self.cursor, " ");
+        }
     }
 
     /// Inserts pasted text, as [`Editor::insert_text`] does. A paste never sends, and never begins a

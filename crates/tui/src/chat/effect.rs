@@ -54,6 +54,11 @@ pub(crate) enum Effect {
         /// The command that requested the change. Returned with the answer.
         command: String,
     },
+    /// Invite these users, each on their own.
+    Invite {
+        room: ConversationId,
+        names: Vec<String>,
+    },
     /// List the rooms whose names contain `search`.
     Rooms {
         search: String,

@@ -85,6 +85,12 @@ pub(crate) enum Msg {
         /// A status text, which may be empty, or why the change failed.
         result: Result<String, String>,
     },
+    /// The answer to `Effect::Invite`.
+    Invited {
+        room: ConversationId,
+        /// Each name, and why it was not invited.
+        outcomes: Vec<(String, Result<(), String>)>,
+    },
     /// The answer to `Effect::Rooms`.
     Rooms {
         search: String,

@@ -1,6 +1,7 @@
 //! Drives the chat screen with keys and client events.
 
 mod attention;
+mod completion;
 mod hostile;
 mod intents;
 mod names;

@@ -24,6 +24,20 @@ pub(super) async fn change_room(
     Ok(done)
 }
 
+/// Invites one user after the other. Returns each name with its outcome.
+pub(super) async fn invite(
+    client: &Client,
+    room: ConversationId,
+    names: Vec<String>,
+) -> Vec<(String, Result<(), String>)> {
+    let mut outcomes = Vec::new();
+    for name in names {
+        let order = RoomOrder::Role { name: name.clone(), change: RoleChange::Invite };
+        outcomes.push((name, change_room(client, room, order).await.map(drop)));
+    }
+    outcomes
+}
+
 /// Finds the user to whom the change applies. Removing a banned user would lift the ban, and
 /// unbanning a member would remove them, so the current role is checked.
 async fn find(

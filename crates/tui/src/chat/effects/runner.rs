@@ -3,7 +3,7 @@
 
 use super::memory_file::MemoryFile;
 use super::programs;
-use super::rooms::{self, change_room};
+use super::rooms::{self, change_room, invite};
 use super::search::{export, search};
 use crate::chat::effect::{Effect, SearchEffect};
 use crate::chat::model::ChatKey;
@@ -91,6 +91,7 @@ impl EffectRunner {
             effect @ (Effect::Join { .. }
             | Effect::Create { .. }
             | Effect::ChangeRoom { .. }
+            | Effect::Invite { .. }
             | Effect::Rooms { .. }
             | Effect::Members { .. }) => self.ask_about_rooms(effect),
             Effect::Search(effect) => self.search(effect),
@@ -151,6 +152,9 @@ impl EffectRunner {
             }),
             Effect::ChangeRoom { room, order, command } => self.ask(move |client| async move {
                 Msg::RoomChanged { command, result: change_room(&client, room, order).await }
+            }),
+            Effect::Invite { room, names } => self.ask(move |client| async move {
+                Msg::Invited { room, outcomes: invite(&client, room, names).await }
             }),
             Effect::Rooms { search, purpose } => self.ask(move |client| async move {
                 let result = client.rooms(&search).await;

@@ -5,15 +5,11 @@ use crate::chat::model::overlay::{Choice, Layer, Overlay, Word};
 use crate::keymap::Action;
 use crossterm::event::{KeyCode, KeyEvent};
 
-/// Opens the list for the word that follows `before` in the input.
-pub(super) fn open(model: &mut Model, before: &str, words: Vec<Word>) {
-    let typed = model.editor().text().get(before.len()..).unwrap_or_default().to_owned();
-    model.overlays.open(Overlay::Choice(Choice {
-        before: before.to_owned(),
-        typed,
-        words,
-        selected: None,
-    }));
+/// Opens the list for the word in the `length` bytes before the cursor.
+pub(super) fn open(model: &mut Model, length: usize, words: Vec<Word>) {
+    let text = model.editor().before_cursor();
+    let typed = text[text.len() - length..].to_owned();
+    model.overlays.open(Overlay::Choice(Choice { typed, words, selected: None }));
 }
 
 /// Moves in the open list, or closes it. Returns false if the key has its usual meaning.
@@ -21,16 +17,19 @@ pub(super) fn press(model: &mut Model, key: KeyEvent, action: Option<Action>) ->
     let Some(Overlay::Choice(mut choice)) = model.overlays.close(Layer::Choice) else {
         return false;
     };
+    let length = choice.in_input().len();
     let last = choice.words.len().saturating_sub(1);
     choice.selected = match (action, choice.selected) {
         (Some(Action::Send), Some(_)) => {
-            model.editor_mut().insert(' ');
+            model.editor_mut().end_word();
             return true;
         }
         (Some(Action::Escape), _) => {
-            model.editor_mut().complete(&format!("{}{}", choice.before, choice.typed));
+            model.editor_mut().replace_before(length, &choice.typed);
             return true;
         }
+        // There is nothing to choose from.
+        (Some(Action::Complete), None) if last == 0 => return false,
         (Some(Action::Complete | Action::Down | Action::Next), Some(at)) if at < last => {
             Some(at + 1)
         }
@@ -41,9 +40,7 @@ pub(super) fn press(model: &mut Model, key: KeyEvent, action: Option<Action>) ->
         (None, _) if key.code == KeyCode::BackTab => Some(last),
         _ => return false,
     };
-    if let Some(word) = choice.selected.and_then(|at| choice.words.get(at)) {
-        model.editor_mut().complete(&format!("{}{}", choice.before, word.text));
-    }
+    model.editor_mut().replace_before(length, choice.in_input());
     model.overlays.open(Overlay::Choice(choice));
     true
 }

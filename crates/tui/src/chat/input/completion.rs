@@ -1,85 +1,136 @@
-//! Completes the word before the cursor: a command, its argument, or a name.
+//! Completes the word before the cursor: a command, its argument, a name or an emoji.
 
 use super::choice;
 use crate::chat::effect::{Effect, RoomsFor};
-use crate::chat::model::commands::{Arg, COMMANDS};
-use crate::chat::model::overlay::Word;
+use crate::chat::model::commands::{self, Arg, COMMANDS};
+use crate::chat::model::overlay::{Layer, Word};
 use crate::chat::model::{Chat, Model};
 use crate::chat::text::emoji;
 use rustchat_chat::ids::UserId;
+use rustchat_chat::markup;
 use rustchat_chat::name::EVERYBODY;
 use std::collections::BTreeSet;
 
 /// Number of recent messages whose senders are offered first when a name is completed.
 const RECENT: usize = 200;
+/// Characters after which a word begins, besides spaces.
+const BEFORE_WORD: [char; 4] = [',', '(', '[', '"'];
 
+/// The word before the cursor.
+struct Typed<'a> {
+    /// The input before the word and its sign.
+    before: &'a str,
+    /// Whether it has an `@`.
+    has_sign: bool,
+    /// Without the sign.
+    word: &'a str,
+}
+
+impl<'a> Typed<'a> {
+    fn of(model: &'a Model) -> Self {
+        let text = model.editor().before_cursor();
+        let before =
+            text.trim_end_matches(|c: char| !c.is_whitespace() && !BEFORE_WORD.contains(&c));
+        let word = &text[before.len()..];
+        let name = word.strip_prefix('@');
+        Self { before, has_sign: name.is_some(), word: name.unwrap_or(word) }
+    }
+
+    /// The kind of the word, if it is an argument of a command.
+    fn argument(&self) -> Option<Arg> {
+        let mut words = self.before.strip_prefix('/')?.split_whitespace();
+        let args = commands::find(words.next()?)?.args;
+        let repeated = args.last().filter(|last| **last == Arg::Users);
+        args.get(words.count()).or(repeated).copied()
+    }
+
+    /// The candidates that begin with the word, each once.
+    fn matching(&self, known: impl IntoIterator<Item = String>) -> Vec<Word> {
+        let word = self.word.to_lowercase();
+        let mut seen = BTreeSet::new();
+        let fits = known.into_iter().filter(|text| text.to_lowercase().starts_with(&word));
+        let new = fits.filter(|text| seen.insert(text.clone()));
+        new.map(|text| Word { shown: text.clone(), text }).collect()
+    }
+}
+
+/// Handles Tab.
 pub(super) fn complete(model: &mut Model, effects: &mut Vec<Effect>) {
-    let editor = model.editor();
-    let text = editor.text();
-    if editor.cursor() != text.len() {
-        return;
+    let typed = Typed::of(model);
+    if let Some(name) = typed.word.strip_prefix(':').filter(|name| !name.is_empty()) {
+        let found = emoji::beginning(&name.to_lowercase());
+        return complete_emoji(model, typed.word.len(), &found);
     }
-    let (start, word) = last_word(text);
-    if let Some(name) = word.strip_prefix(':').filter(|name| !name.is_empty()) {
-        let before = text[..start].to_owned();
-        let found = emoji::beginning(name);
-        return complete_emoji(model, &before, &found);
-    }
-    let known: Vec<String> = match argument(text, start) {
-        _ if start == 0 && word.starts_with('/') => {
-            let mut names: Vec<_> = COMMANDS.iter().map(|c| format!("/{}", c.name)).collect();
-            names.sort_unstable();
-            names
+    let words = match typed.argument() {
+        _ if typed.before.is_empty() && typed.word.starts_with('/') => {
+            let names: BTreeSet<_> = COMMANDS.iter().map(|c| format!("/{}", c.name)).collect();
+            typed.matching(names)
         }
         // The servers know more rooms than this screen.
         Some(Arg::Room) if model.ready() => {
-            let search = word.trim_start_matches('#').to_owned();
-            let purpose = RoomsFor::Completion(text.to_owned());
+            let search = typed.word.trim_start_matches('#').to_lowercase();
+            let purpose = RoomsFor::Completion(model.editor().before_cursor().to_owned());
             effects.push(Effect::Rooms { search, purpose });
             return;
         }
         Some(Arg::Room) => return complete_room(model, Vec::new()),
-        Some(Arg::Word(words)) => words.iter().map(|word| (*word).to_owned()).collect(),
-        Some(Arg::Name | Arg::Member) if word.starts_with(EVERYBODY) => clusters(model),
-        Some(Arg::Member) => model.current().map(people).unwrap_or_default(),
-        None if word.is_empty() && !text.ends_with('@') => return,
-        Some(Arg::Name) => everybody(model),
-        None => {
-            let here = model.current().map(people).unwrap_or_default();
-            let is_here = here.iter().any(|name| name.starts_with(word));
-            if is_here { here } else { everybody(model) }
-        }
+        None if typed.word.is_empty() && !typed.has_sign => return,
+        _ => candidates(model, &typed),
     };
-    finish(model, &known);
+    finish(model, words);
+}
+
+/// Lists the names that fit while one is typed after an `@`. The input stays as it is until the
+/// user chooses one.
+pub(super) fn offer(model: &mut Model) {
+    let typed = Typed::of(model);
+    if !typed.has_sign || markup::ends_in_code(typed.before) || model.overlays.has(Layer::Search) {
+        return;
+    }
+    let words = candidates(model, &typed);
+    if words.iter().any(|word| word.text != typed.word) {
+        choice::open(model, typed.word.len(), words);
+    }
+}
+
+/// What the word may become, the most likely first. Names have no other source.
+fn candidates(model: &Model, typed: &Typed<'_>) -> Vec<Word> {
+    let here = || typed.matching(model.current().map(people).unwrap_or_default());
+    let users = || {
+        let peers = model.chats.iter().map(|chat| chat.title.clone());
+        let peers = peers.filter(|title| !title.starts_with('#'));
+        model.chats.iter().flat_map(people).chain(peers)
+    };
+    let rooms = || own_rooms(model).filter(|_| !typed.has_sign);
+    match typed.argument() {
+        Some(Arg::Word(words)) => typed.matching(words.iter().map(|word| (*word).to_owned())),
+        Some(Arg::Room) => Vec::new(),
+        Some(_) if typed.word.starts_with(EVERYBODY) => {
+            let cluster = |name: String| Some(format!("{EVERYBODY}@{}", name.split_once('@')?.1));
+            typed.matching(users().chain(own_rooms(model)).filter_map(cluster))
+        }
+        Some(Arg::Member) => here(),
+        Some(Arg::Users) => typed.matching(users()),
+        Some(Arg::Name) => typed.matching(users().chain(rooms())),
+        None => match here() {
+            here if here.is_empty() => typed.matching(users().chain(rooms())),
+            here => here,
+        },
+    }
 }
 
 /// Completes the name of a room, given those that the servers know.
 pub(super) fn complete_room(model: &mut Model, mut rooms: Vec<String>) {
-    let own = model.chats.iter().map(|chat| &chat.title).filter(|title| title.starts_with('#'));
-    rooms.extend(own.cloned());
-    if !last_word(model.editor().text()).1.starts_with('#') {
+    let typed = Typed::of(model);
+    rooms.extend(own_rooms(model));
+    if !typed.word.starts_with('#') {
         rooms.iter_mut().for_each(|name| name.replace_range(..1, ""));
     }
-    finish(model, &rooms);
+    finish(model, typed.matching(rooms));
 }
 
-/// The last word and its position. The `@` before a name is not part of it.
-fn last_word(text: &str) -> (usize, &str) {
-    let blank = text.char_indices().rfind(|(_, c)| c.is_whitespace());
-    let start = blank.map_or(0, |(at, c)| at + c.len_utf8());
-    let word = text.get(start..).unwrap_or_default();
-    match word.strip_prefix('@') {
-        Some(name) => (start + 1, name),
-        None => (start, word),
-    }
-}
-
-/// The kind of the word at `start`, if it is an argument of a command.
-fn argument(text: &str, start: usize) -> Option<Arg> {
-    let mut before = text.get(..start)?.trim_end_matches('@').split_whitespace();
-    let name = before.next()?.strip_prefix('/')?;
-    let command = COMMANDS.iter().find(|command| command.name == name)?;
-    command.args.get(before.count()).copied()
+fn own_rooms(model: &Model) -> impl Iterator<Item = String> {
+    model.chats.iter().map(|chat| &chat.title).filter(|title| title.starts_with('#')).cloned()
 }
 
 /// Names of the members, and of others who have written in a room: the last speakers first.
@@ -97,53 +148,38 @@ fn people(chat: &Chat) -> Vec<String> {
     speakers.chain(members).chain(chat.names.values().cloned()).collect()
 }
 
-/// Inserts the only emoji that fits, or lets the user choose.
-fn complete_emoji(model: &mut Model, before: &str, found: &[(&str, &str)]) {
+/// Replaces the `length` bytes before the cursor by the only emoji that fits, or lets the user
+/// choose.
+fn complete_emoji(model: &mut Model, length: usize, found: &[(&str, &str)]) {
     match found {
         [] => model.show_info("No emoji has this name"),
-        [(_, emoji)] => model.editor_mut().complete(&format!("{before}{emoji}")),
+        [(_, emoji)] => model.editor_mut().replace_before(length, emoji),
         _ => {
             let word = |(name, emoji): &(&str, &str)| {
                 let text = (*emoji).to_owned();
                 let shown = format!("{emoji} {name}");
                 Word { text, shown }
             };
-            choice::open(model, before, found.iter().map(word).collect());
+            choice::open(model, length, found.iter().map(word).collect());
         }
     }
 }
 
-/// `*@CLUSTER` for each linked cluster that appears in a known name.
-fn clusters(model: &Model) -> Vec<String> {
-    let names = everybody(model).into_iter();
-    names.filter_map(|name| Some(format!("{EVERYBODY}@{}", name.split_once('@')?.1))).collect()
-}
-
-fn everybody(model: &Model) -> Vec<String> {
-    let titles = model.chats.iter().map(|chat| chat.title.clone());
-    model.chats.iter().flat_map(people).chain(titles).collect()
-}
-
-/// Completes the last word to the common prefix of its candidates. If there are several, the user
+/// Completes the word to the common beginning of its candidates. If it is that already, the user
 /// may choose.
-fn finish(model: &mut Model, known: &[String]) {
-    let text = model.editor().text();
-    let (start, word) = last_word(text);
-    let fits: Vec<&String> = known.iter().filter(|k| k.starts_with(word)).collect();
-    let Some(first) = fits.first() else { return };
-    let same = |n: usize| fits.iter().all(|k| k.get(..n) == first.get(..n));
-    let common = (word.len()..=first.len()).rev().find(|&n| first.is_char_boundary(n) && same(n));
-    let whole = fits.iter().all(|k| k == first);
-    let mut done = text[..start].to_owned();
-    done.push_str(&first[..common.unwrap_or(word.len())]);
-    if whole {
-        done.push(' ');
-    } else if done.len() == text.len() {
-        let mut seen = BTreeSet::new();
-        let names = fits.into_iter().filter(|name| seen.insert(*name));
-        let words = names.map(|name| Word { text: name.clone(), shown: name.clone() }).collect();
-        let before = text[..start].to_owned();
-        return choice::open(model, &before, words);
+fn finish(model: &mut Model, words: Vec<Word>) {
+    let length = Typed::of(model).word.len();
+    let Some((first, others)) = words.split_first() else { return };
+    let mut common = first.text.clone();
+    while others.iter().any(|other| !other.text.starts_with(&common)) {
+        common.pop();
     }
-    model.editor_mut().complete(&done);
+    if others.is_empty() {
+        model.editor_mut().replace_before(length, &common);
+        model.editor_mut().end_word();
+    } else if common.len() > length {
+        model.editor_mut().replace_before(length, &common);
+    } else {
+        choice::open(model, length, words);
+    }
 }

@@ -50,12 +50,12 @@ pub(super) fn press(model: &mut Model, key: KeyEvent, effects: &mut Vec<Effect>)
 fn insert(model: &mut Model, c: char) {
     let editor = model.editor_mut();
     editor.insert(c);
-    let before = editor.text().get(..editor.cursor());
     if c == ':'
-        && let Some((length, emoji)) = before.and_then(emoji::ending)
+        && let Some((length, emoji)) = emoji::ending(editor.before_cursor())
     {
         editor.replace_before(length, emoji);
     }
+    completion::offer(model);
 }
 
 /// Scrolls or closes the help. Returns true if the key types a character, which then goes to the
@@ -154,6 +154,9 @@ fn change(model: &mut Model, edit: Edit) {
     let mut cut = std::mem::take(&mut model.cut);
     model.editor_mut().edit(edit, &mut cut);
     model.cut = cut;
+    if edit == Edit::DeleteBack {
+        completion::offer(model);
+    }
 }
 
 fn ask_quit(model: &mut Model, effects: &mut Vec<Effect>) {

@@ -59,7 +59,7 @@ pub(super) fn on_rooms(
     match (purpose, rooms) {
         (RoomsFor::List, rooms) => fill(model, &ListKind::Rooms(search.to_owned()), rooms),
         (RoomsFor::Welcome, Ok(rooms)) => model.offers = Some(rooms),
-        (RoomsFor::Completion(text), Ok(rooms)) if model.editor().text() == text => {
+        (RoomsFor::Completion(text), Ok(rooms)) if model.editor().before_cursor() == text => {
             completion::complete_room(model, rooms.into_iter().map(|room| room.name).collect());
         }
         (RoomsFor::Welcome | RoomsFor::Completion(_), _) => {}

@@ -69,6 +69,7 @@ pub(crate) fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
             Ok(done) => model.show_info(done),
             Err(why) => model.show_error(format!("{command}: {why}")),
         },
+        Msg::Invited { room, outcomes } => rooms::on_invited(model, room, outcomes),
         Msg::Rooms { search, purpose, result } => list::on_rooms(model, &search, &purpose, result),
         Msg::Members { room, result } => list::on_members(model, room, result),
         Msg::Search(msg) => search::on_msg(model, msg),

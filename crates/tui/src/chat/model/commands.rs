@@ -104,7 +104,7 @@ pub(crate) const COMMANDS: &[Command] = &[
     ),
     command("mute", "[TIME|off]", &[], "no notifications for 1h, or 30m, 2d …", Verb::Mute),
     command("topic", "[TEXT]", &[], "edit the topic of this room; -: none", Verb::Topic),
-    command("invite", "NAME", &[Arg::Name], "invite somebody, or all: *@CLUSTER", Verb::Invite),
+    command("invite", "NAME…", &[Arg::Users], "invite people, or all: *@CLUSTER", Verb::Invite),
     command("kick", "NAME", &[Arg::Member], "remove somebody from this room", Verb::Kick),
     command("ban", "NAME", &[Arg::Name], "remove somebody, and keep them out", Verb::Ban),
     command("unban", "NAME", &[Arg::Name], "lift a ban", Verb::Unban),
@@ -159,7 +159,6 @@ pub(crate) const COMMANDS: &[Command] = &[
     command("raw", "", &[], "toggle: messages as written, or as Markdown", Verb::Raw),
     command("emoji", "", &[], "toggle: emoji as names, or as pictures", Verb::Emoji),
     command("status", "", &[], "connection status", Verb::Status),
-    command("nodes", "", &[], "same as /status", Verb::Status),
     command("reconnect", "", &[], "look for another server", Verb::Reconnect),
     command(
         "theme",
@@ -174,11 +173,22 @@ pub(crate) const COMMANDS: &[Command] = &[
     command("quit", "", &[], "quit; unsent messages go out next time", Verb::Quit),
 ];
 
+/// Other names that people know from IRC or from earlier versions, each with its command.
+const ALIASES: [(&str, &str); 3] = [("j", "join"), ("part", "leave"), ("nodes", "status")];
+
+/// The command with this name or alias, in any case.
+#[must_use]
+pub(crate) fn find(word: &str) -> Option<&'static Command> {
+    let alias = ALIASES.iter().find(|(alias, _)| alias.eq_ignore_ascii_case(word));
+    let name = alias.map_or(word, |(_, name)| name);
+    COMMANDS.iter().find(|command| command.name.eq_ignore_ascii_case(name))
+}
+
 /// Whether the text begins with a command that exists.
 #[must_use]
 pub(crate) fn is_known(text: &str) -> bool {
     let word = text.strip_prefix('/').and_then(|text| text.split(char::is_whitespace).next());
-    word.is_some_and(|word| COMMANDS.iter().any(|command| command.name.eq_ignore_ascii_case(word)))
+    word.and_then(find).is_some()
 }
 
 /// The first word, and what follows it.
@@ -187,11 +197,18 @@ pub(crate) fn words(text: &str) -> (&str, &str) {
     (first, rest.trim())
 }
 
+/// The names in a list with spaces or commas.
+pub(crate) fn names(text: &str) -> impl Iterator<Item = &str> {
+    text.split(|c: char| c == ',' || c.is_whitespace()).filter(|name| !name.is_empty())
+}
+
 /// The kind of a command's argument.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Arg {
     /// Any user or conversation.
     Name,
+    /// Any number of users.
+    Users,
     /// A room, also one that the user is not in.
     Room,
     /// A member of the open conversation.

@@ -112,11 +112,16 @@ pub(crate) struct Word {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Choice {
-    /// The text before the word.
-    pub before: String,
     /// The beginning of the word, as it was typed.
     pub typed: String,
     pub words: Vec<Word>,
     /// Index of the candidate that is in the input; `None` while the input is still as typed.
     pub selected: Option<usize>,
+}
+
+impl Choice {
+    /// The word that stands before the cursor.
+    pub(crate) fn in_input(&self) -> &str {
+        self.selected.and_then(|at| self.words.get(at)).map_or(&self.typed, |word| &word.text)
+    }
 }

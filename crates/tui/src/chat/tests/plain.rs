@@ -1,7 +1,7 @@
 //! The chat as lines: whatever the screen shows is written once, in words.
 
 use super::*;
-use crate::chat::effect::{DisplayChange, RoleChange, RoomOrder};
+use crate::chat::effect::DisplayChange;
 use crate::chat::msg::SearchMsg;
 use crate::chat::plain::lines::Typed;
 use crate::chat::plain::printer::Printer;
@@ -229,10 +229,7 @@ fn rooms_that_clusters_share_are_used_in_lines() {
     output.line("/switch dev");
     for name in ["bob@west", "*@west"] {
         output.line(&format!("/invite {name}"));
-        let order = RoomOrder::Role { name: name.into(), change: RoleChange::Invite };
-        let room = conversation(8);
-        let command = format!("/invite {name}");
-        let expected = Effect::ChangeRoom { room, order, command };
+        let expected = Effect::Invite { room: conversation(8), names: vec![name.into()] };
         assert!(output.bench.effects.contains(&expected), "{:?}", output.bench.effects);
     }
 }

@@ -390,8 +390,6 @@ fn each_room_command_requests_its_change() {
         done: "#ops notifies you of every message from now on".into(),
     };
     for (typed, command, expected) in [
-        ("/invite_Carol", "/invite carol", role("carol", RoleChange::Invite)),
-        ("/invite_*@East", "/invite *@east", role("*@east", RoleChange::Invite)),
         ("/kick_@bob", "/kick bob", role("bob", RoleChange::Remove)),
         ("/ban_bob", "/ban bob", role("bob", RoleChange::Ban)),
         ("/unban_bob", "/unban bob", role("bob", RoleChange::Unban)),
@@ -399,7 +397,8 @@ fn each_room_command_requests_its_change() {
         ("/topic_what_runs", "/topic", set(RoomSetting::Topic("what runs".into()))),
         ("/topic_-", "/topic", set(RoomSetting::Topic(String::new()))),
         ("/notify_all", "/notify", notify),
-        ("/leave", "/leave", RoomOrder::own(leave)),
+        ("/leave", "/leave", RoomOrder::own(leave.clone())),
+        ("/PART_#Ops_bye", "/leave", RoomOrder::own(leave)),
     ] {
         let mut b = in_ops(&[BOB, ALICE], 1);
         b.keys(typed);
@@ -414,9 +413,30 @@ fn each_room_command_requests_its_change() {
 }
 
 #[test]
+fn each_invitation_has_its_own_outcome_and_failed_names_return() {
+    let mut b = in_ops(&[BOB, ALICE], 1);
+    b.keys("/invite_Carol,_@dve_*@East,carol enter");
+    let room = conversation(OPS);
+    let names = ["carol", "dve", "*@east"].map(str::to_owned);
+    assert!(b.effects.contains(&Effect::Invite { room, names: names.to_vec() }), "{:?}", b.effects);
+    let results = [Ok(()), Err("no such user".to_owned()), Ok(())];
+    b.msg(Msg::Invited { room, outcomes: names.into_iter().zip(results).collect() });
+    assert_eq!(b.flash(), "dve is not invited: no such user. Invited carol, *@east");
+    assert_eq!(b.text(), "/invite dve");
+}
+
+#[test]
 fn commands_that_cannot_work_say_what_to_do() {
     for (typed, says) in [
         ("/kick", "/kick NAME: the name is missing. /who lists the members"),
+        ("/invite_,", "/invite NAME…: the name is missing"),
+        ("/invite_bob_b&d", "b&d: the name contains '&'; allowed are a–z, 0–9, '.', '_' and '-'"),
+        ("/part_#dev", "This would leave #ops. To leave #dev, /switch to it first"),
+        ("/j", "/join #ROOM: the name is missing. /rooms lists them"),
+        (
+            "/msg_bob,dave_hi",
+            "/msg takes one name. For a group: /create #NAME private, then /invite bob dave",
+        ),
         ("/role_bob_king", "/role NAME owner, moderator or member"),
         ("/notify", "#ops notifies you of mentions only. Use /notify all, mentions or none"),
         ("/topic", "#ops has no topic. /topic TEXT sets one"),

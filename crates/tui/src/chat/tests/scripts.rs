@@ -439,7 +439,7 @@ fn every_key_of_the_help_does_something() {
         let state = |b: &Bench| {
             let chat = b.model.current().map(|c| (c.key, c.scroll, c.selection.clone()));
             let editor = b.model.editor();
-            let text = (editor.text().to_owned(), editor.cursor());
+            let text = (editor.text().to_owned(), editor.before_cursor().len());
             let model = &b.model;
             let over = (model.overlays.clone(), model.flash.clone());
             (chat, text, over, model.settings.panes, b.effects.len())

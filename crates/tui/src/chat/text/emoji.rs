@@ -1,5 +1,6 @@
 //! Emoji by their names, such as `:rocket:`.
 
+use rustchat_chat::markup;
 use std::borrow::Cow;
 use unicode_segmentation::UnicodeSegmentation;
 
@@ -7,13 +8,14 @@ use unicode_segmentation::UnicodeSegmentation;
 const NAMES: usize = 50;
 
 /// If `before` ends with the name of an emoji between colons, returns the length of that end and
-/// the emoji. Names count only at the start of a word, so that `10:30:15` and `std::io::` stay.
+/// the emoji. Names count only at the start of a word, so that `10:30:15` and `std::io::` stay, and
+/// not in code.
 #[must_use]
 pub(crate) fn ending(before: &str) -> Option<(usize, &'static str)> {
     let name = before.strip_suffix(':')?;
     let (left, name) = name.rsplit_once(':')?;
     let is_alone = left.chars().next_back().is_none_or(|c| c.is_whitespace() || c == '(');
-    if !is_alone || name.len() < 2 {
+    if !is_alone || name.len() < 2 || markup::ends_in_code(left) {
         return None;
     }
     let emoji = emojis::get_by_shortcode(name)?;

@@ -11,7 +11,7 @@ use super::navigation::{self, open};
 use super::rooms::join;
 use super::{presence, queue, search, sending, switcher};
 use crate::chat::effect::Effect;
-use crate::chat::model::commands::{COMMANDS, Verb, words};
+use crate::chat::model::commands::{Verb, find, names, words};
 use crate::chat::model::network::Outage;
 use crate::chat::model::notices::notice;
 use crate::chat::model::overlay::{Layer, Overlay};
@@ -27,8 +27,7 @@ type Run = fn(&mut Model, &str, &mut Vec<Effect>) -> Result<(), String>;
 /// Runs the command in `text`. If it fails, the text stays in the input and the error is shown.
 pub(super) fn run(model: &mut Model, text: &str, effects: &mut Vec<Effect>) {
     let (word, rest) = words(&text[1..]);
-    let name = word.to_ascii_lowercase();
-    let Some(command) = COMMANDS.iter().find(|command| command.name == name) else {
+    let Some(command) = find(word) else {
         model.show_error(format!(
             "No command /{word}. F1 lists them; to send this as text, start with //"
         ));
@@ -96,6 +95,13 @@ fn handler(verb: Verb) -> Run {
 
 fn msg(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> Result<(), String> {
     let (name, text) = words(rest);
+    if name.contains(',') {
+        let all: Vec<_> = names(name).collect();
+        return Err(format!(
+            "/msg takes one name. For a group: /create #NAME private, then /invite {}",
+            all.join(" ")
+        ));
+    }
     let is_room = name.starts_with('#');
     let name = name.trim_start_matches('@');
     if name.is_empty() {

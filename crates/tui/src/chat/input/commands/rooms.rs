@@ -5,7 +5,7 @@ use super::attention;
 use super::new_room::NewRoom;
 use crate::chat::effect::{Effect, RoleChange, RoomOrder};
 use crate::chat::input::{list, navigation, rooms};
-use crate::chat::model::commands::words;
+use crate::chat::model::commands::{names, words};
 use crate::chat::model::overlay::{Confirmation, Layer, Overlay};
 use crate::chat::model::{Chat, Model, Scroll};
 use rustchat_chat::command::{RoomAction, RoomSetting};
@@ -29,8 +29,13 @@ pub(super) fn join(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> 
     Ok(())
 }
 
-pub(super) fn leave(model: &mut Model, _: &str, effects: &mut Vec<Effect>) -> CommandResult {
+pub(super) fn leave(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> CommandResult {
     let (room, info, name) = open_room(model)?;
+    // On IRC, a room and a reason may follow.
+    let (named, _) = words(rest);
+    if named.starts_with('#') && room_name(named)? != name {
+        return Err(format!("This would leave {name}. To leave {named}, /switch to it first"));
+    }
     let confirmation = Confirmation::Leave(name.clone());
     if info.private
         && info.role.is_present()
@@ -119,7 +124,18 @@ pub(super) fn topic(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) ->
 }
 
 pub(super) fn invite(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> CommandResult {
-    set_role(model, effects, "/invite", rest, RoleChange::Invite)
+    let (room, ..) = open_room(model)?;
+    let mut invited: Vec<String> = Vec::new();
+    for name in names(rest) {
+        let name = user_name("/invite", name)?;
+        if !invited.contains(&name) {
+            invited.push(name);
+        }
+    }
+    if invited.is_empty() {
+        return Err("/invite NAME…: the name is missing".to_owned());
+    }
+    request(model, effects, Effect::Invite { room, names: invited })
 }
 
 pub(super) fn kick(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> CommandResult {
@@ -149,17 +165,21 @@ fn set_role(
     change: RoleChange,
 ) -> CommandResult {
     let (room, ..) = open_room(model)?;
-    if name.starts_with('#') {
-        return Err(format!("{name} is a room: {command} needs the name of a user"));
-    }
-    let name = name.trim_start_matches('@');
-    if name.is_empty() {
-        return Err(format!("{command} NAME: the name is missing. /who lists the members"));
-    }
-    let name = fold_guest(name).map_err(|error| error.to_string())?;
+    let name = user_name(command, name)?;
     let command = format!("{command} {name}");
     let change = RoomOrder::Role { name, change };
     order(model, effects, room, &command, change)
+}
+
+fn user_name(command: &str, text: &str) -> Result<String, String> {
+    if text.starts_with('#') {
+        return Err(format!("{text} is a room: {command} needs the name of a user"));
+    }
+    let name = text.trim_start_matches('@');
+    if name.is_empty() {
+        return Err(format!("{command} NAME: the name is missing. /who lists the members"));
+    }
+    fold_guest(name).map_err(|error| format!("{name}: {error}"))
 }
 
 fn order(
@@ -169,12 +189,16 @@ fn order(
     command: &str,
     order: RoomOrder,
 ) -> CommandResult {
+    request(model, effects, Effect::ChangeRoom { room, order, command: command.to_owned() })
+}
+
+fn request(model: &mut Model, effects: &mut Vec<Effect>, change: Effect) -> CommandResult {
     online(model)?;
     if let Some(chat) = model.current_mut() {
         // The result appears at the end of the timeline.
         chat.scroll = Scroll::Bottom;
     }
-    effects.push(Effect::ChangeRoom { room, order, command: command.to_owned() });
+    effects.push(change);
     Ok(())
 }
 

@@ -5,9 +5,9 @@ use crate::chat::input::intent;
 use crate::chat::input::lookups::{self, no_room};
 use crate::chat::model::intent::above;
 use crate::chat::model::runs::body_text;
-use crate::chat::model::{ChatKey, Content, Message, Model, Pending};
+use crate::chat::model::{Change, Chat, ChatKey, Content, Message, Model, Pending};
 use rustchat_chat::ids::{ConversationId, MessageId, Seq};
-use rustchat_chat::message::Body;
+use rustchat_chat::message::{Body, KIND_DELETION};
 use rustchat_chat::refusal::Refusal;
 use rustchat_client::{ClientError, LocalId, Recipient, WaitingMessage, WaitingState};
 use std::collections::BTreeSet;
@@ -41,7 +41,7 @@ pub(crate) fn on_waiting(model: &mut Model, all: Vec<WaitingMessage>, effects: &
         let at_ms = if message.written_ms == 0 { now_ms } else { message.written_ms };
         let pending = Pending {
             at_ms,
-            text: body_text(&message.body),
+            text: waiting_text(chat, &message.body),
             about: message.body.refers_to,
             is_change: message.body.is_change(),
             sent: matches!(
@@ -73,6 +73,16 @@ pub(crate) fn on_waiting(model: &mut Model, all: Vec<WaitingMessage>, effects: &
             }
             (None, _) => {}
         }
+    }
+}
+
+/// The text of an unsent message, or what it changes. A reaction is removed by a deletion.
+fn waiting_text(chat: &Chat, body: &Body) -> Box<str> {
+    let deleted = body.refers_to.filter(|_| body.kind == KIND_DELETION);
+    let deleted = deleted.and_then(|id| chat.messages.values().rev().find(|it| it.id == id));
+    match deleted.map(|message| &message.content) {
+        Some(Content::Change(Change::Reaction(text))) => format!("removed {text}").into(),
+        _ => body_text(body),
     }
 }
 
