@@ -32,6 +32,11 @@ fn curl_posts_over_tls_before_and_after_a_renewal() {
     issue("second");
     wait_until(SOON, "the new certificate is in use", || post_trusting("second"));
     assert_eq!(post_trusting("first"), None);
+    let mut old = Command::new("curl");
+    old.args(["-q", "--noproxy", "*", "--cacert", "second", "--tls-max", "1.2", &hooked.url]);
+    assert!(!old.current_dir(&home).output().unwrap().status.success());
+    let is_logged = || hooked.cluster.log(1).contains("it needs TLS 1.3").then_some(());
+    wait_until(SOON, "the log names the reason", is_logged);
     let messages = hooked.reader.wait_for(2, SOON);
     assert!(messages.iter().map(|message| &message.text).eq(["first", "second"]), "{messages:?}");
 }

@@ -2,6 +2,7 @@
 
 use super::{Identity, PROVIDER, Stream};
 use crate::socket::TcpStream;
+use parking_lot::Mutex;
 use rustchat_os::task_thread::TaskThread;
 use rustls::ServerConfig;
 use rustls::crypto::CryptoProvider;
@@ -9,11 +10,17 @@ use rustls::crypto::ring::kx_group::{SECP256R1, SECP384R1, X25519};
 use rustls::server::{NoServerSessionStorage, ResolvesServerCert};
 use rustls::version::TLS13;
 use std::io;
+use std::net::SocketAddr;
 use std::sync::Arc;
+use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncWrite};
+use tokio::time::Instant;
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::server::TlsStream;
 use tokio_util::task::AbortOnDropHandle;
+
+/// Anybody can cause the warning about incompatible clients, so it is logged only this often.
+const WARNING_INTERVAL: Duration = Duration::from_secs(60);
 
 /// Accepts connections of clients.
 #[derive(Clone)]
@@ -22,6 +29,7 @@ pub struct Server {
     /// A handshake costs more processor time than hundreds of messages, which would wait for it on
     /// the threads of the sessions.
     handshakes: TaskThread,
+    warned_at: Arc<Mutex<Option<Instant>>>,
 }
 
 impl Server {
@@ -49,7 +57,8 @@ impl Server {
             .with_cert_resolver(certificate);
         disable_resumption(&mut config);
         let acceptor = TlsAcceptor::from(Arc::new(config));
-        Ok(Self { acceptor, handshakes: TaskThread::start("handshakes")? })
+        let handshakes = TaskThread::start("handshakes")?;
+        Ok(Self { acceptor, handshakes, warned_at: Arc::default() })
     }
 
     /// Does the handshake on an accepted connection. The caller limits the time.
@@ -57,8 +66,24 @@ impl Server {
     /// # Errors
     /// The other side does not speak TLS 1.3, or has disconnected.
     pub async fn accept(&self, stream: impl Into<TcpStream>) -> io::Result<Stream> {
-        let secured = self.handshake(stream.into()).await?;
-        Ok(Stream::Tls(Box::new(secured.into())))
+        let stream = stream.into();
+        let peer = stream.peer_addr();
+        let secured = self.handshake(stream).await;
+        if let (Err(error), Ok(peer)) = (&secured, peer) {
+            self.warn_if_incompatible(error, peer);
+        }
+        Ok(Stream::Tls(Box::new(secured?.into())))
+    }
+
+    /// Such a client gets no explanation, and may be a webhook's sender whose alerts are lost.
+    fn warn_if_incompatible(&self, error: &io::Error, peer: SocketAddr) {
+        let cause = error.get_ref().and_then(|cause| cause.downcast_ref());
+        let Some(rustls::Error::PeerIncompatible(why)) = cause else { return };
+        let mut warned_at = self.warned_at.lock();
+        if warned_at.is_none_or(|at| at.elapsed() >= WARNING_INTERVAL) {
+            *warned_at = Some(Instant::now());
+            tracing::warn!(%peer, ?why, "refused a client with incompatible TLS: it needs TLS 1.3");
+        }
     }
 
     /// Like [`Server::accept`], but within a connection that another cluster relays.
