@@ -98,6 +98,18 @@ fn an_account_is_disabled_reset_and_renamed(stores: Stores) {
 }
 
 #[test]
+fn disabling_names_the_rooms_that_lose_their_last_active_owner() {
+    let (cluster, _) = team(Stores::Embedded, 1);
+    cluster.person("dan").register();
+    create(&cluster, &["dev", "--owner", "alice"]);
+    cluster.done(&["rooms", "role", "dev", "dan", "owner"]);
+    for (user, room) in [("alice", "#ops"), ("dan", "#dev")] {
+        let said = cluster.done(&["user", "disable", user]);
+        assert!(said.contains(&format!("no active owner is left in {room}: ")), "{said}");
+    }
+}
+
+#[test]
 fn a_message_to_a_disabled_user_is_stored_with_a_warning() {
     const WARNING: &str = "dan is disabled";
     let (cluster, alice) = team(Stores::Embedded, 1);

@@ -7,14 +7,15 @@ use super::propose::{current_node, noting_no_change};
 use super::reply::AdminError;
 use super::state::AdminState;
 use super::user_changes::{change, named, new_name, set_password, version};
+use super::user_lists::title;
 use super::user_messages;
 use axum::Json;
 use axum::extract::State;
 use axum::response::{IntoResponse, Response};
 use rustchat_chat::command::{ChangeUser, UserAction};
-use rustchat_chat::ids::{DeviceId, UserId};
+use rustchat_chat::ids::{ConversationId, DeviceId, UserId};
 use rustchat_chat::state::State as Chat;
-use rustchat_chat::write::{Device, User};
+use rustchat_chat::write::{Device, RoomRole, User};
 
 /// Minimum length of the ID prefix of a device or an invitation, so that a typo selects none.
 const SHORTEST_PREFIX: usize = 4;
@@ -65,7 +66,10 @@ async fn execute(state: &AdminState, request: UserRequest) -> Result<Response, A
         Ok::<_, AdminError>((UserAction::Revoke(devices), text))
     };
     let (action, text) = match request.order {
-        Order::Disable {} => (UserAction::Disable, "is disabled, and logged out everywhere".into()),
+        Order::Disable {} => {
+            let warning = admin.server.state.read(|r| ownerless_warning(&r.state, id));
+            (UserAction::Disable, format!("is disabled, and logged out everywhere{warning}"))
+        }
         Order::Enable {} => (UserAction::Enable, "is enabled, and may log in".into()),
         Order::Delete {} => (UserAction::Delete, "is deleted, and the name is free".into()),
         Order::Rename { name: new } => {
@@ -104,6 +108,27 @@ async fn execute(state: &AdminState, request: UserRequest) -> Result<Response, A
     let is_unchanged = admin.server.state.read(|r| r.state.user_change_outcome(&order)).is_some();
     change(&admin.server, id, order.action).await?;
     Ok(Answer::done(noting_no_change(format!("{name} {text}"), is_unchanged)).into_response())
+}
+
+/// Names the rooms that have no active owner besides this user; empty if there are none.
+fn ownerless_warning(chat: &Chat, user: UserId) -> String {
+    let is_ownerless = |id: &ConversationId| {
+        let Some(room) = chat.room(*id).filter(|room| !room.row.archived) else { return false };
+        let owns = |member: UserId| room.role(member) == RoomRole::Owner;
+        let is_active = |member: UserId| chat.user(member).is_some_and(User::is_active);
+        let mut others = room.present().iter().copied().filter(|member| *member != user);
+        owns(user) && !others.any(|member| owns(member) && is_active(member))
+    };
+    let rooms = chat.conversations_ever_used_by(user).into_iter().filter(is_ownerless);
+    let mut names: Vec<String> = rooms.map(|id| title(chat, user, id)).collect();
+    if names.is_empty() {
+        return String::new();
+    }
+    names.sort();
+    format!(
+        "; no active owner is left in {}: choose one with `rustchat rooms role ROOM USER owner`",
+        names.join(", ")
+    )
 }
 
 /// Whether `typed` is a long enough prefix of this ID, ignoring case.
