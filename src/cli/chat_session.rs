@@ -24,6 +24,18 @@ use tokio::sync::mpsc::Receiver;
 /// Retry interval while something needed is not available, such as the user's own cluster.
 pub(super) const RETRY_DELAY: Duration = Duration::from_secs(1);
 
+/// Attempts to connect after which no server counts as answering. A single one may fail because a
+/// server has just died.
+const OFFLINE_ATTEMPTS: u32 = 2;
+
+/// What a command does if no server lets it in.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Offline {
+    Wait,
+    /// Continues without a login if there are [`ScriptClient::saved`] messages.
+    UseSaved,
+}
+
 /// A logged-in client, and the conversations it has seen.
 pub(super) struct ScriptClient {
     pub client: Client,
@@ -31,6 +43,8 @@ pub(super) struct ScriptClient {
     pub name: String,
     /// Own messages up to this number were sent by earlier processes.
     pub earlier: u64,
+    /// Set in place of a login: the texts on this machine, the newest first.
+    pub saved: Option<Vec<Run>>,
     events: Receiver<ClientEvent>,
     /// Whether all events in `first` were returned.
     live: bool,
@@ -70,13 +84,22 @@ impl ScriptClient {
         options: &StartOptions,
         started: &mut Option<Client>,
     ) -> Result<Self, Failure> {
+        Self::start_or(Offline::Wait, connect, options, started).await
+    }
+
+    pub(super) async fn start_or(
+        offline: Offline,
+        connect: &ConnectArgs,
+        options: &StartOptions,
+        started: &mut Option<Client>,
+    ) -> Result<Self, Failure> {
         let own = connect.clone();
         // Resolving a server's name may block for long and cannot be cancelled.
         let config = tokio::task::spawn_blocking(move || client_config(&own));
         let mut config = config.await.map_err(io::Error::other)??;
         ask_which(&mut config).await?;
         loop {
-            match Self::log_in(config.clone(), options, started).await {
+            match Self::log_in(offline, &config, options, started).await {
                 Err(ClientError::PasswordNeeded) if config.account.password.is_none() => {
                     warn(&first_login::why_a_password(&config));
                     ask_password(connect, &mut config.account).await?;
@@ -95,52 +118,69 @@ impl ScriptClient {
     }
 
     async fn log_in(
-        config: ClientConfig,
+        offline: Offline,
+        config: &ClientConfig,
         options: &StartOptions,
         started: &mut Option<Client>,
     ) -> Result<Self, ClientError> {
-        let name = config.account.name.clone();
-        let (client, mut events) = Client::start_with(config, options)?;
+        let (client, events) = Client::start_with(config.clone(), options)?;
         *started = Some(client.clone());
         // Call this before the first message arrives: messages that are not printed must not count
         // as delivered.
         client.mark_by_hand();
-        let mut first = VecDeque::new();
-        let mut last_warning = None;
-        while let Some(event) = events.recv().await {
+        let mut session = Self {
+            client,
+            me: UserId::default(),
+            name: config.account.name.clone(),
+            earlier: 0,
+            saved: None,
+            events,
+            live: false,
+            first: VecDeque::new(),
+            conversations: BTreeMap::new(),
+            last_warning: None,
+            warned: BTreeSet::new(),
+        };
+        let mut failures = 0;
+        let mut has_majority = false;
+        while let Some(event) = session.events.recv().await {
             match &event {
-                ClientEvent::Connection(ready @ Connection::Ready { user, .. }) => {
-                    warn_connection(&client, ready, &mut last_warning);
-                    let me = *user;
-                    let conversations = BTreeMap::new();
+                ClientEvent::Connection(Connection::Failed(why)) => return Err(why.clone()),
+                ClientEvent::Connection(connection) => session.warn_connection(connection),
+                ClientEvent::Restored { backup, .. } => warn_restored(*backup),
+                ClientEvent::Cluster(state) => has_majority = state.live > state.voters / 2,
+                _ => {}
+            }
+            match event {
+                ClientEvent::Connection(Connection::Ready { user, .. }) => {
+                    session.me = user;
                     // Read this after the login only: messages get new numbers if the cluster was
                     // restored.
-                    let earlier = client.last_number();
-                    return Ok(Self {
-                        client,
-                        me,
-                        name,
-                        earlier,
-                        events,
-                        live: false,
-                        first,
-                        conversations,
-                        last_warning,
-                        warned: BTreeSet::new(),
-                    });
+                    session.earlier = session.client.last_number();
+                    return Ok(session);
                 }
-                ClientEvent::Connection(Connection::Failed(why)) => return Err(why.clone()),
-                ClientEvent::Connection(connection) => {
-                    warn_connection(&client, connection, &mut last_warning)
+                ClientEvent::Connection(Connection::Waiting { .. }) if !has_majority => {
+                    failures += 1;
+                    let gives_up = offline == Offline::UseSaved && failures == OFFLINE_ATTEMPTS;
+                    if gives_up && session.use_saved(config) {
+                        return Ok(session);
+                    }
                 }
-                ClientEvent::Restored { backup, .. } => {
-                    warn_restored(*backup);
-                    first.push_back(event);
-                }
-                _ => first.push_back(event),
+                ClientEvent::Connection(_) => {}
+                event => session.first.push_back(event),
             }
         }
         Err(ClientError::Closed)
+    }
+
+    /// Returns false if this machine has no saved messages.
+    fn use_saved(&mut self, config: &ClientConfig) -> bool {
+        let Some((conversations, texts)) = config.saved_texts() else { return false };
+        let mut members = conversations.iter().flat_map(|info| &info.members);
+        self.me = members.find(|member| member.name == self.name).map_or(self.me, |own| own.user);
+        self.conversations = conversations.into_iter().map(|info| (info.id, info)).collect();
+        self.saved = Some(texts);
+        true
     }
 
     /// Returns the next event. Remembers conversations, and reports connection problems on standard
@@ -174,14 +214,57 @@ impl ScriptClient {
                 self.conversations.insert(info.id, info.clone());
             }
             ClientEvent::Connection(Connection::Failed(why)) => return Err(why.clone().into()),
-            ClientEvent::Connection(connection) => {
-                warn_connection(&self.client, connection, &mut self.last_warning)
-            }
+            ClientEvent::Connection(connection) => self.warn_connection(connection),
             ClientEvent::Restored { backup, .. } if self.live => warn_restored(*backup),
             ClientEvent::Committed { .. } => self.print_warnings(),
             _ => {}
         }
         Ok(())
+    }
+
+    /// Reports a connection problem on standard error, once until the client is connected again.
+    fn warn_connection(&mut self, connection: &Connection) {
+        let last_warning = &mut self.last_warning;
+        let is_first = last_warning.is_none();
+        match connection {
+            Connection::Ready { seat, .. } if self.client.is_read_only() => {
+                *last_warning = None;
+                warn(&format!("no majority: reading from server {seat}, which may be behind"));
+            }
+            Connection::Ready { cluster, via, .. } => {
+                *last_warning = None;
+                if let Some(via) = via {
+                    let home = printable(cluster);
+                    let by = printable(&via.cluster);
+                    let node_id = via.node_id();
+                    // Ignored: if standard error is closed, there is nowhere left to report to.
+                    drop(writeln!(io::stderr().lock(), "rustchat: {home} via {by} n{node_id}"));
+                }
+            }
+            Connection::Away { home, via, .. } if last_warning.is_none() => {
+                let home = printable(home);
+                let via = printable(via);
+                let text = format!(
+                    "rustchat: {home} cannot be reached through {via}; unsent messages wait here until it \
+                 answers"
+                );
+                drop(writeln!(io::stderr().lock(), "{text}"));
+                *last_warning = Some(text);
+            }
+            Connection::Waiting { why, .. } if last_warning.is_none() => {
+                let text = format!("rustchat: {}; trying again", printable(why));
+                drop(writeln!(io::stderr().lock(), "{text}"));
+                *last_warning = Some(text);
+            }
+            _ => {}
+        }
+        // The reason for which a server without a leader refuses may follow another.
+        if let Connection::Waiting { why, .. } = connection {
+            if is_first {
+                self.warned.insert(why.clone());
+            }
+            self.print_warnings();
+        }
     }
 
     fn print_warnings(&mut self) {
@@ -266,42 +349,6 @@ fn options(args: &ChatArgs) -> StartOptions {
     let with = args.tail.as_ref().and_then(Option::as_deref).unwrap_or_default();
     let file = file().map(|file| file.display().to_string()).unwrap_or_default();
     options.own_position(format!("tail {with} {file}"))
-}
-
-/// Reports a connection problem on standard error, once until the client is connected again.
-fn warn_connection(client: &Client, connection: &Connection, last_warning: &mut Option<String>) {
-    match connection {
-        Connection::Ready { seat, .. } if client.is_read_only() => {
-            *last_warning = None;
-            warn(&format!("no majority: reading from server {seat}, which may be behind"));
-        }
-        Connection::Ready { cluster, via, .. } => {
-            *last_warning = None;
-            if let Some(via) = via {
-                let home = printable(cluster);
-                let by = printable(&via.cluster);
-                let node_id = via.node_id();
-                // Ignored: if standard error is closed, there is nowhere left to report to.
-                drop(writeln!(io::stderr().lock(), "rustchat: {home} via {by} n{node_id}"));
-            }
-        }
-        Connection::Away { home, via, .. } if last_warning.is_none() => {
-            let home = printable(home);
-            let via = printable(via);
-            let text = format!(
-                "rustchat: {home} cannot be reached through {via}; unsent messages wait here until it \
-                 answers"
-            );
-            drop(writeln!(io::stderr().lock(), "{text}"));
-            *last_warning = Some(text);
-        }
-        Connection::Waiting { why, .. } if last_warning.is_none() => {
-            let text = format!("rustchat: {}; trying again", printable(why));
-            drop(writeln!(io::stderr().lock(), "{text}"));
-            *last_warning = Some(text);
-        }
-        _ => {}
-    }
 }
 
 /// Reports that the cluster was restored to an earlier state.

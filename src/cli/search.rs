@@ -1,21 +1,24 @@
 //! `rustchat search WORDS`: prints the messages that match, the newest first, as the server finds
-//! them.
+//! them. Without a server, it searches the messages on this machine.
 
-use super::chat_session::ScriptClient;
+use super::chat_session::{Offline, ScriptClient};
 use super::connect_args::ConnectArgs;
 use super::outcome::{End, Failure, Kind, Outcome};
-use super::output::output;
+use super::output::{output, warn};
 use super::signals::Signals;
 use super::tail;
 use clap::Args;
 use jiff::tz::TimeZone;
 use rustchat_chat::limits;
+use rustchat_chat::message::Run;
+use rustchat_chat::search::Pattern;
 use rustchat_client::{Client, ClientError, SearchPart, SearchQuery, StartOptions};
 use rustchat_os::clock::now_ms;
-use std::io::{self, Write};
+use std::io::Write;
 
 /// Maximum number of results that a server returns.
 const MAX_LIMIT: i64 = limits::SEARCH_RESULTS as i64;
+const MORE: &str = "older messages may match, too: set --limit, or add before:TIME";
 
 #[derive(Clone, Debug, Args)]
 #[command(mut_arg("register", |arg| arg.hide(true)))]
@@ -60,7 +63,10 @@ async fn search(
     started: &mut Option<Client>,
 ) -> Outcome {
     let options = StartOptions::new().read_in_outage(true);
-    let mut session = ScriptClient::start_as(connect, &options, started).await?;
+    let mut session = ScriptClient::start_or(Offline::UseSaved, connect, &options, started).await?;
+    if let Some(saved) = &session.saved {
+        return search_saved(&session, saved, &query, json);
+    }
     // The names of users and rooms have arrived with the login.
     while session.try_next()?.is_some() {}
     let mut search = session.client.search(query).await?;
@@ -84,13 +90,29 @@ async fn search(
                 found |= !runs.is_empty();
             }
             SearchPart::End { more: true, .. } if found => {
-                let text =
-                    "rustchat: older messages may match, too: set --limit, or add before:TIME";
-                // Ignored: if standard error is closed, there is nowhere left to report to.
-                drop(writeln!(io::stderr().lock(), "{text}"));
+                warn(MORE);
                 return Ok(End::Done);
             }
             SearchPart::End { .. } => return Ok(if found { End::Done } else { End::Degraded }),
         }
     }
+}
+
+fn search_saved(session: &ScriptClient, saved: &[Run], query: &SearchQuery, json: bool) -> Outcome {
+    warn(&format!("offline: searching only the {} messages on this machine", saved.len()));
+    let pattern = Pattern::new(&query.words).unwrap_or_default();
+    let mut scratch = String::new();
+    let mut found = saved.iter().filter(|run| {
+        let place = session.addressee(run.conversation, session.me);
+        query.selects(&session.sender(run), &place, run.at_ms)
+            && run.bodies.iter().any(|body| pattern.matches(&body.data, &mut scratch))
+    });
+    let shown: Vec<_> = found.by_ref().take(query.limit as usize).collect();
+    let mut out = output();
+    shown.iter().try_for_each(|run| tail::print(&mut out, session, run, json))?;
+    out.flush()?;
+    if found.next().is_some() {
+        warn(MORE);
+    }
+    Ok(if shown.is_empty() { End::Degraded } else { End::Done })
 }

@@ -67,6 +67,7 @@ mod namespaces;
 mod offline;
 mod old_logs;
 mod operators;
+mod outage;
 mod overload;
 mod placement;
 mod port_forwarding;

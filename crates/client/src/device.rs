@@ -395,6 +395,11 @@ impl Known {
     }
 }
 
+/// The caches of recent conversations of a user's devices, the newest first.
+pub(super) fn recent_files(state: &Path, user: &str) -> Vec<PathBuf> {
+    files::newest_first(&state.join(user).join("devices"), RECENT)
+}
+
 /// Keeps the greater sequence number of each conversation.
 fn merge(positions: &mut BTreeMap<ConversationId, u64>, other: &BTreeMap<ConversationId, u64>) {
     for (id, seq) in other {

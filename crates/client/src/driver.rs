@@ -409,7 +409,10 @@ impl Driver {
                     self.lost("the home cluster sent a redirect".into());
                 }
                 Output::Redirect(to) => self.dial(address(&to), true),
-                Output::Close { retry_ms, why } => self.wait(retry_ms, why),
+                Output::Close { retry_ms, why } => {
+                    self.warn_if_unreadable(&why);
+                    self.wait(retry_ms, why);
+                }
                 Output::Crowded => self.on_server_full(),
                 Output::Failed(why) => return Err(why),
             }

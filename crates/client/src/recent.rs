@@ -71,34 +71,20 @@ impl Recent {
     /// generation `of` and the cluster is searched for in the same way (`found_by`).
     #[must_use]
     pub fn open(path: &Path, of: Option<Generation>, found_by: String) -> Self {
-        let mut known = RecentState {
-            journal: None,
-            fresh: Vec::new(),
-            stale: true,
-            of: None,
-            found_by: found_by.clone(),
-            me: None,
-            listed: BTreeSet::new(),
-            may_be_behind: false,
-            chats: BTreeMap::new(),
-            bytes: 0,
-        };
-        match Journal::open(path) {
-            Ok((journal, records)) => {
-                known.stale = records.damaged > 0 || records.payloads.is_empty();
-                known.journal = Some(journal);
-                records.payloads.into_iter().for_each(|payload| known.replay(payload));
-            }
-            Err(error) => {
-                tracing::warn!(event = "client.recent", %error, "cannot read the recent messages");
-            }
-        }
+        let mut known = RecentState::read(path);
         if known.of != of || known.found_by != found_by {
             known.forget();
             known.of = of;
             known.found_by = found_by;
         }
         Self(Arc::new(Mutex::new(known)))
+    }
+
+    /// The events in a cache file of this cluster, which another process may be using.
+    pub(super) fn peek(path: &Path, cluster: ClusterId) -> Option<Vec<ClientEvent>> {
+        let known = RecentState::read(path);
+        known.of.filter(|(own, _)| *own == cluster)?;
+        Some(Self(Arc::new(Mutex::new(known))).events().0)
     }
 
     /// Returns the cached data as events, and the last sequence number of each conversation.
@@ -185,6 +171,32 @@ impl Recent {
 }
 
 impl RecentState {
+    fn read(path: &Path) -> Self {
+        let mut known = Self {
+            journal: None,
+            fresh: Vec::new(),
+            stale: true,
+            of: None,
+            found_by: String::new(),
+            me: None,
+            listed: BTreeSet::new(),
+            may_be_behind: false,
+            chats: BTreeMap::new(),
+            bytes: 0,
+        };
+        match Journal::open(path) {
+            Ok((journal, records)) => {
+                known.stale = records.damaged > 0 || records.payloads.is_empty();
+                known.journal = Some(journal);
+                records.payloads.into_iter().for_each(|payload| known.replay(payload));
+            }
+            Err(error) => {
+                tracing::warn!(event = "client.recent", %error, "cannot read the recent messages");
+            }
+        }
+        known
+    }
+
     fn forget(&mut self) {
         self.chats.clear();
         self.fresh.clear();

@@ -1,5 +1,7 @@
 //! Parses search queries such as `disk "no space" from:bob in:#ops after:2h`.
 
+mod saved;
+
 use jiff::Timestamp;
 use jiff::civil::{DateTime, Time};
 use jiff::tz::TimeZone;
@@ -13,7 +15,7 @@ const KEYS: [&str; 4] = ["from", "in", "before", "after"];
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SearchQuery {
     /// A matching text contains all of these. They may be parts of words and may have spaces; case,
-    /// accents and width do not matter.
+    /// accents and typographic variants do not matter.
     pub words: Vec<String>,
     /// `name` or `name@cluster`.
     pub author: String,

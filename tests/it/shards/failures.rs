@@ -4,7 +4,7 @@
 use super::cluster::Settings;
 use super::disks::assert_as_planned;
 use super::{History, SOON, Sharded};
-use crate::harness::{Cluster, wait_until};
+use crate::harness::{Cluster, texts, wait_until};
 use rustchat::chat::ids::Seq;
 use rustchat::chat::shards::{Slots, slot_of};
 
@@ -116,4 +116,22 @@ fn a_loss_of_all_copies_is_reported_and_costs_no_other_message() {
     }
     cluster.same_state();
     cluster.stop_and_dump_all();
+}
+
+#[test]
+fn without_a_majority_a_search_has_the_part_of_the_last_server_and_says_so() {
+    let mut cluster = Sharded::start(&[1, 1, 0], 1);
+    let history = History::fill(&cluster, 16, 1);
+    let alice = cluster.person("alice");
+    alice.register();
+    cluster.same_state();
+    let held = history.rooms.iter().filter(|room| cluster.holders(**room, 1) == [1]).count();
+    assert!((1..16).contains(&held), "{held}");
+    cluster.kill(2);
+    cluster.kill(3);
+    wait_until(SOON, "1 is alone", || cluster.status_of(1).filter(|own| own.leader.is_none()));
+    let output = alice.command("search", &["from:alice"]);
+    let (out, err) = texts(&output);
+    assert_eq!(out.lines().count(), held, "{out}{err}");
+    assert!(!output.status.success() && err.contains("messages are missing"), "{err}");
 }

@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::{self, Write};
 use std::os::unix::fs::OpenOptionsExt;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 /// Extra key in `have.json`: the file covers all conversations that existed.
 const COMPLETE: &str = "complete";
@@ -123,16 +123,22 @@ pub(super) fn private_dir(path: &Path) -> io::Result<()> {
     builder.create(path)
 }
 
+/// The files of this name that the devices have, the one written last first.
+pub(super) fn newest_first(devices: &Path, name: impl AsRef<Path>) -> Vec<PathBuf> {
+    let files = fs::read_dir(devices).into_iter().flatten().filter_map(|entry| {
+        let file = entry.ok()?.path().join(&name);
+        Some((fs::metadata(&file).ok()?.modified().ok()?, file))
+    });
+    let mut files: Vec<_> = files.collect();
+    files.sort_unstable();
+    files.into_iter().rev().map(|(_, file)| file).collect()
+}
+
 /// Copies the file that another device wrote last to `path`, which does not exist yet.
 pub(super) fn copy_newest(path: &Path) {
     let copied = || {
-        let dir = path.parent()?;
-        let name = path.file_name()?;
-        let others = fs::read_dir(dir.parent()?).ok()?.filter_map(|entry| {
-            let file = entry.ok()?.path().join(name);
-            Some((fs::metadata(&file).ok()?.modified().ok()?, file))
-        });
-        let (_, newest) = others.max()?;
+        let newest =
+            newest_first(path.parent()?.parent()?, path.file_name()?).into_iter().next()?;
         replace(path, &fs::read(newest).ok()?, Durability::Written).ok()
     };
     copied();

@@ -16,6 +16,8 @@ pub(super) struct OutageReading {
     has_widened: bool,
     /// The servers that are asked before the client waits, the most recent state first.
     untried: VecDeque<Survivor>,
+    /// The last warning since the client was connected.
+    warned: String,
 }
 
 impl OutageReading {
@@ -68,6 +70,15 @@ impl Driver {
         self.dial(survivor.address, true);
         self.session.asks_read_only = true;
         true
+    }
+
+    /// Tells the program once why the last of the servers without a leader lets it read no more.
+    pub(super) fn warn_if_unreadable(&mut self, why: &str) {
+        let is_last = self.session.asks_read_only && self.outage.untried.is_empty();
+        if is_last && self.outage.warned != why {
+            why.clone_into(&mut self.outage.warned);
+            self.shared.add_warning(why.to_owned());
+        }
     }
 
     /// Handles a failed attempt. After one as a guest, the next search prefers servers of the home

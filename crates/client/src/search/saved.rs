@@ -1,0 +1,65 @@
+//! What a search needs while no server answers: the messages that are saved on this machine, and
+//! the conditions of a query.
+
+use crate::recent::Recent;
+use crate::server_finder::ServerFinder;
+use crate::{ClientConfig, ClientEvent, SearchQuery, device};
+use rustchat_chat::ids::{MessageId, UserId};
+use rustchat_chat::message::{Body, KIND_EDIT, KIND_TEXT, Run};
+use rustchat_wire::client::cut;
+use rustchat_wire::message::ConversationInfo;
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+impl SearchQuery {
+    /// Whether a message meets the conditions other than the words. `place` is `#room`, or the name
+    /// of the other user.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn selects(&self, author: &str, place: &str, at_ms: u64) -> bool {
+        let is = |wanted: &str, name| wanted.is_empty() || wanted.eq_ignore_ascii_case(name);
+        let is_in_time = at_ms >= self.after_ms && (self.before_ms == 0 || at_ms < self.before_ms);
+        is_in_time && is(&self.author, author) && is(&self.place, place)
+    }
+}
+
+impl ClientConfig {
+    /// The conversations that the user's chat has saved on this machine, and their texts as a search
+    /// returns them: each as a run of its own after its last edit, the newest first.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn saved_texts(&self) -> Option<(Vec<ConversationInfo>, Vec<Run>)> {
+        let cluster = ServerFinder::new(self, None).ok()?.home?;
+        let files = device::recent_files(self.state_dir.as_ref()?, &self.account.name);
+        let mut conversations = Vec::new();
+        let mut runs = Vec::new();
+        for event in files.iter().find_map(|file| Recent::peek(file, cluster))? {
+            match event {
+                ClientEvent::Conversation(info) => conversations.push(info),
+                ClientEvent::Messages(run) => runs.push(run),
+                _ => {}
+            }
+        }
+        Some((conversations, last_texts(&runs))).filter(|(_, texts)| !texts.is_empty())
+    }
+}
+
+/// `runs` are in the order of their seqs, and have no deleted texts.
+fn last_texts(runs: &[Run]) -> Vec<Run> {
+    let mut edits: BTreeMap<(MessageId, UserId), &Body> = BTreeMap::new();
+    for run in runs {
+        for edit in run.bodies.iter().filter(|body| body.kind == KIND_EDIT) {
+            edits.extend(edit.refers_to.map(|edited| ((edited, run.sender), edit)));
+        }
+    }
+    let mut texts = Vec::new();
+    for run in runs {
+        for (seq, body) in run.messages().filter(|(_, body)| body.kind == KIND_TEXT) {
+            let Some(alone) = cut(run.clone(), seq, seq) else { continue };
+            let data = edits.get(&(alone.id(0), run.sender)).unwrap_or(&body).data.clone();
+            texts.push(Run { bodies: vec![Body { data, ..body.clone() }], ..alone });
+        }
+    }
+    texts.sort_by_key(|run| Reverse((run.at_ms, run.conversation, run.first())));
+    texts
+}

@@ -1,0 +1,266 @@
+//! Without a majority, known devices read what one server has, and write nothing.
+
+use crate::edits::change;
+use crate::harness::{
+    Cluster, Flow, Person, PrintedMessage, Stores, over_every_store, texts, wait_until,
+};
+use crate::offline::{SOON, config, run, start, until};
+use crate::rooms::create;
+use crate::support::slow_fsync;
+use rustchat::client::{Body, Client, ClientEvent, Connection, Security, StartOptions};
+use tokio::sync::mpsc::Receiver;
+
+over_every_store! {
+    the_last_server_is_read_also_after_its_restart,
+}
+
+const BEHIND: &str = "which may be behind";
+const RUNBOOK: &str = "the runbook is on the NAS";
+
+/// Alice has written to Bob, and every server has that.
+fn talk(cluster: &Cluster) -> (Person, Person) {
+    cluster.healthy();
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
+    bob.register();
+    alice.send("bob", &[RUNBOOK]);
+    cluster.same_state();
+    (alice, bob)
+}
+
+fn leave_only_server_1(cluster: &mut Cluster) {
+    cluster.kill(2);
+    cluster.kill(3);
+    let is_alone = || cluster.status_of(1).filter(|own| own.leader.is_none() && own.live == 1);
+    wait_until(SOON, "server 1 has no leader", is_alone);
+}
+
+/// The texts that a search finds, and its standard error.
+fn search(person: &Person, words: &[&str]) -> (Vec<String>, String) {
+    let (out, err) = texts(&person.command("search", &[&["--json"], words].concat()));
+    (out.lines().map(|line| PrintedMessage::read(line).text).collect(), err)
+}
+
+fn reader(cluster: &Cluster, person: &Person) -> (Client, Receiver<ClientEvent>) {
+    start(cluster, person, &StartOptions::new().read_in_outage(true))
+}
+
+async fn ready(events: &mut Receiver<ClientEvent>) -> u32 {
+    until(events, "a connection", |event| match event {
+        ClientEvent::Connection(Connection::Ready { seat, .. }) => Some(seat),
+        _ => None,
+    })
+    .await
+}
+
+/// Waits until the client gives this reason for having no connection. It must not get one before.
+async fn waits(events: &mut Receiver<ClientEvent>, reason: &str) {
+    until(events, reason, |event| match event {
+        ClientEvent::Connection(Connection::Waiting { why, .. }) => {
+            why.contains(reason).then_some(())
+        }
+        ClientEvent::Connection(Connection::Ready { .. } | Connection::Failed(_)) => {
+            panic!("{event:?} instead of {reason}")
+        }
+        _ => None,
+    })
+    .await;
+}
+
+fn the_last_server_is_read_also_after_its_restart(stores: Stores) {
+    let mut cluster = stores.start(3);
+    let (alice, bob) = talk(&cluster);
+    create(&cluster, &["secret", "--private", "--owner", "alice"]);
+    alice.send("#secret", &["the other runbook"]);
+    cluster.same_state();
+    leave_only_server_1(&mut cluster);
+    let last_index = cluster.status_of(1).unwrap().last_index;
+    let dead = cluster.address(2).to_string();
+    for server in [&[][..], &["--server", &dead]] {
+        let (found, err) = search(&bob, &[server, &["runbook"]].concat());
+        assert!(found == [RUNBOOK] && err.contains(BEHIND), "{found:?} {err}");
+        let (out, err) = texts(&alice.command("export", &["#secret"]));
+        assert!(out.contains("the other runbook") && !out.contains(BEHIND), "{out}");
+        assert!(err.contains(BEHIND), "{err}");
+        cluster.kill(1);
+        cluster.up(1);
+        wait_until(SOON, "server 1 is back", || {
+            cluster.status_of(1).filter(|own| own.applied == last_index)
+        });
+    }
+    let (out, err) = texts(&bob.run(&["--tail", "--count", "1", "--json"], &[]));
+    assert!(PrintedMessage::read(&out).text == RUNBOOK && err.contains(BEHIND), "{out}{err}");
+    assert_eq!(cluster.status_of(1).unwrap().last_index, last_index);
+}
+
+#[test]
+fn messages_and_markers_go_out_once_when_the_majority_is_back() {
+    let mut cluster = Cluster::start(3);
+    let (alice, bob) = talk(&cluster);
+    leave_only_server_1(&mut cluster);
+    run(async {
+        let (client, mut events) = reader(&cluster, &bob);
+        let unread = until(&mut events, "the unread message", |event| match event {
+            ClientEvent::Messages(run) => Some(run),
+            _ => None,
+        })
+        .await;
+        assert!(client.is_read_only());
+        client.mark(unread.conversation, 1, 1);
+        client.write("alice", Body::text("found it")).await.unwrap();
+        assert_eq!(client.history(unread.conversation, 1, 9, false).await.unwrap(), [unread]);
+        assert_eq!(client.unfinished(), 1);
+        cluster.up(2);
+        ready(&mut events).await;
+        assert!(!client.is_read_only());
+        let mut is_read = false;
+        let mut is_sent = false;
+        until(&mut events, "marker and message are committed", |event| {
+            is_read |= matches!(event, ClientEvent::Marked(mark) if mark.read >= 1);
+            is_sent |= matches!(event, ClientEvent::Committed { first_seq: 2, .. });
+            (is_read && is_sent).then_some(())
+        })
+        .await;
+        client.close().await;
+    });
+    let found = || Some(search(&alice, &["found"]).0).filter(|found| !found.is_empty());
+    assert_eq!(wait_until(SOON, "alice has the answer", found), ["found it"]);
+}
+
+#[test]
+fn a_program_that_does_not_ask_for_it_waits_for_the_majority() {
+    let mut cluster = Cluster::start(3);
+    let (_, bob) = talk(&cluster);
+    leave_only_server_1(&mut cluster);
+    run(async {
+        let (_client, mut events) = start(&cluster, &bob, &StartOptions::new());
+        waits(&mut events, "no majority").await;
+        waits(&mut events, "no majority").await;
+    });
+}
+
+#[test]
+fn a_server_that_is_cut_off_is_read_only_while_no_other_answers() {
+    let mut cluster = Cluster::setup().proxied().start(3);
+    let (alice, bob) = talk(&cluster);
+    cluster.paths().part(&[1], 3, Flow::Cut);
+    cluster.leader_among(&[2, 3]);
+    wait_until(SOON, "1 is alone", || cluster.status_of(1).filter(|own| own.leader.is_none()));
+    alice.send("bob", &["the runbook has moved"]);
+    let alone = cluster.address(1).to_string();
+    let current = || {
+        let (found, err) = search(&bob, &["--server", &alone, "runbook"]);
+        assert!(!err.contains(BEHIND), "{err}");
+        (found.len() == 2).then_some(())
+    };
+    wait_until(SOON, "bob finds both", current);
+    run(async {
+        // This client has seen more than server 1.
+        let mut config = config(&cluster, &bob);
+        config.finding.security = Security::PLAIN;
+        let options = StartOptions::new().read_in_outage(true);
+        let (client, mut events) = Client::start_with(config, &options).unwrap();
+        assert_ne!(ready(&mut events).await, 1);
+        client.write("alice", Body::text("where to?")).await.unwrap();
+        client.flushed().await;
+        cluster.kill(2);
+        cluster.kill(3);
+        while ready(&mut events).await != 1 {}
+        assert!(client.is_read_only());
+        client.write("alice", Body::text("hello?")).await.unwrap();
+        cluster.up(2);
+        cluster.up(3);
+        until(&mut events, "the client has left server 1", |event| {
+            matches!(event, ClientEvent::Committed { first_seq: 4, .. }).then_some(())
+        })
+        .await;
+    });
+}
+
+#[test]
+fn a_device_that_the_server_does_not_know_keeps_its_token() {
+    let mut cluster = Cluster::start(3);
+    talk(&cluster);
+    cluster.kill(1);
+    cluster.leader_among(&[2, 3]);
+    let carol = cluster.person("carol");
+    carol.register();
+    cluster.kill_all();
+    cluster.up(1);
+    run(async {
+        let mut config = config(&cluster, &carol);
+        config.account.password = None;
+        let options = StartOptions::new().read_in_outage(true);
+        let (client, mut events) = Client::start_with(config, &options).unwrap();
+        waits(&mut events, "this device is not logged in there").await;
+        cluster.up(2);
+        ready(&mut events).await;
+        assert!(!client.is_read_only());
+    });
+}
+
+#[test]
+fn reading_ends_a_day_after_the_last_leader_but_not_after_an_idle_day() {
+    let dir = tempfile::tempdir().unwrap();
+    let clock = dir.path().join("ahead");
+    let set_hours = |hours: i64| std::fs::write(&clock, (hours * 3600).to_string()).unwrap();
+    let mut cluster = Cluster::setup()
+        .variable("LD_PRELOAD", slow_fsync::clock().to_str().unwrap())
+        .variable(slow_fsync::CLOCK, clock.to_str().unwrap())
+        .start(3);
+    let (_, bob) = talk(&cluster);
+    let before = cluster.status_of(1).unwrap().applied;
+    set_hours(30);
+    wait_until(SOON, "the idle log gets an entry", || {
+        cluster.status_of(1).filter(|own| own.applied > before)
+    });
+    cluster.same_state();
+    leave_only_server_1(&mut cluster);
+    cluster.signal(1, "TERM");
+    cluster.node(1).ended(SOON);
+    set_hours(30 + 23);
+    cluster.up(1);
+    assert_eq!(search(&bob, &["runbook"]).0, [RUNBOOK]);
+    for (hours, reason) in [(30 + 25, "no leader for 24 hours"), (1, "clock is behind its data")] {
+        cluster.kill(1);
+        set_hours(hours);
+        cluster.up(1);
+        run(async {
+            let (client, mut events) = reader(&cluster, &bob);
+            waits(&mut events, reason).await;
+            waits(&mut events, reason).await;
+            assert!(matches!(&client.take_warnings()[..], [once] if once.contains(reason)));
+        });
+    }
+}
+
+#[test]
+fn without_any_server_the_messages_on_this_machine_are_searched() {
+    let mut cluster = Cluster::start(1);
+    let (alice, bob) = talk(&cluster);
+    let sent = alice.send("bob", &["the old runbook", "a wrong runbook", "Łódź"]);
+    change(&alice, "bob", &["--edit", &sent[0].id], &["the **new** runbook"]);
+    change(&alice, "bob", &["--delete", &sent[1].id], &[]);
+    bob.send("alice", &["which runbook?"]);
+    run(async {
+        let (client, mut events) = start(&cluster, &bob, &StartOptions::new().recent(true));
+        until(&mut events, "all messages", |event| {
+            matches!(event, ClientEvent::Messages(run) if run.last_seq() == 7).then_some(())
+        })
+        .await;
+        client.close().await;
+    });
+    cluster.kill_all();
+    for (words, expected) in [
+        (&["runbook"][..], &["which runbook?", "the **new** runbook", RUNBOOK][..]),
+        (&["runbook", "from:Bob", "in:alice"], &["which runbook?"]),
+        (&["--limit", "1", "from:alice", "after:1h"], &["Łódź"]),
+        (&["\"new runbook\""], &["the **new** runbook"]),
+        (&["LODZ"], &["Łódź"]),
+        (&["old"], &[]),
+        (&["runbook", "before:1h"], &[]),
+    ] {
+        let (found, err) = search(&bob, words);
+        assert!(found == expected && err.contains("on this machine"), "{words:?}: {found:?} {err}");
+    }
+}
