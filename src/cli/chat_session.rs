@@ -123,7 +123,8 @@ impl ScriptClient {
         options: &StartOptions,
         started: &mut Option<Client>,
     ) -> Result<Self, ClientError> {
-        let (client, events) = Client::start_with(config.clone(), options)?;
+        let options = options.clone().device_name(rustchat_net::dns::host_name());
+        let (client, events) = Client::start_with(config.clone(), &options)?;
         *started = Some(client.clone());
         // Call this before the first message arrives: messages that are not printed must not count
         // as delivered.

@@ -20,6 +20,7 @@ use rustchat_testing as support;
 mod accounts;
 mod backup;
 mod bench;
+mod catching_up;
 mod chat_setup;
 mod cli;
 mod clocks;

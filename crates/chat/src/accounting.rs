@@ -3,6 +3,7 @@
 //! store and proposes them.
 
 use super::changes::Changes;
+use super::event::Event;
 use super::ids::{ConversationId, DeviceId, Seq, UserId};
 use super::message::{Body, KIND_DELETION, KIND_EDIT, Run};
 use super::refusal::Refusal;
@@ -152,6 +153,10 @@ impl State {
         let upto = change.remove_upto.min(self.last_seq(id).unwrap_or_default());
         let space = if let Some(room) = self.rooms.get_mut(&id) {
             changes.rooms.insert(id);
+            if upto > room.row.space.removed_upto {
+                // The counts, mentions and pins that its members have are out of date.
+                changes.events.push(Event::RoomChanged { room: id });
+            }
             &mut room.row.space
         } else if let Some(direct) = self.conversations.get_mut(&id) {
             changes.conversations.insert(id);

@@ -25,6 +25,8 @@ pub struct Changes {
     /// For each cluster: the export progress before this entry, and the new exports.
     pub(super) exports: BTreeMap<LinkNumber, (Exported, Vec<Export>)>,
     pub(super) runs: BTreeMap<ConversationId, Vec<Run>>,
+    /// See [`Event::DetailsChanged`].
+    pub(super) details: BTreeSet<(ConversationId, Option<UserId>)>,
     pub(super) events: Vec<Event>,
 }
 

@@ -2,13 +2,14 @@
 //! values, hashes and times are determined before it is proposed.
 
 use super::ids::{
-    ChangeId, ClusterId, ConversationId, DeviceId, Group, LogIndex, LoginId, MessageId, Seq, UserId,
+    ChangeId, ClusterId, ConversationId, DeviceId, Group, LogIndex, LoginId, MessageId, Seq,
+    SeqRange, UserId,
 };
 use super::link::{ChainHash, Export, Stop};
 use super::message::Body;
 use super::shards::ShardCommand;
 use super::space::SpaceCommand;
-use super::write::{Invitation, Notify, Registration, RoomRole};
+use super::write::{Invitation, Notify, Pin, Registration, RoomRole, UnreadMark};
 use bytes::Bytes;
 
 /// A proposed change. Refused commands are log entries, too: a refusal is a result like any other.
@@ -86,6 +87,9 @@ pub enum Command {
     /// server that does not support it must stop at this command.
     SetFormat(u32),
     ChangeRoom(ChangeRoom),
+    /// Proposed from [`super::state::SAFEGUARDS_FORMAT`] on, like the next one.
+    SetAttribute(SetAttribute),
+    ResolveDeletions(ResolveDeletions),
     /// Retention and quotas.
     Space(SpaceCommand),
     Shards(ShardCommand),
@@ -263,6 +267,50 @@ pub enum RoomSetting {
     Archived(bool),
     /// Whether all members may set the topic.
     OpenTopic(bool),
+}
+
+/// Sets an attribute. Administrators set only [`Attribute::OpenMentions`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct SetAttribute {
+    pub by: Requester,
+    /// Identifies this request in its result, so that a repeated one has no second effect.
+    pub change: ChangeId,
+    pub attribute: Attribute,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Attribute {
+    /// See [`super::write::Profile`] for this and the next two.
+    FullName(String),
+    Away(String),
+    UnreadMark(UnreadMark),
+    /// The name of one of the requester's devices.
+    DeviceName {
+        device: DeviceId,
+        name: String,
+    },
+    /// Pins a message or unpins it; for those who may set the topic.
+    Pin {
+        room: ConversationId,
+        pin: Pin,
+        on: bool,
+    },
+    /// See [`super::write::Room::open_mentions`]; for owners. `version` as in [`RoomAction::Set`].
+    OpenMentions {
+        room: ConversationId,
+        on: bool,
+        version: u64,
+    },
+}
+
+/// The leader has looked up the messages that a room's deletions refer to.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ResolveDeletions {
+    pub room: ConversationId,
+    /// All deletions up to this seq were looked at.
+    pub upto: Seq,
+    /// See [`super::write::Room::deleted`].
+    pub deleted: Vec<SeqRange>,
 }
 
 /// The destination of a message.

@@ -102,6 +102,11 @@ impl State {
             ensure(row.notes <= row.last_seq.0, "notes have seqs", row)?;
             let holds = row.all_mentions.iter().all(|seq| *seq <= row.last_seq);
             ensure(holds, "mentions are of existing messages", row)?;
+            let holds = row.pins.iter().all(|pin| pin.seq <= row.last_seq);
+            ensure(holds, "pins are of existing messages", row)?;
+            let holds = row.deleted.is_sorted_by(|a, b| a.to.next() < b.from)
+                && row.deleted.iter().all(|seqs| seqs.to <= row.last_seq);
+            ensure(holds, "deleted messages exist, in order", row)?;
             for member in room.members() {
                 self.check_member(*id, member.user, [member.read, member.delivered])?;
                 let holds = member.mentions.iter().all(|seq| *seq <= row.last_seq);

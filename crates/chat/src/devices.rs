@@ -120,6 +120,7 @@ impl State {
             revoked: false,
             replayed: LogIndex::ZERO,
             token: None,
+            name: String::new(),
         };
         let known = self.devices.get(&id).map(|device| device.row.clone());
         let (mut row, after) = known.map_or_else(|| (fresh(), 0), |row| (row, after));

@@ -71,7 +71,13 @@ pub enum Event {
     Opened { conversation: ConversationId },
     /// A user was renamed or deleted. Goes to those who have a direct conversation with them.
     Renamed { user: UserId },
-    /// A room was created or changed: its members need the new settings.
+    /// A local user's entry in the directory was added or changed.
+    PersonChanged { user: UserId },
+    /// The mentions, pins or unread mark in a conversation changed: for this user, or for all members.
+    DetailsChanged { conversation: ConversationId, user: Option<UserId> },
+    /// A message of this device has an `@all` that its sender may not use.
+    AllIgnored { device: DeviceId },
+    /// A room was created or changed: its members need the new settings and counts.
     RoomChanged { room: ConversationId },
     /// A user's role or notification level in a room changed. Goes to that user, and in small rooms
     /// to all members.

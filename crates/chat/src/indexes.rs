@@ -44,6 +44,8 @@ pub(super) struct RoomIndex {
     pub copies: Counts<LinkNumber>,
     /// Those among them that have not ended.
     pub open_copies: Counts<LinkNumber>,
+    /// Rooms with [`super::write::Room::unresolved_deletions`].
+    pub unresolved: BTreeSet<ConversationId>,
     /// Rows of members in all rooms.
     pub rows: usize,
     /// Those among them that are in ended rooms.

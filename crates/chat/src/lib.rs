@@ -8,6 +8,7 @@
 
 pub mod changes;
 pub mod command;
+pub mod deleted;
 pub mod event;
 pub mod ids;
 pub mod limits;
@@ -35,6 +36,7 @@ pub mod write;
 
 mod account;
 mod accounting;
+mod attributes;
 mod device_index;
 mod devices;
 mod edits;
@@ -48,6 +50,7 @@ mod links;
 mod marks;
 mod membership;
 mod numbers;
+mod pins;
 mod remote_names;
 mod room_changes;
 mod room_copies;

@@ -366,8 +366,22 @@ pub const TOPIC_BYTES: usize = 400;
 /// Boundaries of runs of notes that a room's row remembers, two per run. Unread counts are exact
 /// while at most half this many runs of notes interrupt the unread messages.
 pub(crate) const ROOM_NOTES: usize = 32;
-/// Unread mentions that are remembered for a member, and users that one message can mention.
+/// Unread mentions that a room's description counts, and users that one message can mention.
 pub(crate) const ROOM_MENTIONS: usize = 16;
+/// Mentions of a member that their row remembers, also read ones, and as many of everybody in the
+/// room's row. Each read marker writes the member's row.
+pub const KEPT_MENTIONS: usize = 50;
+/// Ranges of deleted messages that a room's row remembers. Older ones count as unread again.
+pub const ROOM_DELETED: usize = 64;
+/// Pinned messages of a room. Each log entry with a message writes the room's row.
+pub const ROOM_PINS: usize = 20;
+/// Conversations in which one user has marked messages as unread. They are in the user's row.
+pub(crate) const UNREAD_MARKS: usize = 256;
+/// Requests that a user's row remembers, so that a delayed duplicate undoes no later one: twice as
+/// many as one session can have open.
+pub(crate) const PROFILE_CHANGES: usize = 2 * REQUESTS;
+/// Users that are scanned for one frame of the directory.
+pub const DIRECTORY_PAGE: usize = 500;
 /// In rooms with at most this many members, everybody may use `@all`, and all members see how far
 /// the others have read.
 pub const ROOM_SHARED_MARKERS: usize = 20;
@@ -375,6 +389,13 @@ pub const ROOM_SHARED_MARKERS: usize = 20;
 pub const ROOM_BACKLOG: u64 = 200;
 /// Rooms or members in one page of a list.
 pub const ROOM_PAGE: usize = 500;
+
+/// Appends an item, and forgets the oldest ones beyond `most`.
+pub(crate) fn push<T>(list: &mut Vec<T>, item: T, most: usize) {
+    list.push(item);
+    list.drain(..list.len().saturating_sub(most));
+}
+
 /// Searches that run at a time on a server. Each has up to two threads of low priority, which share
 /// the processor's cores with all others.
 pub const SEARCHES: usize = 4;

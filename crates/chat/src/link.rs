@@ -202,6 +202,9 @@ pub enum RoomUpdate {
         run: Run,
         /// Number of members after them.
         members: u64,
+        /// Their sender may mention everybody, whatever that number is. Not part of the chain's
+        /// hash, since clusters of earlier versions drop it.
+        may_mention_all: bool,
     },
     /// From the owner: the role of a user of the other cluster.
     Role {
@@ -447,7 +450,7 @@ impl Hasher {
                 let switches = [s.moderated, s.archived, s.shared_history, s.is_open];
                 self.bytes(&switches.map(u8::from));
             }
-            RoomUpdate::Posted { run, members } => {
+            RoomUpdate::Posted { run, members, may_mention_all: _ } => {
                 self.bytes(&[2]);
                 self.run(run);
                 self.number(*members);

@@ -105,7 +105,7 @@ impl State {
         if read > member.read {
             member.read = read;
             member.notes_read = notes_read;
-            member.mentions = member.mentions.iter().copied().filter(|seq| *seq > read).collect();
+            member.forget_read_mentions(self.meta.format);
         }
         member.delivered = member.delivered.max(advance.delivered.min(last)).max(member.read);
         let delivered = member.delivered;

@@ -25,6 +25,11 @@ pub enum Note {
     Renamed(String),
     /// A setting was changed: its name and its new value.
     Set(String, bool),
+    /// The message that the body refers to was pinned. It is this many seqs before the note, in a
+    /// copy of the room, too.
+    Pinned(u64),
+    /// The message that the body refers to was unpinned.
+    Unpinned,
 }
 
 /// The word for a role in notes, in the program's output and on the command line.
@@ -64,6 +69,8 @@ impl fmt::Display for Note {
             Self::Topic(text) => write!(f, "topic {text}"),
             Self::Renamed(name) => write!(f, "renamed {name}"),
             Self::Set(setting, on) => write!(f, "set {setting} {}", if *on { "on" } else { "off" }),
+            Self::Pinned(distance) => write!(f, "pinned {distance}"),
+            Self::Unpinned => f.write_str("unpinned"),
         }
     }
 }
@@ -137,6 +144,8 @@ impl Note {
                 let (setting, value) = rest.split_once(' ')?;
                 Self::Set(setting.to_owned(), value == "on")
             }
+            "pinned" => Self::Pinned(rest.parse().ok()?),
+            "unpinned" => Self::Unpinned,
             _ => return None,
         })
     }
@@ -167,6 +176,8 @@ mod tests {
             Note::Topic(String::new()),
             Note::Renamed("ops".to_owned()),
             Note::Set("private".to_owned(), true),
+            Note::Pinned(12),
+            Note::Unpinned,
         ];
         for note in notes {
             let body = note.body_with("no spam");

@@ -230,18 +230,12 @@ impl State {
         setting: &RoomSetting,
         version: u64,
     ) -> Result<(), Refusal> {
-        let room = self.visible_room(author, id)?;
-        if room.row.original.is_some() {
-            return Err(Refusal::LocalOnly);
-        }
-        let needed = match setting {
-            RoomSetting::Topic(_) if room.row.open_topic => RoomRole::Member,
-            RoomSetting::Topic(_) | RoomSetting::OpenTopic(_) => RoomRole::Moderator,
+        let room = self.room_to_change(author, id, |row| match setting {
+            RoomSetting::Topic(_) => role_for_topic(row),
+            RoomSetting::OpenTopic(_) => RoomRole::Moderator,
             _ => RoomRole::Owner,
-        };
-        if let Some(user) = author.user
-            && (room.role(user) < needed || matches!(setting, RoomSetting::Default(_)))
-        {
+        })?;
+        if author.user.is_some() && matches!(setting, RoomSetting::Default(_)) {
             return Err(Refusal::NotAllowed);
         }
         if is_set(&room.row, setting) {
@@ -253,6 +247,23 @@ impl State {
         self.check_setting(author.user, &room.row, setting)?;
         self.put_setting(changes, author, id, setting);
         Ok(())
+    }
+
+    /// The room, if it is this cluster's, and the author is an administrator or has the needed role.
+    pub(super) fn room_to_change(
+        &self,
+        author: Author,
+        id: ConversationId,
+        needed: impl FnOnce(&Room) -> RoomRole,
+    ) -> Result<&RoomState, Refusal> {
+        let room = self.visible_room(author, id)?;
+        if room.row.original.is_some() {
+            return Err(Refusal::LocalOnly);
+        }
+        if author.user.is_some_and(|user| room.role(user) < needed(&room.row)) {
+            return Err(Refusal::NotAllowed);
+        }
+        Ok(room)
     }
 
     pub(super) fn put_setting(
@@ -369,6 +380,11 @@ impl State {
 pub(super) fn local_room_name(name: &str) -> Result<RoomName, Refusal> {
     let name = RoomName::exact(name).ok().filter(RoomName::is_local);
     name.ok_or(Refusal::RoomNameInvalid)
+}
+
+/// The lowest role that may set a room's topic, and pin messages.
+pub(super) const fn role_for_topic(row: &Room) -> RoomRole {
+    if row.open_topic { RoomRole::Member } else { RoomRole::Moderator }
 }
 
 pub(super) fn check_topic(topic: &str) -> Result<(), Refusal> {

@@ -174,7 +174,7 @@ impl State {
         Ok(id)
     }
 
-    /// Appends messages that the owner has placed.
+    /// Appends messages that the owner has placed. `may_mention_all` is the owner's decision.
     pub(super) fn copy_run(
         &mut self,
         changes: &mut Changes,
@@ -182,6 +182,7 @@ impl State {
         at_ms: u64,
         id: ConversationId,
         received: &Run,
+        may_mention_all: bool,
     ) -> Result<(), Rejected> {
         let end = received.first_number.checked_add(received.count()).ok_or(Rejected)?;
         let is_valid = received.first_number > 0
@@ -221,7 +222,8 @@ impl State {
             run.first_number = first_seq;
         }
         self.refer_to_copied_notes(&mut run, received.first());
-        self.append_to_room(changes, run);
+        let is_allowed = may_mention_all && self.meta.format >= SAFEGUARDS_FORMAT;
+        self.append_with_right(changes, run, is_allowed);
         Ok(())
     }
 
@@ -567,6 +569,8 @@ fn note_from(alias: &str, body: &Body, format: u32) -> Body {
         Note::Role(user, role) => Note::Role(name(user), role),
         Note::Voice(user, on) => Note::Voice(name(user), on),
         Note::Renamed(room) => Note::Renamed(name(room)),
+        // As servers store them that do not know pins.
+        Note::Pinned(_) | Note::Unpinned => return body.clone(),
         note => note,
     };
     note.body_with(reason)

@@ -49,6 +49,9 @@ impl State {
         if row.default && !row.archived && !has_ended {
             step.set(&mut self.default_rooms, id);
         }
+        if row.unresolved_deletions.is_some() {
+            step.set(&mut index.unresolved, id);
+        }
         match row.creator {
             Some(creator) if has_ended => {
                 step.set(&mut index.ended, (creator, row.created_at_ms, id));

@@ -3,14 +3,15 @@
 
 use super::changes::Changes;
 use super::command::RoomSetting;
+use super::event::Event;
 use super::ids::{ChangeId, ConversationId, Seq, UserId};
 use super::link::Link;
 use super::mentions::Mentions;
-use super::message::{KIND_DELETION, Run};
+use super::message::{Body, KIND_DELETION, KIND_TEXT, Run};
 use super::refusal::Refusal;
 use super::room_changes::Author;
-use super::state::State;
-use super::write::{RoomRole, SentIndex};
+use super::state::{SAFEGUARDS_FORMAT, State};
+use super::write::{RoomMember, RoomRole, SentIndex};
 use crate::limits;
 
 impl State {
@@ -39,6 +40,12 @@ impl State {
 
     /// Appends messages or notes to a room.
     pub(super) fn append_to_room(&mut self, changes: &mut Changes, run: Run) {
+        let has_right = self.has_right_to_all(&run);
+        self.append_with_right(changes, run, has_right);
+    }
+
+    /// The same; `has_right` says whether the sender may mention everybody in a room of any size.
+    pub(super) fn append_with_right(&mut self, changes: &mut Changes, run: Run, has_right: bool) {
         let id = run.conversation;
         let sender = run.sender;
         let bytes = self.count_run(changes, &run);
@@ -61,16 +68,16 @@ impl State {
             member.read = last_seq;
             member.notes_read = notes;
             member.delivered = member.delivered.max(last_seq);
-            member.mentions = Box::default();
+            member.forget_read_mentions(self.meta.format);
             changes.room_members.insert((id, sender));
         }
         changes.rooms.insert(id);
         changes.index.push(SentIndex::of(&run));
         for (seq, body) in run.messages() {
-            let mentions = Mentions::in_body(body, self.meta.format);
-            self.mention(changes, id, sender, seq, &mentions);
+            self.mention(changes, &run, seq, body, has_right);
+            self.follow_reference(changes, id, seq, body);
         }
-        self.export_posted(changes, &run);
+        self.export_posted(changes, &run, has_right);
         let deletes_topic = self.deletes_topic(&run);
         changes.runs.entry(id).or_default().push(run);
         if deletes_topic {
@@ -90,39 +97,80 @@ impl State {
         })
     }
 
+    /// Whether the sender of a run may mention everybody in a room of any size. In a copy, only the
+    /// room's owner knows that.
+    fn has_right_to_all(&self, run: &Run) -> bool {
+        let Some(room) = self.room(run.conversation) else { return false };
+        let is_hook = || self.device(run.device).is_some_and(|known| known.row.hook().is_some());
+        room.role(run.sender) >= RoomRole::Moderator
+            || room.row.open_mentions
+            || (self.meta.format >= SAFEGUARDS_FORMAT && is_hook())
+    }
+
+    /// Records who a message mentions: everybody, those whom it names, and the author of the message
+    /// that it answers.
     fn mention(
         &mut self,
         changes: &mut Changes,
-        id: ConversationId,
-        sender: UserId,
+        run: &Run,
         seq: Seq,
-        mentions: &Mentions,
+        body: &Body,
+        has_right: bool,
     ) {
-        let is_local = self.is_local(sender);
+        let id = run.conversation;
+        let is_current = self.meta.format >= SAFEGUARDS_FORMAT;
+        let kept = if is_current { limits::KEPT_MENTIONS } else { limits::ROOM_MENTIONS };
+        let mentions = Mentions::in_body(body, self.meta.format);
+        let is_local = self.is_local(run.sender);
+        let answered = body.refers_to.filter(|_| is_current && body.kind == KIND_TEXT);
+        let author = answered.and_then(|message| self.owner(message.device));
+        let author = author.filter(|author| self.is_local(*author));
         let Some(room) = self.rooms.get_mut(&id) else { return };
-        let may_mention_all = room.shares_markers() || room.role(sender) >= RoomRole::Moderator;
-        if mentions.all && may_mention_all {
-            remember(&mut room.row.all_mentions, seq, limits::ROOM_MENTIONS);
+        if mentions.all && (has_right || room.shares_markers()) {
+            limits::push(&mut room.row.all_mentions, seq, kept);
+            changes.details.insert((id, None));
+        } else if mentions.all && is_local {
+            changes.events.push(Event::AllIgnored { device: run.device });
         }
-        for name in mentions.names_in(&self.meta.name, is_local) {
-            let Some(&user) = self.names.get(name) else { continue };
-            if user == sender {
-                continue;
-            }
+        let names = mentions.names_in(&self.meta.name, is_local);
+        let named = names.filter_map(|name| self.names.get(name).copied());
+        for user in named.chain(author).filter(|user| *user != run.sender) {
             let member = room.member_mut(user).filter(|member| member.role.is_present());
-            if let Some(member) = member {
+            if let Some(member) = member.filter(|member| member.mentions.last() != Some(&seq)) {
                 let mut mentions = std::mem::take(&mut member.mentions).into_vec();
-                remember(&mut mentions, seq, limits::ROOM_MENTIONS);
+                limits::push(&mut mentions, seq, kept);
                 member.mentions = mentions.into();
                 changes.room_members.insert((id, user));
+                changes.details.insert((id, Some(user)));
             }
+        }
+    }
+
+    /// Follows a new message that deletes, pins or unpins another one.
+    fn follow_reference(
+        &mut self,
+        changes: &mut Changes,
+        id: ConversationId,
+        seq: Seq,
+        body: &Body,
+    ) {
+        if body.refers_to.is_none() || self.meta.format < SAFEGUARDS_FORMAT {
+            return;
+        }
+        if body.kind == KIND_DELETION {
+            self.add_deletion(id, seq);
+        }
+        if self.rooms.get_mut(&id).is_some_and(|room| room.follow_pins(seq, body)) {
+            changes.details.insert((id, None));
         }
     }
 }
 
-/// Appends a seq, and forgets the oldest ones beyond `most`.
-fn remember(seqs: &mut Vec<Seq>, seq: Seq, most: usize) {
-    seqs.push(seq);
-    let extra = seqs.len().saturating_sub(most);
-    seqs.drain(..extra);
+impl RoomMember {
+    /// Earlier formats keep only unread mentions.
+    pub(super) fn forget_read_mentions(&mut self, format: u32) {
+        if format < SAFEGUARDS_FORMAT {
+            self.mentions = self.mentions.iter().copied().filter(|seq| *seq > self.read).collect();
+        }
+    }
 }

@@ -1,7 +1,7 @@
 //! Rooms: conversations with a name and changing members. Counts of unread messages and mentions
 //! are part of the state, so every server and device shows the same ones.
 
-use super::ids::{ConversationId, Seq, UserId};
+use super::ids::{ConversationId, Seq, SeqRange, UserId};
 use super::write::{Room, RoomMember, RoomRole};
 use crate::limits;
 use std::sync::Arc;
@@ -69,7 +69,7 @@ impl RoomState {
         self.size() <= limits::ROOM_SHARED_MARKERS as u64
     }
 
-    /// Messages that a member has not read. Notes about the room do not count.
+    /// Messages that a member has not read. Notes about the room and deleted messages do not count.
     #[must_use]
     pub fn unread(&self, member: &RoomMember) -> u64 {
         let read = member.read.max(member.visible_from.previous());
@@ -78,19 +78,39 @@ impl RoomState {
             true => (space.removed_upto, space.removed_notes),
             false => (read, member.notes_read),
         };
-        let messages = self.row.last_seq.since(read);
-        messages.saturating_sub(self.row.notes.saturating_sub(notes_read))
+        let notes = self.row.notes.saturating_sub(notes_read);
+        let later = |seqs: &SeqRange| seqs.to.since(read.max(seqs.from.previous()));
+        let deleted: u64 = self.row.deleted.iter().map(later).sum();
+        self.row.last_seq.since(read).saturating_sub(notes).saturating_sub(deleted)
     }
 
-    /// Unread messages that mention a member, at most [`limits::ROOM_MENTIONS`].
+    /// Whether a member may read a message with this seq, as far as the state knows.
+    pub(super) fn shows(&self, member: &RoomMember, seq: Seq) -> bool {
+        let row = &self.row;
+        let first = member.visible_from.max(row.space.removed_upto.next());
+        (first..=row.last_seq).contains(&seq) && !row.deleted.iter().any(|seqs| seqs.contains(seq))
+    }
+
+    /// Seqs of the last messages that have mentioned a member since they joined, in order.
+    #[must_use]
+    pub fn mentioned(&self, member: &RoomMember) -> Vec<Seq> {
+        let all = member.mentions.iter().chain(&self.row.all_mentions).copied();
+        let mut seqs: Vec<Seq> =
+            all.filter(|seq| *seq >= member.since && self.shows(member, *seq)).collect();
+        seqs.sort_unstable();
+        seqs.dedup();
+        seqs
+    }
+
+    /// Unread messages that mention a member, at most [`limits::ROOM_MENTIONS`]. An invitation counts
+    /// as one.
     #[must_use]
     pub fn mentions(&self, member: &RoomMember) -> u64 {
-        let read = member.read.max(self.row.space.removed_upto);
-        let unread = |seq: &&Seq| **seq > read && **seq >= member.visible_from;
-        let own = member.mentions.iter().filter(unread);
-        let of_all = self.row.all_mentions.iter().filter(unread);
-        let of_all = of_all.filter(|seq| !member.mentions.contains(seq));
-        ((own.count() + of_all.count()) as u64).min(limits::ROOM_MENTIONS as u64)
+        if !member.role.is_present() {
+            return u64::from(member.role == RoomRole::Invited);
+        }
+        let unread = self.mentioned(member).into_iter().filter(|seq| *seq > member.read);
+        unread.take(limits::ROOM_MENTIONS).count() as u64
     }
 
     /// Number of notes up to this seq. An overestimate if the row does not remember all later

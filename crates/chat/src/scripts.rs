@@ -4,6 +4,7 @@
 
 pub(crate) mod accounts;
 pub mod arbitrary;
+pub mod attributes;
 pub mod links;
 pub mod rooms;
 mod values;
@@ -85,7 +86,7 @@ pub fn log(rng: &mut StdRng, entries: usize) -> Vec<Entry> {
 }
 
 fn command(rng: &mut StdRng, state: &State) -> Command {
-    match rng.random_range(0..55) {
+    match rng.random_range(0..59) {
         0..3 => Command::Register(register(rng)),
         3 => Command::AddDevice(AddDevice {
             user: links::anyone(rng),
@@ -129,6 +130,7 @@ fn command(rng: &mut StdRng, state: &State) -> Command {
         14..24 => links::command(rng, state),
         24..34 => rooms::change(rng, state),
         50..55 => Command::Account(accounts::command(rng, state)),
+        55..59 => attributes::command(rng, state),
         _ => Command::Send(send(rng, state)),
     }
 }

@@ -216,16 +216,19 @@ impl State {
     }
 
     /// Exports new messages and notes to all clusters that have a copy of their room.
-    pub(super) fn export_posted(&mut self, changes: &mut Changes, run: &Run) {
+    /// `is_allowed` says whether their sender may mention everybody.
+    pub(super) fn export_posted(&mut self, changes: &mut Changes, run: &Run, is_allowed: bool) {
         let id = run.conversation;
         let Some(room) = self.rooms.get(&id).filter(|room| !room.row.shared.is_empty()) else {
             return;
         };
         let shared = room.row.shared.clone();
         let members = room.size();
+        let may_mention_all = is_allowed && self.meta.format >= SAFEGUARDS_FORMAT;
         for number in shared {
             for run in parts(run) {
-                self.export_update(changes, number, id, RoomUpdate::Posted { run, members });
+                let update = RoomUpdate::Posted { run, members, may_mention_all };
+                self.export_update(changes, number, id, update);
             }
         }
     }

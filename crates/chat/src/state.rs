@@ -28,8 +28,8 @@ pub const EDITS_FORMAT: u32 = 3;
 pub const ADMIN_FORMAT: u32 = 4;
 /// The first format in which servers may hold only a part of the history.
 pub const SHARDS_FORMAT: u32 = 5;
-/// The first format with the stricter rules for private rooms, changes of messages, webhooks, links
-/// and shared limits.
+/// The first format with the stricter rules for private rooms, changes of messages, mentions,
+/// webhooks, links and shared limits, and with profiles and pins.
 pub const SAFEGUARDS_FORMAT: u32 = 6;
 
 /// A device and its send progress.
@@ -119,6 +119,8 @@ impl State {
                 Command::Marks(marks) => self.advance(&mut changes, marks),
                 Command::SetFormat(format) => self.set_format(&mut changes, at_ms, *format),
                 Command::ChangeRoom(request) => self.change_room(&mut changes, request),
+                Command::SetAttribute(request) => self.set_attribute(&mut changes, request),
+                Command::ResolveDeletions(found) => self.resolve_deletions(&mut changes, found),
                 Command::Account(command) => self.apply_to_account(&mut changes, command),
                 Command::ObserveCluster(observed) => {
                     self.observe_cluster(&mut changes, at_ms, observed)
@@ -176,6 +178,9 @@ impl State {
         for (link, (before, items)) in changes.exports {
             let first = before.position + 1;
             writes.push(Write::Exports { link, first, before: before.hash, items });
+        }
+        for (conversation, user) in changes.details {
+            changes.events.push(Event::DetailsChanged { conversation, user });
         }
         for (conversation, runs) in changes.runs {
             changes.events.extend(runs.iter().filter_map(|run| self.answer_to_absent_author(run)));

@@ -43,9 +43,7 @@ impl State {
             }
         }
         let user = self.active_user(add.user)?;
-        if add.label.len() > LABEL_BYTES || add.label.contains(char::is_control) {
-            return Err(Refusal::LabelInvalid);
-        }
+        check_label(&add.label)?;
         if owned.is_some_and(|owned| owned.tokens >= USER_TOKENS) {
             return Err(Refusal::TooManyTokens);
         }
@@ -100,4 +98,10 @@ impl State {
             }
         }
     }
+}
+
+/// Checks a token's label, a device's name or a user's full name.
+pub(super) fn check_label(label: &str) -> Result<(), Refusal> {
+    let fits = label.len() <= LABEL_BYTES && !label.contains(char::is_control);
+    fits.then_some(()).ok_or(Refusal::LabelInvalid)
 }

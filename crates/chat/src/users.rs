@@ -11,6 +11,7 @@ use super::refusal::Refusal;
 use super::room_changes::Author;
 use super::state::{ADMIN_FORMAT, SAFEGUARDS_FORMAT, State};
 use super::write::{Account, RoomRole, User, UserStatus};
+use std::ops::Bound;
 
 impl State {
     pub(super) fn apply_to_account(&mut self, changes: &mut Changes, command: &AccountCommand) {
@@ -40,6 +41,11 @@ impl State {
     /// This cluster's users and bots, in order of their names. Excludes deleted users.
     pub fn local_users(&self) -> impl Iterator<Item = &User> {
         self.names.values().filter_map(|id| self.users.get(id))
+    }
+
+    /// The users of all clusters from `after` on, also deleted ones, in order of their IDs.
+    pub fn users_after(&self, after: Bound<UserId>) -> impl Iterator<Item = &User> {
+        self.users.range((after, Bound::Unbounded)).map(|(_, user)| user)
     }
 
     /// Whether the user may run admin commands now.
@@ -206,8 +212,10 @@ impl State {
                 self.remote_names.remove(&(old.id.cluster, old.name));
             }
         }
-        changes.users.insert(user.id);
+        let id = user.id;
+        changes.users.insert(id);
         self.index_user(user);
+        self.announce_person(changes, id);
     }
 
     /// Adds a user's row to the state.
@@ -233,13 +241,14 @@ impl State {
         }
     }
 
-    /// Revokes a user's devices, and removes their keys and labels.
+    /// Revokes a user's devices, and removes their keys, labels and names.
     fn clear_devices(&mut self, changes: &mut Changes, user: UserId) {
         for id in self.devices_of(user).map(|known| known.row.id).collect::<Vec<_>>() {
             self.revoke(changes, id);
             self.edit_device(id, |row| {
                 row.key = bytes::Bytes::new();
                 row.token = None;
+                row.name = String::new();
             });
             changes.devices.insert(id);
         }

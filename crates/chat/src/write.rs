@@ -2,7 +2,8 @@
 //! server loads them. A row always holds its whole value, so writing it twice does no harm.
 
 use super::ids::{
-    ChangeId, ClusterId, ConversationId, DeviceId, Group, LogIndex, LoginId, Seq, UserId,
+    ChangeId, ClusterId, ConversationId, DeviceId, Group, LogIndex, LoginId, MessageId, Seq,
+    SeqRange, UserId,
 };
 use super::link::{ChainHash, Export, Link, LinkNumber, UnseenRun};
 use super::message::Run;
@@ -125,6 +126,7 @@ pub struct User {
     /// Number of password changes.
     pub passwords: u64,
     pub account: Account,
+    pub profile: Profile,
     pub space: UserSpace,
 }
 
@@ -141,6 +143,7 @@ impl User {
             registered_at_ms,
             passwords: 0,
             account,
+            profile: Profile::default(),
             space: UserSpace::default(),
         }
     }
@@ -179,6 +182,33 @@ pub struct Account {
     pub read_times: Vec<(ConversationId, u64)>,
 }
 
+/// What users set for themselves. All defaults before [`super::state::SAFEGUARDS_FORMAT`].
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Profile {
+    /// One line of at most [`super::tokens::LABEL_BYTES`]; may be empty.
+    pub full_name: String,
+    /// Why the user is away, with the limits of a topic; empty while they are not.
+    pub away: String,
+    /// Log time of the last change of the user's entry in the directory, in milliseconds of UNIX
+    /// time.
+    pub changed_at_ms: u64,
+    /// At most one for each conversation, the newest last.
+    pub unread_marks: Vec<UnreadMark>,
+    /// The user's last applied [`super::command::SetAttribute`] commands, the newest last.
+    pub changes: Vec<ChangeId>,
+}
+
+/// Messages that their reader has marked as unread. Read markers never move back, since others see
+/// them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct UnreadMark {
+    pub conversation: ConversationId,
+    /// Seq of the first one.
+    pub first: Seq,
+    /// 0 removes the mark.
+    pub count: u64,
+}
+
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Device {
     pub id: DeviceId,
@@ -203,6 +233,8 @@ pub struct Device {
     pub replayed: LogIndex,
     /// Set if the device was created with its token instead of by a login.
     pub token: Option<Box<Token>>,
+    /// What its user calls it, with the limits of a token's label; may be empty.
+    pub name: String,
 }
 
 /// The settings of a token for a bot, a webhook or an IRC client.
@@ -259,6 +291,7 @@ impl Device {
             revoked: true,
             replayed: LogIndex::ZERO,
             token: None,
+            name: String::new(),
         }
     }
 }
@@ -330,8 +363,16 @@ pub struct Room {
     /// Boundaries of the latest runs of notes, alternating: the seq of a run's first note, then
     /// that of the message after the run. At most [`crate::limits::ROOM_NOTES`].
     pub recent_notes: Vec<Seq>,
-    /// Seqs of the last messages that mention everybody, at most [`crate::limits::ROOM_MENTIONS`].
+    /// Seqs of the last messages that mention everybody, at most [`crate::limits::KEPT_MENTIONS`].
     pub all_mentions: Vec<Seq>,
+    /// All members may mention everybody, however many they are.
+    pub open_mentions: bool,
+    /// The newest last; at most [`crate::limits::ROOM_PINS`].
+    pub pins: Vec<Pin>,
+    /// Seqs of the last deleted messages, without notes and changes; see [`crate::deleted::merged`].
+    pub deleted: Vec<SeqRange>,
+    /// From the first to the last deletion whose message is not in `deleted` yet.
+    pub unresolved_deletions: Option<SeqRange>,
     /// Other clusters that have a copy of the room.
     pub shared: Vec<LinkNumber>,
     /// Set if this is a copy of another cluster's room.
@@ -343,6 +384,15 @@ pub struct Room {
     /// Seq of the note that has the topic; 0 if there is none, or it is from an earlier format.
     pub topic_seq: Seq,
     pub space: HistorySpace,
+}
+
+/// A pinned message.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Pin {
+    pub message: MessageId,
+    /// Decides who is told of the pin, and when retention ends it. Not checked against the ID, so
+    /// readers fetch the message by its ID.
+    pub seq: Seq,
 }
 
 /// The room in another cluster of which this cluster has a copy.
@@ -384,7 +434,8 @@ pub struct RoomMember {
     pub read: Seq,
     /// Notes up to `read`.
     pub notes_read: u64,
-    /// Seqs of unread messages that mention them, at most [`crate::limits::ROOM_MENTIONS`].
+    /// Seqs of the last messages that mention them, at most [`crate::limits::KEPT_MENTIONS`]. Before
+    /// [`super::state::SAFEGUARDS_FORMAT`], only unread ones.
     pub mentions: Box<[Seq]>,
     /// The last two changes of their role, the latest first, so that a delayed duplicate of one
     /// cannot undo the other. All zero: none.

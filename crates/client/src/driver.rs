@@ -23,7 +23,8 @@ use rustchat_net::connection::ConnError;
 use rustchat_net::dial::{Conn, Patience};
 use rustchat_net::security::Security;
 use rustchat_net::tls::{Fingerprint, KeyChanged};
-use rustchat_wire::client::{decode_server, encode_request};
+use rustchat_wire::additions::ServerFrame;
+use rustchat_wire::client::{decode_server_frame, encode_added_request, encode_request};
 use rustchat_wire::message::{ClientMsg, OutcomeRun};
 use std::collections::BTreeMap;
 use std::io;
@@ -106,7 +107,8 @@ impl Driver {
         Self {
             session: Session::new(identity)
                 .starting_at(shared.take_start_positions())
-                .recording_into(shared.log_entries.clone()),
+                .recording_into(shared.log_entries.clone())
+                .feeding(shared.feeds.clone(), options.device_name.clone()),
             shared,
             security: finder.finding.security,
             authority: None,
@@ -330,8 +332,9 @@ impl Driver {
         let mut next = Some(frame);
         let mut left = FRAMES_AT_ONCE;
         while let Some(frame) = next.take() {
-            match decode_server(frame) {
-                Ok(message) => self.session.on_msg(now, message),
+            match decode_server_frame(frame) {
+                Ok(ServerFrame::Released(message)) => self.session.on_msg(now, message),
+                Ok(ServerFrame::Added(notice)) => self.session.on_notice(now, notice),
                 Err(why) => return self.lost(why.to_string()),
             }
             self.session.warnings.drain(..).for_each(|text| self.shared.add_warning(text));
@@ -415,6 +418,11 @@ impl Driver {
                 }
                 Output::Crowded => self.on_server_full(),
                 Output::Failed(why) => return Err(why),
+            }
+        }
+        for request in self.session.requests.added.drain(..) {
+            if let Some(conn) = self.link.conn() {
+                conn.writer.push(&encode_added_request(&request));
             }
         }
         Ok(())

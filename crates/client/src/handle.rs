@@ -1,6 +1,8 @@
 //! Handle of a running client, with everything that a program can ask of it. Its methods change
 //! shared state or wait for the driver; they never use the network themselves.
 
+mod attributes;
+mod catch_up;
 mod edits;
 mod history;
 mod irc;

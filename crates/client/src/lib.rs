@@ -65,6 +65,7 @@ mod driver;
 mod error;
 mod event;
 mod event_queue;
+mod feeds;
 mod guest_access;
 mod handle;
 mod inbox;
@@ -114,9 +115,10 @@ pub use rustchat_chat::message::{
 pub use rustchat_chat::name::{NameError, UserName};
 pub use rustchat_chat::refusal::Refusal;
 pub use rustchat_chat::text::printable;
-pub use rustchat_chat::write::{Kind, Notify, RoomRole};
+pub use rustchat_chat::write::{Kind, Notify, Pin, RoomRole, UnreadMark};
 pub use rustchat_net::security::Security;
 pub use rustchat_net::tls::Fingerprint;
+pub use rustchat_wire::additions::{Details, Person};
 pub use rustchat_wire::message::{
     ClusterState, ConversationInfo, DeviceInfo, MarkEntry, Member, RoomInfo, ServerAddress, Status,
 };

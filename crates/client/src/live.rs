@@ -83,6 +83,9 @@ impl Session {
             self.out.push_back(Output::Begins(self.inbox.positions()));
         }
         self.redirects = 0;
+        if let Some(feeds) = &mut self.feeds {
+            feeds.ready((self.cluster, self.generation), self.features);
+        }
         self.inbox.ready(now);
         self.marks.ready();
         self.event(ClientEvent::Connection(Connection::Ready {

@@ -1,6 +1,7 @@
 //! Session from the hello to the login: identifies the cluster and authenticates the client.
 
 use super::ClientError;
+use super::feeds::FeedTracker;
 use super::key::DeviceKey;
 use super::session::{Known, Output, Phase, Session};
 use rustchat_chat::limits;
@@ -22,6 +23,7 @@ impl Session {
         self.is_read_only = false;
         let read_only = if self.asks_read_only { READ_ONLY } else { 0 };
         let features = ROOMS | EDITS | ACCOUNTS | WARNINGS | self.presence.hello() | read_only;
+        let features = features | self.feeds.as_mut().map_or(0, FeedTracker::hello);
         self.out.push_back(Output::Send(ClientMsg::Hello(Hello {
             min: wire::VERSION,
             max: wire::VERSION,

@@ -9,6 +9,7 @@ pub struct StartOptions {
     pub(super) reader: Option<String>,
     pub(super) recent: Option<bool>,
     pub(super) presence: PresenceSettings,
+    pub(super) device_name: Option<String>,
     pub(super) reads_in_outage: bool,
 }
 
@@ -50,6 +51,14 @@ impl StartOptions {
     #[must_use]
     pub const fn recent(mut self, shown: bool) -> Self {
         self.recent = Some(shown);
+        self
+    }
+
+    /// Gives the device this name at the login, unless it has one; see
+    /// [`Client::device_names`](super::Client::device_names).
+    #[must_use]
+    pub fn device_name(mut self, name: impl Into<String>) -> Self {
+        self.device_name = Some(name.into());
         self
     }
 

@@ -3,11 +3,12 @@
 
 use super::inbox::Missing;
 use super::{ClientError, SearchQuery};
-use rustchat_chat::command::RoomAction;
+use rustchat_chat::command::{Attribute, RoomAction};
 use rustchat_chat::ids::{ConversationId, DeviceId, MessageId, Seq, SeqRange, UserId};
 use rustchat_chat::limits;
 use rustchat_chat::message::Run;
 use rustchat_chat::refusal::Refusal;
+use rustchat_wire::additions::{HAS_ADDITIONS, Request};
 use rustchat_wire::message::{
     ChangePassword, ClientMsg, ConversationInfo, DeviceCertificate, DeviceInfo, Fetch, HAS_EDITS,
     HAS_ROOMS, HAS_SEARCH, HAS_TOKENS, IrcAccess, Matches, Member, NewToken, Search, ServerMsg,
@@ -72,6 +73,8 @@ pub enum Question {
     },
     /// Searches messages. Has several answers.
     Search(SearchQuery),
+    SetAttribute(Attribute),
+    DeviceNames,
 }
 
 /// A user found by [`Client::lookup`](crate::Client::lookup).
@@ -109,6 +112,7 @@ pub enum Answer {
     History(Vec<Run>),
     /// In the server's order.
     Devices(Vec<DeviceInfo>),
+    DeviceNames(Vec<(DeviceId, String)>),
     IrcAccess(IrcAccess),
     Rooms {
         rooms: Vec<ConversationInfo>,
@@ -201,6 +205,8 @@ pub(super) struct Requests {
     /// By request ID, with the time of sending.
     in_flight: BTreeMap<u32, (u64, OpenQuestion)>,
     waiting: VecDeque<(u64, OpenQuestion)>,
+    /// Frames to send for which [`ClientMsg`] has no variant.
+    pub added: Vec<Request>,
 }
 
 impl Requests {
@@ -253,6 +259,9 @@ impl Requests {
                 Question::Message { .. } => (HAS_EDITS, Refusal::NoEditsYet),
                 Question::NewToken(_) | Question::IrcAccess => (HAS_TOKENS, Refusal::OldServers),
                 Question::Search(_) => (HAS_SEARCH, Refusal::Version),
+                Question::SetAttribute(_) | Question::DeviceNames => {
+                    (HAS_ADDITIONS, Refusal::OldServers)
+                }
                 _ => return true,
             };
             match asked.asker {
@@ -268,6 +277,7 @@ impl Requests {
 
     /// Handles the loss of the connection. The program's questions are asked again on the next one.
     pub(super) fn lost(&mut self) {
+        self.added.clear();
         let asked = std::mem::take(&mut self.in_flight).into_values();
         let all = asked.chain(std::mem::take(&mut self.waiting)).map(|(_, asked)| asked);
         let program = all.filter(|asked| matches!(asked.asker, Asker::Handle(_)));
@@ -320,7 +330,10 @@ impl Requests {
                 continue;
             }
             self.last = self.last % (WARNING - 1) + 1;
-            frames.push(frame(self.last, &asked.question));
+            match frame(self.last, &asked.question) {
+                Frame::Released(message) => frames.push(message),
+                Frame::Added(request) => self.added.push(request),
+            }
             self.in_flight.insert(self.last, (now, asked));
         }
         self.waiting.append(&mut later);
@@ -403,6 +416,15 @@ impl Requests {
         }
     }
 
+    pub(super) fn device_names(
+        &mut self,
+        request: u32,
+        names: Vec<(DeviceId, String)>,
+    ) -> Option<Reply> {
+        let (_, asked) = self.in_flight.remove(&request)?;
+        reply(asked.asker, Ok(Answer::DeviceNames(names)))
+    }
+
     /// Handles results of a search. After a reconnect it begins again, so earlier results are
     /// dropped.
     fn matches(&mut self, now: u64, matches: Matches) -> Option<Reply> {
@@ -451,8 +473,17 @@ fn reply(asker: Asker, result: Result<Answer, ClientError>) -> Option<Reply> {
     }
 }
 
-fn frame(request: u32, question: &Question) -> ClientMsg {
-    match question {
+enum Frame {
+    Released(ClientMsg),
+    Added(Request),
+}
+
+fn frame(request: u32, question: &Question) -> Frame {
+    Frame::Released(match question {
+        Question::SetAttribute(attribute) => {
+            return Frame::Added(Request::SetAttribute { request, attribute: attribute.clone() });
+        }
+        Question::DeviceNames => return Frame::Added(Request::DeviceNames { request }),
         Question::Lookup(name) => ClientMsg::Lookup { request, name: name.clone() },
         Question::NewToken(token) => ClientMsg::NewToken { request, token: token.clone() },
         Question::IrcAccess => ClientMsg::IrcAccess { request },
@@ -493,5 +524,5 @@ fn frame(request: u32, question: &Question) -> ClientMsg {
             before_ms: query.before_ms,
             limit: query.limit,
         }),
-    }
+    })
 }

@@ -2,6 +2,7 @@
 //! out. A session outlives its connections: across reconnects, the user's messages keep their order
 //! and conversations have no gaps.
 
+mod additions;
 mod output;
 mod presence;
 
@@ -110,6 +111,8 @@ pub struct Session {
     pub(super) inbox: Inbox,
     pub(super) marks: Marks,
     pub(super) requests: Requests,
+    /// `None` if the program decodes the frames itself, and so knows only released ones.
+    pub(super) feeds: Option<crate::feeds::FeedTracker>,
     pub(super) presence: PresenceTracker,
     /// Warnings from the server that the driver has not taken yet.
     pub(super) warnings: Vec<String>,
@@ -152,6 +155,7 @@ impl Session {
             is_read_only: false,
             marks: Marks::default(),
             requests: Requests::default(),
+            feeds: None,
             presence: PresenceTracker::default(),
             warnings: Vec::new(),
             keepalive: Keepalive::new(0),
@@ -396,6 +400,7 @@ impl Session {
         frames.extend(self.requests.pump(now));
         self.out.extend(frames.into_iter().map(Output::Send));
         self.send_presence();
+        self.subscribe();
     }
 
     /// Handles a message from the server.

@@ -2,6 +2,7 @@
 //! questions and answers.
 
 use crate::device::Device;
+use crate::feeds::Feeds;
 use crate::inbox::StartPositions;
 use crate::log_entries::LogEntries;
 use crate::presence::{Presence, PresenceRequests};
@@ -41,6 +42,7 @@ pub(super) struct ClientShared {
     /// Cache of the recent conversations, if enabled.
     pub recent: Option<Recent>,
     pub log_entries: LogEntries,
+    pub feeds: Feeds,
     /// The server of the last connection; `None` for a guest.
     pub server: Mutex<Option<OwnServer>>,
     /// Why the client ended.

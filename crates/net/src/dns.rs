@@ -361,6 +361,12 @@ fn write_file(file: &Path, known: &SavedAddresses) -> io::Result<()> {
     )
 }
 
+/// The name of this machine; empty if it has none.
+#[must_use]
+pub fn host_name() -> String {
+    dns_lookup::get_hostname().unwrap_or_default()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -32,6 +32,8 @@ pub(crate) enum Audience {
     Revoked(DeviceId, u64),
     /// The sessions of these users.
     Users(Arc<Vec<UserId>>),
+    /// The sessions that have subscribed to the directory.
+    Watchers,
 }
 
 /// New messages in a conversation.
@@ -129,6 +131,8 @@ struct Sessions {
     devices: BTreeMap<DeviceId, SessionId>,
     /// Sessions that are logging in.
     logging_in: BTreeMap<DeviceId, BTreeSet<SessionId>>,
+    /// See [`Audience::Watchers`].
+    watchers: BTreeSet<SessionId>,
 }
 
 /// The sessions of this server. Cheap to clone.
@@ -194,6 +198,11 @@ impl Hub {
                     }
                 }
                 Audience::Revoked(device, epoch) => tables.revoke(device, epoch),
+                Audience::Watchers => {
+                    for id in &tables.watchers {
+                        by_session.entry(*id).or_default().push(event.clone());
+                    }
+                }
                 Audience::Users(users) => {
                     for id in tables.sessions_of(&users) {
                         by_session.entry(id).or_default().push(event.clone());
@@ -211,13 +220,19 @@ impl Hub {
     /// Adds presence updates for the subscribed sessions of these users. `users` must be sorted.
     pub(crate) fn queue_presence(&self, users: &[UserId], add: impl Fn(&mut PresenceNews)) {
         let tables = self.lock();
-        for id in tables.sessions_of(users) {
-            let Some(entry) = tables.sessions.get(&id) else { continue };
-            if let Some(updates) = entry.session_queue.presence().as_mut() {
-                add(updates);
-                entry.session_queue.wake.notify_one();
-            }
-        }
+        let sessions = tables.sessions_of(users).into_iter();
+        sessions.filter_map(|id| tables.sessions.get(&id)).for_each(|it| it.queue_presence(&add));
+    }
+
+    /// The same for the sessions of [`Audience::Watchers`] whose user is `is_told`.
+    pub(crate) fn queue_for_watchers(
+        &self,
+        is_told: impl Fn(UserId) -> bool,
+        add: impl Fn(&mut PresenceNews),
+    ) {
+        let tables = self.lock();
+        let sessions = tables.watchers.iter().filter_map(|id| tables.sessions.get(id));
+        sessions.filter(|it| it.user.is_some_and(&is_told)).for_each(|it| it.queue_presence(&add));
     }
 
     /// Makes every session catch up, because the state was replaced.
@@ -252,6 +267,7 @@ impl Sessions {
     }
 
     fn forget(&mut self, id: SessionId, entry: &SessionEntry) {
+        self.watchers.remove(&id);
         if let Some(user) = entry.user
             && let Some(sessions) = self.users.get_mut(&user)
         {
@@ -311,6 +327,13 @@ impl SessionEntry {
     fn replace(&self) {
         self.session_queue.replaced.store(true, Ordering::Release);
         self.session_queue.wake.notify_one();
+    }
+
+    fn queue_presence(&self, add: impl Fn(&mut PresenceNews)) {
+        if let Some(updates) = self.session_queue.presence().as_mut() {
+            add(updates);
+            self.session_queue.wake.notify_one();
+        }
     }
 
     fn push_events(&self, index: LogIndex, mut events: Vec<SessionEvent>) {
@@ -413,6 +436,11 @@ impl Mailbox {
     /// Subscribes the session to presence updates, or unsubscribes it.
     pub(crate) fn watch_presence(&self, is_subscribed: bool) {
         *self.session_queue.presence() = is_subscribed.then(Box::default);
+    }
+
+    /// Adds the session to [`Audience::Watchers`].
+    pub(crate) fn watch_people(&self) {
+        self.hub.lock().watchers.insert(self.id);
     }
 
     /// Takes the presence updates since the last call.

@@ -226,6 +226,9 @@ impl Machine for Replica {
         }
         #[cfg(feature = "simulation")]
         self.check_state();
+        if self.reader.read(|r| r.state.unresolved_deletions().next().is_some()) {
+            self.reader.deleted.notify_one();
+        }
         background::note_entry();
         self.times.record(begin.elapsed().as_secs_f64());
         Ok(())
@@ -326,7 +329,10 @@ fn audiences(state: &State, events: Vec<Event>, notifications: &mut Vec<(Audienc
             Event::Attached { device, epoch, .. } => Audience::Attached(*device, *epoch),
             Event::DeviceRefused { device, .. } => Audience::LoggingIn(*device),
             Event::Revoked { device, epoch } => Audience::Revoked(*device, *epoch),
-            Event::ReadTime { user, .. } => Audience::Users(Arc::new(vec![*user])),
+            Event::ReadTime { user, .. } | Event::DetailsChanged { user: Some(user), .. } => {
+                Audience::Users(Arc::new(vec![*user]))
+            }
+            Event::PersonChanged { .. } => Audience::Watchers,
             Event::Renamed { user } => {
                 let members = state.conversations_of(*user).flat_map(|direct| &direct.row.members);
                 let mut others: Vec<_> = members.copied().filter(|other| other != user).collect();
@@ -337,9 +343,11 @@ fn audiences(state: &State, events: Vec<Event>, notifications: &mut Vec<(Audienc
             | Event::Outcome { device, .. }
             | Event::Repeated { device, .. }
             | Event::Answered { device, .. }
+            | Event::AllIgnored { device }
             | Event::Expected { device, .. } => Audience::Device(*device),
             Event::Opened { conversation }
             | Event::Posted { conversation, .. }
+            | Event::DetailsChanged { conversation, user: None }
             | Event::RoomChanged { room: conversation } => members(*conversation),
             Event::Marked { conversation, user, .. }
             | Event::RoleChanged { room: conversation, user } => concerned(*conversation, *user),

@@ -6,7 +6,7 @@ use parking_lot::RwLock;
 use rustchat_chat::ids::{ClusterId, LogIndex};
 use rustchat_chat::state::State;
 use std::sync::Arc;
-use tokio::sync::watch;
+use tokio::sync::{Notify, watch};
 
 /// The state and the last entry it includes.
 #[derive(Clone, Debug, Default)]
@@ -22,6 +22,8 @@ pub struct StateReader {
     inner: Arc<RwLock<AppliedState>>,
     /// Counts changes that concern other clusters.
     pub(crate) linked: Arc<watch::Sender<u64>>,
+    /// Notified after entries while rooms have deletions that are not resolved.
+    pub(crate) deleted: Arc<Notify>,
     pub(crate) integrity: Arc<Integrity>,
     pub(crate) recent_sends: Arc<RecentSends>,
 }

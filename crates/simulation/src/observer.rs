@@ -53,9 +53,13 @@ fn entry(applied: &AppliedEntry<'_>) -> Entry {
     let mut entry = Entry {
         commands: commands.len(),
         is_sharded: !state.shards().servers.is_empty(),
+        has_unresolved_deletions: state.unresolved_deletions().next().is_some(),
         ..Entry::default()
     };
-    if commands.iter().any(|it| matches!(it, Command::Register(_) | Command::Account(_))) {
+    let changes_account = |it: &Command| {
+        matches!(it, Command::Register(_) | Command::Account(_) | Command::SetAttribute(_))
+    };
+    if commands.iter().any(changes_account) {
         entry.accounts = Some(accounts(state));
     }
     for write in applied.writes {
@@ -64,6 +68,11 @@ fn entry(applied: &AppliedEntry<'_>) -> Entry {
             for run in runs {
                 let sender = person(state, run.sender);
                 let index = applied.index.0;
+                let devices = run.bodies.iter().filter_map(|body| Some(body.refers_to?.device));
+                entry.owners.extend(
+                    devices
+                        .filter_map(|id| Some((id.0, person(state, state.device(id)?.row.user)?))),
+                );
                 entry.messages.extend(messages(run).map(|it| Message { sender, index, ..it }));
             }
         }
@@ -88,7 +97,14 @@ fn accounts(state: &State) -> BTreeMap<Person, Account> {
     let existing = state.local_users().filter(|user| state.exists(user.id));
     let accounts = existing.filter_map(|user| {
         let name = user.name.to_string();
-        let account = Account { name, is_active: user.is_active(), is_deleted: false };
+        let marks = user.profile.unread_marks.iter();
+        let account = Account {
+            name,
+            is_active: user.is_active(),
+            is_deleted: false,
+            profile: [user.profile.full_name.clone(), user.profile.away.clone()],
+            unread_marks: marks.map(|mark| (mark.conversation.0, mark.first.0)).collect(),
+        };
         Some((person(state, user.id)?, account))
     });
     accounts.collect()

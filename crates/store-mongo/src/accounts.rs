@@ -2,8 +2,8 @@
 
 use super::fields::{FieldReader, date, int};
 use mongodb::bson::{Bson, Document, doc};
-use rustchat_chat::ids::ConversationId;
-use rustchat_chat::write::{Account, RecentPost, Token, UserStatus};
+use rustchat_chat::ids::{ChangeId, ConversationId};
+use rustchat_chat::write::{Account, Profile, RecentPost, Token, UnreadMark, UserStatus};
 use rustchat_store::StoreError;
 
 pub(super) fn account(account: &Account) -> Document {
@@ -33,6 +33,46 @@ pub(super) fn read_account(user: &FieldReader<'_>) -> Result<Account, StoreError
         operator: read.flag("operator")?,
         version: read.number("version")?,
         read_times: read.list("read_times")?.iter().map(time).collect::<Result<_, StoreError>>()?,
+    })
+}
+
+pub(super) fn profile(profile: &Profile) -> Document {
+    let mark = |mark: &UnreadMark| {
+        let conversation = mark.conversation.to_string();
+        doc! { "conversation": conversation, "first": int(mark.first.0), "count": int(mark.count) }
+    };
+    doc! {
+        "full_name": &profile.full_name,
+        "away": &profile.away,
+        "changed_at": date(profile.changed_at_ms),
+        "unread_marks": profile.unread_marks.iter().map(mark).collect::<Vec<_>>(),
+        "changes": profile.changes.iter().map(|change| hex::encode(change.0)).collect::<Vec<_>>(),
+    }
+}
+
+pub(super) fn read_profile(user: &FieldReader<'_>) -> Result<Profile, StoreError> {
+    let Some(profile) = user.document.get("profile") else { return Ok(Profile::default()) };
+    let read = inner(user, "profile", profile)?;
+    let mark = |mark| {
+        let read = inner(user, "unread_marks", mark)?;
+        let conversation = read.id("conversation", ConversationId::parse)?;
+        Ok(UnreadMark { conversation, first: read.seq("first")?, count: read.number("count")? })
+    };
+    let change = |change: &Bson| {
+        let bytes = hex::decode(change.as_str()?).ok()?;
+        Some(ChangeId(bytes.try_into().ok()?))
+    };
+    let changes: Option<_> = read.list("changes")?.iter().map(change).collect();
+    Ok(Profile {
+        full_name: read.text("full_name")?.to_owned(),
+        away: read.text("away")?.to_owned(),
+        changed_at_ms: read.date("changed_at")?,
+        unread_marks: read
+            .list("unread_marks")?
+            .iter()
+            .map(mark)
+            .collect::<Result<_, StoreError>>()?,
+        changes: changes.ok_or_else(|| read.bad("changes"))?,
     })
 }
 
@@ -79,7 +119,7 @@ pub(super) fn read_token(device: &FieldReader<'_>) -> Result<Option<Box<Token>>,
 }
 
 /// A reader of a document that is nested in `field` of another one.
-fn inner<'a>(
+pub(super) fn inner<'a>(
     outer: &FieldReader<'a>,
     field: &str,
     value: &'a Bson,

@@ -85,6 +85,7 @@ fn user(user: &User) -> Document {
         "registered_at": date(user.registered_at_ms),
         "passwords": int(user.passwords),
         "account": accounts::account(&user.account),
+        "profile": accounts::profile(&user.profile),
     }
 }
 
@@ -102,6 +103,7 @@ fn device(device: &Device, names: &Directory) -> Document {
         "revoked": device.revoked,
         "replayed": int(device.replayed.0),
         "token": device.token.as_deref().map(accounts::token),
+        "name": (!device.name.is_empty()).then_some(&device.name),
     }
 }
 
@@ -199,6 +201,7 @@ pub(super) fn write_of(collection: &'static str, document: &Document) -> Result<
             space: space::read_user(&read)?,
             passwords: if read.has("passwords") { read.number("passwords")? } else { 0 },
             account: accounts::read_account(&read)?,
+            profile: accounts::read_profile(&read)?,
         })),
         fields::DEVICES => read_device(&read),
         fields::CONVERSATIONS => read_conversation(&read),
@@ -272,6 +275,7 @@ fn read_device(read: &FieldReader<'_>) -> Result<Write, StoreError> {
         revoked: fields::flag(read.document, "revoked"),
         replayed: if read.has("replayed") { read.log_index("replayed")? } else { LogIndex::ZERO },
         token: accounts::read_token(read)?,
+        name: if read.has("name") { read.text("name")?.to_owned() } else { String::new() },
     }))
 }
 

@@ -1,12 +1,13 @@
 //! Documents of rooms and their members, which people can read and query.
 
+use super::accounts::inner;
 use super::directory::Directory;
 use super::fields::{FieldReader, date, flag, int, ints, seqs};
 use mongodb::bson::{Document, doc};
-use rustchat_chat::ids::{ChangeId, ConversationId, Seq, UserId};
+use rustchat_chat::ids::{ChangeId, ConversationId, MessageId, Seq, SeqRange, UserId};
 use rustchat_chat::name::RoomName;
 use rustchat_chat::note::{role_of_word, role_word};
-use rustchat_chat::write::{Notify, OriginalRoom, Room, RoomMember};
+use rustchat_chat::write::{Notify, OriginalRoom, Pin, Room, RoomMember};
 use rustchat_store::StoreError;
 
 pub(super) fn room(room: &Room) -> Document {
@@ -15,6 +16,8 @@ pub(super) fn room(room: &Room) -> Document {
         let id = original.id.to_string();
         doc! { "link": link, "id": id, "members": int(original.members) }
     });
+    let pin = |pin: &Pin| doc! { "message": pin.message.to_string(), "seq": int(pin.seq.0) };
+    let range = |seqs: &SeqRange| doc! { "from": int(seqs.from.0), "to": int(seqs.to.0) };
     doc! {
         "_id": room.id.to_string(),
         "name": room.name.as_ref().map(ToString::to_string),
@@ -33,6 +36,10 @@ pub(super) fn room(room: &Room) -> Document {
         "notes": int(room.notes),
         "recent_notes": seqs(&room.recent_notes),
         "all_mentions": seqs(&room.all_mentions),
+        "open_mentions": room.open_mentions,
+        "pins": room.pins.iter().map(pin).collect::<Vec<_>>(),
+        "deleted": room.deleted.iter().map(range).collect::<Vec<_>>(),
+        "unresolved_deletions": room.unresolved_deletions.as_ref().map(range),
         "version": int(room.version),
         "created_by": hex::encode(room.created_by.0),
         "topic_seq": (room.topic_seq > Seq::ZERO).then(|| int(room.topic_seq.0)),
@@ -49,8 +56,20 @@ pub(super) fn room(room: &Room) -> Document {
 /// `Corrupt` if a field is missing or invalid.
 pub(super) fn read_room(read: &FieldReader<'_>) -> Result<Room, StoreError> {
     let name = |name: &str| RoomName::exact(name.strip_prefix('#')?).ok();
-    let former = if read.has("former_names") { read.list("former_names")? } else { &[] };
-    let former: Option<Vec<_>> = former.iter().map(|one| name(one.as_str()?)).collect();
+    // Earlier versions did not write these lists.
+    let list = |field| if read.has(field) { read.list(field) } else { Ok(&[][..]) };
+    let former: Option<Vec<_>> =
+        list("former_names")?.iter().map(|one| name(one.as_str()?)).collect();
+    let pin = |pin| {
+        let read = inner(read, "pins", pin)?;
+        Ok(Pin { message: read.id("message", MessageId::parse)?, seq: read.seq("seq")? })
+    };
+    let range = |seqs| {
+        let read = inner(read, "deleted", seqs)?;
+        Ok(SeqRange::new(read.seq("from")?, read.seq("to")?))
+    };
+    let unresolved =
+        read.document.get("unresolved_deletions").filter(|seqs| seqs.as_null().is_none());
     let last_at_ms = read.has("last_at").then(|| read.date("last_at")).transpose()?;
     Ok(Room {
         id: read.id("_id", ConversationId::parse)?,
@@ -77,6 +96,10 @@ pub(super) fn read_room(read: &FieldReader<'_>) -> Result<Room, StoreError> {
         notes: read.number("notes")?,
         recent_notes: read.seqs("recent_notes")?,
         all_mentions: read.seqs("all_mentions")?,
+        open_mentions: flag(read.document, "open_mentions"),
+        pins: list("pins")?.iter().map(pin).collect::<Result<_, StoreError>>()?,
+        deleted: list("deleted")?.iter().map(range).collect::<Result<_, StoreError>>()?,
+        unresolved_deletions: unresolved.map(range).transpose()?,
         shared: read.numbers("shared")?,
         original: read.has("original").then(|| read_original(read)).transpose()?,
         space: super::space::read_history(read)?,

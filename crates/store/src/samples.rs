@@ -318,7 +318,10 @@ impl Sample {
             first_number: self.number,
             bodies: vec![body],
         };
-        [written, self.import_update(RoomUpdate::Posted { run, members: 2 })]
+        [
+            written,
+            self.import_update(RoomUpdate::Posted { run, members: 2, may_mention_all: false }),
+        ]
     }
 
     /// An entry after which both clusters know rooms, edits and deletions.

@@ -5,6 +5,7 @@
 //! the rows of a store. [`client`], [`discovery`], [`link`], [`log`] and [`peer`] each have the
 //! codec for the file of that name in `proto/`.
 
+pub mod additions;
 pub mod certificate;
 pub mod client;
 pub mod code;

@@ -16,6 +16,9 @@ pub struct DevicesArgs {
     /// Revoke the device with this ID; the beginning of the ID is enough
     #[arg(long, value_name = "ID")]
     pub revoke: Option<String>,
+    /// Give the device with this ID another name than that of its machine
+    #[arg(long, num_args = 2, value_names = ["ID", "NAME"], conflicts_with_all = ["json", "revoke"])]
+    pub rename: Option<Vec<String>>,
 }
 
 #[derive(Clone, Debug, Args)]

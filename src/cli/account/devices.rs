@@ -1,4 +1,4 @@
-//! `rustchat devices`: lists the devices of a user, or revokes one.
+//! `rustchat devices`: lists the devices of a user, or renames or revokes one.
 
 use super::args::DevicesArgs;
 use super::log_in;
@@ -6,14 +6,15 @@ use crate::cli::connect::client_config;
 use crate::cli::outcome::{End, Failure, Outcome};
 use crate::cli::output::print_lines;
 use rustchat_chat::time::rfc3339;
-use rustchat_client::DeviceInfo;
+use rustchat_client::{Client, ClientError, DeviceId, DeviceInfo, Refusal, printable};
 use rustchat_report::columns::{Column, lay_out};
 use serde_json::{Value, json};
+use std::collections::BTreeMap;
 
 /// Number of digits of a device ID that are shown.
 const SHORT_ID_DIGITS: usize = 12;
 
-/// Lists the devices, or revokes one.
+/// Lists the devices, or renames or revokes one.
 ///
 /// Exits with 64 if no device or several match, 77 if the login is refused, and 75 if no server
 /// answers in time.
@@ -21,24 +22,38 @@ pub(in crate::cli) async fn run(args: &DevicesArgs) -> Outcome {
     let client = log_in(client_config(&args.connect)?, Some(&args.connect)).await?;
     let result = async {
         let all = client.devices().await?;
-        match &args.revoke {
-            None => show(&all, args.json),
-            Some(prefix) => match choose(&all, prefix)? {
-                device if device.revoked => {
-                    print_lines(&format!("{} is revoked already", short(device)))?;
-                    Ok(End::Done)
-                }
-                device => {
-                    client.revoke(device.id).await?;
-                    print_lines(&format!("{} is revoked", short(device)))?;
-                    Ok(End::Done)
-                }
-            },
+        if let Some([prefix, name]) = args.rename.as_deref() {
+            let device = choose(&all, prefix)?;
+            client.name_device(device.id, name).await?;
+            print_lines(&format!("{} is renamed", short(device)))?;
+            return Ok(End::Done);
         }
+        let Some(prefix) = &args.revoke else {
+            return show(&all, &names(&client).await?, args.json);
+        };
+        let device = choose(&all, prefix)?;
+        if device.own {
+            return Err(Failure::usage("that is the device you are on: use `rustchat logout`"));
+        }
+        if device.revoked {
+            print_lines(&format!("{} is revoked already", short(device)))?;
+        } else {
+            client.revoke(device.id).await?;
+            print_lines(&format!("{} is revoked", short(device)))?;
+        }
+        Ok(End::Done)
     };
     let result = result.await;
     client.close().await;
     result
+}
+
+/// Servers before 0.3.0 know no names.
+async fn names(client: &Client) -> Result<BTreeMap<DeviceId, String>, ClientError> {
+    match client.device_names().await {
+        Err(ClientError::Refused(Refusal::OldServers)) => Ok(BTreeMap::new()),
+        names => names,
+    }
 }
 
 /// Finds the only device whose ID begins with `prefix`.
@@ -52,9 +67,6 @@ fn choose<'a>(all: &'a [DeviceInfo], prefix: &str) -> Result<&'a DeviceInfo, Fai
         (Some(_), Some(_)) => {
             Err(Failure::usage(format!("several devices begin with {prefix:?}: give more digits")))
         }
-        (Some(one), None) if one.own => {
-            Err(Failure::usage("that is the device you are on: use `rustchat logout`"))
-        }
         (Some(one), None) => Ok(one),
     }
 }
@@ -63,9 +75,10 @@ fn short(device: &DeviceInfo) -> String {
     device.id.to_string().chars().take(SHORT_ID_DIGITS).collect()
 }
 
-fn show(all: &[DeviceInfo], as_json: bool) -> Outcome {
+fn show(all: &[DeviceInfo], names: &BTreeMap<DeviceId, String>, as_json: bool) -> Outcome {
+    let name = |device: &DeviceInfo| names.get(&device.id).map_or("", String::as_str);
     if as_json {
-        let devices: Vec<_> = all.iter().map(row).collect();
+        let devices: Vec<_> = all.iter().map(|device| row(device, name(device))).collect();
         let document = json!({ "devices": devices, "schema": 1 });
         print_lines(&serde_json::to_string_pretty(&document).map_err(std::io::Error::from)?)?;
         return Ok(End::Done);
@@ -75,30 +88,33 @@ fn show(all: &[DeviceInfo], as_json: bool) -> Outcome {
         (_, true) => "revoked",
         _ => "",
     };
-    print_lines(&table("STATE", all.iter().map(|device| (device, state(device)))))?;
+    let cells = all.iter().map(|device| (device, [state(device), name(device)]));
+    print_lines(&table(["STATE", "NAME"], cells))?;
     Ok(End::Done)
 }
 
-/// The devices, each with its cell of a last column with this title.
+/// The devices, each with its cells of the last two columns, which have these titles.
 pub(super) fn table<'a>(
-    title: &str,
-    devices: impl Iterator<Item = (&'a DeviceInfo, &'a str)>,
+    titles: [&str; 2],
+    devices: impl Iterator<Item = (&'a DeviceInfo, [&'a str; 2])>,
 ) -> String {
     let time = |title| Column::left(title, 26);
-    let columns =
-        [Column::left("DEVICE", 14), time("ADDED"), time("LAST LOGIN"), Column::fit(title)];
-    let rows = devices.map(|(device, last)| {
-        [short(device), at(device.added_at_ms), at(device.seen_at_ms), last.to_owned()]
+    let [fourth, fifth] = titles.map(Column::fit);
+    let columns = [Column::left("DEVICE", 14), time("ADDED"), time("LAST LOGIN"), fourth, fifth];
+    let rows = devices.map(|(device, cells)| {
+        let [fourth, fifth] = cells.map(|cell| printable(cell).into_owned());
+        [short(device), at(device.added_at_ms), at(device.seen_at_ms), fourth, fifth]
     });
     lay_out(columns, rows).join("\n")
 }
 
-pub(super) fn row(device: &DeviceInfo) -> Value {
+pub(super) fn row(device: &DeviceInfo, name: &str) -> Value {
     let at = |ms: u64| if ms == 0 { Value::Null } else { rfc3339(ms).into() };
     json!({
         "added": at(device.added_at_ms),
         "id": device.id.to_string(),
         "last_login": at(device.seen_at_ms),
+        "name": name,
         "revoked": device.revoked,
         "this": device.own,
     })
@@ -111,7 +127,6 @@ fn at(ms: u64) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use rustchat_chat::ids::DeviceId;
 
     #[test]
     fn the_beginning_of_an_id_is_enough_where_it_means_one_device() {
@@ -124,9 +139,7 @@ mod tests {
         };
         let all = [device(0xa1, false), device(0xa2, false), device(0xb0, true)];
         assert_eq!(choose(&all, "A1").ok().map(|d| d.id), Some(all[0].id));
-        for (prefix, why) in
-            [("", "no device"), ("c", "no device"), ("a", "several"), ("b", "logout")]
-        {
+        for (prefix, why) in [("", "no device"), ("c", "no device"), ("a", "several")] {
             let failure = choose(&all, prefix).unwrap_err().to_string();
             assert!(failure.contains(why), "{prefix}: {failure}");
         }

@@ -82,15 +82,10 @@ async fn list(client: &Client) -> Result<Report, Failure> {
     let named = tokens.iter().filter_map(|(id, name)| {
         Some((devices.iter().find(|device| device.id == *id)?, name.as_str()))
     });
-    let mut rows = Vec::new();
-    for (device, name) in named.clone() {
-        let mut row = row(device);
-        row["name"] = name.into();
-        rows.push(row);
-    }
+    let rows: Vec<_> = named.clone().map(|(device, name)| row(device, name)).collect();
     let text = match rows.is_empty() {
         true => "You have no tokens. `rustchat irc add NAME` creates one.".to_owned(),
-        false => table("NAME", named),
+        false => table(["NAME", ""], named.map(|(device, name)| (device, [name, ""]))),
     };
     Ok(Report { text, document: json!({ "schema": 1, "tokens": rows }) })
 }

@@ -11,7 +11,7 @@ pub(super) mod passwd;
 use super::connect::ask_password;
 use super::connect_args::ConnectArgs;
 use super::outcome::{Failure, Kind};
-use rustchat_client::{Client, ClientConfig, ClientError, ClientEvent, Connection};
+use rustchat_client::{Client, ClientConfig, ClientError, ClientEvent, Connection, StartOptions};
 use std::time::Duration;
 use tokio::time::timeout;
 
@@ -41,7 +41,8 @@ async fn log_in_once(config: ClientConfig) -> Result<Result<Client, ClientError>
 
 /// Logs in once, without a time limit.
 pub(super) async fn try_log_in(config: ClientConfig) -> Result<Client, ClientError> {
-    let (client, mut events) = Client::start(config)?;
+    let options = StartOptions::new().device_name(rustchat_net::dns::host_name());
+    let (client, mut events) = Client::start_with(config, &options)?;
     client.mark_by_hand();
     while let Some(event) = events.recv().await {
         match event {

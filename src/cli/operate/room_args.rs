@@ -94,6 +94,7 @@ pub struct CreateArgs {
 #[command(group(
     ArgGroup::new("settings")
         .args(["topic", "name", "private", "moderated", "shared_history", "default"])
+        .arg("mention_all")
         .required(true)
         .multiple(true)
 ))]
@@ -119,6 +120,9 @@ pub struct SetArgs {
     /// New users are members at once; not for private rooms
     #[arg(long, value_enum)]
     pub default: Option<Switch>,
+    /// Every member may use @all, also in a room of more than 20
+    #[arg(long, value_enum)]
+    pub mention_all: Option<Switch>,
     #[command(flatten)]
     pub admin: AdminArgs,
 }

@@ -64,6 +64,7 @@ pub(in crate::cli) async fn rooms(command: &RoomsCommand) -> Outcome {
                 moderated: is_on(args.moderated),
                 shared_history: is_on(args.shared_history),
                 default: is_on(args.default),
+                mention_all: is_on(args.mention_all),
                 archived: None,
             };
             (&args.admin, RoomRequest::Set(request))
@@ -93,6 +94,7 @@ fn room_table(rooms: &[RoomEntry]) -> Vec<String> {
             (room.private, "private"),
             (room.moderated, "moderated"),
             (room.default, "default"),
+            (room.mention_all, "mention-all"),
             // Only the exception is named: public rooms share their history, private ones do not.
             (room.private && room.shared_history, "shared-history"),
             (!room.private && !room.shared_history, "no-history"),

@@ -99,7 +99,11 @@ pub fn room_export(rng: &mut StdRng) -> RoomExport {
             shared_history: rng.random(),
             is_open: rng.random(),
         }),
-        1 => RoomUpdate::Posted { run: run(rng), members: rng.random() },
+        1 => RoomUpdate::Posted {
+            run: run(rng),
+            members: rng.random(),
+            may_mention_all: rng.random(),
+        },
         2 => RoomUpdate::Role { user, role: role(rng), answers: change },
         3 => RoomUpdate::Refused {
             device: device(rng),

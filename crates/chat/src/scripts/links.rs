@@ -205,7 +205,14 @@ fn room_export(rng: &mut StdRng, state: &State, theirs: UserId, ours: UserId) ->
         2..6 => {
             let sender = if rng.random_bool(0.7) { theirs } else { ours };
             let run = run(rng, state, sender);
-            (original, RoomUpdate::Posted { run, members: rng.random_range(0..30) })
+            (
+                original,
+                RoomUpdate::Posted {
+                    run,
+                    members: rng.random_range(0..30),
+                    may_mention_all: rng.random(),
+                },
+            )
         }
         6 => {
             let roles = [RoomRole::None, RoomRole::Invited, RoomRole::Member, RoomRole::Owner];

@@ -49,7 +49,7 @@ fn any<T: Copy>(rng: &mut StdRng, all: &[T]) -> T {
 }
 
 /// Mostly the user of a device, with its current session.
-fn requester(rng: &mut StdRng, state: &State) -> Requester {
+pub(super) fn requester(rng: &mut StdRng, state: &State) -> Requester {
     if rng.random_bool(0.1) {
         return Requester::Operator;
     }
@@ -60,7 +60,7 @@ fn requester(rng: &mut StdRng, state: &State) -> Requester {
 }
 
 /// Mostly a room that exists.
-fn room(rng: &mut StdRng, state: &State) -> ConversationId {
+pub(super) fn room(rng: &mut StdRng, state: &State) -> ConversationId {
     let known = state.rooms.keys().copied().choose(rng);
     mostly(rng, known, 0.95).unwrap_or_else(|| conversation(rng, state))
 }

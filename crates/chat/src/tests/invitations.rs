@@ -37,7 +37,7 @@ fn start() -> State {
 /// The result of a registration: the device's epoch, or the refusal.
 fn result(state: &mut State, at_ms: u64, command: Command) -> Result<u64, Refusal> {
     match &state.apply(at_ms, &[command]).events[..] {
-        [Event::Attached { epoch, .. }] => Ok(*epoch),
+        [Event::PersonChanged { .. }, Event::Attached { epoch, .. }] => Ok(*epoch),
         [Event::DeviceRefused { refusal, .. }] => Err(*refusal),
         other => panic!("{other:?}"),
     }
@@ -66,7 +66,11 @@ fn concurrent_registrations_cannot_share_an_invitation() {
     let events = state.apply(3_000, &[register(1, Some(7)), register(2, Some(7))]).events;
     assert!(matches!(
         &events[..],
-        [Event::Attached { .. }, Event::DeviceRefused { refusal: Refusal::InvitationInvalid, .. }]
+        [
+            Event::PersonChanged { .. },
+            Event::Attached { .. },
+            Event::DeviceRefused { refusal: Refusal::InvitationInvalid, .. }
+        ]
     ));
     assert_eq!(state.meta().last_user, 1);
 }

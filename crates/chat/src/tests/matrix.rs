@@ -3,9 +3,9 @@
 
 use super::founded;
 use crate::command::{
-    AccountCommand, AddDevice, AddToken, Advance, Attach, ChangeRoom, Command, Import,
+    AccountCommand, AddDevice, AddToken, Advance, Attach, Attribute, ChangeRoom, Command, Import,
     ObserveCluster, Register, RemoveDevice, Requester, RoomAction, RoomSetting, Send, SessionRef,
-    SetPassword, Target,
+    SetAttribute, SetPassword, Target,
 };
 use crate::event::{Event, Outcome};
 use crate::ids::{ChangeId, ClusterId, ConversationId, DeviceId, LoginId, Seq, UserId};
@@ -97,6 +97,7 @@ enum Row {
     Import,
     Account,
     Space,
+    SetAttribute,
 }
 
 /// The next row. Does not compile if a row is missing.
@@ -118,7 +119,8 @@ fn after(row: Row) -> Option<Row> {
         Row::ObserveCluster => Row::Import,
         Row::Import => Row::Account,
         Row::Account => Row::Space,
-        Row::Space => return None,
+        Row::Space => Row::SetAttribute,
+        Row::SetAttribute => return None,
     })
 }
 
@@ -139,10 +141,12 @@ fn row(command: &Command) -> Row {
         Command::ChangeRoom(_) => Row::ChangeRoom,
         Command::Account(_) => Row::Account,
         Command::Space(_) | Command::Shards(_) => Row::Space,
+        Command::SetAttribute(_) => Row::SetAttribute,
         Command::Recover { .. } => Row::Recover,
         Command::ObserveCluster(_) => Row::ObserveCluster,
-        // These all refer to an unknown cluster.
+        // These all refer to an unknown cluster or conversation.
         Command::Forget { .. }
+        | Command::ResolveDeletions(_)
         | Command::Trust(_)
         | Command::Distrust { .. }
         | Command::Resume { .. }
@@ -189,8 +193,8 @@ fn expected(row: Row) -> [Effect; 7] {
         Row::Send => {
             [unknown, Nothing, Nothing, Refused(NotMember), Changes, Changes, Refused(NotMember)]
         }
-        // Sets the topic of Alice's room.
-        Row::ChangeRoom => {
+        // Set the topic of Alice's room, and let its members mention everybody.
+        Row::ChangeRoom | Row::SetAttribute => {
             [unknown, unknown, Nothing, Refused(NotAllowed), Changes, Refused(NotAllowed), unknown]
         }
         // Markers belong to a user, not to a device, and only move forward. The session has checked
@@ -267,6 +271,14 @@ fn command(row: Row, actor: Actor) -> Command {
         Row::Space => Command::Space(SpaceCommand::SetQuota { settings: 0, user: None, quota: 1 }),
         Row::SetFormat => Command::SetFormat(FORMAT),
         Row::ChangeRoom => set_topic(Requester::User { user, by }, change),
+        Row::SetAttribute => {
+            let attribute = Attribute::OpenMentions { room: ROOM, on: true, version: 0 };
+            Command::SetAttribute(SetAttribute {
+                by: Requester::User { user, by },
+                change,
+                attribute,
+            })
+        }
         Row::ObserveCluster => observe_east(),
         Row::Import => {
             let generation = 1;

@@ -1,6 +1,7 @@
 //! Rooms: after every command of many random logs, roles and counts are compared with what the
 //! history says.
 
+mod attention;
 mod limits_of_users;
 mod private;
 mod rules;
@@ -13,11 +14,11 @@ use crate::event::{Event, Outcome};
 use crate::ids::{ChangeId, ConversationId, LoginId, MessageId, Seq, UserId};
 use crate::limits;
 use crate::mentions::Mentions;
-use crate::message::{Body, KIND_DELETION, KIND_EDIT, KIND_NOTE, Run};
+use crate::message::{Body, KIND_DELETION, KIND_EDIT, KIND_NOTE, KIND_TEXT, Run};
 use crate::refusal::Refusal;
 use crate::rooms::RoomState;
 use crate::scripts::{self, CLUSTER, device, seeds, user};
-use crate::state::{FORMAT, State};
+use crate::state::{FORMAT, SAFEGUARDS_FORMAT, State};
 use crate::write::{RoomMember, RoomRole, Write};
 use bytes::Bytes;
 use rand::Rng;
@@ -127,9 +128,13 @@ impl World {
             assert!(may_change, "{role:?} changed a message of {author:?}");
             self.authors.insert(run.id(seq - run.first_seq), run.sender);
             let mentions = Mentions::in_body(body, self.state.meta().format);
+            let is_reply = body.kind == KIND_TEXT && self.state.meta().format >= SAFEGUARDS_FORMAT;
+            let answered = body.refers_to.filter(|_| is_reply);
+            let answered = answered.and_then(|id| self.state.owner(id.device));
             for member in room.present().iter() {
                 let name = &self.state.user(*member).unwrap().name;
-                let is_named = *member != run.sender && mentions.names.contains(name);
+                let is_meant = mentions.names.contains(name) || answered == Some(*member);
+                let is_named = *member != run.sender && is_meant;
                 if mentions.all || is_named {
                     self.mentions.entry((id, *member)).or_default().insert(seq);
                 }
@@ -202,12 +207,7 @@ impl World {
 
     fn change(&mut self, by: u64, room: ConversationId, action: RoomAction) -> Result<(), Refusal> {
         let order = self.order(by, room, action);
-        let result = |event: &Event| match event {
-            Event::Changed { result, .. } => Some(*result),
-            _ => None,
-        };
-        // Administrators get no answer: they look at the state.
-        self.apply(&order).iter().find_map(result).unwrap_or(Ok(()))
+        result_of(&self.apply(&order))
     }
 
     fn create(&mut self, by: u64, name: &str, private: bool) -> Result<(), Refusal> {
@@ -261,6 +261,15 @@ impl World {
         let room = self.state.room(room).unwrap();
         (room.unread(member), room.mentions(member))
     }
+}
+
+/// The answer to a request. Administrators get none: they look at the state.
+fn result_of(events: &[Event]) -> Result<(), Refusal> {
+    let result = |event: &Event| match event {
+        Event::Changed { result, .. } => Some(*result),
+        _ => None,
+    };
+    events.iter().find_map(result).unwrap_or(Ok(()))
 }
 
 /// The next messages of a device to a room.

@@ -84,7 +84,7 @@ impl Client {
         Ok(runs)
     }
 
-    async fn ask_for_runs(&self, question: Question) -> Result<Vec<Run>, ClientError> {
+    pub(super) async fn ask_for_runs(&self, question: Question) -> Result<Vec<Run>, ClientError> {
         match self.ask(question).await? {
             Answer::History(runs) => Ok(runs),
             _ => Err(ClientError::Refused(Refusal::Protocol)),

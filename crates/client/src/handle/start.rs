@@ -60,6 +60,7 @@ impl Client {
         let shared = Arc::new(ClientShared {
             recent,
             log_entries: LogEntries::default(),
+            feeds: crate::feeds::Feeds::default(),
             start_positions: Mutex::new(positions),
             queue: Mutex::new(SendQueue::new(outbox)),
             device: Mutex::new(device),

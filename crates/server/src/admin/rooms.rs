@@ -13,7 +13,9 @@ use crate::handle::ServerHandle;
 use axum::Json;
 use axum::extract::{Query, State};
 use axum::response::{IntoResponse, Response};
-use rustchat_chat::command::{ChangeRoom, Command, Requester, RoomAction, RoomSetting};
+use rustchat_chat::command::{
+    Attribute, ChangeRoom, Command, Requester, RoomAction, RoomSetting, SetAttribute,
+};
 use rustchat_chat::ids::{ChangeId, ConversationId, UserId};
 use rustchat_chat::limits;
 use rustchat_chat::name::{EVERYBODY, RoomName, UserName};
@@ -78,6 +80,7 @@ fn description(room: &RoomState) -> RoomEntry {
         private: row.private,
         room: row.name.as_ref().map(ToString::to_string),
         shared_history: row.shared_from.is_some(),
+        mention_all: row.open_mentions,
         topic: row.topic.clone(),
     }
 }
@@ -182,11 +185,17 @@ async fn set_all(server: &ServerHandle, request: &SetRequest) -> Result<String, 
             return Err(AdminError::refused(Refusal::LocalOnly.to_string()));
         }
         r.state.check_settings(&room.row, &settings).map_err(explain)?;
+        if request.mention_all.is_some() {
+            r.state.check_attributes_format().map_err(Obstacle::Invalid).map_err(explain)?;
+        }
         Ok(Before { row: Room::clone(&room.row), was_open: is_open_to_clusters(room) })
     })?;
     let id = before.row.id;
     for setting in settings {
         set(server, id, setting).await?;
+    }
+    if let Some(on) = request.mention_all {
+        set_open_mentions(server, id, on).await?;
     }
     let version = server.state.read(|r| r.state.room(id).map(|room| room.row.version));
     let is_unchanged = version == Some(before.row.version);
@@ -236,17 +245,46 @@ async fn set(
     id: ConversationId,
     setting: RoomSetting,
 ) -> Result<(), AdminError> {
-    let version = |chat: &Chat| chat.room(id).map(|room| room.row.version);
-    let before = server.state.read(|r| version(&r.state)).unwrap_or_default();
-    let action = RoomAction::Set { setting, version: before };
+    let version = server.state.read(|r| version_of(&r.state, id));
+    let action = RoomAction::Set { setting, version };
     let change = ChangeId(rand::random());
     let order = ChangeRoom { by: Requester::Operator, change, room: id, action };
-    let outcome = |chat: &Chat| match version(chat) {
-        _ if chat.reflects(&order) => Some(Ok(())),
-        Some(now) if now == before => None,
+    let command = Command::ChangeRoom(order.clone());
+    commit_setting(server, id, version, command, |chat| chat.reflects(&order)).await
+}
+
+async fn set_open_mentions(
+    server: &ServerHandle,
+    id: ConversationId,
+    on: bool,
+) -> Result<(), AdminError> {
+    let version = server.state.read(|r| version_of(&r.state, id));
+    let attribute = Attribute::OpenMentions { room: id, on, version };
+    let change = ChangeId(rand::random());
+    let command =
+        Command::SetAttribute(SetAttribute { by: Requester::Operator, change, attribute });
+    let is_set = |chat: &Chat| chat.room(id).is_some_and(|room| room.row.open_mentions == on);
+    commit_setting(server, id, version, command, is_set).await
+}
+
+fn version_of(chat: &Chat, id: ConversationId) -> u64 {
+    chat.room(id).map_or(0, |room| room.row.version)
+}
+
+/// Commits a command that is based on this version of a room's settings.
+async fn commit_setting(
+    server: &ServerHandle,
+    id: ConversationId,
+    version: u64,
+    command: Command,
+    is_set: impl Fn(&Chat) -> bool,
+) -> Result<(), AdminError> {
+    let outcome = |chat: &Chat| match version_of(chat, id) {
+        _ if is_set(chat) => Some(Ok(())),
+        now if now == version => None,
         _ => Some(Err(AdminError::unavailable(Refusal::RoomChanged.to_string()))),
     };
-    commit(server, &[Command::ChangeRoom(order.clone())], outcome).await
+    commit(server, &[command], outcome).await
 }
 
 async fn set_role(

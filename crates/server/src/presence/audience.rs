@@ -1,12 +1,13 @@
 //! The users who see that a user is online or writing: those who share a direct conversation or a
-//! small room with them. The members of larger rooms are told only how many are online.
+//! small room with them. The members of larger rooms are told only how many are online, unless their
+//! clients watch the directory: those see all of its users, and who writes in any of their rooms.
 
 use super::Presence;
 use crate::hub::Hub;
 use crate::state_reader::StateReader;
 use rustchat_chat::ids::{ConversationId, UserId};
 use rustchat_chat::state::{Listed, State};
-use rustchat_wire::presence::Writer;
+use rustchat_wire::presence::{PresenceNews, Writer};
 use std::collections::BTreeSet;
 use std::ops::Bound;
 use std::sync::Arc;
@@ -52,13 +53,17 @@ pub(super) fn publish_user(
     user: UserId,
     online: bool,
 ) {
+    let add = |updates: &mut PresenceNews| {
+        updates.users.insert(user, online);
+    };
+    if state.read(|r| r.state.is_local(user)) {
+        hub.queue_for_watchers(|reader| reader != user, add);
+    }
     let mut after = Bound::Unbounded;
     loop {
         let page = state.read(|r| Audience::page(&r.state, user, after));
         let users: Vec<UserId> = page.users.into_iter().collect();
-        hub.queue_presence(&users, |updates| {
-            updates.users.insert(user, online);
-        });
+        hub.queue_presence(&users, add);
         page.large_rooms.into_iter().for_each(|room| presence.rooms().on_changed(room));
         match page.last {
             Some(last) => after = Bound::Excluded(last),
@@ -81,12 +86,23 @@ pub(crate) fn readers(state: &State, (conversation, user): Writer) -> Vec<UserId
     members.iter().copied().filter(|member| *member != user).collect()
 }
 
+/// The members of a larger room in which a member is writing.
+fn crowd(state: &State, (conversation, user): Writer) -> Option<Arc<Vec<UserId>>> {
+    let Listed::Room(own) = state.listed(user, conversation)? else { return None };
+    let is_large = own.member.role.is_present() && !own.room.shares_markers();
+    is_large.then(|| Arc::clone(own.room.present()))
+}
+
 /// Tells the sessions here that a user is writing.
 pub(super) fn publish_writer(state: &StateReader, hub: &Hub, writer: Writer) {
-    let readers = state.read(|r| readers(&r.state, writer));
-    hub.queue_presence(&readers, |updates| {
+    let (readers, crowd) = state.read(|r| (readers(&r.state, writer), crowd(&r.state, writer)));
+    let add = |updates: &mut PresenceNews| {
         updates.writing.insert(writer);
-    });
+    };
+    hub.queue_presence(&readers, add);
+    if let Some(members) = crowd {
+        hub.queue_for_watchers(|it| it != writer.1 && members.binary_search(&it).is_ok(), add);
+    }
 }
 
 /// Counts the online members of larger rooms, and tells them if the number has changed.

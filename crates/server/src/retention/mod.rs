@@ -2,6 +2,7 @@
 //! then removes the messages from its own store.
 
 mod cuts;
+mod deletions;
 mod leader;
 mod pages;
 mod recount;

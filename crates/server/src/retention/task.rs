@@ -1,6 +1,6 @@
 //! Runs the parts of retention side by side, in the background.
 
-use super::{leader, removal, scrub};
+use super::{deletions, leader, removal, scrub};
 use crate::handle::ServerHandle;
 use crate::history::History;
 
@@ -10,6 +10,7 @@ pub(crate) async fn run(server: ServerHandle, history: History) {
     let work = async move {
         tokio::select! {
             () = leader::run(&own, &history) => None,
+            () = deletions::run(&own, &history) => None,
             () = scrub::daily(&own) => None,
             error = removal::run(&own) => Some(error),
         }

@@ -20,12 +20,20 @@ const RESUBMIT: Duration = Duration::from_secs(1);
 /// A change fails after this time, before the client gives up by itself.
 const TIMEOUT: Duration = Duration::from_secs(8);
 
+/// A user's devices: active ones first, then revoked ones, and in each group the latest login first.
+pub(super) fn listed_devices(state: &State, user: UserId) -> Vec<&Device> {
+    let mut devices: Vec<&Device> = state.devices_of(user).collect();
+    devices.sort_by_key(|d| (d.row.revoked, Reverse(d.row.seen_at_ms), d.row.id));
+    devices.truncate(limits::DEVICES_LISTED);
+    devices
+}
+
 impl Session {
     pub(super) fn on_devices(&mut self, own: Account, request: u32) {
         if request == 0 {
             return self.reject("request numbers start at 1");
         }
-        let mut devices: Vec<DeviceInfo> = self.context.state.read(|r| {
+        let devices: Vec<DeviceInfo> = self.context.state.read(|r| {
             let info = |known: &Device| DeviceInfo {
                 id: known.row.id,
                 added_at_ms: known.row.added_at_ms,
@@ -33,10 +41,8 @@ impl Session {
                 revoked: known.row.revoked,
                 own: known.row.id == own.device,
             };
-            r.state.devices_of(own.user).map(info).collect()
+            listed_devices(&r.state, own.user).into_iter().map(info).collect()
         });
-        devices.sort_by_key(|d| (d.revoked, Reverse(d.seen_at_ms), d.id));
-        devices.truncate(limits::DEVICES_LISTED);
         self.send(ServerMsg::Devices { request, devices });
     }
 
@@ -147,6 +153,7 @@ impl Session {
                 state.token_outcome(add) == Some(Ok(()))
             }
             Command::ChangeRoom(change) => state.reflects(change),
+            Command::SetAttribute(request) => state.has_applied(request),
             _ => false,
         };
         let open = self.changes.iter();

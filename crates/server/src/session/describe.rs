@@ -78,7 +78,7 @@ pub(super) fn describe(
             pushed_from: row.last_seq.next().0,
             read: counts.map_or(0, |own| own.read.0),
             unread: counts.map_or(0, |own| room.unread(own)),
-            mentions: counts.map_or(0, |own| u32::try_from(room.mentions(own)).unwrap_or(0)),
+            mentions: own.map_or(0, |own| u32::try_from(room.mentions(own)).unwrap_or(0)),
             since: counts.map_or(0, |own| own.since.0),
         }),
     }

@@ -59,8 +59,7 @@ impl Session {
             let infos = self.context.state.read(|r| delivery.step(&r.state));
             let over = !delivery.is_scanning();
             if !infos.is_empty() {
-                self.add_presence_of_members(&infos);
-                self.send(ServerMsg::Conversations(infos));
+                self.send_conversations(infos);
             }
             if over {
                 match std::mem::replace(&mut self.phase, Phase::Closed) {
@@ -76,7 +75,7 @@ impl Session {
                 self.ask(Query::Page(page));
                 true
             }
-            None => false,
+            None => self.advance_directory(),
         }
     }
 
@@ -330,8 +329,7 @@ impl Session {
         let Some(delivery) = self.phase.delivery() else { return };
         let info = self.context.state.read(|r| delivery.on_opened(&r.state, conversation));
         if let Some(info) = info {
-            self.add_presence_of_members(std::slice::from_ref(&info));
-            self.send(ServerMsg::Conversations(vec![info]));
+            self.send_conversations(vec![info]);
         }
     }
 

@@ -12,6 +12,7 @@ use rustchat_chat::limits;
 use rustchat_chat::name::UserName;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::state::EDITS_FORMAT;
+use rustchat_wire::additions::{DETAILS, HAS_ADDITIONS};
 use rustchat_wire::message::{
     ACCOUNTS, Challenge, ClientMsg, Credentials, Cursor, EDITS, HAS_EDITS, HAS_PRESENCE, HAS_ROOMS,
     HAS_SEARCH, HAS_TOKENS, Hello, IS_READ_ONLY, PRESENCE, PublicKey, Purpose, READ_ONLY, ROOMS,
@@ -74,6 +75,7 @@ impl Session {
         self.knows_edits = hello.features & EDITS != 0;
         self.knows_accounts = hello.features & ACCOUNTS != 0;
         self.knows_warnings = hello.features & WARNINGS != 0;
+        self.feeds.detailed = (hello.features & DETAILS != 0).then(Default::default);
         self.asks_read_only = hello.features & READ_ONLY != 0;
         self.presence.watch(hello.features & PRESENCE != 0);
         match hello.purpose {
@@ -159,7 +161,8 @@ impl Session {
         });
         let edits = if format >= EDITS_FORMAT { HAS_EDITS } else { 0 };
         let read_only = if self.is_read_only { IS_READ_ONLY } else { 0 };
-        let known = HAS_ROOMS | HAS_SEARCH | HAS_PRESENCE | HAS_TOKENS | edits | read_only;
+        let known =
+            HAS_ROOMS | HAS_SEARCH | HAS_PRESENCE | HAS_TOKENS | HAS_ADDITIONS | edits | read_only;
         self.context.features | succession::features(cluster, &former) | known
     }
 

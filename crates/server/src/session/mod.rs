@@ -2,6 +2,7 @@
 //! replicated state directly, and sends a query for everything that takes time.
 
 mod account;
+mod additions;
 mod audit;
 mod delivery;
 mod describe;
@@ -35,6 +36,7 @@ use super::hub::{SessionEvent, SessionEvents};
 use super::presence::Presence;
 use super::read_limit::ReadLimit;
 use super::state_reader::StateReader;
+use additions::Feeds;
 use bytes::Bytes;
 use login_attempt::LoginAttempt;
 use pending_sends::unplaced;
@@ -106,6 +108,7 @@ pub(crate) struct Session {
     /// The cluster's ID and generation in the welcome.
     welcome_identity: Option<(ClusterId, u64)>,
     presence: PresenceFeed,
+    feeds: Feeds,
     /// Messages pushed since [`Session::take_pushed`].
     pushed: u64,
     /// Deadline of the login.
@@ -143,6 +146,7 @@ impl Session {
             sent_features: 0,
             welcome_identity: None,
             presence: PresenceFeed::new(now),
+            feeds: Feeds::default(),
             pushed: 0,
             deadline: now + limits::LOGIN_TIME,
             out: Vec::new(),
@@ -316,6 +320,9 @@ impl Session {
             Event::Changed { change, result, .. } => self.on_changed(change, result),
             Event::RoomChanged { room } => self.on_room_changed(room, None),
             Event::RoleChanged { room, user } => self.on_room_changed(room, Some(user)),
+            Event::DetailsChanged { conversation, .. } => self.send_details(conversation),
+            Event::PersonChanged { user } => self.on_person_changed(user),
+            Event::AllIgnored { .. } => self.warn_of_ignored_all(),
             // Only IRC clients mark what they have read by time.
             Event::ReadTime { .. } => {}
             // The hub has handled it already.
@@ -344,6 +351,7 @@ impl Session {
         if let Some(delivery) = self.phase.delivery() {
             delivery.catch_up();
         }
+        self.scan_directory();
         self.pump(now);
     }
 

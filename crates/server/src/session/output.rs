@@ -41,6 +41,8 @@ pub(crate) enum Output {
     StopSearch(u32),
     /// Whether to pass on presence updates, with [`Session::on_presence`].
     WatchPresence(bool),
+    /// Send the session all changes of the directory, and of the presence of the users in it.
+    WatchPeople,
     /// Whether others may see that this user is online.
     Show(UserId, bool),
     /// Tell others that the user is writing.

@@ -3,7 +3,6 @@
 
 use super::phase::{Account, Phase};
 use super::{Output, Session};
-use crate::presence::readers;
 use rustchat_chat::ids::UserId;
 use rustchat_chat::limits;
 use rustchat_wire::message::{ConversationInfo, PresenceNews, ServerMsg};
@@ -25,6 +24,7 @@ impl Session {
         if others && let Some(delivery) = self.phase.delivery() {
             // Lists the conversations again, and so their members.
             delivery.catch_up();
+            self.scan_directory();
         }
     }
 
@@ -35,7 +35,7 @@ impl Session {
             return;
         }
         self.presence.quiet_until = now + limits::PRESENCE_INTERVAL;
-        if self.context.state.read(|r| !readers(&r.state, writer).is_empty()) {
+        if self.context.state.read(|r| r.state.markers(writer.1, writer.0).is_some()) {
             self.out.push(Output::Writing(writer));
         }
     }

@@ -148,8 +148,7 @@ impl Session {
             })
         });
         if let Some(info) = info {
-            self.add_presence_of_members(std::slice::from_ref(&info));
-            self.send(ServerMsg::Conversations(vec![info]));
+            self.send_conversations(vec![info]);
         }
     }
 }

@@ -24,6 +24,7 @@ use rustchat_chat::refusal::Refusal;
 use rustchat_net::connection::{ConnError, Reader, Writer, frames};
 use rustchat_net::tls::Stream;
 use rustchat_store::disk::DiskSpace;
+use rustchat_wire::additions::ClientFrame;
 use rustchat_wire::client;
 use rustchat_wire::message::{Challenge, ClientMsg, ServerMsg};
 use std::io;
@@ -282,15 +283,19 @@ impl SessionTask {
     /// Returns whether the session can take another frame.
     fn on_frame(&mut self, frame: Bytes) -> Result<bool, ConnError> {
         self.heard = Instant::now();
-        let (message, with_changes) = client::decode_request(frame)?;
-        match self.capacity_refusal(&message) {
-            Some(answer) => {
-                self.closing |= matches!(answer, ServerMsg::GoAway { .. });
-                self.push(&answer);
+        match client::decode_client_frame(frame)? {
+            ClientFrame::Added(request) => self.session.on_request(request, self.heard),
+            ClientFrame::Released { message, with_changes } => {
+                self.driver.with_changes = with_changes;
+                match self.capacity_refusal(&message) {
+                    Some(answer) => {
+                        self.closing |= matches!(answer, ServerMsg::GoAway { .. });
+                        self.push(&answer);
+                    }
+                    None => self.session.on_frame(message, self.heard),
+                }
             }
-            None => self.session.on_frame(message, self.heard),
         }
-        self.driver.with_changes = with_changes;
         self.act();
         self.driver.with_changes = false;
         self.count_pending_bytes();

@@ -1,13 +1,25 @@
-//! Warns a client of messages that are committed, but that nobody can read.
+//! Warns a client of messages that are committed, but do not reach those whom they are for.
 
 use super::Session;
 use rustchat_chat::event::Outcome;
+use rustchat_chat::limits;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::write::UserStatus;
 use rustchat_wire::message::{Ack, WARNING};
 use std::collections::BTreeSet;
 
 impl Session {
+    pub(super) fn warn_of_ignored_all(&mut self) {
+        if self.knows_warnings {
+            let text = format!(
+                "your @all has notified nobody: in a room of more than {} it is for moderators, \
+                 unless an owner allows it with /mentionall on",
+                limits::ROOM_SHARED_MARKERS
+            );
+            self.refuse(WARNING, Refusal::NotAllowed, text);
+        }
+    }
+
     /// The messages are stored all the same, since the account may be enabled again.
     pub(super) fn warn_of_disabled_recipients(&mut self, ack: &Ack) {
         if !self.knows_warnings {

@@ -1,6 +1,7 @@
 //! Once the faults have ended, everybody reads everything through every server, on every path.
 //! [`watch`] has the checks that run before.
 
+pub(crate) mod feeds;
 pub(crate) mod health;
 mod visit;
 pub(crate) mod watch;
@@ -109,6 +110,9 @@ async fn read_everything(
     cluster: &'static Cluster,
     auditor: &'static Machine,
 ) {
+    let still_count = || format!("deleted messages of {} still count", cluster.site);
+    let is_open = || world.model.borrow().at(cluster.site).has_unresolved_deletions();
+    until(HEALING, async || is_open().then(still_count)).await;
     let accounts = world.model.borrow().at(cluster.site).accounts.clone();
     let active = accounts.iter().filter(|(_, account)| account.is_active && !account.is_deleted);
     let people: Vec<Person> = active.map(|(person, _)| *person).collect();

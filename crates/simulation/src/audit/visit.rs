@@ -130,11 +130,12 @@ impl Visit {
             let is_countable = cut == 0 || !model.at(site).may_have_lost;
             if is_countable && conversation.cut_upto(self.reader.floor.index) == cut {
                 let read = info.read.max(info.visible_from.saturating_sub(1));
-                let (unread, mentions) =
-                    (conversation.unread(read), conversation.mentions(person, read));
+                let may_have_lost = model.at(site).may_have_lost;
+                let unread = conversation.unread(read, may_have_lost);
+                let mentions = conversation.mentions(person, read, may_have_lost);
                 ensure!(
-                    unread.contains(&info.unread) && mentions == info.mentions,
-                    "{path}: c{id} #{} has {unread:?} unread and {mentions} mentions, not {info:?}",
+                    unread.contains(&info.unread) && mentions.contains(&info.mentions),
+                    "{path}: c{id} #{} has {unread:?} unread and {mentions:?} mentions, not {info:?}",
                     room.name
                 );
             }

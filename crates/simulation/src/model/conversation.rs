@@ -9,6 +9,10 @@ use std::ops::RangeInclusive;
 const OVERHEAD_BYTES: u64 = 100;
 /// The most mentions that are counted.
 const MENTIONS: usize = 16;
+/// So many mentions, ranges of deleted messages and pins are remembered.
+const KEPT_MENTIONS: usize = 50;
+const DELETED_RANGES: usize = 64;
+const PINS: usize = 20;
 /// With more runs of notes among the unread messages, some of the notes may count, too.
 const EXACT_NOTE_RUNS: usize = 15;
 /// Changes of changes are followed this far, and hidden beyond.
@@ -280,22 +284,77 @@ impl Conversation {
         is_kept(&message).then(|| last.unwrap_or(message).text.as_str())
     }
 
+    /// Whether the servers know all deleted messages: their seqs are few, and none may be lost.
+    fn knows_deleted(&self, may_have_lost: bool) -> bool {
+        !may_have_lost && self.deletions.len() <= DELETED_RANGES
+    }
+
     /// The possible numbers of unread messages, if those up to this seq are read or hidden.
-    pub(crate) fn unread(&self, read: u64) -> RangeInclusive<u64> {
+    pub(crate) fn unread(&self, read: u64, may_have_lost: bool) -> RangeInclusive<u64> {
         let later = |read: u64| self.messages.iter().filter(move |message| message.seq > read);
         let is_quiet = |message: &Message| message.is_note() || message.is_change();
         let unread = later(read.max(self.cut_upto(u64::MAX)));
-        let count = unread.clone().filter(|message| !is_quiet(message)).count() as u64;
+        let texts = unread.clone().filter(|message| !is_quiet(message));
+        let kept = texts.clone().filter(|it| self.deletion_of(it.seq).is_none()).count() as u64;
         let quiet: Vec<bool> = later(read).map(is_quiet).collect();
         let runs = quiet.chunk_by(bool::eq).filter(|run| run[0]).count();
-        count..=if runs > EXACT_NOTE_RUNS { unread.count() as u64 } else { count }
+        kept..=match self.knows_deleted(may_have_lost) {
+            _ if runs > EXACT_NOTE_RUNS => unread.count() as u64,
+            true => kept,
+            false => texts.count() as u64,
+        }
     }
 
-    pub(crate) fn mentions(&self, person: Person, read: u64) -> u32 {
-        let read = read.max(self.cut_upto(u64::MAX));
-        let mut seqs: Vec<_> =
-            self.mentions.iter().filter(|it| it.0 > read && it.1 == person).collect();
-        seqs.dedup();
-        u32::try_from(seqs.len().min(MENTIONS)).unwrap()
+    /// The messages after this seq that mention a person, also deleted ones.
+    fn mentions_after(&self, person: Person, seq: u64) -> Vec<u64> {
+        let seq = seq.max(self.cut_upto(u64::MAX));
+        self.mentions.iter().filter(|it| it.0 > seq && it.1 == person).map(|it| it.0).collect()
+    }
+
+    /// The possible numbers of unread mentions.
+    pub(crate) fn mentions(
+        &self,
+        person: Person,
+        read: u64,
+        may_have_lost: bool,
+    ) -> RangeInclusive<u32> {
+        let all = self.mentions_after(person, read);
+        let remembered = all.iter().rev().take(KEPT_MENTIONS);
+        let kept = remembered.filter(|seq| self.deletion_of(**seq).is_none()).count();
+        let is_exact = self.knows_deleted(may_have_lost) && all.len() <= KEPT_MENTIONS;
+        let counted = |count: usize| u32::try_from(count.min(MENTIONS)).unwrap();
+        counted(kept)..=counted(if is_exact { kept } else { all.len() })
+    }
+
+    /// The list of a person's mentions since they joined; `None` if there are too many to tell.
+    pub(crate) fn listed_mentions(&self, person: Person, joined: u64) -> Option<Vec<u64>> {
+        let mut seqs = self.mentions_after(person, joined);
+        let is_exact = self.knows_deleted(false) && seqs.len() <= KEPT_MENTIONS;
+        seqs.retain(|seq| self.deletion_of(*seq).is_none());
+        is_exact.then_some(seqs)
+    }
+
+    /// The pinned messages from this seq on, the newest last; `None` if there are too many to tell.
+    pub(crate) fn pins(&self, from: u64) -> Option<Vec<Id>> {
+        let mut pins: Vec<Id> = Vec::new();
+        for message in &self.messages {
+            let verb = message.text.split(' ').next().filter(|_| message.kind == Kind::Note);
+            let Some(id) = message.refers_to else { continue };
+            if matches!(verb, Some("pinned" | "unpinned")) || message.kind == Kind::Deletion {
+                pins.retain(|other| *other != id);
+                pins.extend((verb == Some("pinned")).then_some(id));
+            }
+            if pins.len() > PINS {
+                return None;
+            }
+        }
+        let is_shown = |id: &Id| {
+            let seq = self.find(*id)?.seq;
+            Some(seq >= from && !self.is_cut(seq, u64::MAX) && self.deletion_of(seq).is_none())
+        };
+        // A user may pin what a restore has undone.
+        let shown: Vec<bool> = pins.iter().map(is_shown).collect::<Option<_>>()?;
+        let pins = pins.into_iter().zip(shown).filter_map(|(id, is_shown)| is_shown.then_some(id));
+        self.knows_deleted(false).then(|| pins.collect())
     }
 }

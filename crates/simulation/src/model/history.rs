@@ -22,6 +22,10 @@ pub(crate) struct Entry {
     pub sets_limit: bool,
     /// Servers may lack history, and then accept a change without looking at its message.
     pub is_sharded: bool,
+    /// The users of the devices whose messages its messages refer to.
+    pub owners: BTreeMap<[u8; 16], Person>,
+    /// After it, the leader has yet to look up the messages of some deletions.
+    pub has_unresolved_deletions: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -43,6 +47,10 @@ pub(crate) struct Account {
     pub name: String,
     pub is_active: bool,
     pub is_deleted: bool,
+    /// The full name, and why the person is away.
+    pub profile: [String; 2],
+    /// By conversation, the first message that is marked as unread.
+    pub unread_marks: BTreeMap<u64, u64>,
 }
 
 /// Retention has removed the messages up to a seq.
@@ -97,6 +105,10 @@ impl History {
 
     pub(crate) fn was_sharded(&self) -> bool {
         self.entries.values().any(|entry| entry.is_sharded)
+    }
+
+    pub(crate) fn has_unresolved_deletions(&self) -> bool {
+        self.entries.values().next_back().is_some_and(|entry| entry.has_unresolved_deletions)
     }
 
     pub(super) fn entry(&self, index: u64) -> Option<&Entry> {
@@ -169,7 +181,7 @@ impl History {
             let rooms = self.conversations.values_mut().filter_map(|it| it.room.as_mut());
             rooms.for_each(|room| room.release_name(name));
         }
-        let mentioned = self.mentioned(message);
+        let mentioned = self.mentioned(message, entry);
         let conversation = self.conversations.entry(id).or_default();
         match opened {
             Opened::Direct(pair) if conversation.messages.is_empty() => conversation.pair = *pair,
@@ -191,7 +203,7 @@ impl History {
         self.conversations.iter().filter_map(|(id, it)| Some((*id, it.room.as_ref()?)))
     }
 
-    fn mentioned(&self, message: &Message) -> Vec<Person> {
+    fn mentioned(&self, message: &Message, entry: &Entry) -> Vec<Person> {
         if message.kind != Kind::Text {
             return Vec::new();
         }
@@ -201,7 +213,10 @@ impl History {
             name == "all" || (name == account.name && Some(*person) != message.sender)
         };
         let meant = |name| self.accounts.iter().filter(move |(who, it)| is_meant(name, who, it));
-        names.flat_map(meant).map(|(person, _)| *person).collect()
+        let answered = message.refers_to.and_then(|id| entry.owners.get(&id.device).copied());
+        let answered = answered.filter(|author| Some(*author) != message.sender);
+        let people = names.flat_map(meant).map(|(person, _)| *person).chain(answered);
+        people.collect::<BTreeSet<_>>().into_iter().collect()
     }
 
     /// A cut needs a limit that the messages exceed.

@@ -5,7 +5,9 @@
 
 use super::{AdminOp, IrcOp, UserOp};
 use crate::faults::Fault;
-use rustchat_chat::command::{AccountCommand, Command, RoomAction, RoomSetting, UserAction};
+use rustchat_chat::command::{
+    AccountCommand, Attribute, Command, RoomAction, RoomSetting, UserAction,
+};
 use rustchat_chat::shards::ShardCommand;
 use rustchat_chat::space::SpaceCommand;
 use std::fmt;
@@ -53,6 +55,15 @@ pub(crate) const fn cause_of(command: &Command) -> Cause {
             Cause::Routine("Import")
         }
         Command::ChangeRoom(change) => of_room(&change.action),
+        Command::SetAttribute(request) => Cause::User(match request.attribute {
+            Attribute::FullName(_) | Attribute::Away(_) | Attribute::DeviceName { .. } => {
+                UserOp::Profile
+            }
+            Attribute::UnreadMark(_) => UserOp::MarkUnread,
+            Attribute::Pin { .. } => UserOp::Pin,
+            Attribute::OpenMentions { .. } => UserOp::OpenMentions,
+        }),
+        Command::ResolveDeletions(_) => Cause::User(UserOp::Delete),
         Command::Space(SpaceCommand::SetRetention { .. }) => Cause::Admin(AdminOp::Retention),
         Command::Space(SpaceCommand::SetQuota { .. }) => Cause::Admin(AdminOp::Quota),
         Command::Space(SpaceCommand::Adjust(_)) => Cause::Routine("Cut"),

@@ -1,6 +1,7 @@
 //! A user's device: the real client, with its files, started again whenever it ends.
 
 use super::{PASSWORD, name_at, user};
+use crate::audit::feeds;
 use crate::chance::{around, one_in, seconds};
 use crate::cluster::Cluster;
 use crate::machines::Machine;
@@ -144,6 +145,7 @@ impl Device {
             StartOptions::new().presence(PresenceSettings { visible: true, others: one_in(2) });
         let servers = config.finding.servers.clone();
         let (client, mut events) = Client::start_with(config, &options).unwrap();
+        let _directory = client.people();
         note!("{} starts", self.label());
         self.floor.take();
         let started = self.reader(world).up_to_date().floor;
@@ -332,6 +334,9 @@ impl Device {
         unsent.retain(|token| !model.is_accounted_for(*token));
         if let Some(token) = unsent.first() {
             return Some(format!("{label} has lost {token}"));
+        }
+        if let Some(difference) = feeds::difference(history, self.person, &process.client) {
+            return Some(format!("{label} {difference}"));
         }
         process.pushed.iter().find_map(|(id, seq)| {
             let conversation = history.conversations.get(id).filter(|it| !it.is_copy())?;

@@ -7,9 +7,11 @@ use crate::model::{Conversation, Destination, Kind, Message, Token};
 use crate::observer::{self, message_id};
 use crate::reader::Reader;
 use crate::world::World;
+use rustchat_chat::command::Attribute;
 use rustchat_client::{
-    Body, Client, ClientError, ConversationId, NewPassword, Notify, Recipient, Refusal, RoomAction,
-    RoomRole, RoomSetting, Target, UserId, WaitingState, Withdrawal,
+    Body, Client, ClientError, ConversationId, NewPassword, Notify, Pin, Recipient, Refusal,
+    RoomAction, RoomRole, RoomSetting, Run, Seq, Target, UnreadMark, UserId, WaitingState,
+    Withdrawal,
 };
 
 choices! {
@@ -23,6 +25,11 @@ choices! {
         Withdraw,
         Retry,
         Mark,
+        MarkUnread,
+        Pin,
+        OpenMentions,
+        Profile,
+        CatchUp,
         Typing,
         History,
         Quote,
@@ -52,7 +59,7 @@ impl UserOp {
         match self {
             Self::Write => 24,
             Self::Edit | Self::Delete | Self::Join | Self::Invite | Self::History => 8,
-            Self::Reply | Self::React | Self::Mark | Self::Privacy | Self::SetRole => 4,
+            Self::Reply | Self::React | Self::Mark | Self::Pin | Self::Privacy | Self::SetRole => 4,
             Self::Export | Self::Restart | Self::RevokeDevice | Self::ChangePassword => 1,
             _ => 2,
         }
@@ -118,6 +125,21 @@ impl User {
                 let message = self.message(|_| true)?;
                 client.mark(ConversationId(message.conversation), message.seq, message.seq);
             }
+            UserOp::MarkUnread | UserOp::Pin | UserOp::OpenMentions | UserOp::Profile => {
+                let attribute = self.attribute(op).await?;
+                note!("{} sets {attribute:?}", device.label());
+                return Some(client.set_attribute(attribute).await);
+            }
+            UserOp::CatchUp => {
+                let message = self.message(|message| message.kind == Kind::Text)?;
+                let id = ConversationId(message.conversation);
+                let runs = match rand::random_range(0..3) {
+                    0 => client.mentions(20).await,
+                    1 => client.pins(id).await,
+                    _ => client.thread(id, message_id(message.id)).await,
+                };
+                self.check_texts("catching up", &runs.ok()?);
+            }
             UserOp::Typing => client.writing(ConversationId(self.conversation(|_| true)?)),
             UserOp::History => {
                 let Message { conversation, seq, .. } = self.message(|_| true)?;
@@ -130,10 +152,7 @@ impl User {
                 let message = self.message(|message| message.kind == Kind::Text)?;
                 let id = ConversationId(message.conversation);
                 let runs = client.message_with_changes(id, message_id(message.id)).await.ok()?;
-                if !reader.is_outdated() {
-                    let messages = runs.iter().flat_map(observer::messages);
-                    messages.for_each(|message| reader.check_text("quote", &message.text));
-                }
+                self.check_texts("quote", &runs);
             }
             UserOp::Search => drop(reader.search(client, pick(WORDS)?).await),
             UserOp::Export => drop(reader.export(client, self.named().0).await),
@@ -184,6 +203,40 @@ impl User {
             UserOp::RevokeDevice | UserOp::ChangePassword => {}
         }
         None
+    }
+
+    fn check_texts(&self, path: &str, runs: &[Run]) {
+        if !self.reader.is_outdated() {
+            let messages = runs.iter().flat_map(observer::messages);
+            messages.for_each(|message| self.reader.check_text(path, &message.text));
+        }
+    }
+
+    async fn attribute(&self, op: UserOp) -> Option<Attribute> {
+        if op == UserOp::Profile {
+            let text = if one_in(3) { String::new() } else { rand::random::<u16>().to_string() };
+            let name = Attribute::DeviceName { device: self.client.device(), name: text.clone() };
+            return pick([Attribute::FullName(text.clone()), Attribute::Away(text), name]);
+        }
+        let message = self.message(|message| message.kind == Kind::Text)?;
+        let room = ConversationId(message.conversation);
+        let seq = Seq(message.seq);
+        let on = !one_in(4);
+        Some(match op {
+            UserOp::Pin => {
+                Attribute::Pin { room, pin: Pin { message: message_id(message.id), seq }, on }
+            }
+            UserOp::MarkUnread => Attribute::UnreadMark(UnreadMark {
+                conversation: room,
+                first: seq,
+                count: on.into(),
+            }),
+            _ => {
+                let listed =
+                    self.client.rooms("").await.ok()?.into_iter().find(|it| it.id == room)?;
+                Attribute::OpenMentions { room, on, version: listed.room?.version }
+            }
+        })
     }
 
     async fn room_action(&self, op: UserOp, room: &str) -> Option<RoomAction> {

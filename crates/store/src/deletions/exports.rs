@@ -102,8 +102,11 @@ mod tests {
                 ..placeholders(ClusterId::default(), room, SeqRange::new(Seq(seq), Seq(seq)), 1)
             };
             let settings = SharedSettings { topic, ..SharedSettings::default() };
-            [RoomUpdate::Settings(settings), RoomUpdate::Posted { run, members: 1 }]
-                .map(|update| Export::Room(RoomExport { began_ms: 0, room, update }))
+            [
+                RoomUpdate::Settings(settings),
+                RoomUpdate::Posted { run, members: 1, may_mention_all: false },
+            ]
+            .map(|update| Export::Room(RoomExport { began_ms: 0, room, update }))
         };
         let mut items = [exports("secret", 1), exports("deploys", 2)].concat();
         let hash = |items: &[Export]| items.iter().fold([7; 32], |all, it| chain_hash(&all, it));

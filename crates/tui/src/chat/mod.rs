@@ -71,6 +71,7 @@ pub async fn run(config: ClientConfig, options: ChatOptions) -> anyhow::Result<E
     // Local data is shown before any server answers.
     let start =
         StartOptions::new().recent(true).read_in_outage(true).presence(presence_settings(&memory));
+    let start = start.device_name(rustchat_net::dns::host_name());
     let (client, events) = match Client::start_with(config, &start) {
         Ok(started) => started,
         Err(error) => return Ok(Ended::Failed(error)),

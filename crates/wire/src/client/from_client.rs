@@ -55,6 +55,10 @@ conversion!(enum ClientMsg = Frame {
     }
 } from_pb {
     Frame::NewToken(t) => Self::NewToken { request: t.request, token: NewToken::from_pb(t)? },
+    Frame::SetAttribute(_)
+    | Frame::WatchPeople(_)
+    | Frame::AskDeviceNames(_)
+    | Frame::SuggestDeviceName(_) => return Err(WireError::Unknown("client message")),
 });
 
 /// Rejects more messages than the largest window: a correct client never sends them.

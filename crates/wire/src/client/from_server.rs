@@ -50,6 +50,9 @@ conversion!(enum ServerMsg = Frame {
     }
 } from_pb {
     Frame::IrcAccess(a) => Self::IrcAccess { request: a.request, access: IrcAccess::from_pb(a)? },
+    Frame::Details(_) | Frame::People(_) | Frame::DeviceNames(_) => {
+        return Err(WireError::Unknown("server message"));
+    }
 });
 
 conversion!(struct Welcome = pb::Welcome {

@@ -1,8 +1,13 @@
 //! Encodes and decodes the messages between clients and servers.
 
+mod additions;
 mod from_client;
 mod from_server;
 mod status;
+
+pub use additions::{
+    decode_client_frame, decode_server_frame, encode_added_request, encode_notice,
+};
 
 use super::convert::{self, Convert};
 use super::message::{ClientMsg, ServerMsg};
@@ -79,20 +84,20 @@ const SERVER_BOUNDS: &[Bound] = &[
     Bound::new(&[28, 4], limits::RUNS_PER_FRAME, "number of writers"),
     Bound::new(&[30, 2], limits::STATUS_ITEMS, "number of servers"),
     Bound::new(&[30, 6], limits::STATUS_ITEMS, "number of tokens"),
+    Bound::new(&[32, 3], limits::STATUS_ITEMS, "number of pins"),
+    Bound::new(&[33, 1], limits::RUNS_PER_FRAME, "number of people"),
+    Bound::new(&[34, 2], limits::DEVICES_LISTED, "number of devices"),
 ];
 
 /// Decodes a message from a client; bodies share `payload`. A message of a newer protocol is
 /// [`WireError::Unknown`].
 pub fn decode_client(payload: Bytes) -> Result<ClientMsg, WireError> {
-    Ok(decode_request(payload)?.0)
+    ClientMsg::from_pb(read_client_frame(payload)?)
 }
 
-/// Like [`decode_client`]. Also returns whether it is a fetch that asks for later changes.
-pub fn decode_request(payload: Bytes) -> Result<(ClientMsg, bool), WireError> {
+fn read_client_frame(payload: Bytes) -> Result<pb::ClientFrame, WireError> {
     value_limits::check(&payload, CLIENT_BOUNDS)?;
-    let mut frame = convert::read::<pb::ClientFrame>(payload)?;
-    let with_changes = with_changes_of(&mut frame).is_some_and(|field| *field);
-    Ok((ClientMsg::from_pb(frame)?, with_changes))
+    convert::read(payload)
 }
 
 #[must_use]

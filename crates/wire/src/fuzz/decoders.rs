@@ -2,7 +2,11 @@
 //! and rows of the state.
 
 use crate::WireError;
-use crate::client::{decode_client, decode_server, encode_client, encode_server};
+use crate::additions::{ClientFrame, ServerFrame};
+use crate::client::{
+    decode_client, decode_client_frame, decode_server, decode_server_frame, encode_added_request,
+    encode_client, encode_notice, encode_request, encode_server,
+};
 use crate::link::{
     decode_answer as decode_link_answer, decode_ask, encode_answer as encode_link_answer,
     encode_ask,
@@ -99,7 +103,31 @@ fn frames_of_clients_and_servers() {
         valid: |rng| encode_server(&random::server_msg(rng)),
         check: |bytes| round_trip(bytes, decode_server, encode_server),
     };
-    each("fuzz::decoders::frames_of_clients_and_servers", &[client, server]);
+    let request = Codec {
+        name: "request",
+        max_bytes: TIMES * limits::FRAME_CLIENT,
+        valid: |rng| encode_added_request(&random::additions::request(rng)),
+        check: |bytes| {
+            round_trip(bytes, decode_client_frame, |frame| match frame {
+                ClientFrame::Released { message, with_changes } => {
+                    encode_request(message, *with_changes)
+                }
+                ClientFrame::Added(request) => encode_added_request(request),
+            })
+        },
+    };
+    let notice = Codec {
+        name: "notice",
+        max_bytes: TIMES_SERVER * limits::FRAME_SERVER,
+        valid: |rng| encode_notice(&random::additions::notice(rng)),
+        check: |bytes| {
+            round_trip(bytes, decode_server_frame, |frame| match frame {
+                ServerFrame::Released(message) => encode_server(message),
+                ServerFrame::Added(notice) => encode_notice(notice),
+            })
+        },
+    };
+    each("fuzz::decoders::frames_of_clients_and_servers", &[client, server, request, notice]);
 }
 
 #[test]

@@ -31,6 +31,7 @@ conversion!(struct User = pb::UserRow {
     registered_at_ms,
     passwords,
     account: unless_default,
+    profile: unless_default,
     space: unless_default,
 });
 
@@ -46,6 +47,7 @@ conversion!(struct Device = pb::DeviceRow {
     revoked,
     replayed: _,
     token: _,
+    name,
 });
 
 conversion!(struct Conversation = pb::ConversationRow {

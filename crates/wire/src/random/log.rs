@@ -38,7 +38,7 @@ pub fn command(rng: &mut StdRng) -> Command {
     let after = rng.random();
     let by = session_ref(rng);
     let change = ChangeId(rng.random());
-    match rng.random_range(0..17) {
+    match rng.random_range(0..18) {
         0 => Command::InitCluster { cluster: cluster(rng), name: text(rng) },
         1 => {
             let name = text(rng);
@@ -95,6 +95,7 @@ pub fn command(rng: &mut StdRng) -> Command {
         13 => Command::Account(account_command(rng)),
         14 => Command::Space(space::command(rng)),
         15 => Command::Shards(space::shard_command(rng)),
+        16 => super::additions::command(rng),
         _ => Command::Recover { generation: rng.random(), skip: rng.random() },
     }
 }
@@ -261,6 +262,7 @@ fn user_row(rng: &mut StdRng) -> write::User {
         registered_at_ms: rng.random(),
         passwords: rng.random(),
         account: some(rng, account).unwrap_or_default(),
+        profile: some(rng, super::additions::profile).unwrap_or_default(),
         space: space::of_user(rng),
     }
 }
@@ -288,6 +290,7 @@ fn device_row(rng: &mut StdRng) -> write::Device {
         revoked: rng.random(),
         replayed: LogIndex(rng.random()),
         token: some(rng, token).map(Box::new),
+        name: text(rng),
     }
 }
 

@@ -1,6 +1,7 @@
 //! Random values of every encoded type, for tests.
 #![allow(clippy::unwrap_used, reason = "only tests use it")]
 
+pub mod additions;
 mod client;
 mod links;
 mod log;

@@ -1,6 +1,6 @@
 //! Random rooms: rows, commands and messages to clients.
 
-use super::{conversation, device, list, number, role, seq, small, some, text, user};
+use super::{additions, conversation, device, list, number, role, seq, small, some, text, user};
 use crate::message::RoomInfo;
 use rand::Rng;
 use rand::rngs::StdRng;
@@ -71,6 +71,10 @@ pub(super) fn room(rng: &mut StdRng) -> Room {
         notes: rng.random(),
         recent_notes: list(rng, 0, seq),
         all_mentions: list(rng, 0, seq),
+        open_mentions: rng.random(),
+        pins: list(rng, 0, additions::pin),
+        deleted: list(rng, 0, additions::seqs),
+        unresolved_deletions: some(rng, additions::seqs),
         shared: list(rng, 0, number),
         open_topic: rng.random(),
         created_at_ms: rng.random(),

@@ -1,5 +1,6 @@
 //! What the protocols have in common: messages, runs, targets and addresses.
 
+mod attributes;
 mod presence;
 mod rooms;
 

@@ -14,22 +14,22 @@ use crate::state::State;
 use crate::write::RoomRole::{self, Banned, Invited, Member, Moderator, Owner};
 use crate::write::{Notify, Write};
 
-const ALICE: u64 = 1;
-const BOB: u64 = 2;
-const CAROL: u64 = 3;
-const DAVE: u64 = 4;
+pub(super) const ALICE: u64 = 1;
+pub(super) const BOB: u64 = 2;
+pub(super) const CAROL: u64 = 3;
+pub(super) const DAVE: u64 = 4;
 /// The first room.
-const OPS: ConversationId = ConversationId(1);
+pub(super) const OPS: ConversationId = ConversationId(1);
 
 /// Alice has created `#ops`.
-fn ops(private: bool) -> World {
+pub(super) fn ops(private: bool) -> World {
     let mut world = World::new();
     assert_eq!(world.create(ALICE, "ops", private), Ok(()));
     world
 }
 
 /// `#ops` with Bob and Carol, who have joined in this order.
-fn three() -> World {
+pub(super) fn three() -> World {
     let mut world = ops(false);
     for number in [BOB, CAROL] {
         assert_eq!(world.role(number, OPS, number, Member), Ok(()));
@@ -320,25 +320,6 @@ fn mentions_count_until_they_are_read() {
     let many = vec![Body::text("@bob!"); 3 * limits::ROOM_MENTIONS];
     assert_eq!(world.send(ALICE, OPS, many), Ok(()));
     assert_eq!(world.unread(OPS, BOB).1, limits::ROOM_MENTIONS as u64);
-}
-
-#[test]
-fn in_large_rooms_only_moderators_mention_everybody() {
-    let mut world = ops(false);
-    for number in 6..6 + limits::ROOM_SHARED_MARKERS as u8 {
-        world.apply(&register(&format!("user{number}"), number));
-        assert_eq!(world.role(number.into(), OPS, number.into(), Member), Ok(()));
-    }
-    // `World` does not model this rule, so only the state is checked.
-    let mentions = |state: &State| {
-        let room = state.room(OPS).unwrap();
-        room.mentions(room.member(user(7)).unwrap())
-    };
-    for (number, expected) in [(6, 0), (1, 1)] {
-        let all = super::send(&world.state, number, OPS, vec![Body::text("@all lunch")]);
-        world.state.apply(0, &[all]);
-        assert_eq!(mentions(&world.state), expected, "by {number}");
-    }
 }
 
 #[test]

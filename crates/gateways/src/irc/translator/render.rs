@@ -196,6 +196,10 @@ impl Translator {
             Note::Set(setting, on) if setting == "private" => mode(*on, 'i'),
             Note::Set(setting, on) if setting == "moderated" => mode(*on, 'm'),
             Note::Set(setting, on) if setting == "open-topic" => mode(!on, 't'),
+            Note::Pinned(_) | Note::Unpinned => {
+                let verb = if note == Note::Unpinned { "unpinned" } else { "pinned" };
+                to.line("NOTICE").text(&format!("{verb} a message"))
+            }
             other => to.line("NOTICE").text(&other.to_string()),
         };
         vec![line]

@@ -85,15 +85,16 @@ impl Translator {
         let room = listing.room.and_then(|id| view.state.room(id));
         let channel = room.map(names::channel).unwrap_or_default();
         let flags = [
-            if self.presence(view, user) == Some(false) { "G" } else { "H" },
+            if self.absence(view, user).is_some() { "G" } else { "H" },
             room.and_then(|room| room.member(user)).map_or("", |member| self.prefix(member)),
             if view.state.is_bot(user) { "B" } else { "" },
         ]
         .concat();
         let account = names::ident(nick);
+        let real_name = full_name(view.state, user).unwrap_or(&account);
         let Some(fields) = &listing.fields else {
             let params = [channel.as_str(), &account, HOST, &self.server, nick, &flags];
-            return self.numeric(RPL_WHOREPLY, &params, &format!("0 {account}"));
+            return self.numeric(RPL_WHOREPLY, &params, &format!("0 {real_name}"));
         };
         let (fields, token) = fields.split_once(',').unwrap_or((fields, "0"));
         let no_address = "255.255.255.255";
@@ -115,7 +116,7 @@ impl Translator {
             "tcuihsnfdlao".chars().zip(values).filter(|(field, _)| fields.contains(*field));
         let line =
             requested.fold(self.addressed(RPL_WHOSPCRPL), |line, (_, value)| line.param(value));
-        if fields.contains('r') { line.text(&account) } else { line }
+        if fields.contains('r') { line.text(real_name) } else { line }
     }
 
     pub(super) fn on_whois(&mut self, view: View<'_>, nick: &str) {
@@ -129,7 +130,8 @@ impl Translator {
     fn describe(&mut self, view: View<'_>, user: UserId) {
         let state = view.state;
         let nick = self.nick_of(state, user);
-        self.reply(RPL_WHOISUSER, &[&nick, &names::ident(&nick), HOST, "*"], &state.name_of(user));
+        let real_name = full_name(state, user).map_or_else(|| state.name_of(user), str::to_owned);
+        self.reply(RPL_WHOISUSER, &[&nick, &names::ident(&nick), HOST, "*"], &real_name);
         let rooms = state.listed_after(user, Bound::Unbounded).filter_map(|listed| {
             let Listed::Room(theirs) = listed else { return None };
             let is_shown = theirs.member.role.is_present() && theirs.room.is_visible_to(self.user);
@@ -143,9 +145,17 @@ impl Translator {
         if state.is_bot(user) {
             self.reply(RPL_WHOISBOT, &[&nick], "is a bot");
         }
-        if self.presence(view, user) == Some(false) {
-            self.reply(RPL_AWAY, &[&nick], "offline; gets your messages later");
+        if let Some(why) = self.absence(view, user) {
+            self.reply(RPL_AWAY, &[&nick], why);
         }
+    }
+
+    /// Why a user is shown as away, if they are.
+    fn absence<'a>(&self, view: View<'a>, user: UserId) -> Option<&'a str> {
+        let away = view.state.user(user).map(|user| user.profile.away.as_str());
+        let is_offline = self.presence(view, user) == Some(false);
+        let offline = is_offline.then_some("offline; gets your messages later");
+        away.filter(|text| !text.is_empty()).or(offline)
     }
 
     pub(super) fn on_ison(&mut self, view: View<'_>, message: &Message) {
@@ -162,4 +172,8 @@ impl Translator {
         let words = known.map(|nick| format!("{nick}=+{}@{HOST}", names::ident(nick)));
         self.reply(RPL_USERHOST, &[], &words.collect::<Vec<_>>().join(" "));
     }
+}
+
+fn full_name(state: &State, user: UserId) -> Option<&str> {
+    Some(state.user(user)?.profile.full_name.as_str()).filter(|name| !name.is_empty())
 }

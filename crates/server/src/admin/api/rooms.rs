@@ -46,6 +46,9 @@ pub struct SetRequest {
     pub shared_history: Option<bool>,
     pub default: Option<bool>,
     pub archived: Option<bool>,
+    /// Left out unless it is set, since servers before 0.3.0 refuse unknown fields.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub mention_all: Option<bool>,
 }
 
 #[derive(Debug, Deserialize, Serialize)]
@@ -71,6 +74,8 @@ pub struct RoomEntry {
     pub moderated: bool,
     pub private: bool,
     pub shared_history: bool,
+    #[serde(default)]
+    pub mention_all: bool,
 }
 
 impl Entry for RoomEntry {

@@ -125,6 +125,7 @@ impl Driver {
             }
             Output::Marks(advances) => self.sessions.markers.push(&advances),
             Output::WatchPresence(is_subscribed) => self.mailbox.watch_presence(is_subscribed),
+            Output::WatchPeople => self.mailbox.watch_people(),
             Output::Show(user, visible) => self.show(user, visible),
             Output::Writing(writer) => self.sessions.presence.write(writer),
             other => return Some(other),

@@ -138,15 +138,15 @@ fn crowded(members: u8) -> Server {
 }
 
 #[test]
-fn a_larger_room_is_only_counted() {
-    for (members, users, writes) in [(20, 1, true), (21, 0, false)] {
+fn a_larger_room_is_only_counted_for_clients_without_the_directory() {
+    for (members, users) in [(20, 1), (21, 0)] {
         let server = crowded(members);
         let (mut session, outputs, now) = alice(&server, ROOMS | PRESENCE, &[2]);
         assert_eq!(updates_in(&outputs)[0].users.len(), users, "{members} members");
         session.on_frame(ClientMsg::SetPresence { visible: true, others: true }, now);
         session.on_frame(ClientMsg::Writing(HERE), now);
         let writing = Output::Writing((HERE, user(1)));
-        assert_eq!(session.outputs().contains(&writing), writes, "{members} members");
+        assert!(session.outputs().contains(&writing), "{members} members");
     }
     // A page of the members says who of them is online.
     let server = crowded(21);

@@ -74,6 +74,8 @@ fn part(by: String, note: Option<&Note>) -> Part {
         Note::Topic(text) if text.is_empty() => whole(format!("{by} removed the topic")),
         Note::Topic(text) => whole(format!("{by} set the topic: {text}")),
         Note::Renamed(name) => whole(format!("{by} renamed the room to #{name}")),
+        Note::Pinned(_) => whole(format!("{by} pinned a message")),
+        Note::Unpinned => whole(format!("{by} unpinned a message")),
         Note::Set(setting, on) => whole(format!("{by} {}", setting_text(setting, *on))),
     }
 }
@@ -88,6 +90,8 @@ fn guest(name: &str) -> String {
 
 fn setting_text(setting: &str, on: bool) -> String {
     let text = match (setting, on) {
+        ("mention-all", true) => "allowed every member to use @all",
+        ("mention-all", false) => "limited @all to moderators, if there are more than 20 members",
         ("private", true) => "made the room private",
         ("private", false) => "made the room public",
         ("moderated", true) => "allowed only moderators to write",

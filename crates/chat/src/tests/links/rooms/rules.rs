@@ -1,7 +1,7 @@
 //! The rules of shared rooms, one example for each.
 
 use super::{World, pair, sharing};
-use crate::command::{Command, Send, Target};
+use crate::command::{Attribute, Command, Requester, Send, SessionRef, SetAttribute, Target};
 use crate::event::{Event, Outcome};
 use crate::ids::{ChangeId, ClusterId, ConversationId, Group, MessageId, UserId};
 use crate::limits;
@@ -11,6 +11,7 @@ use crate::name::RoomName;
 use crate::refusal::Refusal;
 use crate::state::FORMAT;
 use crate::tests::links::{Cluster, device_of, following};
+use crate::write::Pin;
 use crate::write::RoomRole::{self, Banned, Invited, Member, Moderator, Owner};
 
 /// Two clusters that trust each other. User 1 of the first one has created `#ops`.
@@ -197,7 +198,7 @@ fn a_note_that_arrives_without_its_text_is_not_unread() {
     for sender in [west.user(1), east.user(1)] {
         let bodies = vec![Body::text("a topic").deleted()];
         let note = Run { group: Group::MAX, bodies, ..run(sender, "") };
-        let update = RoomUpdate::Posted { run: note, members: 2 };
+        let update = RoomUpdate::Posted { run: note, members: 2, may_mention_all: false };
         assert_eq!(import_update(&mut east, &west, west.room().row.id, update), 0);
     }
     assert_eq!((east.room().row.last_seq, unread(&east)), (before.0 + 2, before.1));
@@ -263,7 +264,7 @@ fn an_owner_cannot_speak_for_guests_or_give_them_power() {
     let ops = west.room().row.id;
     let guest = east.user(1);
     let members = 2;
-    let posted = |run| RoomUpdate::Posted { run, members };
+    let posted = |run| RoomUpdate::Posted { run, members, may_mention_all: false };
     // A message that nobody here has written is not an error: after a recovery the owner may send
     // one again.
     assert_eq!(import_without_effect(&mut east, &west, ops, posted(run(guest, "forged"))), 0);
@@ -327,7 +328,7 @@ fn nobody_passes_for_a_user_of_another_cluster() {
         (nobody, "eve", "eve@c1.c1"),
     ] {
         let run = Run { sender_name: named.to_owned(), ..run(sender, "who am I?") };
-        let update = RoomUpdate::Posted { run, members: 2 };
+        let update = RoomUpdate::Posted { run, members: 2, may_mention_all: false };
         assert_eq!(import_update(&mut east, &west, west.room().row.id, update), 0, "{named}");
         assert_eq!(east.history.last().unwrap().sender_name, name);
     }
@@ -344,7 +345,7 @@ fn a_sender_always_has_a_name_of_their_own() {
     for (named, name) in [("eve@c2", long), ("", nobody.to_string()), ("E v e", nobody.to_string())]
     {
         let run = Run { sender_name: named.to_owned(), ..run(nobody, "who am I?") };
-        let update = RoomUpdate::Posted { run, members: 2 };
+        let update = RoomUpdate::Posted { run, members: 2, may_mention_all: false };
         assert_eq!(import_update(&mut east, &west, west.room().row.id, update), 0, "{named}");
         assert_eq!(east.history.last().unwrap().sender_name, name);
     }
@@ -374,6 +375,40 @@ fn a_name_without_a_cluster_mentions_a_user_of_the_writers_cluster() {
         assert_eq!([count(&west), count(&east)], mentions, "{from_west}, {from_east}");
     }
     west.agrees();
+    east.agrees();
+}
+
+#[test]
+fn the_owner_decides_who_mentions_everybody_in_a_large_copy() {
+    let (west, mut east) = pair();
+    let mentions = |of: &Cluster| of.room().mentions(of.room().member(of.user(1)).unwrap());
+    for (number, may_mention_all, expected) in [(1, false, 0), (2, true, 1)] {
+        let run = Run { first_number: number, ..run(west.user(1), "@all failover") };
+        let update = RoomUpdate::Posted { run, members: 50, may_mention_all };
+        assert_eq!(import_update(&mut east, &west, west.room().row.id, update), 0);
+        assert_eq!(mentions(&east), expected);
+    }
+}
+
+#[test]
+fn a_copy_follows_the_pins_of_its_owner() {
+    let (mut west, mut east) = pair();
+    west.say(1, &["the runbook".to_owned(), "and more".to_owned()]);
+    let run = west.history.last().unwrap().clone();
+    let pin = Pin { message: run.id(0), seq: run.first() };
+    for on in [true, false] {
+        let device = west.own_device(1);
+        let by = SessionRef { device, epoch: west.state.device(device).unwrap().row.epoch };
+        west.apply(vec![Command::SetAttribute(SetAttribute {
+            by: Requester::User { user: west.user(1), by },
+            change: ChangeId([7 + u8::from(on); 16]),
+            attribute: Attribute::Pin { room: run.conversation, pin, on },
+        })]);
+        east.pull_all(&west);
+        let copied = east.history.iter().find(|copy| copy.id(0) == pin.message).unwrap();
+        let expected = on.then_some(Pin { seq: copied.first(), ..pin });
+        assert_eq!(east.room().row.pins, Vec::from_iter(expected));
+    }
     east.agrees();
 }
 

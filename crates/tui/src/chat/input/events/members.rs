@@ -92,6 +92,8 @@ fn follow_note(chat: &mut Chat, run: &Run, note: &Note) {
         | Note::Voice(..)
         | Note::Topic(_)
         | Note::Renamed(_)
+        | Note::Pinned(_)
+        | Note::Unpinned
         | Note::Set(..) => {}
     }
     if is_known {

@@ -1,0 +1,184 @@
+//! Sets attributes: the small facts about users, devices and rooms that [`Attribute`] lists. All
+//! need [`SAFEGUARDS_FORMAT`].
+
+use super::account::emit_change_result;
+use super::changes::Changes;
+use super::command::{Attribute, Requester, SetAttribute};
+use super::event::Event;
+use super::ids::{ConversationId, DeviceId, Seq, UserId};
+use super::note::Note;
+use super::refusal::Refusal;
+use super::room_changes::{Author, check_topic};
+use super::state::{SAFEGUARDS_FORMAT, State};
+use super::tokens::check_label;
+use super::write::{Profile, RoomRole, UnreadMark};
+use crate::limits;
+
+impl Attribute {
+    /// Checks its text.
+    pub fn check(&self) -> Result<(), Refusal> {
+        match self {
+            Self::FullName(name) | Self::DeviceName { name, .. } => check_label(name),
+            Self::Away(text) => check_topic(text),
+            Self::UnreadMark(_) | Self::Pin { .. } | Self::OpenMentions { .. } => Ok(()),
+        }
+    }
+}
+
+impl State {
+    /// Fails until all servers support [`SetAttribute`]. Proposing it earlier would stop the older
+    /// servers.
+    pub const fn check_attributes_format(&self) -> Result<(), Refusal> {
+        if self.meta.format < SAFEGUARDS_FORMAT { Err(Refusal::OldServers) } else { Ok(()) }
+    }
+
+    /// Whether this request of a user was applied.
+    #[must_use]
+    pub fn has_applied(&self, request: &SetAttribute) -> bool {
+        let Requester::User { user, .. } = request.by else { return false };
+        self.user(user).is_some_and(|user| user.profile.changes.contains(&request.change))
+    }
+
+    /// The messages of a conversation that a user has marked as unread, if they can still read them.
+    #[must_use]
+    pub fn unread_mark(&self, user: UserId, id: ConversationId) -> Option<UnreadMark> {
+        let first = self.visibility(user, id).ok()?.first_seq();
+        let marks = &self.user(user)?.profile.unread_marks;
+        let mark = marks.iter().find(|mark| mark.conversation == id)?;
+        (mark.first >= first && mark.first > self.removed_upto(id)).then_some(*mark)
+    }
+
+    pub(super) fn set_attribute(&mut self, changes: &mut Changes, request: &SetAttribute) {
+        let Requester::User { user, by } = request.by else {
+            // An administrator reads the outcome in the state.
+            return self.try_set_attribute(changes, None, request).unwrap_or_default();
+        };
+        if self.is_superseded(by) {
+            return;
+        }
+        let mut result = self.check_device(by, user);
+        if result.is_ok() && !self.has_applied(request) {
+            result = self.try_set_attribute(changes, Some(user), request);
+            if result.is_ok() {
+                self.edit_profile(changes, user, |profile| {
+                    limits::push(&mut profile.changes, request.change, limits::PROFILE_CHANGES);
+                });
+            }
+        }
+        emit_change_result(changes, by, request.change, result);
+    }
+
+    fn try_set_attribute(
+        &mut self,
+        changes: &mut Changes,
+        user: Option<UserId>,
+        request: &SetAttribute,
+    ) -> Result<(), Refusal> {
+        self.check_attributes_format()?;
+        request.attribute.check()?;
+        let author = Author { user, change: request.change };
+        match (&request.attribute, user) {
+            (&Attribute::OpenMentions { room, on, version }, _) => {
+                self.set_open_mentions(changes, author, room, on, version)
+            }
+            (_, None) => Err(Refusal::NotAllowed),
+            (&Attribute::Pin { room, pin, on }, Some(user)) => {
+                self.set_pin(changes, user, room, pin, on)
+            }
+            (Attribute::FullName(name), Some(user)) => {
+                self.edit_profile(changes, user, |profile| profile.full_name.clone_from(name));
+                self.announce_person(changes, user);
+                Ok(())
+            }
+            (Attribute::Away(text), Some(user)) => {
+                self.edit_profile(changes, user, |profile| profile.away.clone_from(text));
+                self.announce_person(changes, user);
+                Ok(())
+            }
+            (Attribute::DeviceName { device, name }, Some(user)) => {
+                self.name_device(changes, user, *device, name)
+            }
+            (Attribute::UnreadMark(mark), Some(user)) => self.mark_unread(changes, user, *mark),
+        }
+    }
+
+    fn edit_profile(&mut self, changes: &mut Changes, id: UserId, edit: impl FnOnce(&mut Profile)) {
+        if let Some(user) = self.users.get_mut(&id) {
+            edit(&mut user.profile);
+            changes.users.insert(id);
+        }
+    }
+
+    /// Records that a user's entry in the directory has changed.
+    pub(super) fn announce_person(&mut self, changes: &mut Changes, user: UserId) {
+        if !self.is_local(user) {
+            return;
+        }
+        changes.events.push(Event::PersonChanged { user });
+        if self.meta.format >= SAFEGUARDS_FORMAT {
+            let now_ms = self.meta.last_at_ms;
+            self.edit_profile(changes, user, |profile| profile.changed_at_ms = now_ms);
+        }
+    }
+
+    fn name_device(
+        &mut self,
+        changes: &mut Changes,
+        user: UserId,
+        device: DeviceId,
+        name: &str,
+    ) -> Result<(), Refusal> {
+        if self.owner(device) != Some(user) {
+            return Err(Refusal::NoSuchDevice);
+        }
+        self.edit_device(device, |row| name.clone_into(&mut row.name));
+        changes.devices.insert(device);
+        Ok(())
+    }
+
+    fn mark_unread(
+        &mut self,
+        changes: &mut Changes,
+        user: UserId,
+        mark: UnreadMark,
+    ) -> Result<(), Refusal> {
+        let id = mark.conversation;
+        self.visibility(user, id)?;
+        let last = self.last_seq(id).unwrap_or_default();
+        if mark.count > last.next().since(mark.first.max(Seq::FIRST)) {
+            return Err(Refusal::NoSuchMessage);
+        }
+        self.edit_profile(changes, user, |profile| {
+            profile.unread_marks.retain(|other| other.conversation != id);
+            if mark.count > 0 {
+                limits::push(&mut profile.unread_marks, mark, limits::UNREAD_MARKS);
+            }
+        });
+        changes.details.insert((id, Some(user)));
+        Ok(())
+    }
+
+    fn set_open_mentions(
+        &mut self,
+        changes: &mut Changes,
+        author: Author,
+        id: ConversationId,
+        on: bool,
+        version: u64,
+    ) -> Result<(), Refusal> {
+        let room = self.room_to_change(author, id, |_| RoomRole::Owner)?;
+        if room.row.open_mentions == on {
+            return Ok(());
+        }
+        if room.row.version != version {
+            return Err(Refusal::RoomChanged);
+        }
+        self.edit_room(changes, id, |row| {
+            row.version += 1;
+            row.open_mentions = on;
+        });
+        self.add_note(changes, author, id, &Note::Set("mention-all".to_owned(), on));
+        changes.events.push(Event::RoomChanged { room: id });
+        Ok(())
+    }
+}

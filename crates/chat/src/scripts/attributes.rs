@@ -1,0 +1,47 @@
+//! Random attributes and resolved deletions. Many are refused.
+
+use super::rooms::{requester, room};
+use super::values::{CLUSTER, conversation, device};
+use crate::command::{Attribute, Command, ResolveDeletions, SetAttribute};
+use crate::ids::{ChangeId, MessageId, Seq, SeqRange};
+use crate::state::State;
+use crate::write::{Pin, UnreadMark};
+use rand::Rng;
+use rand::rngs::StdRng;
+
+const TEXTS: [&str; 4] = ["", "Zoë Ng", "at lunch", "two\nlines"];
+
+pub fn command(rng: &mut StdRng, state: &State) -> Command {
+    let room = room(rng, state);
+    let last = state.last_seq(room).unwrap_or_default().0;
+    let seq = Seq(rng.random_range(0..last + 2));
+    let text = TEXTS[rng.random_range(0..TEXTS.len())].to_owned();
+    let device = device(rng.random_range(0..9));
+    let on = rng.random_bool(0.7);
+    let attribute = match rng.random_range(0..8) {
+        0 => Attribute::FullName(text),
+        1 => Attribute::Away(text),
+        2 => Attribute::DeviceName { device, name: text },
+        3 => Attribute::UnreadMark(UnreadMark {
+            conversation: conversation(rng, state),
+            first: seq,
+            count: rng.random_range(0..3),
+        }),
+        4 => {
+            let version = state.room(room).map_or(0, |room| room.row.version);
+            Attribute::OpenMentions { room, on, version }
+        }
+        5 => {
+            let deleted = vec![SeqRange::new(seq, Seq(rng.random_range(0..last + 2)))];
+            let upto = Seq(rng.random_range(0..last + 2));
+            return Command::ResolveDeletions(ResolveDeletions { room, upto, deleted });
+        }
+        _ => {
+            let number = rng.random_range(1..4);
+            let message = MessageId { origin: CLUSTER, device, group: 0, number };
+            Attribute::Pin { room, pin: Pin { message, seq }, on }
+        }
+    };
+    let by = requester(rng, state);
+    Command::SetAttribute(SetAttribute { by, change: ChangeId(rng.random()), attribute })
+}

@@ -1,0 +1,138 @@
+//! Collects messages from all over the history: the user's mentions, a room's pins, and a thread.
+
+use super::Client;
+use crate::ClientError;
+use crate::requests::Question;
+use futures::future::try_join_all;
+use rustchat_chat::ids::{ConversationId, MessageId, Seq, SeqRange};
+use rustchat_chat::message::{KIND_EDIT, KIND_NOTE, KIND_TEXT, Run};
+use rustchat_chat::refusal::Refusal;
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+
+/// Mentions of each room that are fetched at a time.
+const MENTIONS_AT_ONCE: usize = 4;
+/// A chain of replies is followed back this far.
+const THREAD_DEPTH: usize = 100;
+/// A thread ends after this many messages and changes.
+const THREAD_MESSAGES: usize = 5_000;
+/// Messages that are read at a time to find a thread.
+const THREAD_STEP: u64 = 2_000;
+
+impl Client {
+    /// The newest messages in rooms that mention the user or answer them, at most `limit`, the newest
+    /// first. Each is a run of its own, and has its last text.
+    ///
+    /// # Errors
+    /// The server is older than version 0.3.0, no answer in time, or the client has ended.
+    pub async fn mentions(&self, limit: usize) -> Result<Vec<Run>, ClientError> {
+        let details = self.shared.feeds.details.borrow().clone();
+        let details = details.ok_or(ClientError::Refused(Refusal::OldServers))?;
+        let mut rooms: Vec<_> = details.into_iter().map(|(id, it)| (id, it.mentions)).collect();
+        let mut found: Vec<Run> = Vec::new();
+        while !rooms.is_empty() {
+            let next = rooms.iter_mut().flat_map(|(id, seqs)| {
+                let newest = seqs.split_off(seqs.len().saturating_sub(MENTIONS_AT_ONCE));
+                newest.into_iter().map(|seq| self.text_at(*id, seq))
+            });
+            found.extend(try_join_all(next).await?.into_iter().flatten());
+            found.sort_by_key(|run| Reverse((run.at_ms, run.conversation, run.first())));
+            // A room with a mention that is too old has no others that are new enough.
+            let too_old = found.split_off(limit.min(found.len()));
+            let is_done = |id| too_old.iter().any(|run| run.conversation == id);
+            rooms.retain(|(id, seqs)| !seqs.is_empty() && !is_done(*id));
+        }
+        Ok(found)
+    }
+
+    /// The pinned messages of a room, the last pinned first. Each is a run of its own, and has its
+    /// last text. There are none before the first login, and with a server before version 0.3.0.
+    ///
+    /// # Errors
+    /// No answer in time, or the client has ended.
+    pub async fn pins(&self, room: ConversationId) -> Result<Vec<Run>, ClientError> {
+        let details =
+            self.shared.feeds.details.borrow().as_ref().and_then(|all| all.get(&room).cloned());
+        let pins = details.unwrap_or_default().pins.into_iter().rev();
+        let texts =
+            pins.map(async |pin| last_text(self.message_with_changes(room, pin.message).await));
+        Ok(try_join_all(texts).await?.into_iter().flatten().collect())
+    }
+
+    /// The thread of a message: the message that began it, all replies to that and to each other, and
+    /// their changes, in order. Each is a run of its own. Reads the conversation from the first of
+    /// them on.
+    ///
+    /// # Errors
+    /// As for [`Client::message`].
+    pub async fn thread(
+        &self,
+        conversation: ConversationId,
+        message: MessageId,
+    ) -> Result<Vec<Run>, ClientError> {
+        let mut first = self.message(conversation, message).await?;
+        let mut ids = BTreeSet::from([message]);
+        while let Some(parent) = first.bodies.first().and_then(|body| body.refers_to)
+            && ids.len() < THREAD_DEPTH
+            && ids.insert(parent)
+        {
+            match self.message(conversation, parent).await {
+                Ok(run) if run.first() < first.first() => first = run,
+                // The other replies to a message that is hidden or gone still belong together.
+                Ok(_) | Err(ClientError::Refused(Refusal::NoSuchMessage)) => break,
+                Err(error) => return Err(error),
+            }
+        }
+        let mut from = first.first().next();
+        let mut thread = vec![first];
+        while thread.len() < THREAD_MESSAGES {
+            let seqs = SeqRange::new(from, from.saturating_add(THREAD_STEP - 1));
+            let page = self.read(conversation, seqs, false).await?;
+            let Some(last) = page.last() else { break };
+            from = last.last().next();
+            for run in &page {
+                for (offset, body) in run.bodies.iter().enumerate() {
+                    if body.kind != KIND_NOTE && body.refers_to.is_some_and(|id| ids.contains(&id))
+                    {
+                        ids.insert(run.id(offset as u64));
+                        thread.push(run.part(offset, 1));
+                    }
+                }
+            }
+        }
+        Ok(thread)
+    }
+
+    async fn text_at(&self, id: ConversationId, seq: Seq) -> Result<Option<Run>, ClientError> {
+        last_text(self.read(id, SeqRange::new(seq, seq), true).await)
+    }
+
+    /// Unlike [`Client::history`], leaves the cache of recent messages alone.
+    async fn read(
+        &self,
+        conversation: ConversationId,
+        seqs: SeqRange,
+        with_changes: bool,
+    ) -> Result<Vec<Run>, ClientError> {
+        self.ask_for_runs(Question::History { conversation, seqs, current: false, with_changes })
+            .await
+    }
+}
+
+/// The first message of an answer, with the text of its last edit. `None` if it is no text, or the
+/// user can no longer read it.
+fn last_text(answer: Result<Vec<Run>, ClientError>) -> Result<Option<Run>, ClientError> {
+    let runs = match answer {
+        Err(ClientError::Refused(
+            Refusal::NoSuchMessage | Refusal::NotMember | Refusal::NoSuchConversation,
+        )) => return Ok(None),
+        answer => answer?,
+    };
+    let edit = runs.iter().flat_map(|run| &run.bodies).rfind(|body| body.kind == KIND_EDIT);
+    Ok(runs.first().and_then(|run| {
+        let mut message = run.part(0, 1);
+        let body = message.bodies.first_mut().filter(|body| body.kind == KIND_TEXT)?;
+        body.data = edit.unwrap_or(body).data.clone();
+        Some(message)
+    }))
+}

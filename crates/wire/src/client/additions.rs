@@ -1,0 +1,99 @@
+//! The frames of [`crate::additions`].
+
+use crate::additions::{ClientFrame, Details, Notice, Person, Request, ServerFrame};
+use crate::convert::with::required;
+use crate::convert::{self, Convert, conversion};
+use crate::message::{ClientMsg, ServerMsg};
+use crate::pb::{client_frame, server_frame};
+use crate::{WireError, pb};
+use bytes::Bytes;
+
+/// Decodes any frame from a client; bodies share `payload`.
+pub fn decode_client_frame(payload: Bytes) -> Result<ClientFrame, WireError> {
+    let mut frame = super::read_client_frame(payload)?;
+    let with_changes = super::with_changes_of(&mut frame).is_some_and(|field| *field);
+    Ok(match frame.frame {
+        Some(
+            added @ (client_frame::Frame::SetAttribute(_)
+            | client_frame::Frame::WatchPeople(_)
+            | client_frame::Frame::AskDeviceNames(_)
+            | client_frame::Frame::SuggestDeviceName(_)),
+        ) => ClientFrame::Added(Request::from_pb(added)?),
+        _ => ClientFrame::Released { message: ClientMsg::from_pb(frame)?, with_changes },
+    })
+}
+
+/// Decodes any frame from a server; bodies share `payload`.
+pub fn decode_server_frame(payload: Bytes) -> Result<ServerFrame, WireError> {
+    let frame = super::read_server_frame(payload)?;
+    Ok(match frame.frame {
+        Some(
+            added @ (server_frame::Frame::Details(_)
+            | server_frame::Frame::People(_)
+            | server_frame::Frame::DeviceNames(_)),
+        ) => ServerFrame::Added(Notice::from_pb(added)?),
+        _ => ServerFrame::Released(ServerMsg::from_pb(frame)?),
+    })
+}
+
+#[must_use]
+pub fn encode_added_request(request: &Request) -> Bytes {
+    convert::write(&pb::ClientFrame { frame: Some(request.to_pb()) })
+}
+
+#[must_use]
+pub fn encode_notice(notice: &Notice) -> Bytes {
+    convert::write(&pb::ServerFrame { frame: Some(notice.to_pb()) })
+}
+
+conversion!(enum Request = client_frame::Frame {
+    SetAttribute { request, attribute: required("attribute") } = SetAttribute(pb::SetAttribute),
+    WatchPeople { since_ms } = WatchPeople(pb::WatchPeople),
+    DeviceNames { request } = AskDeviceNames(pb::AskDeviceNames),
+    SuggestDeviceName(name) = SuggestDeviceName(pb::SuggestDeviceName),
+} from_pb {
+    _ => return Err(WireError::Unknown("client message")),
+});
+conversion!(enum Notice = server_frame::Frame {
+    Details(details: _) = Details,
+    People { people: _, complete_ms } = People(pb::People),
+    DeviceNames { request, devices: _ } = DeviceNames(pb::DeviceNames),
+} from_pb {
+    _ => return Err(WireError::Unknown("server message")),
+});
+conversion!(struct Details = pb::Details {
+    conversation: _,
+    mentions: _,
+    pins: _,
+    unread_mark: _,
+    open_mentions,
+});
+conversion!(struct Person = pb::Person {
+    user: _,
+    name,
+    full_name,
+    away,
+    is_bot as bot,
+    is_disabled as disabled,
+});
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::random::additions::{notice, request};
+    use rustchat_chat::scripts::seeds;
+
+    #[test]
+    fn added_frames_come_back_and_are_unknown_to_the_released_types() {
+        seeds(500, |rng| {
+            let request = request(rng);
+            let encoded = encode_added_request(&request);
+            assert_eq!(decode_client_frame(encoded.clone()), Ok(ClientFrame::Added(request)));
+            assert!(matches!(crate::client::decode_client(encoded), Err(WireError::Unknown(_))));
+            let notice = notice(rng);
+            let encoded = encode_notice(&notice);
+            assert_eq!(decode_server_frame(encoded.clone()), Ok(ServerFrame::Added(notice)));
+            assert!(matches!(crate::client::decode_server(encoded), Err(WireError::Unknown(_))));
+        });
+    }
+}

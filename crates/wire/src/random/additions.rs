@@ -1,0 +1,90 @@
+//! Random attributes, with their frames, commands and rows.
+
+use super::{conversation, device, list, rooms, seq, small, some, text, user};
+use crate::additions::{Details, Notice, Person, Request};
+use rand::Rng;
+use rand::rngs::StdRng;
+use rustchat_chat::command::{Attribute, Command, ResolveDeletions, SetAttribute};
+use rustchat_chat::ids::{ChangeId, ClusterId, MessageId, SeqRange};
+use rustchat_chat::write::{Pin, Profile, UnreadMark};
+
+pub(super) fn pin(rng: &mut StdRng) -> Pin {
+    let origin = ClusterId(rng.random());
+    let message = MessageId { origin, device: device(rng), group: 0, number: seq(rng).0 };
+    Pin { message, seq: seq(rng) }
+}
+
+pub(super) fn seqs(rng: &mut StdRng) -> SeqRange {
+    SeqRange::new(seq(rng), seq(rng))
+}
+
+fn unread_mark(rng: &mut StdRng) -> UnreadMark {
+    UnreadMark { conversation: conversation(rng), first: seq(rng), count: rng.random() }
+}
+
+pub(super) fn profile(rng: &mut StdRng) -> Profile {
+    Profile {
+        full_name: text(rng),
+        away: text(rng),
+        changed_at_ms: rng.random(),
+        unread_marks: list(rng, 0, unread_mark),
+        changes: list(rng, 0, |rng| ChangeId(rng.random())),
+    }
+}
+
+fn attribute(rng: &mut StdRng) -> Attribute {
+    let room = conversation(rng);
+    match rng.random_range(0..6) {
+        0 => Attribute::FullName(text(rng)),
+        1 => Attribute::Away(text(rng)),
+        2 => Attribute::UnreadMark(unread_mark(rng)),
+        3 => Attribute::DeviceName { device: device(rng), name: text(rng) },
+        4 => Attribute::Pin { room, pin: pin(rng), on: rng.random() },
+        _ => Attribute::OpenMentions { room, on: rng.random(), version: rng.random() },
+    }
+}
+
+pub(super) fn command(rng: &mut StdRng) -> Command {
+    let change = rooms::change(rng);
+    if rng.random_bool(0.2) {
+        let deleted = list(rng, 0, seqs);
+        let found = ResolveDeletions { room: change.room, upto: seq(rng), deleted };
+        return Command::ResolveDeletions(found);
+    }
+    let attribute = attribute(rng);
+    Command::SetAttribute(SetAttribute { by: change.by, change: change.change, attribute })
+}
+
+pub fn request(rng: &mut StdRng) -> Request {
+    match rng.random_range(0..6) {
+        2 => Request::SuggestDeviceName(text(rng)),
+        0 => Request::WatchPeople { since_ms: rng.random() },
+        1 => Request::DeviceNames { request: small(rng) },
+        _ => Request::SetAttribute { request: small(rng), attribute: attribute(rng) },
+    }
+}
+
+pub fn notice(rng: &mut StdRng) -> Notice {
+    let person = |rng: &mut StdRng| Person {
+        user: user(rng),
+        name: text(rng),
+        full_name: text(rng),
+        away: text(rng),
+        is_bot: rng.random(),
+        is_disabled: rng.random(),
+    };
+    match rng.random_range(0..3) {
+        0 => Notice::People { people: list(rng, 0, person), complete_ms: some(rng, Rng::random) },
+        1 => {
+            let devices = list(rng, 0, |rng| (device(rng), text(rng)));
+            Notice::DeviceNames { request: small(rng), devices }
+        }
+        _ => Notice::Details(Details {
+            conversation: conversation(rng),
+            mentions: list(rng, 0, seq),
+            pins: list(rng, 0, pin),
+            unread_mark: some(rng, unread_mark),
+            open_mentions: rng.random(),
+        }),
+    }
+}

@@ -1,0 +1,36 @@
+//! Attributes, and what they add to commands and rows.
+
+use crate::convert::conversion;
+use crate::convert::with::{known, required};
+use crate::pb;
+use rustchat_chat::command::{Attribute, ResolveDeletions, SetAttribute};
+use rustchat_chat::ids::{DeviceId, SeqRange};
+use rustchat_chat::write::{Pin, Profile, UnreadMark};
+
+conversion!(struct Attribute = pb::Attribute (attribute: known("attribute")));
+conversion!(enum Attribute = pb::attribute::Attribute {
+    FullName(name) = FullName,
+    Away(text) = Away,
+    UnreadMark(mark: _) = UnreadMark,
+    DeviceName { device: _, name } = DeviceName(pb::DeviceName),
+    Pin { room: _, pin: required("pin"), on } = Pin(pb::PinChange),
+    OpenMentions { room: _, on, version } = OpenMentions(pb::OpenMentions),
+});
+conversion!(struct UnreadMark = pb::UnreadMark { conversation: _, first: _, count });
+conversion!(struct (DeviceId, String) = pb::DeviceName (device: _, name));
+conversion!(struct Pin = pb::Pin { message: required("message id"), seq: _ });
+conversion!(struct SeqRange = pb::Seqs { from: _, to: _ });
+
+conversion!(struct SetAttribute = pb::SetAttributeAs {
+    by + user: _,
+    change: _,
+    attribute: required("attribute"),
+});
+conversion!(struct ResolveDeletions = pb::ResolveDeletions { room: _, upto: _, deleted: _ });
+conversion!(struct Profile = pb::ProfileRow {
+    full_name,
+    away,
+    changed_at_ms,
+    unread_marks: _,
+    changes: _,
+});

@@ -1,0 +1,245 @@
+//! Mentions, pins, threads, unread marks and the directory, through the library and real servers.
+
+use crate::harness::{Cluster, Stores, over_every_store};
+use rustchat::chat::command::Target;
+use rustchat::chat::ids::{ConversationId, UserId};
+use rustchat::chat::message::{Body, Run};
+use rustchat::chat::refusal::Refusal;
+use rustchat::chat::write::{Pin, UnreadMark};
+use rustchat::client::security::Security;
+use rustchat::client::{
+    Account, Client, ClientConfig, ClientError, ClientEvent, Connection, Details, Finding,
+    PresenceSettings, RoomInfo,
+};
+use std::collections::BTreeMap;
+use std::time::Duration;
+use tokio::runtime::Runtime;
+use tokio::sync::watch;
+
+const SOON: Duration = Duration::from_secs(60);
+
+/// What the events of a client have said so far.
+#[derive(Default)]
+struct Seen {
+    user: Option<UserId>,
+    rooms: BTreeMap<ConversationId, RoomInfo>,
+    /// Each message alone.
+    messages: Vec<Run>,
+}
+
+struct Device {
+    client: Client,
+    seen: watch::Receiver<Seen>,
+    user: UserId,
+}
+
+async fn until<T>(what: &str, mut feed: watch::Receiver<T>, holds: impl FnMut(&T) -> bool) {
+    let found = tokio::time::timeout(SOON, feed.wait_for(holds)).await;
+    found.unwrap_or_else(|_| panic!("not in time: {what}")).unwrap();
+}
+
+impl Device {
+    /// Starts a new device of a user, who is registered if need be.
+    async fn of(cluster: &Cluster, name: &str) -> Self {
+        let servers = cluster.running().into_iter().map(|id| cluster.address(id).to_string());
+        let finding = Finding {
+            servers: servers.collect(),
+            cluster: None,
+            home: None,
+            discovery_port: 0,
+            ask: Vec::new(),
+            security: Security::PLAIN,
+            from: None,
+        };
+        let password = Some(format!("the password of {name}"));
+        let account = Account { name: name.to_owned(), password, register: true, invite: None };
+        let config = ClientConfig { finding, account, state_dir: None, device: None };
+        let (client, mut events) = Client::start(config).unwrap();
+        let (record, seen) = watch::channel(Seen::default());
+        tokio::spawn(async move {
+            while let Some(event) = events.recv().await {
+                record.send_modify(|seen| match event {
+                    ClientEvent::Connection(Connection::Ready { user, .. }) => {
+                        seen.user = Some(user);
+                    }
+                    ClientEvent::Conversation(info) => {
+                        seen.rooms.extend(info.room.map(|room| (info.id, room)));
+                    }
+                    ClientEvent::Messages(run) => {
+                        seen.messages.extend((0..run.bodies.len()).map(|at| run.part(at, 1)));
+                    }
+                    _ => {}
+                });
+            }
+        });
+        until("a login", seen.clone(), |seen| seen.user.is_some()).await;
+        let user = seen.borrow().user.unwrap();
+        Self { client, seen, user }
+    }
+
+    async fn create(&self, name: &str) -> ConversationId {
+        self.client.create_room(name, "", false).await.unwrap();
+        self.client.join_room(name).await.unwrap()
+    }
+
+    async fn say(&self, room: ConversationId, body: Body) -> Run {
+        let number = self.client.send(Target::Conversation(room), body).await.unwrap();
+        let is_it = |run: &Run| run.device == self.client.device() && run.first_number == number;
+        until("the own message", self.seen.clone(), |seen| seen.messages.iter().any(is_it)).await;
+        self.seen.borrow().messages.iter().find(|run| is_it(run)).unwrap().clone()
+    }
+
+    async fn has(&self, what: &str, id: ConversationId, holds: impl Fn(&Details) -> bool) {
+        until(what, self.client.details(), |all| {
+            all.as_ref().is_some_and(|all| holds(all.get(&id).unwrap_or(&Details::default())))
+        })
+        .await;
+    }
+
+    fn room(&self, id: ConversationId) -> RoomInfo {
+        self.seen.borrow().rooms[&id].clone()
+    }
+}
+
+fn texts(runs: &[Run]) -> Vec<String> {
+    runs.iter().map(|run| String::from_utf8_lossy(&run.bodies[0].data).into_owned()).collect()
+}
+
+fn pin(run: &Run) -> Pin {
+    Pin { message: run.id(0), seq: run.first() }
+}
+
+fn start(stores: Stores, servers: u32) -> (Cluster, Runtime) {
+    let cluster = stores.setup().plain().start(servers);
+    cluster.newest_format();
+    (cluster, Runtime::new().unwrap())
+}
+
+fn restart(cluster: &mut Cluster) {
+    cluster.kill_all();
+    cluster.start_all();
+    cluster.healthy();
+}
+
+fn mentions_threads_and_pins_outlast_a_restart(stores: Stores) {
+    let (mut cluster, runtime) = start(stores, 3);
+    let (ops, question, runbook) = runtime.block_on(async {
+        let alice = Device::of(&cluster, "alice").await;
+        let bob = Device::of(&cluster, "bob").await;
+        let ops = alice.create("ops").await;
+        let db = alice.create("db").await;
+        bob.client.join_room("ops").await.unwrap();
+        bob.client.join_room("db").await.unwrap();
+        let question = bob.say(ops, Body::text("shall I fail over?")).await;
+        alice.say(ops, Body::text("run `ssh @bob` or see https://wiki.example/@bob")).await;
+        let answer = alice.say(ops, Body::reply("yes", question.id(0))).await;
+        bob.say(ops, Body::reply("done", answer.id(0))).await;
+        let request = alice.say(db, Body::text("@bob look at db1")).await;
+        alice.say(db, Body::edit("@bob look at db2", request.id(0))).await;
+        let mistake = alice.say(db, Body::text("@bob the password is hunter2")).await;
+        alice.client.set_pinned(db, pin(&mistake), true).await.unwrap();
+        bob.has("a pin", db, |details| details.pins == [pin(&mistake)]).await;
+        alice.say(db, Body::deletion(mistake.id(0))).await;
+        bob.has("the deletion unpins", db, |details| details.pins.is_empty()).await;
+        let runbook = alice.say(ops, Body::text("runbook 1")).await;
+        let refused = bob.client.set_pinned(ops, pin(&runbook), true).await;
+        assert!(matches!(refused, Err(ClientError::Refused(Refusal::NotAllowed))), "{refused:?}");
+        alice.client.set_pinned(ops, pin(&question), true).await.unwrap();
+        alice.client.set_pinned(ops, pin(&runbook), true).await.unwrap();
+        alice.say(ops, Body::edit("runbook 2", runbook.id(0))).await;
+        until("the deleted message is not unread", bob.seen.clone(), |seen| {
+            (seen.rooms[&db].unread, seen.rooms[&db].mentions) == (1, 1)
+        })
+        .await;
+        let mark = UnreadMark { conversation: ops, first: runbook.first(), count: 1 };
+        bob.client.mark_unread(mark).await.unwrap();
+        (ops, question, runbook)
+    });
+    restart(&mut cluster);
+    runtime.block_on(async {
+        let bob = Device::of(&cluster, "bob").await;
+        assert_eq!(texts(&bob.client.mentions(10).await.unwrap()), ["@bob look at db2", "yes"]);
+        assert_eq!(texts(&bob.client.mentions(1).await.unwrap()), ["@bob look at db2"]);
+        let pins = bob.client.pins(ops).await.unwrap();
+        assert_eq!(texts(&pins), ["runbook 2", "shall I fail over?"]);
+        let thread = bob.client.thread(ops, question.id(0)).await.unwrap();
+        assert_eq!(texts(&thread), ["shall I fail over?", "yes", "done"]);
+        assert_eq!(bob.client.thread(ops, thread[2].id(0)).await.unwrap(), thread);
+        let marked = Some(runbook.first());
+        bob.has("the mark of the other device", ops, |details| {
+            details.unread_mark.map(|mark| mark.first) == marked
+        })
+        .await;
+    });
+}
+
+fn the_directory_has_everybody_and_devices_have_names(stores: Stores) {
+    let (mut cluster, runtime) = start(stores, 3);
+    let (bob, laptop) = runtime.block_on(async {
+        let alice = Device::of(&cluster, "alice").await;
+        let people = alice.client.people();
+        until("alice", people.clone(), |people| people.len() == 1).await;
+        let bob = Device::of(&cluster, "bob").await;
+        bob.client.set_full_name("Bob Ångström").await.unwrap();
+        bob.client.set_away("at lunch").await.unwrap();
+        until("bob, who shares no room", people, |people| {
+            people.get(&bob.user).is_some_and(|bob| bob.away == "at lunch")
+        })
+        .await;
+        let two_lines = bob.client.set_full_name("Bob\nroot").await;
+        assert!(matches!(two_lines, Err(ClientError::Refused(_))), "{two_lines:?}");
+        let laptop = bob.client.device();
+        bob.client.name_device(laptop, "laptop").await.unwrap();
+        let foreign = alice.client.name_device(laptop, "mine").await;
+        assert!(matches!(foreign, Err(ClientError::Refused(Refusal::NoSuchDevice))), "{foreign:?}");
+        (bob.user, laptop)
+    });
+    restart(&mut cluster);
+    runtime.block_on(async {
+        let again = Device::of(&cluster, "bob").await;
+        let names = again.client.device_names().await.unwrap();
+        assert_eq!(names, BTreeMap::from([(laptop, "laptop".to_owned())]));
+        until("the full name", again.client.people(), |people| {
+            people.get(&bob).is_some_and(|bob| bob.full_name == "Bob Ångström")
+        })
+        .await;
+    });
+}
+
+over_every_store!(
+    mentions_threads_and_pins_outlast_a_restart,
+    the_directory_has_everybody_and_devices_have_names,
+);
+
+#[test]
+fn a_room_of_more_than_twenty_has_presence_and_mentions_of_everybody() {
+    let (cluster, runtime) = start(Stores::Embedded, 1);
+    runtime.block_on(async {
+        let alice = Device::of(&cluster, "alice").await;
+        let all = alice.create("everybody").await;
+        let mut members = Vec::new();
+        for number in 0..21 {
+            let member = Device::of(&cluster, &format!("member{number}")).await;
+            member.client.join_room("everybody").await.unwrap();
+            members.push(member);
+        }
+        let (writer, reader) = (&members[0], &members[1]);
+        let _directory = reader.client.people();
+        for device in [writer, reader] {
+            device.client.set_presence(PresenceSettings { visible: true, others: true });
+        }
+        let presence = reader.client.presence();
+        until("who is online", presence.clone(), |it| it.online.contains(&writer.user)).await;
+        writer.client.writing(all);
+        until("who is writing", presence, |it| it.writing.contains(&(all, writer.user))).await;
+
+        writer.say(all, Body::text("@all prod is down")).await;
+        // The answer to a request comes after what the server has sent before.
+        writer.client.devices().await.unwrap();
+        let warnings = writer.client.take_warnings();
+        assert!(warnings.concat().contains("/mentionall on"), "{warnings:?}");
+        alice.client.set_open_mentions(all, true, alice.room(all).version).await.unwrap();
+        let second = writer.say(all, Body::text("@all it is still down")).await;
+        reader.has("only the second", all, |it| it.mentions == [second.first()]).await;
+    });
+}
