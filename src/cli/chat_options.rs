@@ -38,7 +38,11 @@ fn read(args: &ChatArgs, own: &ChatSettings) -> Result<Settings, Vec<ConfigError
         preview: or_record(&mut errors, own.switch("notify.preview")).unwrap_or(usual.preview),
     };
     let mut is_on = |key, usual: bool| or_record(&mut errors, own.switch(key)).unwrap_or(usual);
-    let panes = Panes { bare: is_on("bare", false), no_list: !is_on("sidebar", true) };
+    let panes = Panes {
+        bare: is_on("bare", false),
+        no_list: !is_on("sidebar", true),
+        members: is_on("members", false),
+    };
     let reading = Reading {
         markdown: is_on("markdown", true),
         folds: is_on("fold", true),
@@ -122,7 +126,7 @@ mod tests {
         assert_eq!(options.settings.clock, Clock::new("12h").unwrap());
         assert_eq!(options.settings.notifications.via, [NotifyMethod::Bell]);
         assert_eq!(options.settings.reading, Reading { folds: false, ..Reading::default() });
-        assert_eq!(options.settings.panes, Panes { bare: false, no_list: true });
+        assert_eq!(options.settings.panes, Panes { bare: false, no_list: true, members: false });
         assert_eq!(options.settings.presence, PresenceChoice { me: Some(false), others: None });
         assert!(options.plain);
         assert!(options.settings.warnings[0].starts_with("chat.toml:4: unknown key \"size\""));

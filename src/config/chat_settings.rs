@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use toml::de::DeValue;
 
 /// All keys and their types, except those of the table `[keys]`.
-pub(super) const KEYS: [(&str, Kind); 19] = [
+pub(super) const KEYS: [(&str, Kind); 20] = [
     ("user", Kind::Text),
     ("server", Kind::List),
     ("cluster", Kind::Text),
@@ -22,6 +22,7 @@ pub(super) const KEYS: [(&str, Kind); 19] = [
     ("fold", Kind::Switch),
     ("emoji", Kind::Switch),
     ("sidebar", Kind::Switch),
+    ("members", Kind::Switch),
     ("bare", Kind::Switch),
     ("mouse", Kind::Switch),
     ("plain", Kind::Switch),

@@ -26,7 +26,8 @@ pub(crate) const SERVERS: u32 = 3;
 const WELCOME: &str = include_str!("../../assets/demo.txt");
 /// What the guide writes in the room, with a placeholder for the user's name.
 const WELCOME_IN_ROOM: &str = "@{user}, this room is yours: /who lists its members, and /topic \
-    changes what it is about. An @ before a name makes a message stand out, like this one.";
+    changes what it is about. An @ before a name makes it stand out.\n\
+    Press Tab for my direct message. It says how to add a second user, and how to kill a server.";
 /// Time limit for the first election; far more than it needs.
 const LEADER_TIMEOUT: Duration = Duration::from_secs(30);
 /// Poll interval for a leader, and for requests to restart servers.

@@ -247,13 +247,13 @@ fn a_person_is_asked_for_the_password_once() {
     first.keys("a secret\r");
     await_hidden_input(&first, "Repeat it:");
     first.keys("a secret\r");
-    first.wait_for(SOON, "alice@n1");
+    first.wait_for(SOON, "connected");
     first.keys("/quit\r");
     assert_eq!(first.ended(SOON), 0);
     assert!(!first.text().contains("a secret"), "it was shown: {}", first.text());
 
     let mut again = Terminal::run(&home, words);
-    again.wait_for(SOON, "alice@n1");
+    again.wait_for(SOON, "connected");
     again.keys("/quit\r");
     assert_eq!(again.ended(SOON), 0);
 }

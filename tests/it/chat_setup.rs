@@ -51,10 +51,10 @@ fn a_new_user_is_asked_once_and_two_more_terminals_ask_nothing() {
         first.wait_for(SOON, question);
         first.keys(answer);
     }
-    first.wait_for(SOON, "alice@n1");
+    first.wait_for(SOON, "connected");
     let others = [(); 2].map(|()| Terminal::run(&home, words));
     for other in &others {
-        other.wait_for(SOON, "alice@n1");
+        other.wait_for(SOON, "connected");
         let written = String::from_utf8_lossy(&other.written()).into_owned();
         assert!(!written.contains("Password") && !written.contains("user name"), "{written}");
     }
@@ -78,7 +78,7 @@ fn a_wrong_password_does_not_register_a_user() {
         (screen.text().matches("Password for alice:").count() == 2).then_some(())
     });
     screen.keys("the password of alice\r");
-    screen.wait_for(SOON, "alice@n1");
+    screen.wait_for(SOON, "connected");
     quit(screen);
 }
 
@@ -140,9 +140,9 @@ fn settings_apply_and_their_mistakes_are_named() {
     screen.wait_for(SOON, "chat.toml:2: unknown key \"thme\"");
     screen.wait_for(SOON, "1 unread: press Tab to read");
     screen.keys("\x14");
-    screen.wait_for(SOON, "bob  hello");
+    screen.wait_for_message(SOON, "bob", "hello");
     let text = screen.text();
-    let row = text.lines().find(|line| line.contains("bob  hello")).unwrap();
+    let row = text.lines().find(|line| line.contains("│ bob ")).unwrap();
     assert_eq!(row.matches(':').count(), 2, "{row}");
     write_settings(&alice, "[keys]\nctrl-t = \"next\"\n\"ctrl+t\" = \"last\"\n");
     screen.keys("/reload\r");
@@ -167,13 +167,13 @@ fn notifications_use_the_terminals_protocol() {
         ("seen again", &[("TMUX", "/tmp/tmux")], "\x07\x1bPtmux;\x1b\x1b]9;bob: ", "\x07\x1b\\"),
     ] {
         let mut screen = screen(&alice, &[], environment);
-        screen.wait_for(SOON, "alice@n1");
+        screen.wait_for(SOON, "connected");
         screen.keys("\x1b1");
-        screen.wait_for(SOON, "bob  first");
+        screen.wait_for_message(SOON, "bob", "first");
         // The terminal has the focus, then another window.
         screen.keys("\x1b[I");
         bob.send("alice", &[seen]);
-        screen.wait_for(SOON, &format!("bob  {seen}"));
+        screen.wait_for_message(SOON, "bob", seen);
         // The typed word shows that the loss of the focus has been handled.
         screen.keys("\x1b[Oaway");
         screen.wait_for(SOON, "away");
@@ -200,7 +200,7 @@ fn a_late_answer_about_the_background_types_nothing() {
     let alice = cluster.person("alice");
     alice.register();
     let mut screen = alice.screen();
-    screen.wait_for(SOON, "alice@n1");
+    screen.wait_for(SOON, "connected");
     wait_for_bytes(&screen, "\x1b]11;?\x1b\\");
     screen.keys("before\x1b]11;rgb:ffff/ffff/ffff\x1b\\after");
     screen.wait_for(SOON, "> beforeafter");

@@ -145,10 +145,8 @@ fn in_a_terminal_it_opens_the_chat_and_cleans_up_on_every_way_out() {
     for way_out in ["keys", "TERM", "HUP"] {
         let home = TempDir::with_prefix("rustchat-it-").unwrap();
         let mut terminal = Terminal::run(home.path(), ["demo"]);
-        terminal.wait_for(START, "#lobby");
-        terminal.keys("/switch lobby\r");
         terminal.wait_for(START, "@alice, this room is yours");
-        terminal.keys("/switch guide\r");
+        terminal.keys("\t");
         terminal.wait_for(START, "Welcome, alice.");
         let dir = dirs(home.path()).pop().expect("a directory");
         // The welcome names the command for a second user, short enough to be copied.

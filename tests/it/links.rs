@@ -83,10 +83,10 @@ fn read_markers_cross_the_link() {
     let mut at_alice = alice.screen();
     at_alice.wait_for(SOON, "bob@east");
     at_alice.keys("/msg bob@east did you get it?\r");
-    at_alice.wait_for(SOON, "✓     alice  did you get it?");
+    at_alice.wait_for(SOON, "✓ did you get it?");
     let tail = bob.tail();
     tail.wait_for(2, SOON);
-    at_alice.wait_for(SOON, "✓✓    alice  did you get it?");
+    at_alice.wait_for(SOON, "✓✓ did you get it?");
 }
 
 /// How far each cluster has read the other's messages is stored in its own log.

@@ -176,7 +176,7 @@ fn screens_show_who_is_there_and_who_is_writing() {
     let mut at_alice = alice.screen();
     at_alice.wait_for(SOON, "bob ○");
     at_alice.keys("\t");
-    at_alice.wait_for(SOON, "bob  are you there?");
+    at_alice.wait_for_message(SOON, "bob", "are you there?");
     let mut at_bob = bob.screen();
     at_alice.wait_for(SOON, "bob ●");
     at_bob.wait_for(SOON, "alice ●");

@@ -31,29 +31,29 @@ fn two_people_see_a_message_change_state_and_the_leader_change() {
     let bob = cluster.person("bob");
     bob.register();
     let mut at_alice = alice.screen();
-    at_alice.wait_for(SOON, &format!("▸ n{} t", leader.node_id));
+    at_alice.wait_for(SOON, "connected");
     at_alice.keys("/msg bob hello \x1b[200~bob,\nsecond line\x1b[201~");
     at_alice.wait_for(SOON, "  second line");
     assert!(
-        !at_alice.text().contains("alice  hello"),
+        at_alice.text().contains("> /msg bob hello"),
         "a paste sends nothing: {}",
         at_alice.text()
     );
     at_alice.keys("\r");
-    at_alice.wait_for(SOON, "✓  alice  hello bob,");
+    at_alice.wait_for(SOON, "✓ hello bob,");
     let mut at_bob = bob.screen();
     at_bob.wait_for(SOON, "1 unread: press Tab to read");
-    at_alice.wait_for(SOON, "✓✓ alice  hello bob,");
+    at_alice.wait_for(SOON, "✓✓ hello bob,");
     at_bob.keys("\t");
-    at_bob.wait_for(SOON, "alice  hello bob,");
+    at_bob.wait_for_message(SOON, "alice", "hello bob,");
     at_bob.wait_for(SOON, "second line");
 
     cluster.kill(leader.node_id);
     at_alice.keys("nobody leads\r");
-    at_bob.wait_for(SOON, "alice  nobody leads");
-    at_alice.wait_for(SOON, "✓✓ alice  nobody leads");
+    at_bob.wait_for_message(SOON, "alice", "nobody leads");
+    at_alice.wait_for(SOON, "✓✓ nobody leads");
     let new = cluster.leader();
-    at_alice.wait_for(SOON, &format!("▸ n{} t{}", new.node_id, new.term));
+    at_alice.wait_for(SOON, &format!("server {} has taken over", new.node_id));
     let shown = at_alice.text();
     assert_eq!(shown.matches("nobody leads").count(), 1, "once: {shown}");
     quit(at_alice);
@@ -70,9 +70,9 @@ fn hostile_text_shows_and_does_nothing() {
     let mut screen = alice.screen();
     screen.wait_for(SOON, "2 unread");
     screen.keys("\t");
-    screen.wait_for(SOON, "bob  after");
+    screen.wait_for_message(SOON, "bob", "after");
     let text = screen.text();
-    assert!(text.contains("rustchat") && text.contains("[2J"), "{text}");
+    assert!(text.contains(" alice@") && text.contains("[2J"), "{text}");
     assert!(line(&screen, "gpj.exe").starts_with("                     │"), "{text}");
     quit(screen);
 }
@@ -117,18 +117,18 @@ fn the_terminal_is_restored_on_every_exit() {
     let alice = cluster.person("alice");
     for name in ["TERM", "HUP", "INT"] {
         let mut screen = alice.screen();
-        screen.wait_for(SOON, "alice@n1");
+        screen.wait_for(SOON, "connected");
         assert!(screen.is_full_screen());
         signal(screen.pid(), name);
         assert_eq!(screen.ended(SOON), 0, "{name}");
         assert!(!screen.is_full_screen(), "{name}: {}", screen.text());
     }
     let mut screen = alice.screen();
-    screen.wait_for(SOON, "alice@n1");
+    screen.wait_for(SOON, "connected");
     for (cols, rows) in [(1, 1), (40, 8), (39, 7), (300, 100), (2, 50), (80, 24)] {
         screen.resize(cols, rows);
     }
-    screen.wait_for(SOON, "alice@n1");
+    screen.wait_for(SOON, "connected");
     screen.keys("\x03\x03");
     assert_eq!(screen.ended(SOON), 0, "two Ctrl+C");
     assert!(!screen.is_full_screen());
@@ -155,7 +155,7 @@ fn nothing_that_a_terminal_does_ends_the_chat() {
     let bob = cluster.person("bob");
     alice.register();
     let mut screen = alice.screen();
-    screen.wait_for(SOON, "alice@n1");
+    screen.wait_for(SOON, "connected");
     for (n, keys) in ["\x0c", "\x0c\x0c\x0c", "\x1a", "\x1b[200~half a paste"].iter().enumerate() {
         screen.keys(keys);
         bob.send("alice", &["hello"]);
@@ -183,7 +183,7 @@ fn an_idle_screen_writes_nothing() {
     let mut screen = alice.screen();
     screen.wait_for(SOON, "1 unread: press Tab to read");
     screen.keys("\t");
-    screen.wait_for(SOON, "bob  ");
+    screen.wait_for_message(SOON, "bob", "🚀");
     let quiet = Duration::from_secs(2);
     let mut length = 0;
     let mut last_write = Instant::now();
@@ -209,7 +209,7 @@ fn drafts_survive_a_kill() {
     let mut screen = alice.screen();
     screen.wait_for(SOON, "1 unread: press Tab to read");
     screen.keys("\tsent before\r");
-    screen.wait_for(SOON, "alice  sent before");
+    screen.wait_for_message(SOON, "alice", "sent before");
     screen.keys("not sent yet");
     let file = alice.state().join("alice").join("screen.json");
     wait_until(SOON, "the draft is on disk", || {
@@ -218,8 +218,6 @@ fn drafts_survive_a_kill() {
     signal(screen.pid(), "KILL");
     screen.ended(SOON);
     let mut screen = alice.screen();
-    screen.wait_for(SOON, "✎");
-    screen.keys("\x1b1");
     screen.wait_for(SOON, "> not sent yet");
     screen.keys("\x15\x1b[A\x1b[A");
     screen.wait_for(SOON, "> sent before");
@@ -242,18 +240,17 @@ fn messages_written_without_a_majority_arrive_once() {
     let mut screen = alice.screen();
     screen.wait_for(SOON, "1 unread: press Tab to read");
     screen.keys("\t");
-    screen.wait_for(SOON, "bob  before the outage");
+    screen.wait_for_message(SOON, "bob", "before the outage");
     quit(screen);
     cluster.kill(1);
     cluster.kill(2);
     let mut screen = alice.screen();
     screen.wait_for(SOON, "No majority (1 of 3 servers up). New messages wait here");
-    screen.keys("\x1b1");
-    screen.wait_for(SOON, "bob  before the outage");
+    screen.wait_for_message(SOON, "bob", "before the outage");
     screen.keys("to bob\r");
-    screen.wait_for(SOON, ".  alice  to bob");
+    screen.wait_for(SOON, ". to bob");
     screen.keys("/msg carol do not restart db2\r");
-    screen.wait_for(SOON, ".  alice  do not restart db2");
+    screen.wait_for(SOON, ". do not restart db2");
     screen.wait_for(SOON, "│ 2 queued");
     screen.keys("/quit\r");
     assert_eq!(screen.ended(SOON), 0);
@@ -269,9 +266,9 @@ fn messages_written_without_a_majority_arrive_once() {
         at_carol.iter().map(|m| m.text.as_str()).collect::<Vec<_>>(),
         ["do not restart db2"]
     );
-    screen.wait_for(SOON, "alice@n");
+    screen.wait_for(SOON, "connected");
     screen.keys("/switch carol\r");
-    screen.wait_for(SOON, "✓✓ alice  do not restart db2");
+    screen.wait_for(SOON, "✓✓ do not restart db2");
     assert_eq!(screen.text().matches("do not restart db2").count(), 1, "{}", screen.text());
     let at_bob = bob.tail().wait_for(1, SOON);
     assert_eq!(at_bob.iter().map(|m| m.text.as_str()).collect::<Vec<_>>(), ["to bob"]);
@@ -301,7 +298,7 @@ fn a_message_is_copied_inspected_and_answered_in_an_editor() {
     let mut screen = Terminal::run_in(alice.home(), chat.get_args(), &environment);
     screen.wait_for(SOON, "1 unread: press Tab to read");
     screen.keys("\t");
-    screen.wait_for(SOON, "bob  copy **me**");
+    screen.wait_for_message(SOON, "bob", "copy **me**");
     screen.keys("\x0fy");
     screen.wait_for(SOON, "Copied");
     let written = String::from_utf8_lossy(&screen.written()).into_owned();
@@ -311,7 +308,7 @@ fn a_message_is_copied_inspected_and_answered_in_an_editor() {
     screen.keys("\x0f\x18");
     screen.wait_for(SOON, "> from the editor");
     screen.keys("\r");
-    screen.wait_for(SOON, "alice  from the editor");
+    screen.wait_for_message(SOON, "alice", "from the editor");
     quit(screen);
 }
 
@@ -326,7 +323,7 @@ fn an_hour_with_a_paste_a_resize_a_kill_a_search_and_a_reply() {
     let mut screen = alice.screen();
     screen.wait_for(SOON, "2 unread");
     screen.keys("\t");
-    screen.wait_for(SOON, "bob  no hurry");
+    screen.wait_for_message(SOON, "bob", "no hurry");
     screen.keys("\x1b[200~sda1 100%\nsdb1 12%\x1b[201~");
     screen.wait_for(SOON, "sdb1 12%");
     screen.resize(120, 40);
@@ -334,11 +331,11 @@ fn an_hour_with_a_paste_a_resize_a_kill_a_search_and_a_reply() {
     let leader = cluster.leader();
     cluster.kill(leader.node_id);
     screen.keys("\r");
-    screen.wait_for(SOON, "✓  alice  sda1 100%");
+    screen.wait_for(SOON, "✓ sda1 100%");
     screen.keys("\x13disk from:bob\r");
     screen.wait_for(SOON, "─ 1 found ─");
     screen.keys("\r");
-    screen.wait_for(SOON, "bob  no hurry");
+    screen.wait_for(SOON, "no hurry");
     screen.keys("/reply 2 the first one\r");
     screen.wait_for(SOON, "> bob: ");
     let heard = bob.tail().wait_for(2, SOON);
@@ -348,9 +345,7 @@ fn an_hour_with_a_paste_a_resize_a_kill_a_search_and_a_reply() {
 
     bob.send("alice", &["thanks"]);
     let mut screen = alice.screen();
-    screen.wait_for(SOON, "1 unread");
-    screen.keys("\t");
-    for text in ["bob  thanks", "the first one", "sdb1 12%"] {
+    for text in ["thanks", "the first one", "sdb1 12%"] {
         screen.wait_for(SOON, text);
         assert_eq!(screen.text().matches(text).count(), 1, "{}", screen.text());
     }
@@ -378,6 +373,6 @@ fn a_message_shows_the_changes_that_were_made_many_pages_later(stores: Stores) {
     screen.keys("\x0e");
     screen.wait_for(SOON, "> bob: cancelled");
     screen.keys("/go 1\r");
-    screen.wait_for(SOON, "cancelled  edited · [ok]");
+    screen.wait_for(SOON, "cancelled  edited [ok 1]");
     quit(screen);
 }

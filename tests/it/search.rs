@@ -97,7 +97,7 @@ fn the_screen_jumps_to_what_it_finds() {
     alice.register();
     bob.send("alice", &["the disk is full", "never mind"]);
     let mut screen = alice.screen();
-    screen.wait_for(SOON, "alice@n1");
+    screen.wait_for(SOON, "connected");
     screen.keys("\x13");
     screen.wait_for(SOON, "from:bob  in:#ops");
     screen.keys("DISK\r");

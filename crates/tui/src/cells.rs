@@ -7,8 +7,8 @@ use std::ops::Range;
 use unicode_segmentation::UnicodeSegmentation;
 use unicode_width::UnicodeWidthChar;
 
-/// Replaces a tab: a cell cannot hold one.
-pub(crate) const TAB: &str = "    ";
+/// Cells between two tab stops, as in the terminals whose output people paste.
+const TAB_STOP: usize = 8;
 /// Marks clipped text.
 const CUT: &str = "…";
 
@@ -70,10 +70,31 @@ pub(crate) fn right(text: &str, max: usize) -> String {
 pub(crate) fn wrap(text: &str, max: usize) -> Vec<String> {
     let max = max.max(1);
     let mut out = Vec::new();
-    for line in text.replace("\r\n", "\n").replace('\t', TAB).split('\n') {
-        wrap_line(&mut out, &printable(line), max);
+    for line in text.replace("\r\n", "\n").split('\n') {
+        wrap_line(&mut out, &expand(line, &mut 0), max);
     }
     out
+}
+
+/// Makes a part of a line printable, with spaces up to the next tab stop for each tab. It begins in
+/// `column`, which is advanced to its end.
+#[must_use]
+pub(crate) fn expand(text: &str, column: &mut usize) -> String {
+    let mut out = String::with_capacity(text.len());
+    for (at, field) in text.split('\t').enumerate() {
+        let spaces = if at == 0 { 0 } else { TAB_STOP - *column % TAB_STOP };
+        let field = printable(field);
+        out.extend(std::iter::repeat_n(' ', spaces));
+        out.push_str(&field);
+        *column += spaces + width(&field);
+    }
+    out
+}
+
+/// Converts a number of cells to a coordinate of the screen.
+#[must_use]
+pub(crate) fn coordinate(cells: usize) -> u16 {
+    u16::try_from(cells).unwrap_or(u16::MAX)
 }
 
 fn wrap_line(out: &mut Vec<String>, line: &str, max: usize) {
@@ -176,7 +197,7 @@ mod tests {
         assert_eq!(wrap("日本語", 4), ["日本", "語"]);
         assert_eq!(wrap("日", 1), ["?"]);
         assert_eq!(wrap("", 5), [""]);
-        assert_eq!(wrap("\tx", 9), ["    x"]);
+        assert_eq!(wrap("\tx\n日本\ty", 9), ["        x", "日本    y"]);
     }
 
     proptest! {

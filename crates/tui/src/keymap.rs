@@ -58,6 +58,11 @@ pub(crate) enum Action {
     Bare,
     /// Shows or hides the list of conversations.
     Sidebar,
+    /// Shows or hides the members.
+    Members,
+    /// Scrolls blocks of code sideways.
+    CodeLeft,
+    CodeRight,
     Redraw,
     /// Returns to the shell until `fg`.
     Suspend,
@@ -81,12 +86,12 @@ pub(crate) const BINDINGS: &[Binding] = &[
     bind(
         Action::Edit(Edit::Newline),
         &["alt+enter", "ctrl+j", "shift+enter"],
-        "new line (shift+enter: only if the terminal supports it)",
+        "new line (shift+enter: not in every terminal)",
     ),
     bind(Action::Complete, &["tab"], "complete; if the input is empty: next unread"),
     bind(Action::Next, &["ctrl+n", "alt+down"], "next conversation"),
     bind(Action::Previous, &["ctrl+p", "alt+up"], "previous conversation"),
-    bind(Action::Nth(1), &["alt+1"], "conversation 1 (up to alt+9)"),
+    bind(Action::Nth(1), &["alt+1"], "the first conversation of the list (up to alt+9)"),
     bind(Action::Last, &["alt+/"], "back to the last conversation"),
     bind(Action::NextUnread, &["alt+a", "f4"], "next unread conversation"),
     bind(Action::FirstUnread, &["alt+u", "f6"], "first unread message"),
@@ -96,10 +101,13 @@ pub(crate) const BINDINGS: &[Binding] = &[
     bind(Action::Select, &["ctrl+o", "alt+k", "alt+j"], "select a message: copy, links, details"),
     bind(Action::Bare, &["f5", "alt+l"], "toggle: only messages, to select with the mouse"),
     bind(Action::Sidebar, &["f7"], "hide or show the list of conversations"),
+    bind(Action::Members, &["f8"], "show or hide the members"),
     bind(Action::PageUp, &["pgup"], "page up; loads older messages"),
     bind(Action::PageDown, &["pgdn"], "page down"),
     bind(Action::LineUp, &["shift+up"], "previous line"),
     bind(Action::LineDown, &["shift+down"], "next line"),
+    bind(Action::CodeLeft, &["shift+left"], "scroll code to the left"),
+    bind(Action::CodeRight, &["shift+right"], "scroll code to the right"),
     bind(Action::Top, &["ctrl+home"], "first message"),
     bind(Action::Bottom, &["ctrl+end"], "last message"),
     bind(Action::End, &["end"], "end of the line; again: last message"),
@@ -126,7 +134,7 @@ pub(crate) const BINDINGS: &[Binding] = &[
     bind(Action::Help, &["f1"], "this help"),
     bind(Action::Redraw, &["ctrl+l"], "redraw"),
     bind(Action::Suspend, &["ctrl+z"], "back to the shell; fg returns here"),
-    bind(Action::Interrupt, &["ctrl+c"], "clear the input (Up restores it); if it is empty: quit"),
+    bind(Action::Interrupt, &["ctrl+c"], "clear the input (Up restores it); if empty: quit"),
 ];
 
 /// The names of the actions in the settings.
@@ -145,6 +153,9 @@ const NAMES: &[(&str, Action)] = &[
     ("select", Action::Select),
     ("bare", Action::Bare),
     ("sidebar", Action::Sidebar),
+    ("members", Action::Members),
+    ("code-left", Action::CodeLeft),
+    ("code-right", Action::CodeRight),
     ("page-up", Action::PageUp),
     ("page-down", Action::PageDown),
     ("line-up", Action::LineUp),
@@ -239,14 +250,25 @@ impl Keymap {
     /// The keys of an action, for the help.
     #[must_use]
     pub(crate) fn keys(&self, binding: &Binding) -> String {
+        let all = self.names(binding);
+        if all.is_empty() { "(no key)".to_owned() } else { all.join("  ") }
+    }
+
+    /// A key of an action, for a hint.
+    #[must_use]
+    pub(crate) fn first_key(&self, action: Action) -> Option<&str> {
+        let binding = BINDINGS.iter().find(|binding| binding.action == action)?;
+        self.names(binding).first().copied()
+    }
+
+    fn names(&self, binding: &Binding) -> Vec<&str> {
         let is_own = |name: &str| {
             let chord = chord(name).map(|(code, modifiers)| fold(code, modifiers));
             self.own.iter().any(|own| Some(own.chord) == chord)
         };
         let usual = binding.keys.iter().copied().filter(|name| !is_own(name));
         let own = self.own.iter().filter(|own| own.action == Some(binding.action));
-        let all: Vec<&str> = usual.chain(own.map(|own| own.name.as_str())).collect();
-        if all.is_empty() { "(no key)".to_owned() } else { all.join("  ") }
+        usual.chain(own.map(|own| own.name.as_str())).collect()
     }
 }
 

@@ -7,8 +7,8 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 use rustchat_chat::text::printable;
 
-/// Draws text on one line from (`x`, `y`), never outside of `area`. Returns the column after the
-/// last cell drawn.
+/// Draws text on one line from (`x`, `y`), never outside of `area`. The cells keep nothing of their
+/// former style. Returns the column after the last cell drawn.
 pub(crate) fn put(
     buf: &mut Buffer,
     area: Rect,
@@ -21,7 +21,7 @@ pub(crate) fn put(
         return x;
     }
     let available = usize::from(area.right() - x);
-    buf.set_stringn(x, y, printable(text), available, style).0
+    buf.set_stringn(x, y, printable(text), available, Style::reset().patch(style)).0
 }
 
 /// Draws text aligned to the right edge of `area`. Returns its first column.
@@ -102,8 +102,10 @@ pub(crate) fn ascii(buf: &mut Buffer) {
     for cell in &mut buf.content {
         let plain = match cell.symbol() {
             "─" => "-",
-            "│" => "|",
-            "┴" => "+",
+            "│" | "▎" => "|",
+            "┴" | "├" | "┤" => "+",
+            "‹" => "<",
+            "›" => ">",
             "▸" => ">",
             "↓" => "v",
             "↑" => "^",

@@ -2,6 +2,7 @@
 //! program names a colour.
 
 use ratatui::style::{Color, Modifier, Style};
+use rustchat_chat::ids::UserId;
 use serde::Deserialize;
 use std::collections::BTreeMap;
 
@@ -40,10 +41,17 @@ pub(crate) enum Role {
     Stale,
     /// Code in a message.
     Code,
+    /// A block of code.
+    Block,
+    Link,
+    /// The user's name in a message that mentions them.
+    Mention,
+    /// How many people have reacted. No text of a user has this style.
+    Count,
 }
 
 impl Role {
-    const ALL: [(Self, &'static str); 17] = [
+    const ALL: [(Self, &'static str); 21] = [
         (Self::Text, "text"),
         (Self::Dim, "dim"),
         (Self::Rule, "rule"),
@@ -61,6 +69,10 @@ impl Role {
         (Self::System, "system"),
         (Self::Stale, "stale"),
         (Self::Code, "code"),
+        (Self::Block, "block"),
+        (Self::Link, "link"),
+        (Self::Mention, "mention"),
+        (Self::Count, "count"),
     ];
 }
 
@@ -161,12 +173,13 @@ impl Theme {
 
     /// The style of a user's name, always the same for the same user.
     #[must_use]
-    pub(crate) fn nick(&self, user: u64) -> Style {
-        // Spreads consecutive numbers over the colours. The factor is 2^64 / golden ratio.
-        let spread = user.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 32;
-        let count = u64::try_from(self.nicks.len()).unwrap_or(1).max(1);
-        let at = usize::try_from(spread % count).unwrap_or(0);
-        self.nicks.get(at).copied().unwrap_or_default()
+    pub(crate) fn nick(&self, user: UserId) -> Style {
+        let cluster = user.cluster.0.iter().fold(0, |sum, byte| sum + u64::from(*byte));
+        // The factor is 2^64 / golden ratio: users who registered one after another get colours
+        // that are far apart in the list.
+        let hash = user.number.wrapping_add(cluster).wrapping_mul(0x9e37_79b9_7f4a_7c15);
+        let at = (u128::from(hash) * self.nicks.len() as u128) >> u64::BITS;
+        usize::try_from(at).ok().and_then(|at| self.nicks.get(at)).copied().unwrap_or_default()
     }
 }
 
@@ -249,22 +262,58 @@ mod tests {
         }
     }
 
-    /// Every colour of the default theme has enough contrast with both black and white.
+    /// The lowest WCAG contrast of a text style of the theme on this background.
+    fn lowest_contrast(name: &str, background: u8) -> (f64, Style) {
+        let theme = Theme::choose(Some(name), env(&[])).unwrap();
+        let texts = Role::ALL.iter().filter(|(role, _)| *role != Role::Rule);
+        let mut styles: Vec<_> = texts.map(|(role, _)| theme.style(*role)).collect();
+        let block = theme.style(Role::Block);
+        styles.extend([Role::Dim, Role::Link, Role::Unread].map(|it| block.patch(theme.style(it))));
+        let fixed = |colour| match colour {
+            Color::Indexed(index @ 16..) => luminance(index),
+            _ => panic!("{name}: terminals differ in {colour:?}"),
+        };
+        let contrast = |style: &Style| {
+            assert!(style.fg.is_some() || style.bg.is_none(), "{name}: {style:?}");
+            assert!(!style.add_modifier.contains(Modifier::DIM), "{name}: {style:?}");
+            let text = fixed(style.fg?) + 0.05;
+            let behind = style.bg.map_or(luminance(background), fixed) + 0.05;
+            Some((text.max(behind) / text.min(behind), *style))
+        };
+        let all = styles.iter().chain(&theme.nicks).filter_map(contrast);
+        all.min_by(|a, b| a.0.total_cmp(&b.0)).unwrap()
+    }
+
     #[test]
-    fn the_default_can_be_read_on_every_background() {
-        let theme = Theme::choose(None, env(&[])).unwrap();
-        for style in theme.styles.iter().chain(&theme.nicks) {
-            let Some(colour) = style.fg else { continue };
-            let Color::Indexed(index @ 16..) = colour else {
-                panic!("{colour:?} is the terminal's")
-            };
-            let light = luminance(index);
-            let white = 1.05 / (light + 0.05);
-            let black = (light + 0.05) / 0.05;
-            assert!(
-                white > 3.5 && black > 3.5,
-                "{index}: {white:.1} on white, {black:.1} on black"
-            );
+    fn every_text_has_enough_contrast() {
+        const BLACK: u8 = 16;
+        const CHARCOAL: u8 = 236;
+        const PAPER: u8 = 255;
+        const WHITE: u8 = 231;
+        // Hardly any colour reaches 4.5 on both black and white, as `auto` would need.
+        for (name, backgrounds, least) in [
+            ("dark", [BLACK, CHARCOAL], 4.5),
+            ("light", [WHITE, PAPER], 4.5),
+            ("auto", [BLACK, WHITE], 4.0),
+        ] {
+            for background in backgrounds {
+                let (contrast, style) = lowest_contrast(name, background);
+                assert!(contrast >= least, "{name} on {background}: {contrast:.2}, {style:?}");
+            }
+        }
+    }
+
+    #[test]
+    fn a_team_uses_all_colours_evenly() {
+        for (name, colours) in [("dark", 24), ("light", 20), ("auto", 16)] {
+            let theme = Theme::choose(Some(name), env(&[])).unwrap();
+            let mut users = BTreeMap::<_, u32>::new();
+            for number in 1..=50 {
+                let user = UserId { cluster: rustchat_chat::ids::ClusterId([7; 16]), number };
+                *users.entry(format!("{:?}", theme.nick(user))).or_default() += 1;
+            }
+            assert_eq!(users.len(), colours, "{name}");
+            assert!(users.values().all(|count| *count <= 4), "{name}: {users:?}");
         }
     }
 
@@ -300,7 +349,7 @@ mod tests {
             ("error =", "eror =", "styles.error is missing"),
             ("[styles]", "[styles]\nnew = \"red\"", "styles.new does not exist"),
             ("[styles]", "[styles]\nx = 1", "invalid type"),
-            ("\"red bold\"", "\"rad bold\"", "\"rad\" is neither"),
+            ("\"210 bold\"", "\"rad bold\"", "\"rad\" is neither"),
         ] {
             assert!(text.contains(from), "{from}");
             let error = Theme::parse(&text.replace(from, to)).unwrap_err().to_string();

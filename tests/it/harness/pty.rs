@@ -139,6 +139,22 @@ impl Terminal {
         wait_until(deadline, &what, || self.text().contains(part).then_some(()));
     }
 
+    /// Waits until a chat of 80 columns shows `text` below the name of its author.
+    #[track_caller]
+    pub fn wait_for_message(&self, deadline: Duration, author: &str, text: &str) {
+        let is_shown = || {
+            let screen = self.text();
+            let rows: Vec<_> =
+                screen.lines().filter_map(|row| row.split_once(['│', '├'])).collect();
+            let at = rows.iter().rposition(|(_, row)| row.contains(text))?;
+            let mut above = rows[..at].iter().rev().filter_map(|(_, row)| row.strip_prefix(' '));
+            let name = above.find(|row| row.starts_with(char::is_alphanumeric))?;
+            (name.split(' ').next() == Some(author)).then_some(())
+        };
+        let what = fmt::from_fn(|out| write!(out, "{author}'s {text:?} in:\n{}", self.text()));
+        wait_until(deadline, &what, is_shown);
+    }
+
     /// Changes the size of the terminal, and waits until the program clears it to draw again.
     #[track_caller]
     pub fn resize(&self, cols: u16, rows: u16) {

@@ -96,10 +96,10 @@ fn all_hostile_texts_are_displayed_harmlessly() {
         });
     }
     let frame = around(&screen.text());
-    assert_eq!(frame[0], " rustchat            │", "{frame:?}");
-    assert_eq!(frame[1], ">1 mallory           │", "{frame:?}");
-    assert!(frame[2..21].iter().all(|row| row == "                     │"), "{frame:?}");
-    assert!(frame[22].starts_with(" alice@n1 ▸ n1 t1"), "{frame:?}");
+    assert!(frame[0].starts_with(" alice@"), "{frame:?}");
+    assert_eq!(frame[3], ">1 mallory           │", "{frame:?}");
+    assert!(frame[4..21].iter().all(|row| row == "                     │"), "{frame:?}");
+    assert!(frame[22].starts_with(" connected"), "{frame:?}");
     let mut seen = BTreeSet::new();
     let began = "Start of your conversation with mallory";
     let mut text = look(&screen, &frame, &mut seen);
@@ -110,10 +110,10 @@ fn all_hostile_texts_are_displayed_harmlessly() {
             let rows = messages(screen, rows).into_iter();
             rows.map(|row| row.trim_end().to_owned()).collect::<Vec<_>>()
         };
-        let top = texts(&text, 1..3);
+        let top = texts(&text, 2..4);
         text = wait_until(SOON, "an earlier screen follows on this one", || {
             let now = look(&screen, &frame, &mut seen);
-            let drawn = now != text && texts(&now, 2..21).windows(2).any(|rows| rows == top);
+            let drawn = now != text && texts(&now, 3..21).windows(2).any(|rows| rows == top);
             (drawn || now.contains(began)).then_some(now)
         });
     }

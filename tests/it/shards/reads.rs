@@ -308,5 +308,5 @@ fn a_page_brings_changes_that_another_server_holds() {
     let mut screen = cluster.person("alice").screen();
     screen.wait_for(SOON, &format!("#r{at:03}"));
     screen.keys(&format!("/go #r{at:03}/2\r"));
-    screen.wait_for(SOON, "cancelled  edited · [far, near]");
+    screen.wait_for(SOON, "cancelled  edited [far 1] [near 1]");
 }

@@ -5,16 +5,23 @@ use super::effects::display::Surface;
 use super::effects::runner::EffectRunner;
 use super::input::update::{settle, update};
 use super::model::Model;
+use super::model::timers::TICK_MS;
 use super::msg::Msg;
 use rustchat_chat::ids::Seq;
 use rustchat_chat::limits;
 use rustchat_client::{Client, ClientError, ClientEvent, Connection, Presence};
+use rustchat_os::clock::now_ms;
 use std::collections::VecDeque;
 use std::time::Duration;
 use tokio::sync::{mpsc, watch};
 
-/// Interval for updates that depend on time alone.
-pub(super) const TICK: Duration = Duration::from_millis(250);
+/// Waits for this many milliseconds, or forever.
+pub(super) async fn pause(ms: Option<u64>) {
+    match ms {
+        Some(ms) => tokio::time::sleep(Duration::from_millis(ms)).await,
+        None => std::future::pending().await,
+    }
+}
 
 /// Converts a client event, and those that have already arrived after it. `None` means that the
 /// client has stopped.
@@ -70,9 +77,13 @@ pub(super) fn handle_batch(
     let mut quits = false;
     let mut suspends = false;
     let mut composes = None;
+    let now_ms = now_ms();
+    // After a sleep, what has expired meanwhile must end before anything new is handled.
+    let mut has_slept = now_ms.saturating_sub(model.now_ms) > TICK_MS;
+    batch.push_front(Msg::Now(now_ms));
     while let Some(msg) = batch.pop_front() {
         let mut effects = update(model, msg);
-        if batch.is_empty() {
+        if std::mem::take(&mut has_slept) || batch.is_empty() {
             effects.extend(settle(model));
         }
         for effect in effects {

@@ -3,7 +3,7 @@
 use super::effects::display::Display;
 use super::effects::memory_file::MemoryFile;
 use super::effects::runner::EffectRunner;
-use super::event_loop::{self, LoopStep, TICK, next_presence};
+use super::event_loop::{self, LoopStep, next_presence, pause};
 use super::model::Model;
 use super::msg::Msg;
 use super::settings::Reload;
@@ -13,7 +13,6 @@ use crate::theme::Theme;
 use anyhow::Context;
 use rustchat_chat::limits;
 use rustchat_client::{Client, ClientError, ClientEvent};
-use rustchat_os::clock::now_ms;
 use std::collections::VecDeque;
 use std::time::Duration;
 use tokio::sync::mpsc;
@@ -21,6 +20,8 @@ use tokio::time::{Instant, MissedTickBehavior, interval};
 
 /// Caps redraws at 60 frames a second.
 const FRAME: Duration = Duration::from_millis(16);
+/// Interval of the check whether the terminal still exists.
+const WATCHDOG: Duration = Duration::from_secs(2);
 
 pub(super) async fn show(
     client: &Client,
@@ -37,11 +38,12 @@ pub(super) async fn show(
     let mut input = Input::open().context("the terminal cannot be read")?;
     let (runner, mut answers) = EffectRunner::new(client.clone(), file);
     model.size = display.screen.size();
+    model.is_starting = true;
     let mut changes = client.changes();
     changes.mark_changed();
     let mut people = client.presence();
-    let mut tick = interval(TICK);
-    tick.set_missed_tick_behavior(MissedTickBehavior::Skip);
+    let mut watchdog = interval(WATCHDOG);
+    watchdog.set_missed_tick_behavior(MissedTickBehavior::Skip);
     let mut drawn = Instant::now();
     let mut dirty = true;
     let mut open = true;
@@ -56,7 +58,7 @@ pub(super) async fn show(
                 Err(why) => break Err(why.into()),
             }
         }
-        let mut batch = VecDeque::from([Msg::Now(now_ms())]);
+        let mut batch = VecDeque::new();
         tokio::select! {
             () = exit_signals.signal_while(display.screen.is_lent()) => break Ok(None),
             () = continued.signal(), if !display.screen.is_lent() => {
@@ -75,7 +77,8 @@ pub(super) async fn show(
                 batch.extend(event_loop::client_messages(client, event, &mut events));
             }
             // A closed terminal does not always send a signal.
-            _ = tick.tick() => if display.screen.is_gone() { break Ok(None) },
+            _ = watchdog.tick() => if display.screen.is_gone() { break Ok(None) } else { continue },
+            () = pause(model.next_update_in()) => {}
             () = tokio::time::sleep_until(drawn + FRAME), if dirty => continue,
         }
         dirty = true;

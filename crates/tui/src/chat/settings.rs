@@ -10,7 +10,7 @@ use std::sync::Arc;
 /// Times of the day have at most this width, in cells.
 const WIDEST: usize = 12;
 
-/// Parts of the screen that the user has hidden.
+/// Parts of the screen that the user has hidden or asked for.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Panes {
     /// Hides both side columns and everything to the left of the messages, so that the mouse
@@ -18,6 +18,8 @@ pub struct Panes {
     pub bare: bool,
     /// Hides the list of conversations.
     pub no_list: bool,
+    /// Shows the members of the open conversation.
+    pub members: bool,
 }
 
 /// Display options for messages.

@@ -2,8 +2,10 @@
 
 mod attention;
 mod completion;
+mod costs;
 mod hostile;
 mod intents;
+mod look;
 mod names;
 mod overlays;
 mod pages;
@@ -16,6 +18,7 @@ mod scripts;
 mod search;
 mod seeds;
 mod settings;
+mod start;
 mod timelines;
 
 use super::effect::Effect;

@@ -46,6 +46,9 @@ impl MemoryFile {
                 None => drop(all.conversations.remove(key)),
             }
         }
+        if memory.open != self.known.open {
+            all.open.clone_from(&memory.open);
+        }
         if memory.hides_presence != self.known.hides_presence {
             all.hides_presence = memory.hides_presence;
         }

@@ -136,7 +136,7 @@ fn own_rooms(model: &Model) -> impl Iterator<Item = String> {
 /// Names of the members, and of others who have written in a room: the last speakers first.
 fn people(chat: &Chat) -> Vec<String> {
     let mut speakers: Vec<UserId> = Vec::new();
-    for message in chat.messages.values().rev().take(RECENT).filter(|message| !message.is_note()) {
+    for (_, message) in chat.messages.shown(..).rev().take(RECENT).filter(|(_, it)| !it.is_note()) {
         if !speakers.contains(&message.sender) {
             speakers.push(message.sender);
         }

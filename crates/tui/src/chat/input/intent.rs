@@ -122,11 +122,11 @@ pub(super) fn send_reaction(
     }
     let me = model.me;
     let chat = model.chat_mut(key).ok_or("This conversation is gone")?;
-    let body = match chat.own_reaction(me, message, text) {
-        Some(reaction) => Body::deletion(reaction),
-        None => Body::reaction(text, message),
+    let bodies = match chat.own_reactions(me, message, text).as_slice() {
+        [] => vec![Body::reaction(text, message)],
+        own => own.iter().copied().map(Body::deletion).collect(),
     };
-    write(model, key, vec![body], effects);
+    write(model, key, bodies, effects);
     Ok(())
 }
 

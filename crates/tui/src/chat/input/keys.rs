@@ -71,7 +71,7 @@ fn in_help(model: &mut Model, at: u16, key: KeyEvent, action: Option<Action>) ->
         _ if key.code == KeyCode::Char(' ') => Some(at.saturating_add(page)),
         _ => None,
     };
-    let last = help::last_page(&model.settings.keymap, model.size.1);
+    let last = help::last_page(model);
     match to {
         Some(to) => model.overlays.open(Overlay::Help { first_line: to.min(last) }),
         None => drop(model.overlays.close(Layer::FullScreen)),
@@ -99,7 +99,7 @@ fn act(model: &mut Model, action: Action, effects: &mut Vec<Effect>) {
         Action::Complete => completion::complete(model, effects),
         Action::Next => navigation::step(model, 1),
         Action::Previous => navigation::step(model, -1),
-        Action::Nth(n) => match model.chats.iter().find(|chat| chat.number == u32::from(n)) {
+        Action::Nth(n) => match model.nth(n.into()) {
             Some(chat) => navigation::open(model, chat.key),
             None => model.show_info(format!("No conversation {n}")),
         },
@@ -139,6 +139,9 @@ fn act(model: &mut Model, action: Action, effects: &mut Vec<Effect>) {
             let panes = &mut model.settings.panes;
             panes.no_list = !panes.no_list;
         }
+        Action::Members => navigation::toggle_members(model),
+        Action::CodeLeft => navigation::scroll_code(model, -1),
+        Action::CodeRight => navigation::scroll_code(model, 1),
         Action::Compose => sending::compose(model, effects),
         Action::Redraw => effects.push(Effect::Redraw),
         Action::Suspend => effects.push(Effect::Suspend),

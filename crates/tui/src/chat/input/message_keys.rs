@@ -2,7 +2,7 @@
 //! Any other character goes back to writing, so that a sentence typed by mistake does not run as a
 //! series of commands.
 
-use super::{inspect, intent, selection};
+use super::{inspect, intent, navigation, selection};
 use crate::chat::effect::{DisplayChange, Effect};
 use crate::chat::model::commands::{MESSAGE_KEYS, MessageVerb};
 use crate::chat::model::overlay::{Confirmation, Layer, Overlay};
@@ -10,6 +10,7 @@ use crate::chat::model::selection::end_selection;
 use crate::chat::model::{At, Chat, Model, bundles};
 use crate::chat::text::{clipboard, links};
 use crate::chat::view::help;
+use crate::editor::Edit;
 use crate::keymap::{self, Action};
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use rustchat_chat::text::printable;
@@ -81,10 +82,12 @@ pub(super) fn press(
         (Some(Action::PageDown), _) => step(model, at, Chat::below, PAGE),
         (Some(Action::Top), _) => step(model, at, Chat::above, usize::MAX),
         (Some(Action::Bottom | Action::End), _) => step(model, at, Chat::below, usize::MAX),
+        (Some(Action::Edit(Edit::Left)), _) => navigation::scroll_code(model, -1),
+        (Some(Action::Edit(Edit::Right)), _) => navigation::scroll_code(model, 1),
         (Some(Action::Send), _) => unfold(model, at),
         (Some(Action::Escape | Action::Select | Action::Interrupt), _) => end_selection(model),
         (None, Some('?')) => {
-            let first_line = help::of_selection(&model.settings.keymap);
+            let first_line = help::of_selection(model);
             model.overlays.open(Overlay::Help { first_line });
         }
         (None, Some(_)) => {

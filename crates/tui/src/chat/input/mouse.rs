@@ -1,49 +1,70 @@
-//! Optional mouse support: the wheel scrolls, and a click opens a conversation.
+//! Optional mouse support: the wheel scrolls, and a click opens a conversation or a link.
 
-use super::navigation;
+use super::{message_keys, navigation};
+use crate::chat::effect::Effect;
 use crate::chat::model::Model;
 use crate::chat::model::overlay::{Layer, Overlay};
 use crate::chat::view::help;
 use crate::chat::view::layout::Layout;
-use crate::chat::view::side::chat_at;
+use crate::chat::view::sidebar::Sidebar;
+use crate::chat::view::timeline::Frame;
 use crossterm::event::{MouseButton, MouseEvent, MouseEventKind};
-use ratatui::layout::Position;
+use ratatui::layout::{Position, Rect};
 
 /// Rows for each step of the wheel.
-const STEP: i64 = 3;
+const STEP: i16 = 3;
 
-pub(super) fn on_mouse(model: &mut Model, event: MouseEvent) {
+pub(super) fn on_mouse(model: &mut Model, event: MouseEvent, effects: &mut Vec<Effect>) {
     model.jump = None;
-    let lines = match event.kind {
-        MouseEventKind::ScrollUp => -STEP,
-        MouseEventKind::ScrollDown => STEP,
-        MouseEventKind::Down(MouseButton::Left) => return click(model, event),
-        _ => return,
-    };
-    match model.overlays.front_mut() {
-        Some(Overlay::Help { first_line }) => {
-            let step = i16::try_from(lines).unwrap_or(0);
-            *first_line = first_line
-                .saturating_add_signed(step)
-                .min(help::last_page(&model.settings.keymap, model.size.1));
-        }
-        Some(Overlay::List(list)) => {
-            let last = list.entries.as_ref().map_or(0, |entries| entries.len().saturating_sub(1));
-            let step = isize::try_from(lines.signum()).unwrap_or(0);
-            list.selected = list.selected.saturating_add_signed(step).min(last);
-        }
-        _ => navigation::scroll(model, lines),
+    let at = Position::new(event.column, event.row);
+    match event.kind {
+        MouseEventKind::ScrollUp => wheel(model, at, -STEP),
+        MouseEventKind::ScrollDown => wheel(model, at, STEP),
+        MouseEventKind::ScrollLeft => navigation::scroll_code(model, -1),
+        MouseEventKind::ScrollRight => navigation::scroll_code(model, 1),
+        MouseEventKind::Down(MouseButton::Left) => click(model, at, effects),
+        _ => {}
     }
 }
 
-fn click(model: &mut Model, event: MouseEvent) {
+/// The area of the list of conversations, if the pointer is there.
+fn sidebar_at(model: &Model, at: Position) -> Option<Rect> {
+    Layout::of(model)?.sidebar.filter(|area| area.contains(at))
+}
+
+fn wheel(model: &mut Model, at: Position, lines: i16) {
+    let last_page = help::last_page(model);
+    let is_in_sidebar = sidebar_at(model, at).is_some();
+    match model.overlays.front_mut() {
+        Some(Overlay::Help { first_line }) => {
+            *first_line = first_line.saturating_add_signed(lines).min(last_page);
+        }
+        Some(Overlay::List(list)) => {
+            let last = list.entries.as_ref().map_or(0, |entries| entries.len().saturating_sub(1));
+            list.selected = list.selected.saturating_add_signed(lines.signum().into()).min(last);
+        }
+        _ if is_in_sidebar => {
+            model.sidebar.top = model.sidebar.top.saturating_add_signed(lines.into());
+            model.sidebar.scrolled_in = model.open;
+        }
+        _ => navigation::scroll(model, lines.into()),
+    }
+}
+
+fn click(model: &mut Model, at: Position, effects: &mut Vec<Effect>) {
     if model.overlays.has(Layer::FullScreen) {
         return;
     }
-    let area = Layout::of(model).and_then(|layout| layout.sidebar);
-    let inside =
-        |area: &ratatui::layout::Rect| area.contains(Position::new(event.column, event.row));
-    if let Some(key) = area.filter(inside).and_then(|area| chat_at(model, area, event.row)) {
-        navigation::open(model, key);
+    if let Some(area) = sidebar_at(model, at) {
+        if let Some(key) = Sidebar::new(model, area).chat_at(model, at.y) {
+            navigation::open(model, key);
+        }
+        return;
+    }
+    let Some((layout, chat)) = Layout::of(model).zip(model.current()) else { return };
+    let is_covered = model.overlays.has(Layer::Search) || model.overlays.has(Layer::Choice);
+    let link = Frame::new(model, layout.timeline).link_at(chat, layout.timeline, at);
+    if let Some(link) = link.filter(|_| !is_covered && layout.timeline.contains(at)) {
+        message_keys::open(model, (*link).to_owned(), effects);
     }
 }

@@ -4,11 +4,14 @@ use crate::chat::model::overlay::Layer;
 use crate::chat::model::selection::end_selection;
 use crate::chat::model::{Chat, ChatKey, Model, Scroll, UnreadLine};
 use crate::chat::view::layout::Layout;
+use crate::chat::view::sidebar::Sidebar;
 use crate::chat::view::timeline::Frame;
 use rustchat_chat::write::RoomRole;
 
 /// Rows that stay visible when scrolling by one screen.
 const OVERLAP: i64 = 2;
+/// Cells by which a key scrolls code sideways.
+const CODE_STEP: isize = 24;
 
 /// Toggles the bare view, which hides everything beside the messages.
 pub(super) fn toggle_bare(model: &mut Model) {
@@ -16,6 +19,14 @@ pub(super) fn toggle_bare(model: &mut Model) {
     panes.bare = !panes.bare;
     if panes.bare {
         model.show_info("The mouse now selects text alone. F5 brings the rest back");
+    }
+}
+
+pub(super) fn toggle_members(model: &mut Model) {
+    let panes = &mut model.settings.panes;
+    panes.members = !panes.members;
+    if panes.members && Layout::of(model).is_some_and(|layout| layout.members.is_none()) {
+        model.show_info("No room for the members here; /who lists them");
     }
 }
 
@@ -31,15 +42,41 @@ pub(super) fn open(model: &mut Model, key: ChatKey) {
             left.unread_line = None;
         }
         left.selection = None;
+        left.code_column = 0;
     }
     model.overlays.close(Layer::Choice);
+    model.sidebar.scrolled_in = None;
     model.last = left;
     model.open = Some(key);
     if let Some(left) = left {
         forget_blank(model, left);
     }
     model.overlays.close(Layer::Confirmation);
-    if let Some(chat) = model.chat_mut(key) {
+    show_unread(model);
+}
+
+/// Opens the conversation of the last time. Without one, opens the room that mentions the user or
+/// was active last. Direct messages are left for the user to open, because their senders see that.
+pub(super) fn open_at_start(model: &mut Model) {
+    if !model.is_starting {
+        return;
+    }
+    let is_ready = model.ready();
+    let rooms = model.chats.iter().filter(|chat| chat.role().is_some_and(RoomRole::is_present));
+    let room = rooms.max_by_key(|chat| (!chat.is_muted(), chat.mentions > 0, chat.latest_ms));
+    let last = model.last_open().filter(|chat| chat.is_joined());
+    // A draft without a conversation would be hidden.
+    if let Some(chat) = last.or(room.filter(|_| is_ready)).filter(|_| model.home.is_empty()) {
+        open(model, chat.key);
+        // The login may have brought unread messages since it was opened.
+        show_unread(model);
+    }
+    model.is_starting = !is_ready;
+}
+
+/// Scrolls to the first unread message, or to the end.
+fn show_unread(model: &mut Model) {
+    if let Some(chat) = model.current_mut() {
         if chat.unread() == 0 {
             chat.unread_line = None;
         }
@@ -92,7 +129,7 @@ pub(super) fn step(model: &mut Model, by: isize) {
 pub(super) fn next_unread(model: &mut Model) {
     let me = model.me;
     let oldest = |chat: &&Chat| {
-        let mut above = chat.messages.range(chat.read + 1..);
+        let mut above = chat.messages.shown(chat.read + 1..);
         let first = above.find(|(_, m)| m.can_be_unread(me)).map_or(u64::MAX, |(_, m)| m.at_ms);
         (chat.alerts() == 0, first)
     };
@@ -126,6 +163,24 @@ pub(super) fn scroll(model: &mut Model, lines: i64) {
     let Some(chat) = model.current() else { return };
     let to = Frame::new(model, layout.timeline).scrolled(chat, lines);
     scroll_to(model, to);
+}
+
+/// Scrolls the blocks of code sideways; negative is to the left.
+pub(super) fn scroll_code(model: &mut Model, steps: isize) {
+    let Some((layout, chat)) = Layout::of(model).zip(model.current()) else { return };
+    let frame = Frame::new(model, layout.timeline);
+    let most = frame.code_overflow(chat, &frame.window(chat));
+    if let Some(chat) = model.current_mut() {
+        let from = chat.code_column.min(most);
+        chat.code_column = from.saturating_add_signed(steps * CODE_STEP).min(most);
+    }
+}
+
+/// Keeps the list of conversations where it is drawn, so that it moves on from there.
+pub(super) fn settle_sidebar(model: &mut Model) {
+    if let Some(area) = Layout::of(model).and_then(|layout| layout.sidebar) {
+        model.sidebar.top = Sidebar::new(model, area).top;
+    }
 }
 
 pub(super) fn scroll_to(model: &mut Model, to: Scroll) {

@@ -100,7 +100,12 @@ impl Chat {
     fn newest(&self, me: Option<UserId>) -> Option<String> {
         let only_mentions =
             self.room.as_ref().is_some_and(|room| room.info.notify == Notify::Mentions);
-        let mut all = self.messages.values().rev().filter(|message| message.can_be_unread(me));
+        let mut all = self
+            .messages
+            .shown(..)
+            .rev()
+            .map(|(_, it)| it)
+            .filter(|message| message.can_be_unread(me));
         let (from, text) = all.find_map(|message| match &message.content {
             Content::Text(_) if only_mentions => None,
             Content::Text(_) | Content::Mention(_) => {

@@ -26,7 +26,7 @@ pub(super) fn fix(model: &mut Model) {
 }
 
 fn last_shown(chat: &Chat) -> Seq {
-    chat.messages.keys().next_back().copied().unwrap_or(chat.last_seq)
+    chat.messages.last_seq().unwrap_or(chat.last_seq)
 }
 
 /// Plain mode gets a line only when it is complete. So if a message arrived while a command that

@@ -3,7 +3,9 @@
 
 use super::commands::preferences;
 use super::events::{self, members, pages, waiting};
-use super::{inspect, jump, keys, list, lookups, mouse, notify, presence, rooms, search, targets};
+use super::{
+    inspect, jump, keys, list, lookups, mouse, navigation, notify, presence, rooms, search, targets,
+};
 use crate::chat::effect::Effect;
 use crate::chat::model::activity::Viewing;
 use crate::chat::model::overlay::Layer;
@@ -44,7 +46,7 @@ pub(crate) fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
         }
         Msg::Mouse(event) => {
             touch(model);
-            mouse::on_mouse(model, event);
+            mouse::on_mouse(model, event, &mut effects);
         }
         Msg::Paste(text) => {
             model.activity.touched = true;
@@ -113,6 +115,7 @@ fn on_input(model: &mut Model, handle: impl FnOnce(&mut Model)) {
 /// Records user activity. Any key removes a hint; an error stays for a while.
 fn touch(model: &mut Model) {
     model.activity.key_at_ms = model.now_ms;
+    model.is_starting = false;
     model.flash = model.flash.take().filter(|flash| flash.error);
     model.mark_unsaved();
 }
@@ -163,12 +166,23 @@ pub(crate) fn settle(model: &mut Model) -> Vec<Effect> {
     outage::watch(model);
     waiting::expire(model);
     model.arrange();
+    navigation::open_at_start(model);
+    navigation::settle_sidebar(model);
     let mut effects = lookups::look_up(model);
     effects.extend(jump::settle(model));
     effects.extend(list::request_offers(model).or_else(|| members::request(model)));
+    effects.extend(pages::check_retention(model));
     expire_mutes_and_marks(model);
+    effects.extend(settle_view(model));
+    // After the view, which changes what is unread.
     effects.extend(notify::watch(model));
     effects.extend(model.memory_to_save().map(Effect::Remember));
+    effects
+}
+
+/// Follows the end of the timeline, reports what was read there, and requests missing pages.
+fn settle_view(model: &mut Model) -> Vec<Effect> {
+    let mut effects = Vec::new();
     let touched = std::mem::take(&mut model.activity.touched);
     let Some(layout) = Layout::of(model) else {
         model.activity.viewing = None;
@@ -177,7 +191,7 @@ pub(crate) fn settle(model: &mut Model) -> Vec<Effect> {
     let is_covered = model.overlays.has(Layer::FullScreen)
         || model.overlays.has(Layer::Search)
         || model.is_composing;
-    let watched = model.watched() && !is_covered;
+    let watched = model.watched() && !is_covered && !model.is_starting;
     let me = model.me;
     let now_ms = model.now_ms;
     let ready = model.ready();
@@ -201,7 +215,7 @@ pub(crate) fn settle(model: &mut Model) -> Vec<Effect> {
         chat.scroll = Scroll::Bottom;
         let last = chat.last_seq;
         // Notes are never unread. Reporting each as read would cost a log entry per viewer.
-        let can_be_unread = || chat.messages.range(chat.read + 1..).any(|(_, m)| !m.is_quiet());
+        let can_be_unread = || chat.messages.shown(chat.read + 1..).any(|(_, m)| !m.is_quiet());
         if seen
             && chat.read < last
             && chat.messages.contains_key(&last)

@@ -23,13 +23,13 @@ pub(crate) fn parts(chat: &Chat, at: At) -> Vec<At> {
     let mut seqs = vec![seq];
     for number in (1..number).rev() {
         let first = seqs.first().copied().unwrap_or(seq);
-        let mut before = chat.messages.range(..first).rev().take(BETWEEN);
+        let mut before = chat.messages.shown(..first).rev().take(BETWEEN);
         let Some((found, _)) = before.find(|(seq, _)| is_part(**seq, number)) else { return alone };
         seqs.insert(0, *found);
     }
     for number in number + 1..=all {
         let last = seqs.last().copied().unwrap_or(seq);
-        let mut after = chat.messages.range(last.next()..).take(BETWEEN);
+        let mut after = chat.messages.shown(last.next()..).take(BETWEEN);
         let Some((found, _)) = after.find(|(seq, _)| is_part(**seq, number)) else { return alone };
         seqs.push(*found);
     }

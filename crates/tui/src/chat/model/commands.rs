@@ -43,6 +43,8 @@ pub(crate) enum Verb {
     Emoji,
     Status,
     Reconnect,
+    Star,
+    Members,
     Theme,
     Mouse,
     Reload,
@@ -75,6 +77,7 @@ const fn command(
 pub(crate) const COMMANDS: &[Command] = &[
     command("msg", "NAME [TEXT]", &[Arg::Name], "write to somebody, or to a #ROOM", Verb::Msg),
     command("switch", "[NAME|NUMBER]", &[Arg::Name], "open a conversation", Verb::Switch),
+    command("star", "", &[], "toggle: keep this conversation at the top of the list", Verb::Star),
     command("unread", "", &[], "next unread conversation", Verb::Unread),
     command("older", "", &[], "earlier messages", Verb::Older),
     command(
@@ -156,6 +159,7 @@ pub(crate) const COMMANDS: &[Command] = &[
     command("go", "[NAME/]NUMBER", &[], "go to a message, such as #ops/812", Verb::Go),
     command("editor", "[TEXT]", &[], "write in your editor (VISUAL or EDITOR)", Verb::Editor),
     command("bare", "", &[], "toggle: only messages, to select with the mouse", Verb::Bare),
+    command("members", "", &[], "toggle: the members beside the messages", Verb::Members),
     command("raw", "", &[], "toggle: messages as written, or as Markdown", Verb::Raw),
     command("emoji", "", &[], "toggle: emoji as names, or as pictures", Verb::Emoji),
     command("status", "", &[], "connection status", Verb::Status),

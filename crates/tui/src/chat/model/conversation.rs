@@ -1,5 +1,7 @@
 //! One conversation of the chat screen: its messages, unsent messages and draft.
 
+use super::edits::ChangesCache;
+use super::loaded::Loaded;
 use super::message::{At, Change, Content, Message, MessageState, Pending, Reach};
 use super::room::Room;
 use crate::editor::Editor;
@@ -19,8 +21,9 @@ const WRITTEN: usize = 1_000;
 /// Messages kept per conversation. Beyond this, the oldest are unloaded and fetched again when
 /// needed.
 const LOADED: usize = 20_000;
-/// Messages unloaded at once.
-const UNLOADED: usize = 5_000;
+/// The same with edits, deletions and reactions. Unloading them would also unload the messages that
+/// are in view before them.
+const LOADED_WITH_CHANGES: usize = 10 * LOADED;
 
 /// Messages that count as unread again. Read markers on the servers never move back, so this state
 /// is local to this machine.
@@ -55,6 +58,17 @@ pub(crate) struct PageRequest {
     pub to: Seq,
     /// The conversation's last sequence number at that time. The answer has all changes up to it.
     pub as_of: Seq,
+}
+
+/// Servers do not report what retention removes, so the oldest loaded messages are requested again.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum RetentionCheck {
+    /// Nothing is loaded yet.
+    Unplanned,
+    /// Due at this Unix time in milliseconds.
+    At(u64),
+    /// The last answer has removed messages, so the next ones may be gone, too.
+    Again,
 }
 
 /// The request for a quoted message.
@@ -158,8 +172,8 @@ pub(crate) struct Chat {
     pub room: Option<Room>,
     /// The name of the other member or the room, while nothing else is known.
     pub unresolved: Option<UnresolvedName>,
-    /// Number in the list, for Alt+1 to Alt+9 and `/switch`; 0 while it has none.
-    pub number: u32,
+    /// The user wants it at the top of the list.
+    pub is_starred: bool,
     /// When the newest message arrived or was written. Unix time in milliseconds.
     pub latest_ms: u64,
     /// Untrusted text: make it printable before it is shown.
@@ -174,14 +188,14 @@ pub(crate) struct Chat {
     pub last_seq: Seq,
     /// The user has read up to this sequence number.
     pub read: Seq,
-    /// Loaded messages by sequence number. There may be gaps.
-    pub messages: BTreeMap<Seq, Message>,
+    pub messages: Loaded,
     /// Quoted messages and changes of messages whose own part of the timeline is not loaded.
     pub detached: BTreeMap<Seq, Message>,
     /// For messages that came in an answer: the sequence number up to which their changes are known.
     pub current_to: BTreeMap<Seq, Seq>,
     /// The sequence number of each loaded or detached message by its ID, and those of its changes.
     pub seqs_by_id: BTreeSet<(MessageId, Seq)>,
+    pub changes_cache: ChangesCache,
     /// Messages above `read` that do not count as unread: own ones, notes and changes.
     pub quiet: u64,
     /// Messages above `read` that mention the user.
@@ -194,6 +208,8 @@ pub(crate) struct Chat {
     pub notices: Vec<Notice>,
     pub unread_line: Option<UnreadLine>,
     pub scroll: Scroll,
+    /// How far blocks of code are scrolled sideways, in cells.
+    pub code_column: usize,
     /// The selected message. Typed characters are commands for it.
     pub selection: Option<Selection>,
     /// Long messages that the user has unfolded.
@@ -210,6 +226,7 @@ pub(crate) struct Chat {
     pub removed_upto: Seq,
     pub fetching: Option<PageRequest>,
     pub quote_requests: BTreeMap<MessageId, QuoteRequest>,
+    pub retention_check: RetentionCheck,
     /// No page is requested before this time. Unix time in milliseconds.
     pub fetch_after_ms: u64,
     /// Consecutive page requests that failed.
@@ -230,7 +247,7 @@ impl Chat {
             peer: None,
             room: None,
             unresolved: None,
-            number: 0,
+            is_starred: false,
             latest_ms: 0,
             title,
             untitled: false,
@@ -238,10 +255,11 @@ impl Chat {
             names: BTreeMap::new(),
             last_seq: Seq::ZERO,
             read: Seq::ZERO,
-            messages: BTreeMap::new(),
+            messages: Loaded::default(),
             detached: BTreeMap::new(),
             current_to: BTreeMap::new(),
             seqs_by_id: BTreeSet::new(),
+            changes_cache: ChangesCache::default(),
             quiet: 0,
             mentions: 0,
             last_own: Seq::ZERO,
@@ -249,6 +267,7 @@ impl Chat {
             notices: Vec::new(),
             unread_line: None,
             scroll: Scroll::Bottom,
+            code_column: 0,
             selection: None,
             unfolded: BTreeSet::new(),
             editor: Editor::default(),
@@ -258,6 +277,7 @@ impl Chat {
             removed_upto: Seq::ZERO,
             fetching: None,
             quote_requests: BTreeMap::new(),
+            retention_check: RetentionCheck::Unplanned,
             fetch_after_ms: 0,
             fetch_failures: 0,
             muted_until_ms: 0,
@@ -424,9 +444,10 @@ impl Chat {
 
     /// Adds a message, or replaces it with its tombstone. Returns false if it was loaded already.
     pub(crate) fn put(&mut self, me: Option<UserId>, seq: Seq, message: Message) -> bool {
-        if let Some(known) = self.messages.get_mut(&seq) {
+        if let Some(known) = self.messages.get(&seq) {
             if message.is_tombstone() && !known.is_tombstone() {
-                *known = message;
+                self.messages.insert(seq, message);
+                self.changes_cache.clear();
                 self.recount(me);
             }
             return false;
@@ -444,10 +465,18 @@ impl Chat {
         if seq > self.read {
             self.count(me, seq, &message);
         }
-        self.seqs_by_id.insert((message.displayed_id(), seq));
+        self.index(seq, &message);
         self.messages.insert(seq, message);
         self.last_seq = self.last_seq.max(seq);
         true
+    }
+
+    /// Makes a new loaded or detached message findable by its ID, or that of its target.
+    pub(super) fn index(&mut self, seq: Seq, message: &Message) {
+        self.seqs_by_id.insert((message.displayed_id(), seq));
+        if message.is_change() || message.is_tombstone() {
+            self.changes_cache.clear();
+        }
     }
 
     /// Counts a message above `read`. In a room, notes and mentions up to `counted_to` are skipped,
@@ -478,7 +507,7 @@ impl Chat {
     /// Recomputes what depends on the user's ID.
     pub(crate) fn identify(&mut self, me: UserId) {
         let own = |(_, m): &(&Seq, &Message)| m.sender == me && !m.is_quiet();
-        self.last_own = self.messages.iter().rev().find(own).map_or(Seq::ZERO, |(&seq, _)| seq);
+        self.last_own = self.messages.shown(..).rev().find(own).map_or(Seq::ZERO, |(&seq, _)| seq);
         self.recount(Some(me));
     }
 
@@ -495,10 +524,18 @@ impl Chat {
 
     /// Unloads the oldest messages above the limit, unless the user has scrolled up.
     pub(crate) fn trim(&mut self, me: Option<UserId>) {
-        if self.messages.len() > LOADED
-            && self.scroll == Scroll::Bottom
-            && let Some(&keep) = self.messages.keys().nth(UNLOADED)
-        {
+        if self.scroll != Scroll::Bottom {
+            return;
+        }
+        // A quarter at once, so that this is rare.
+        let keep = if self.messages.shown_len() > LOADED {
+            self.messages.shown(..).nth(LOADED / 4)
+        } else if self.messages.len() > LOADED_WITH_CHANGES {
+            self.messages.range(..).nth(LOADED_WITH_CHANGES / 4)
+        } else {
+            None
+        };
+        if let Some((&keep, _)) = keep {
             self.unload(keep);
             self.recount(me);
         }
@@ -506,7 +543,8 @@ impl Chat {
 
     /// Drops the messages before a sequence number.
     pub(crate) fn unload(&mut self, first: Seq) {
-        self.messages = self.messages.split_off(&first);
+        self.messages.unload(first);
+        self.changes_cache.clear();
         self.detached = self.detached.split_off(&first);
         self.current_to = self.current_to.split_off(&first);
         self.quote_requests.clear();

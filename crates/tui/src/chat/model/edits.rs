@@ -6,45 +6,128 @@ use super::message::{Change, Content, Message};
 use rustchat_chat::ids::{MessageId, Seq, UserId};
 use rustchat_chat::note::Note;
 use std::borrow::Cow;
+use std::cell::RefCell;
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 /// Shown instead of a deleted message.
 const DELETED: &str = "(deleted)";
+/// Asks for the picture of an emoji. Some keyboards send it, others do not.
+const EMOJI_SELECTOR: char = '\u{fe0f}';
+
+/// One reaction to a message, of any number of people.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Reaction {
+    /// As the first of them has written it.
+    pub text: Box<str>,
+    /// The people, each with the messages that carry their reaction.
+    pub by: BTreeMap<UserId, Vec<MessageId>>,
+}
+
+impl Reaction {
+    /// The text for `[text count]`, which must not be able to fake the end of that.
+    #[must_use]
+    pub(crate) fn label(&self) -> String {
+        self.text.replace(['[', ']'], "")
+    }
+}
+
+/// The outcome of all changes of a message.
+#[derive(Clone, Debug, Default)]
+struct Changes {
+    is_deleted: bool,
+    last_edit: Option<Seq>,
+    /// The most frequent first.
+    reactions: Arc<[Reaction]>,
+}
+
+/// The changes of the messages that were shown since the last change arrived. A message can have
+/// any number of them. The key also says whether the conversation is known to be a room.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct ChangesCache(RefCell<BTreeMap<(MessageId, bool), Changes>>);
+
+impl ChangesCache {
+    pub(super) fn clear(&mut self) {
+        self.0.get_mut().clear();
+    }
+}
+
+/// Texts with the same key are one reaction.
+fn reaction_key(text: &str) -> String {
+    text.replace(EMOJI_SELECTOR, "")
+}
 
 impl Chat {
     /// The sequence number of a message, if it is loaded or detached.
     #[must_use]
     pub(crate) fn seq_of(&self, id: MessageId) -> Option<Seq> {
-        let mut seqs = self.seqs_by_id.range((id, Seq::ZERO)..=(id, Seq::MAX)).map(|(_, seq)| *seq);
-        seqs.find(|seq| self.known(*seq).is_some_and(|message| message.id == id))
+        // A message precedes its changes.
+        let (_, seq) = self.seqs_by_id.range((id, Seq::ZERO)..=(id, Seq::MAX)).next()?;
+        self.known(*seq).is_some_and(|message| message.id == id).then_some(*seq)
     }
 
     /// The known changes of a message, each with the message that carries it.
-    pub(crate) fn changes(&self, id: MessageId) -> impl Iterator<Item = (&Message, &Change)> {
+    fn changes(&self, id: MessageId) -> impl Iterator<Item = (Seq, &Message, &Change)> {
         let seqs = self.seqs_by_id.range((id, Seq::ZERO)..=(id, Seq::MAX));
-        let messages = seqs.filter_map(move |(_, seq)| self.known(*seq));
-        messages.filter_map(|message| match &message.content {
-            Content::Change(change) => Some((message, change)),
-            _ => None,
+        seqs.filter_map(|(_, seq)| {
+            let message = self.known(*seq)?;
+            let Content::Change(change) = &message.content else { return None };
+            Some((*seq, message, change))
         })
+    }
+
+    fn has_deletion(&self, message: &Message) -> bool {
+        // In rooms, the cluster has already checked the permission to delete.
+        let may_delete = |by: &Message| self.room.is_some() || by.sender == message.sender;
+        self.changes(message.id)
+            .any(|(_, by, change)| *change == Change::Deletion && may_delete(by))
+    }
+
+    fn outcome(&self, message: &Message) -> Changes {
+        let mut cache = self.changes_cache.0.borrow_mut();
+        let key = (message.id, self.room.is_some());
+        cache.entry(key).or_insert_with(|| self.apply_changes(message)).clone()
+    }
+
+    fn apply_changes(&self, message: &Message) -> Changes {
+        if message.is_tombstone() || self.has_deletion(message) {
+            return Changes { is_deleted: true, ..Changes::default() };
+        }
+        let mut last_edit = None;
+        let mut reactions: BTreeMap<String, Reaction> = BTreeMap::new();
+        for (seq, by, change) in self.changes(message.id) {
+            match change {
+                _ if self.has_deletion(by) => {}
+                Change::Edit(_) if by.sender == message.sender => last_edit = Some(seq),
+                Change::Reaction(text) => {
+                    let new = || Reaction { text: text.clone(), by: BTreeMap::new() };
+                    let reaction = reactions.entry(reaction_key(text)).or_insert_with(new);
+                    reaction.by.entry(by.sender).or_default().push(by.id);
+                }
+                Change::Edit(_) | Change::Deletion | Change::Nothing => {}
+            }
+        }
+        let mut reactions: Vec<_> = reactions.into_values().collect();
+        reactions.sort_by_key(|reaction| Reverse(reaction.by.len()));
+        Changes { is_deleted: false, last_edit, reactions: reactions.into() }
     }
 
     #[must_use]
     pub(crate) fn is_deleted(&self, message: &Message) -> bool {
-        // In rooms, the cluster has already checked the permission to delete.
-        let may_delete = |by: &Message| self.room.is_some() || by.sender == message.sender;
-        message.is_tombstone()
-            || self
-                .changes(message.id)
-                .any(|(by, change)| *change == Change::Deletion && may_delete(by))
+        self.outcome(message).is_deleted
+    }
+
+    #[must_use]
+    pub(crate) fn is_edited(&self, message: &Message) -> bool {
+        self.outcome(message).last_edit.is_some()
     }
 
     fn last_edit(&self, message: &Message) -> Option<&str> {
-        let edits = self.changes(message.id).filter_map(|(by, change)| match change {
-            Change::Edit(text) if by.sender == message.sender && !self.is_deleted(by) => Some(text),
+        match &self.known(self.outcome(message).last_edit?)?.content {
+            Content::Change(Change::Edit(text)) => Some(text),
             _ => None,
-        });
-        edits.last().map(|text| &**text)
+        }
     }
 
     /// The text of a message as it is now; `None` if it is not a text.
@@ -96,51 +179,25 @@ impl Chat {
         texts.map(str::to_owned).collect()
     }
 
-    /// The markers after a message, such as `edited` and `[👍 2]`.
+    /// The reactions to a message, the most frequent first.
     #[must_use]
-    pub(crate) fn annotations(&self, message: &Message) -> Vec<String> {
-        if self.is_deleted(message) {
-            return Vec::new();
-        }
-        let edited = self.last_edit(message).map(|_| "edited".to_owned());
-        let reactions = self.reactions(message);
-        let reactions = (!reactions.is_empty()).then(|| format!("[{}]", reactions.join(", ")));
-        edited.into_iter().chain(reactions).collect()
+    pub(crate) fn reactions(&self, message: &Message) -> Arc<[Reaction]> {
+        self.outcome(message).reactions
     }
 
-    /// The reactions to a message, such as `👍 2`.
-    fn reactions(&self, message: &Message) -> Vec<String> {
-        let mut counts: BTreeMap<&str, Vec<UserId>> = BTreeMap::new();
-        for (by, change) in self.changes(message.id) {
-            if let Change::Reaction(text) = change
-                && !self.is_deleted(by)
-            {
-                counts.entry(text).or_default().push(by.sender);
-            }
-        }
-        let words = |(text, mut by): (&str, Vec<UserId>)| {
-            by.sort_unstable();
-            by.dedup();
-            // A reaction must not be able to fake the end of the bracketed list.
-            let text = text.replace(['[', ']'], "");
-            if by.len() < 2 { text } else { format!("{text} {}", by.len()) }
-        };
-        counts.into_iter().map(words).collect()
-    }
-
-    /// The user's own reaction with this text.
+    /// The messages that carry the user's own reaction with this text.
     #[must_use]
-    pub(crate) fn own_reaction(
+    pub(crate) fn own_reactions(
         &self,
         me: Option<UserId>,
-        message: MessageId,
+        id: MessageId,
         text: &str,
-    ) -> Option<MessageId> {
-        let is_same = |(by, change): &(&Message, &Change)| {
-            let is_text = matches!(change, Change::Reaction(known) if **known == *text);
-            is_text && Some(by.sender) == me && !self.is_deleted(by)
-        };
-        self.changes(message).find(is_same).map(|(by, _)| by.id)
+    ) -> Vec<MessageId> {
+        let message = self.seq_of(id).and_then(|seq| self.known(seq));
+        let reactions = message.map(|message| self.reactions(message)).unwrap_or_default();
+        let key = reaction_key(text);
+        let same = reactions.iter().find(|reaction| reaction_key(&reaction.text) == key);
+        same.and_then(|reaction| reaction.by.get(&me?)).cloned().unwrap_or_default()
     }
 
     /// The beginning of a message that another one answers, such as `bob: deploy is out`.

@@ -1,11 +1,40 @@
-//! A list to choose from: rooms to join, members to write to, conversations, or queued messages.
+//! The list of conversations, and lists to choose from: rooms to join, members to write to,
+//! conversations, or queued messages.
 
-use super::conversation::ChatKey;
+use super::conversation::{Chat, ChatKey};
 use rustchat_chat::ids::{ConversationId, Seq, UserId};
 use rustchat_chat::note::role_word;
 use rustchat_chat::write::RoomRole;
 use rustchat_client::LocalId;
 use rustchat_wire::message::{ConversationInfo, Member};
+
+/// The parts of the list of conversations, from top to bottom.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Section {
+    Starred,
+    Rooms,
+    People,
+}
+
+impl Chat {
+    #[must_use]
+    pub(crate) fn section(&self) -> Section {
+        match (self.is_starred, self.title.starts_with('#')) {
+            (true, _) => Section::Starred,
+            (false, true) => Section::Rooms,
+            (false, false) => Section::People,
+        }
+    }
+}
+
+/// Scroll position of the list of conversations.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct SidebarScroll {
+    /// Index of the first row in view.
+    pub top: usize,
+    /// The conversation that was open when the user scrolled. Any other is kept in view.
+    pub scrolled_in: Option<ChatKey>,
+}
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Entry {

@@ -1,4 +1,4 @@
-//! What is saved for the next start: drafts, sent texts and the numbers of conversations.
+//! What is saved for the next start: drafts, sent texts and stars.
 
 use super::conversation::UnreadAgain;
 use crate::chat::settings::PresenceChoice;
@@ -22,8 +22,7 @@ pub(crate) struct SavedChat {
     pub title: String,
     /// The conversation ID; empty before the first message.
     pub id: String,
-    /// Number in the list; 0 while it has none.
-    pub number: u32,
+    pub starred: bool,
     /// When the newest message arrived. Unix time in milliseconds.
     pub latest_ms: u64,
     pub draft: String,
@@ -41,6 +40,8 @@ pub(crate) struct SavedChat {
 #[serde(default)]
 pub(crate) struct Memory {
     pub conversations: BTreeMap<String, SavedChat>,
+    /// Key of the conversation that was open last; empty if there was none.
+    pub open: String,
     /// Others may not see that the user is online or writing.
     pub hides_presence: bool,
     /// The user does not want to see who is online or writing.
@@ -48,11 +49,6 @@ pub(crate) struct Memory {
 }
 
 impl Memory {
-    /// Numbers of the saved conversations.
-    pub(super) fn numbers(&self) -> impl Iterator<Item = u32> {
-        self.conversations.values().map(|saved| saved.number)
-    }
-
     /// Keeps texts that could not be sent. The Up key recalls them while no conversation is open.
     pub(crate) fn keep(&mut self, texts: Vec<String>) {
         self.conversations.entry(HOME.to_owned()).or_default().sent.extend(texts);

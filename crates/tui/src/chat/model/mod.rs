@@ -8,6 +8,7 @@ mod conversation;
 mod edits;
 pub(super) mod intent;
 pub(super) mod list;
+pub(super) mod loaded;
 pub(super) mod memory;
 mod message;
 pub(super) mod network;
@@ -21,11 +22,12 @@ pub(super) mod runs;
 pub(super) mod search;
 pub(super) mod selection;
 pub(super) mod targets;
+pub(super) mod timers;
 pub(super) mod unread;
 
 pub(crate) use conversation::{
-    Chat, ChatKey, Intent, IntentKind, Notice, Notified, PageRequest, QuoteRequest, Scroll,
-    Selection, UnreadLine, UnresolvedName, UnsentCounts,
+    Chat, ChatKey, Intent, IntentKind, Notice, Notified, PageRequest, QuoteRequest, RetentionCheck,
+    Scroll, Selection, UnreadLine, UnresolvedName, UnsentCounts,
 };
 pub(crate) use message::{At, Change, Content, Message, MessageState, Pending, Reach};
 
@@ -35,7 +37,7 @@ use crate::editor::Editor;
 use activity::{Activity, Notifier};
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, Zoned};
-use list::{Entry, QueuedMessage};
+use list::{Entry, QueuedMessage, SidebarScroll};
 use memory::Memory;
 use network::Network;
 use overlay::{Layer, Overlays};
@@ -44,13 +46,9 @@ use rustchat_chat::ids::{ConversationId, Seq, UserId};
 use rustchat_client::{Connection, Presence, Recipient};
 
 use search::Search;
-use std::cmp::Reverse;
-use std::collections::BTreeSet;
 
 /// The end of a conversation counts as read after being visible for this long.
 const SEEN_MS: u64 = 1_500;
-/// Conversations get their numbers at login, or after this time without one.
-const NUMBERS_MS: u64 = 2_000;
 /// Where the terminal reports no focus, a key press counts as presence for this long.
 const PRESENT_MS: u64 = 60_000;
 /// How long a hint or an error is shown.
@@ -108,6 +106,7 @@ pub(crate) struct Model {
     pub presence: Presence,
     /// In the order of the list.
     pub chats: Vec<Chat>,
+    pub sidebar: SidebarScroll,
     pub open: Option<ChatKey>,
     /// The conversation that was open before.
     pub last: Option<ChatKey>,
@@ -134,7 +133,8 @@ pub(crate) struct Model {
     pub settings: Settings,
     /// Only lines are written, one for each event, instead of a screen.
     pub is_plain: bool,
-    started_ms: u64,
+    /// The chat chooses the open conversation until the first login or the first input.
+    pub is_starting: bool,
     next_key: u32,
 }
 
@@ -152,6 +152,7 @@ impl Model {
             network: Network::new(now_ms),
             presence: Presence::default(),
             chats: Vec::new(),
+            sidebar: SidebarScroll::default(),
             open: None,
             last: None,
             home: Editor::default(),
@@ -169,7 +170,7 @@ impl Model {
             unsaved: None,
             settings: Settings::default(),
             is_plain: false,
-            started_ms: now_ms,
+            is_starting: false,
             next_key: 0,
         }
     }
@@ -311,24 +312,15 @@ impl Model {
         }
     }
 
-    /// Sorts the newest conversations first, and gives new ones a number, which never changes.
+    /// Sorts the conversations by section and name, so that messages never move one.
     pub(super) fn arrange(&mut self) {
-        // Without a time, the later ID is the newer conversation.
-        let unnumbered = |c: &Chat| (c.number == 0, c.number, Reverse(c.id));
-        self.chats.sort_by_key(|c| (Reverse(c.latest_ms), unnumbered(c), c.key));
-        let known = |c: &Chat| c.peer.is_some() || c.room.is_some() || !c.members.is_empty();
-        let early = self.network.node_id.is_none()
-            && self.now_ms.saturating_sub(self.started_ms) < NUMBERS_MS;
-        if early || !self.chats.iter().any(|c| c.number == 0 && known(c)) {
-            return;
-        }
-        let mut taken: BTreeSet<u32> = self.memory.numbers().collect();
-        taken.extend(self.chats.iter().map(|c| c.number));
-        let mut free = (1..).filter(|n| !taken.contains(n));
-        for chat in self.chats.iter_mut().filter(|c| c.number == 0 && known(c)) {
-            chat.number = free.next().unwrap_or(0);
-        }
-        self.mark_unsaved();
+        self.chats.sort_by(|a, b| (a.section(), &a.title).cmp(&(b.section(), &b.title)));
+    }
+
+    /// The conversation at this position of the list, from 1.
+    #[must_use]
+    pub(super) fn nth(&self, number: usize) -> Option<&Chat> {
+        self.chats.get(number.checked_sub(1)?)
     }
 
     /// The input of the open conversation, or of the search.

@@ -4,6 +4,9 @@ use rustchat_chat::ids::NodeId;
 use rustchat_client::{Connection, Via};
 use rustchat_wire::message::ClusterState;
 
+/// How long a new leader is news, in milliseconds.
+const TAKEOVER_MS: u64 = 10_000;
+
 #[derive(Debug)]
 pub(crate) struct Network {
     pub connection: Connection,
@@ -25,6 +28,8 @@ pub(crate) struct Network {
     pub cluster: Option<ClusterState>,
     /// When the connection or the leader was lost, to report how long the failover took.
     pub lost_at_ms: Option<u64>,
+    /// When another server became the leader.
+    pub takeover_ms: Option<u64>,
 }
 
 impl Network {
@@ -41,7 +46,14 @@ impl Network {
             via: None,
             cluster: None,
             lost_at_ms: None,
+            takeover_ms: None,
         }
+    }
+
+    /// Whether the leader is so new that the status line still names it.
+    #[must_use]
+    pub(crate) fn recent_takeover(&self, now_ms: u64) -> bool {
+        self.takeover_ms.is_some_and(|since| now_ms.saturating_sub(since) < TAKEOVER_MS)
     }
 }
 

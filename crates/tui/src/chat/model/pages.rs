@@ -27,8 +27,8 @@ impl Chat {
 
     /// The highest sequence number that is not loaded; 0 if all are.
     fn last_missing(&self) -> Seq {
-        let pairs = self.messages.keys().rev().zip(Seq::FIRST.through(self.last_seq).rev());
-        self.last_seq - pairs.take_while(|(loaded, seq)| *loaded == seq).count() as u64
+        let gaps = self.messages.gaps(Seq::FIRST..self.last_seq.next());
+        gaps.last().map_or(Seq::ZERO, |gap| gap.end.previous())
     }
 
     /// Whether a message that is not loaded may have changed this one unnoticed.
@@ -38,14 +38,14 @@ impl Chat {
 
     /// The outdated ones among these messages and the loaded messages that are shown with them.
     pub(crate) fn outdated(&self, shown: &[Seq]) -> BTreeSet<Seq> {
+        let last_missing = self.last_missing();
         let mut seqs = BTreeSet::new();
         for message in shown.iter().filter_map(|seq| self.messages.get(seq)) {
             let ids = [message.id].into_iter().chain(message.about);
             let entries =
-                ids.flat_map(|id| self.seqs_by_id.range((id, Seq::ZERO)..=(id, Seq::MAX)));
+                ids.flat_map(|id| self.seqs_by_id.range((id, Seq::ZERO)..(id, last_missing)));
             seqs.extend(entries.map(|(_, seq)| *seq));
         }
-        let last_missing = self.last_missing();
         seqs.retain(|seq| self.is_outdated(*seq, last_missing));
         seqs
     }
@@ -72,7 +72,7 @@ impl Chat {
             if seq <= to || self.messages.contains_key(&seq) {
                 is_new |= self.put(me, seq, message);
             } else {
-                self.seqs_by_id.insert((message.displayed_id(), seq));
+                self.index(seq, &message);
                 self.detached.insert(seq, message);
             }
         }
@@ -86,6 +86,7 @@ impl Chat {
         for entry @ (_, seq) in entries {
             if self.detached.get(&seq).is_some_and(Message::is_change) {
                 self.detached.remove(&seq);
+                self.changes_cache.clear();
                 self.current_to.remove(&seq);
                 self.seqs_by_id.remove(&entry);
             }

@@ -92,11 +92,8 @@ impl Model {
 
     fn recall_from(&mut self, key: ChatKey, name: &str) {
         let Some(saved) = self.memory.conversations.remove(name) else { return };
-        let free = !self.chats.iter().any(|c| c.number == saved.number);
         let Some(chat) = self.chat_mut(key) else { return };
-        if chat.number == 0 && free {
-            chat.number = saved.number;
-        }
+        chat.is_starred |= saved.starred;
         chat.latest_ms = chat.latest_ms.max(saved.latest_ms);
         chat.muted_until_ms = saved.muted_until_ms;
         chat.unread_again = saved.unread_again;
@@ -106,6 +103,14 @@ impl Model {
         }
     }
 
+    /// The conversation that an earlier process had open last, once it is known.
+    #[must_use]
+    pub(crate) fn last_open(&self) -> Option<&Chat> {
+        self.chats
+            .iter()
+            .find(|chat| key_of(chat, self.me).is_some_and(|it| it == self.memory.open))
+    }
+
     /// Everything to be saved.
     #[must_use]
     pub(crate) fn memory(&self) -> Memory {
@@ -113,6 +118,9 @@ impl Model {
         let chats = self.chats.iter().filter(|c| !c.unresolved.as_ref().is_some_and(|w| w.missing));
         let each = chats.filter_map(|chat| Some((key_of(chat, self.me)?, chat.saved())));
         memory.conversations.extend(each);
+        if let Some(open) = self.current().and_then(|chat| key_of(chat, self.me)) {
+            memory.open = open;
+        }
         let draft = self.home.draft();
         let sent = self.home.history().to_vec();
         if !draft.is_empty() || !sent.is_empty() {
@@ -183,7 +191,7 @@ impl Chat {
         SavedChat {
             title: self.title.clone(),
             id: self.id.map(|id| id.to_string()).unwrap_or_default(),
-            number: self.number,
+            starred: self.is_starred,
             latest_ms: self.latest_ms,
             draft,
             answers: answers.map(|id| id.to_string()).unwrap_or_default(),

@@ -25,7 +25,7 @@ pub(crate) fn expire_mutes_and_marks(model: &mut Model) {
 impl Chat {
     /// The newest messages from others that the user has read, at most `limit`.
     pub(crate) fn last_read(&self, me: Option<UserId>, limit: usize) -> Option<UnreadAgain> {
-        let read = self.messages.range(..=self.read).rev().filter(|(_, m)| m.can_be_unread(me));
+        let read = self.messages.shown(..=self.read).rev().filter(|(_, m)| m.can_be_unread(me));
         let seqs: Vec<Seq> = read.take(limit).map(|(seq, _)| *seq).collect();
         let count = u64::try_from(seqs.len()).unwrap_or(u64::MAX);
         seqs.last().map(|first| UnreadAgain { first: *first, count })
@@ -46,7 +46,7 @@ pub(crate) fn update_unread_line(model: &mut Model, key: ChatKey) {
     let known = chat.unread_line.map(|line| line.first).filter(|first| *first > chat.read);
     let mut first = known.unwrap_or(chat.read + 1);
     if chat.messages.contains_key(&first) {
-        let mut unread_messages = chat.messages.range(first..).filter(|(_, m)| m.can_be_unread(me));
+        let mut unread_messages = chat.messages.shown(first..).filter(|(_, m)| m.can_be_unread(me));
         first = unread_messages.next().map_or(first, |(&seq, _)| seq);
     }
     if chat.unread_again.count > 0 {

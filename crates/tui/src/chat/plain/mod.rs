@@ -9,7 +9,7 @@ use super::effects::display::{Surface, copy, notify_methods, reload_settings, sh
 use super::effects::memory_file::MemoryFile;
 use super::effects::notifications::NotifyMethods;
 use super::effects::runner::EffectRunner;
-use super::event_loop::{LoopStep, TICK, client_messages, handle_batch, next_presence};
+use super::event_loop::{LoopStep, client_messages, handle_batch, next_presence, pause};
 use super::model::Model;
 use super::msg::Msg;
 use super::settings::{NotifyMethod, Reload};
@@ -19,11 +19,9 @@ use lines::Lines;
 use printer::Printer;
 use rustchat_chat::text::printable;
 use rustchat_client::{Client, ClientError, ClientEvent};
-use rustchat_os::clock::now_ms;
 use std::collections::VecDeque;
 use std::io::{self, Write};
 use tokio::sync::mpsc;
-use tokio::time::{MissedTickBehavior, interval};
 
 /// The output of plain mode, in place of a screen.
 struct PlainOutput {
@@ -59,11 +57,9 @@ pub(super) async fn show(
     let mut changes = client.changes();
     changes.mark_changed();
     let mut people = client.presence();
-    let mut tick = interval(TICK);
-    tick.set_missed_tick_behavior(MissedTickBehavior::Skip);
     let mut open = true;
     let failed = loop {
-        let mut batch = VecDeque::from([Msg::Now(now_ms())]);
+        let mut batch = VecDeque::new();
         tokio::select! {
             () = exit_signals.signal_while(model.is_composing) => break None,
             typed = input.next(), if !model.is_composing => match typed {
@@ -77,7 +73,7 @@ pub(super) async fn show(
                 open = event.is_some();
                 batch.extend(client_messages(client, event, &mut events));
             }
-            _ = tick.tick() => {}
+            () = pause(printer.next_update_in(model)) => {}
         }
         let next = handle_batch(model, batch, &runner, &mut output);
         // The user's editor may have the terminal. A closed terminal ends the chat.

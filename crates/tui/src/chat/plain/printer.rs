@@ -6,6 +6,7 @@ use crate::chat::model::list::{List, ListKind, members_text};
 use crate::chat::model::network::quorum;
 use crate::chat::model::overlay::{Layer, Overlay};
 use crate::chat::model::search::Progress;
+use crate::chat::model::timers::TICK_MS;
 use crate::chat::model::unread::UNREAD_SHOWN;
 use crate::chat::model::{
     At, Change, Chat, ChatKey, Content, IntentKind, Message, MessageState, Model, Notice, Reach,
@@ -15,7 +16,8 @@ use crate::chat::msg::Msg;
 use crate::chat::text::notes;
 use crate::chat::view::hints::intent_summary;
 use crate::chat::view::layout::Layout;
-use crate::chat::view::timeline::{Frame, Row};
+use crate::chat::view::row::Row;
+use crate::chat::view::timeline::Frame;
 use crate::chat::view::{help, presence, status};
 use rustchat_chat::ids::Seq;
 use rustchat_chat::write::RoomRole;
@@ -158,6 +160,12 @@ impl Printer {
             }
         }
         out
+    }
+
+    /// As [`Model::next_update_in`], with the lines that wait for a state to last.
+    pub(crate) fn next_update_in(&self, model: &Model) -> Option<u64> {
+        let waits = self.connection.next.is_some() || self.state.next.is_some();
+        if waits { Some(TICK_MS) } else { model.next_update_in() }
     }
 
     /// A hint about the pending draft.
@@ -351,8 +359,11 @@ impl Printer {
                     let time = model.settings.clock.text(&model.local(ms));
                     begin.push_str(&format!(", written {}", time.trim_start()));
                 }
-                for sign in chat.annotations(message) {
-                    begin.push_str(&format!(", {sign}"));
+                if chat.is_edited(message) {
+                    begin.push_str(", edited");
+                }
+                for reaction in chat.reactions(message).iter() {
+                    begin.push_str(&format!(", [{} {}]", reaction.label(), reaction.by.len()));
                 }
                 let text = chat.text_of(message).unwrap_or_default();
                 out.extend(text_lines(&format!("{begin}: "), text));
@@ -410,7 +421,7 @@ fn answers(chat: &Chat) -> impl DoubleEndedIterator<Item = &Notice> {
 fn first_shown(chat: &Chat) -> Option<Seq> {
     let unread = chat.unread_line.map(|line| line.first);
     let mut first = None;
-    for (count, (&seq, _)) in chat.messages.iter().rev().enumerate() {
+    for (count, (&seq, _)) in chat.messages.range(..).rev().enumerate() {
         let is_gap = first.is_some_and(|first| seq + 1 != first);
         let is_unread = unread.is_some_and(|unread| seq >= unread);
         if is_gap || count >= UNREAD_SHOWN || count >= SHOWN && !is_unread {

@@ -6,11 +6,12 @@ use crate::chat::effect::RoomsFor;
 use crate::chat::msg::SearchMsg;
 use crate::chat::view::layout::Layout;
 use crate::theme::Role;
+use ratatui::style::Modifier;
 use rustchat_chat::note::Note;
 use rustchat_client::{ClientError, FoundUser, SearchPart, Via};
 use rustchat_testing::hostile::{NAMES, acts, texts};
 
-/// With a list of members, without one, and without a list of conversations.
+/// With names beside the texts, above them, and without a list of conversations.
 const SIZES: [(u16, u16); 3] = [(120, 30), (80, 24), (40, 12)];
 
 /// The text in one part of the screen.
@@ -33,7 +34,7 @@ fn drawn(b: &Bench, name: &str) -> (Buffer, Layout) {
             continue;
         }
         for y in 0..layout.rule.y {
-            assert_eq!(buf[(x.unwrap(), y)].symbol(), "│", "{name}: the edge in row {y}");
+            assert!("│├┤".contains(buf[(x.unwrap(), y)].symbol()), "{name}: the edge in row {y}");
         }
     }
     (buf, layout)
@@ -62,24 +63,19 @@ fn a_message_changes_no_other_part_of_the_screen() {
 
 #[test]
 fn a_message_stays_in_the_column_of_texts() {
-    let columns = |b: &Bench| {
-        let (buf, at) = drawn(b, "columns");
-        // Time, state and name, then two cells: see the constants of the timeline.
-        let before = ratatui::layout::Rect { width: 9 + 5 + 2, ..at.timeline };
-        part(&buf, Some(before))
-    };
     for (name, text) in texts() {
-        let height = text.len() as u16 + 40;
-        let mut b = Bench::new(80, height, 1);
+        let mut b = Bench::new(120, text.len() as u16 + 40, 1);
         b.keys("alt+1");
         b.say(1, BOB, 1, &[&text]);
-        let before = columns(&b);
-        assert_eq!(before.matches("14:02      bob").count(), 1, "{name}");
-        let rest = before.replace("14:02      bob", "");
-        let own = ["Start of your c", "────────────────"]
-            .iter()
-            .fold(rest, |rest, own| rest.replacen(own, "", 1));
-        assert_eq!(own.trim(), "", "{name}");
+        let (mut buf, at) = drawn(&b, name);
+        // Only links go further left, and they are underlined.
+        for cell in buf.content.iter_mut().filter(|it| it.modifier.contains(Modifier::UNDERLINED)) {
+            cell.reset();
+        }
+        // Time, name and sign.
+        let before = part(&buf, Some(ratatui::layout::Rect { width: 15, ..at.timeline }));
+        let words: Vec<_> = before.split([' ', '─']).filter(|word| !word.is_empty()).collect();
+        assert_eq!(words, ["Start", "of", "your", "14:02", "bob"], "{name}");
     }
 }
 
@@ -96,27 +92,27 @@ fn no_message_can_pass_for_a_line_of_the_program() {
     b.after(800);
     b.ready(1);
     let expected = "
- rustchat            │ bob
+ alice@west          │ bob
+                     ├──────────────────────────────────────────────────────────
+ PEOPLE              │
 >1 bob               │
                      │
                      │
                      │
                      │
                      │
-                     │
-                     │
-                     │
-                     │
                      │ Start of your conversation with bob
-                     │──────────────────── Mon 23 Nov 2026 ─────────────────────
-                     │14:02      bob  hello
-                     │                ~ n2 lost: connection reset · connected
-                     │                to n1 after 0.8s
-                     │                14:02 ✓✓ alice  yes, do it
-                     │                ───── 3 new ─────
-                     │           bob  https://example.org/\u{fffd}gpj.exe?a=b
-                     │           bob  ~ n1 leads (term 9)
-                     │ ~ connection to n2 lost · connected to n1 after 0.8s";
+                     │ ─────────────────── Mon 23 Nov 2026 ────────────────────
+                     │ bob 14:02
+                     │   hello
+                     │   ~ n2 lost: connection reset · connected to n1 after
+                     │   0.8s
+                     │   14:02 ✓✓ alice  yes, do it
+                     │   ───── 3 new ─────
+                     │   https://example.org/\u{fffd}gpj.exe?a=b
+                     │   ~ n1 leads (term 9)
+                     │ ~ connection to server 2 lost · connected to server 1
+                     │   after 0.8s";
     let screen = b.screen();
     let seen: Vec<_> = screen.lines().take(21).collect();
     let expected: Vec<_> = expected.lines().skip(1).collect();
@@ -124,11 +120,11 @@ fn no_message_can_pass_for_a_line_of_the_program() {
     let buf = b.draw();
     let system = b.theme.style(Role::System);
     let is_system = |y: u16| {
-        let cell = &buf[(24, y)];
+        let cell = &buf[(25, y)];
         (cell.fg, cell.modifier) == (system.fg.unwrap_or_default(), system.add_modifier)
     };
     let all: Vec<u16> = (0..24).filter(|y| is_system(*y)).collect();
-    assert_eq!(all, [20], "only the program's own line: {system:?}");
+    assert_eq!(all, [19, 20], "only the program's own line: {system:?}");
     let texts = [Role::Text, Role::Dim].map(|role| b.theme.style(role));
     assert!(!texts.contains(&system));
 }
@@ -139,16 +135,15 @@ fn times_are_those_of_the_server() {
     b.keys("alt+1");
     b.after(3 * 3_600_000);
     b.say(1, BOB, 1, &["23:59 sent just now"]);
-    assert!(b.screen().contains("│14:02      bob  23:59 sent just now"), "{}", b.screen());
+    assert!(b.screen().contains("│ bob 14:02\n"), "{}", b.screen());
 }
 
 #[test]
 fn names_titles_reasons_and_errors_are_displayed_harmlessly() {
-    // This size also shows the list of members.
     let (columns, rows) = SIZES[0];
     for (name, text) in texts() {
         let mut b = Bench::new(columns, rows, 2);
-        b.keys("alt+1");
+        b.keys("alt+1 f8");
         b.say(1, BOB, 1, &["hello"]);
         let server = text.clone();
         let ready = |cluster: String| Connection::Ready {

@@ -207,7 +207,7 @@ fn a_reaction_is_named_and_the_same_one_takes_it_back() {
     assert_eq!(b.text(), "");
     let bodies = vec![Body::reaction("👍", id(1))];
     b.tell(ClientEvent::Messages(Run { bodies, ..run(1, ALICE, 3, &[]) }));
-    assert!(b.screen().contains("deploy is out  [👍]"), "{}", b.screen());
+    assert!(b.screen().contains("deploy is out  [👍 1]"), "{}", b.screen());
     b.keys("/react_2_:thumbsup: enter");
     assert_eq!(sent(&mut b), [Body::deletion(id(3))]);
     // The colon that the input begins with may be typed again.

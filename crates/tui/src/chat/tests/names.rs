@@ -50,7 +50,7 @@ fn a_message_is_not_shown_in_a_conversation_that_it_did_not_reach() {
     b.write("bob".into(), 1, "hi");
     b.commit(2, 1, 1);
     let chat = b.model.by_id(conversation(1)).unwrap();
-    assert!(chat.messages.is_empty() && chat.pending.is_empty());
+    assert!(chat.messages.first_seq().is_none() && chat.pending.is_empty());
 }
 
 #[test]

@@ -14,7 +14,7 @@ fn offer_rooms(b: &mut Bench) {
 fn closing_the_help_returns_to_the_search() {
     let mut b = Bench::new(80, 24, 0);
     b.keys("f3 disk f1");
-    assert!(b.screen().contains("saved by most servers"), "{}", b.screen());
+    assert!(b.screen().contains("Main keys"), "{}", b.screen());
     b.keys("esc");
     assert!(b.screen().contains("Enter searches"), "{}", b.screen());
     assert_eq!(b.text(), "disk");

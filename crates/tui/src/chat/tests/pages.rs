@@ -115,7 +115,7 @@ fn a_page_shows_the_later_changes_of_its_messages() {
         stored.page(901, 1_000).into_iter().for_each(|run| b.tell(ClientEvent::Messages(run)));
         b.keys(keys);
         stored.serve(&mut b);
-        shows(&b, "cancelled  edited · [ok]");
+        shows(&b, "cancelled  edited [ok 1]");
         let chat = b.model.current().unwrap();
         assert_eq!((chat.unread(), chat.messages.contains_key(&Seq(500))), (1_000 - read, false));
     }
@@ -144,7 +144,7 @@ fn messages_are_loaded_again_after_a_gap_has_opened_behind_them() {
     stored.extend(2_000, &missed);
     b.talk(1, &[ALICE, BOB], 2_000, 1_000);
     stored.serve(&mut b);
-    for text in ["cancelled  edited\n", "bob  (deleted)", "fourth  edited"] {
+    for text in ["cancelled  edited\n", "   (deleted)", "fourth  edited"] {
         shows(&b, text);
     }
     // The last edit is undone, which brings back one that no page has had.
@@ -171,5 +171,8 @@ fn plain_mode_writes_a_message_once_its_changes_and_its_quote_are_known() {
     }
     let lines = lines.join("\n");
     assert!(lines.contains("answering \"bob: cancelled\": why?"), "{lines}");
-    assert!(lines.contains("bob, edited, [ok]: cancelled") && !lines.contains("at 14"), "{lines}");
+    assert!(
+        lines.contains("bob, edited, [ok 1]: cancelled") && !lines.contains("at 14"),
+        "{lines}"
+    );
 }

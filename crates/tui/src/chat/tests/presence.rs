@@ -34,11 +34,12 @@ fn has(b: &Bench, text: &str) -> bool {
 #[test]
 fn marks_show_who_is_online() {
     let mut b = together(120, 24);
+    b.keys("f8");
     let screen = b.screen();
-    let column = |row: &str| row.chars().skip(106).collect::<String>();
+    let column = |row: &str| row.chars().skip(102).collect::<String>();
     let column: Vec<String> = screen.lines().take(5).map(column).collect();
     assert_eq!(column, ["OWNERS", "bob ●", "MEMBERS", "alice", "carol ○"], "{screen}");
-    for text in ["bob ●  ", "carol ○  ", "3 members, 2 online │"] {
+    for text in ["bob ●  ", "carol ○  ", "2 of 3 online │"] {
         assert!(screen.contains(text), "{text}: {screen}");
     }
     // Without a connection, presence is unknown.
@@ -67,10 +68,11 @@ fn a_long_name_leaves_room_for_the_mark() {
 #[test]
 fn larger_rooms_have_a_number_and_marks_on_request() {
     let mut b = together(120, 24);
+    b.keys("f8");
     let mut ops = room(OPS, "ops", &[], 0, 0);
     ops.room.as_mut().unwrap().members = 50;
     b.tell(ClientEvent::Conversation(ops));
-    assert!(has(&b, "50 members, 31 online"), "{}", b.screen());
+    assert!(has(&b, "31 of 50 online"), "{}", b.screen());
     b.keys("/who enter");
     let members = (1..=50).map(|who| member(who, RoomRole::Member)).collect();
     b.msg(Msg::Members { room: conversation(OPS), result: Ok(members) });
@@ -83,10 +85,10 @@ fn larger_rooms_have_a_number_and_marks_on_request() {
 fn the_status_line_says_who_is_writing_here() {
     let mut b = together(80, 24);
     let cases: [(&[u64], &str); 4] = [
-        (&[BOB], "│ bob is writing │ west"),
-        (&[BOB, 3], "│ bob and carol are writing │ west"),
-        (&[BOB, 3, 4], "│ 3 people are writing │ west"),
-        (&[], "▸ n1 t8 │ west"),
+        (&[BOB], "│ bob is writing  "),
+        (&[BOB, 3], "│ bob and carol are writing  "),
+        (&[BOB, 3, 4], "│ 3 people are writing  "),
+        (&[], " connected  "),
     ];
     for (who, says) in cases {
         tell(&mut b, &[BOB], who);

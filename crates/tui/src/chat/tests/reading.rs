@@ -65,33 +65,33 @@ fn reading_screen_at_80x24() {
     expect(
         &b.screen(),
         "
- rustchat            │ bob
->1 bob               │ Start of your conversation with bob
-                     │──────────────────── Mon 23 Nov 2026 ─────────────────────
-                     │14:02      bob  **Deploy** at _noon_:
-                     │                - `make release`
-                     │                > who watches?
-                     │           bob  runbook: https://wiki.example/runbook/wit
-                     │                h/a/long/path/that/does/not/fit
-                     │           bob  line 1
-                     │                line 2
-                     │                line 3
-                     │                line 4
-                     │                line 5
-                     │                line 6
-                     │                line 7
-                     │                line 8
-                     │                line 9
-                     │                line 10
-                     │                line 11
-                     │                line 12
-                     │                ▸ 18 more lines
+ alice@west          │ bob
+                     ├ bob ───────────────────────────── Mon 23 Nov 2026 14:02 ─
+ PEOPLE              │   **Deploy** at _noon_:
+>1 bob               │   - `make release`
+                     │   > who watches?
+                     │   runbook:
+                     │https://wiki.example/runbook/with/a/long/path/that/does/no
+                     │t/fit
+                     │   line 1
+                     │   line 2
+                     │   line 3
+                     │   line 4
+                     │   line 5
+                     │   line 6
+                     │   line 7
+                     │   line 8
+                     │   line 9
+                     │   line 10
+                     │   line 11
+                     │   line 12
+                     │   ▸ 18 more lines
 ─ bob 14:02: read · y copies · ? all keys ──────────────────────────────────────
- alice@n2 ▸ n1 t8 │ west                                                F1 help
+ connected                                                              F1 help
 >",
     );
     b.keys("enter");
-    assert!(b.screen().contains("line 20") && !b.screen().contains("more lines"), "{}", b.screen());
+    assert!(b.screen().contains("line 19") && !b.screen().contains("more lines"), "{}", b.screen());
     b.keys("enter k u");
     assert_eq!(copied(&mut b), ["https://wiki.example/runbook/with/a/long/path/that/does/not/fit"]);
 }
@@ -107,19 +107,20 @@ fn bare_view_at_120x40() {
     b.keys("f5");
     let screen = b.screen();
     let rows: Vec<&str> = screen.lines().collect();
-    assert!(rows[1..30].iter().all(|row| row.is_empty()), "{screen}");
+    assert!(rows[2..29].iter().all(|row| row.is_empty()), "{screen}");
     expect(
-        &rows[30..].join("\n"),
+        &rows[29..].join("\n"),
         "
  Start of your conversation with bob
-─────────────────────────────────────────────────── Mon 23 Nov 2026 ────────────────────────────────────────────────────
-14:02      bob
-**see** https://example.org/01234567890123456789012345678901234567890123456789012345678901234567890123456789012345678901
-23456789012345678901234567890123456789
-      ✓  alice
+ ────────────────────────────────────────────────── Mon 23 Nov 2026 ───────────────────────────────────────────────────
+bob 14:02
+**see**
+https://example.org/0123456789012345678901234567890123456789012345678901234567890123456789012345678901234567890123456789
+012345678901234567890123456789
+alice 14:02 ✓
 thanks
 ─ The mouse now selects text alone. F5 brings the rest back ────────────────────────────────────────────────────────────
- alice@n2 ▸ n1 t8 │ west                                                                                        F1 help
+ connected                                                                                                      F1 help
 >",
     );
     b.keys("f5");
@@ -187,7 +188,7 @@ fn the_selected_message_stays_in_view() {
         b.keys("k");
         assert!(b.screen().contains(&format!("message {n}.")), "{n}: {}", b.screen());
     }
-    assert!(b.screen().contains("message 19."), "the view moves as little as it can");
+    assert!(b.screen().contains("message 18."), "the view moves as little as it can");
     b.keys("pgdn pgdn");
     assert!(b.screen().contains("message 21."), "{}", b.screen());
     b.keys("end");
@@ -297,7 +298,7 @@ fn emoji_are_typed_by_name() {
     assert_eq!(b.text(), "at 10:30:15 std::io::x");
     b.say(1, BOB, 1, &["up 🚀"]);
     b.keys("ctrl+u /emoji enter");
-    assert!(b.screen().contains("bob  up :rocket:"), "{}", b.screen());
+    assert!(b.screen().contains("up :rocket:"), "{}", b.screen());
 }
 
 #[test]
@@ -339,7 +340,7 @@ fn a_text_too_long_for_a_message_can_be_sent_and_read_as_one() {
     assert_eq!((sent.len(), b.text()), (4, ""));
     b.say(1, BOB, 1, &sent.iter().map(String::as_str).collect::<Vec<_>>());
     let screen = b.screen();
-    assert!(screen.contains("bob  [1/4]") && screen.contains("bob  [4/4]"), "{screen}");
+    assert!(screen.contains("  [1/4]") && screen.contains("  [4/4]"), "{screen}");
     b.keys("ctrl+o k y");
     assert_eq!(copied(&mut b), [text]);
 }
@@ -351,9 +352,9 @@ fn marks_are_styles_and_none_looks_like_the_program() {
         b.theme = Theme::choose(Some(theme), |_| None).unwrap();
         b.say(1, BOB, 1, &["**b** _i_ `c`", "> _q_"]);
         let buf = b.draw();
-        let y = rows(&buf).iter().position(|row| row.contains("bob  **b** _i_ `c`")).unwrap();
-        // The texts begin in column 38.
-        let style = |x: u16, row| buf[(38 + x, u16::try_from(y + row).unwrap())].style();
+        let y = rows(&buf).iter().position(|row| row.contains("**b** _i_ `c`")).unwrap();
+        // The texts begin in column 25.
+        let style = |x: u16, row| buf[(25 + x, u16::try_from(y + row).unwrap())].style();
         assert!(style(2, 0).add_modifier.contains(Modifier::BOLD), "{theme}");
         let plain = style(5, 0);
         assert!(style(7, 0) != plain && style(11, 0) != plain, "{theme}");

@@ -75,7 +75,7 @@ fn busy(columns: u16, rows: u16) -> Bench {
     b.post(OPS, BOB, 5, texts(&["@alice look at db2 please"]));
     b.ready(2);
     b.post(OPS, 3, 6, texts(&["it is back"]));
-    b.keys("alt+1");
+    b.keys("/switch_#ops enter");
     let open = b.model.open.unwrap();
     let sender_name = String::from("bob");
     let bodies = vec![Note::Created.body(), Body::text("hello")];
@@ -92,45 +92,47 @@ fn busy(columns: u16, rows: u16) -> Bench {
 fn room_screen_at_80x24() {
     let screen = busy(80, 24).screen();
     let expected = "
- rustchat            │ #ops  what runs and what does not              4 members
->1 #ops         3 @1 │
- 2 bob               │
+ alice@west          │ #ops  what runs and what does not              4 members
+                     ├──────────────────────────────────────────────────────────
+ ROOMS               │
+ 1 #lounge   invited │
+>2 #ops         3 @1 │
  3 #random         7 │
- 4 #lounge   invited │
-                     │
-                     │
-                     │
-                     │
-                     │
-                     │
                      │ Start of #ops
-                     │──────────────────── Mon 23 Nov 2026 ─────────────────────
-                     │14:02               *  bob created the room
-                     │                  bob  hello
-                     │                    *  dave joined
-                     │───────────────────────── 3 new ──────────────────────────
-                     │14:02           carol  the disk of db2 is full
-                     │      @           bob  @alice look at db2 please
-                     │                carol  it is back
-                     │      ✓         alice  thanks  read by 1 of 3
+ PEOPLE              │ ─────────────────── Mon 23 Nov 2026 ────────────────────
+ 4 bob               │ * bob created the room  14:02
+                     │ bob 14:02
+                     │   hello
+                     │ * dave joined
+                     │ ──────────────────────── 3 new ─────────────────────────
+                     │ carol 14:02
+                     │   the disk of db2 is full
+                     │ bob 14:02
+                     │ @ @alice look at db2 please
+                     │ carol 14:02
+                     │   it is back
+                     │ alice 14:02
+                     │ ✓ thanks                                  read by 1 of 3
 ─────────────────────┴──────────────────────────────────────────────────────────
- alice@n2 ▸ n1 t8 │ unread 3 │ west                                     F1 help
+ connected │ unread 3                                                   F1 help
 >";
     assert!(screen == expected.trim_start_matches('\n'), "\n{screen}\n--- expected:{expected}");
 }
 
 #[test]
 fn a_wide_screen_has_the_members_by_role() {
-    let b = busy(120, 40);
+    let mut b = busy(120, 40);
+    assert!(!b.screen().contains("OWNERS"), "until asked: {}", b.screen());
+    b.keys("f8");
     let screen = b.screen();
-    let right = |row: &str| row.chars().skip(106).collect::<String>();
+    let right = |row: &str| row.chars().skip(102).collect::<String>();
     let column: Vec<String> = screen.lines().take(7).map(right).collect();
     assert_eq!(column, ["OWNERS", "bob", "MEMBERS", "alice", "carol", "dave", ""], "{screen}");
     let header = screen.lines().next().unwrap();
     assert!(header.contains("│ #ops  what runs and what does not   "), "{header}");
     assert!(header.contains("   4 members │ OWNERS"), "{header}");
-    assert!(screen.contains("│14:02           carol  the disk of db2 is full"), "{screen}");
-    assert!(screen.contains("│      ✓         alice  thanks  read by 1 of 3"), "{screen}");
+    assert!(screen.contains("│ 14:02        carol    the disk of db2 is full"), "{screen}");
+    assert!(screen.contains("alice  ✓ thanks   "), "{screen}");
 }
 
 #[test]
@@ -138,11 +140,11 @@ fn a_mention_stands_out_without_colour_too() {
     let mut b = busy(80, 24);
     b.theme = Theme::choose(Some("mono"), |_| None).unwrap();
     let buf = b.draw();
-    let y = rows(&buf).iter().position(|row| row.contains("@           bob  @alice")).unwrap();
+    let y = rows(&buf).iter().position(|row| row.contains("│ @ @alice")).unwrap();
     let y = u16::try_from(y).unwrap();
-    let bold = b.theme.style(Role::Title).add_modifier;
-    assert!(!bold.is_empty());
-    assert_eq!((buf[(45, y)].modifier, buf[(45, y + 1)].modifier.is_empty()), (bold, true));
+    let marked = b.theme.style(Role::Mention).add_modifier;
+    assert!(!marked.is_empty());
+    assert_eq!((buf[(25, y)].modifier, buf[(32, y)].modifier.is_empty()), (marked, true));
 }
 
 #[test]
@@ -196,7 +198,7 @@ fn each_room_counts_what_the_user_wants() {
     for (notify, status, tab) in [
         (Notify::All, "│ unread 3 ", "#ops"),
         (Notify::Mentions, "│ unread 1 ", "#ops"),
-        (Notify::Nothing, "│ west ", ""),
+        (Notify::Nothing, " connected   ", ""),
     ] {
         let mut b = Bench::cold(80, 24);
         b.talk(1, &[ALICE, BOB], 0, 0);
@@ -206,7 +208,7 @@ fn each_room_counts_what_the_user_wants() {
         assert!(b.screen().contains(status), "{notify:?}: {}", b.screen());
         assert!(b.screen().contains("#ops         3 @1 │"), "{}", b.screen());
         let dim = b.theme.style(Role::Dim).fg;
-        assert_eq!(Some(b.draw()[(3, 1)].fg) == dim, notify == Notify::Nothing);
+        assert_eq!(Some(b.draw()[(3, 3)].fg) == dim, notify == Notify::Nothing);
         b.keys("tab");
         assert_eq!(b.model.current().map_or("", |chat| &chat.title), tab, "{notify:?}");
     }
@@ -227,7 +229,7 @@ fn many_joins_share_one_line_and_are_never_unread() {
     b.after(READ_AFTER_MS);
     let screen = b.screen();
     assert_eq!(screen.matches("joined").count(), 1, "{screen}");
-    assert!(screen.contains("  *  user00 and 12 others joined"), "{screen}");
+    assert!(screen.contains(" * user00 and 12 others joined"), "{screen}");
     assert!(screen.contains("15 members"), "{screen}");
     assert_eq!((chat(&b, "#ops").unread(), marks(&b)), (0, vec![]));
     b.post(OPS, BOB, 15, texts(&["welcome"]));
@@ -254,7 +256,7 @@ fn scrolling_over_notes_comes_back_to_the_same_rows() {
     for _ in 0..60 {
         b.keys("pgdn");
     }
-    assert!(b.screen().contains("bob  last"), "{}", b.screen());
+    assert!(b.screen().contains("   last"), "{}", b.screen());
     assert!(b.screen().matches("bob joined").count() <= 4, "{}", b.screen());
 }
 
@@ -306,7 +308,7 @@ fn unpushed_messages_are_loaded_on_reading() {
 
 #[test]
 fn in_a_large_room_a_message_is_only_committed() {
-    for (members, words) in [(20, "thanks  read by 1 of 2"), (21, "thanks")] {
+    for (members, words) in [(20, "  read by 1 of 2"), (21, "thanks")] {
         let mut b = Bench::cold(80, 24);
         b.talk(1, &[ALICE, BOB], 0, 0);
         describe(&mut b, room(OPS, "ops", &[BOB, ALICE, 3], 0, 0), |info| info.members = members);
@@ -336,7 +338,7 @@ fn a_message_to_another_cluster_has_its_mark_at_once_and_its_place_later() {
     b.post(OPS, BOB, 1, texts(&["anybody there?"]));
     let screen = b.screen();
     let row = |text: &str| screen.lines().position(|row| row.contains(text)).expect(&screen);
-    assert!(row("✓         alice  can you hear me?") > row("bob  anybody there?"), "{screen}");
+    assert!(row("✓ can you hear me?") > row("anybody there?"), "{screen}");
     assert_eq!(
         chat(&b, "#ops@west").unsent(),
         UnsentCounts::default(),
@@ -521,7 +523,7 @@ fn a_room_that_does_not_exist_brings_the_command_back() {
         b.msg(Msg::Joined { chat, result: Err(ClientError::Refused(refusal)) });
         assert!(b.flash().starts_with(says), "{}", b.flash());
         assert_eq!(b.text(), "/join #oops");
-        b.keys("ctrl+u alt+1");
+        b.keys("ctrl+u /switch_bob enter");
         assert_eq!(titles(&b), ["bob"], "it was never there");
     }
 }
@@ -543,7 +545,7 @@ fn an_invitation_is_accepted_with_enter() {
     assert!(b.effects.contains(&Effect::Join { chat, name: "#lounge".into() }));
     describe(&mut b, room(4, "lounge", &[BOB, ALICE], 10, 10), |info| info.visible_from = 10);
     b.post(4, ALICE, 10, vec![Note::Joined.body()]);
-    assert!(b.screen().contains("*  alice joined"), "{}", b.screen());
+    assert!(b.screen().contains("* alice joined"), "{}", b.screen());
 }
 
 #[test]
@@ -563,27 +565,6 @@ fn a_room_that_was_left_disappears_once_another_is_open() {
     assert_eq!(titles(&b).len(), 3, "the list is not complete yet");
     b.ready(3);
     assert!(titles(&b).contains(&"#talk") && !titles(&b).contains(&"#news"), "{:?}", titles(&b));
-}
-
-#[test]
-fn numbers_of_rooms_stay_after_a_restart() {
-    let mut b = Bench::cold(80, 24);
-    for (n, name) in [(2, "ops"), (3, "news")] {
-        // The server does not list the members of large rooms.
-        describe(&mut b, room(n, name, &[], 1, 1), |info| info.members = 50);
-    }
-    b.ready(2);
-    b.keys("alt+2");
-    let second = b.model.current().unwrap().title.clone();
-    let memory = b.model.memory();
-    let mut b = Bench::cold(80, 24);
-    b.model.restore(memory);
-    describe(&mut b, room(4, "new", &[], 1, 1), |info| info.members = 50);
-    describe(&mut b, room(3, "news", &[], 1, 1), |info| info.members = 50);
-    describe(&mut b, room(2, "ops", &[], 1, 1), |info| info.members = 50);
-    b.ready(2);
-    b.keys("alt+2");
-    assert_eq!(b.model.current().unwrap().title, second);
 }
 
 #[test]

@@ -44,28 +44,28 @@ fn chat_screen_at_80x24() {
     expect(
         &b,
         "
- rustchat            │ bob
+ alice@west          │ bob
+                     ├──────────────────────────────────────────────────────────
+ PEOPLE              │
 >1 bob             . │
  2 carol           3 │
  3 dave            ✎ │
-                     │
-                     │
-                     │
-                     │
-                     │
                      │ Start of your conversation with bob
-                     │──────────────────── Mon 23 Nov 2026 ─────────────────────
-                     │14:02      bob  deploy of 1.4 is out
-                     │           bob  https://wiki.example/runbook/with/a/long/
-                     │                path/that/does/not/fit
-                     │      ✓✓ alice  thanks, watching it
-                     │      ✓✓ alice  日本語 👩‍💻 ok
-                     │      ✓  alice  rolling back
-                     │ ~ connection to n2 lost · connected to n1 after 0.8s ·
-                     │   n1 leads (term 8)
-                     │14:02 .  alice  is it back?
+                     │ ─────────────────── Mon 23 Nov 2026 ────────────────────
+                     │ bob 14:02
+                     │   deploy of 1.4 is out
+                     │https://wiki.example/runbook/with/a/long/path/that/does/no
+                     │t/fit
+                     │ alice 14:02
+                     │   thanks, watching it
+                     │   日本語 👩‍💻 ok
+                     │ ✓ rolling back
+                     │ ~ connection to server 2 lost · connected to server 1
+                     │   after 0.8s · server 1 leads
+                     │ alice 14:02
+                     │ . is it back?
 ─────────────────────┴──────────────────────────────────────────────────────────
- alice@n1 ▸ n1 t8 │ unread 3 │ 1 queued │ west                          F1 help
+ connected · server 1 has taken over │ unread 3 │ 1 queued              F1 help
 > two
   lines",
     );
@@ -75,7 +75,7 @@ fn chat_screen_at_80x24() {
 fn the_members_of_a_room_are_on_the_right_of_a_wide_screen() {
     let mut b = busy(120, 14);
     let texts = |b: &Bench| b.screen().lines().nth(2).unwrap().to_owned();
-    assert!(!b.screen().contains("MEMBERS"), "two people know each other: {}", b.screen());
+    b.keys("/members enter");
     b.talk(9, &[ALICE, BOB, 3], 0, 0);
     b.model.open = b.model.chats.iter().find(|c| c.members.len() == 3).map(|c| c.key);
     assert!(b.screen().lines().next().unwrap().ends_with("│ MEMBERS"), "{}", b.screen());
@@ -94,11 +94,11 @@ fn a_narrow_screen_has_the_timeline_and_the_unread_count() {
         "
  bob
  Start of your conversation with bob
-─────────── Mon 23 Nov 2026 ────────────
-14:02      bob  a text that is longer
-                than the line
+ ────────── Mon 23 Nov 2026 ───────────
+ bob 14:02
+   a text that is longer than the line
 ────────────────────────────────────────
- alice@n2 ▸ n1 t8 │ unread 2 │ west
+ connected │ unread 2           F1 help
 >",
     );
 }
@@ -145,16 +145,13 @@ fn the_status_line_shows_the_state_of_the_connection() {
     assert_eq!(status(&b), (format!(" Looking for a server{:>78}", "F1 help"), Role::Warning));
     b.ready(2);
     b.cluster(Some(1), 8, 3);
-    assert!(status(&b).0.starts_with(" alice@n2 ▸ n1 t8 │ west "), "{}", status(&b).0);
-    assert_eq!(status(&b).1, Role::Good);
-    b.cluster(None, 9, 2);
-    assert!(status(&b).0.starts_with(" alice@n2 ▸ no leader t9 "));
+    assert!(status(&b).0.starts_with(" connected  "), "{}", status(&b).0);
     b.talk(1, &[ALICE, BOB], 0, 0);
     b.queue(1, 1, "a");
     b.queue(1, 2, "b");
     b.cluster(None, 9, 1);
     let (row, role) = status(&b);
-    let status_text = " No majority (1 of 3 servers up). New messages wait here │ 2 queued │ west ";
+    let status_text = " No majority (1 of 3 servers up). New messages wait here │ 2 queued  ";
     assert!(row.starts_with(status_text), "{row}");
     assert_eq!(role, Role::Error);
 }
@@ -189,7 +186,7 @@ fn the_status_line_does_not_flicker_without_a_majority() {
     };
     tries(&mut b, &mut seen, 60, true);
     let no_majority = "No majority (1 of 3 servers up). New messages wait here";
-    assert_eq!(seen, ["alice@n2 ▸ n1 t8", no_majority]);
+    assert_eq!(seen, ["connected", no_majority]);
     seen.clear();
     tries(&mut b, &mut seen, 60, false);
     assert_eq!(seen, [no_majority, "Offline: no connection to a server. New messages wait here"]);
@@ -200,7 +197,7 @@ fn the_status_line_does_not_flicker_without_a_majority() {
     b.after(100);
     b.ready(1);
     watch(&mut b, &mut seen, ClientEvent::Connection(Connection::Discovering));
-    assert_eq!(seen, ["alice@n3 ▸ n3 t10", "alice@n1 ▸ n3 t10"], "a quick change is no news");
+    assert_eq!(seen, ["connected · server 3 has taken over"], "a quick change is no news");
 }
 
 #[test]
@@ -214,8 +211,8 @@ fn the_plain_screen_is_ascii_alone() {
         let screen = b.screen().replace("日本語 👩‍💻", "").replace("日本語", "");
         assert_eq!(screen.chars().find(|c| !c.is_ascii()), None, "{screen}");
     }
-    assert!(b.screen().contains("r  alice  thanks, watching it"), "{}", b.screen());
-    assert!(b.screen().contains(" 3 dave            e |"), "{}", b.screen());
+    assert!(b.screen().contains("alice    thanks, watching it"), "{}", b.screen());
+    assert!(b.screen().contains(" 3 dave              e |"), "{}", b.screen());
 }
 
 #[test]
@@ -223,7 +220,7 @@ fn a_narrow_status_line_keeps_connection_and_unread() {
     let mut b = Bench::new(60, 10, 0);
     b.talk(2, &[ALICE, 3], 7, 0);
     b.queue(1, 1, "a");
-    assert!(status(&b).0.contains("│ unread 7 │ 1 queued │ west"), "{}", status(&b).0);
+    assert!(status(&b).0.contains("│ unread 7 │ 1 queued "), "{}", status(&b).0);
     b.cluster(None, 9, 1);
     let row = status(&b).0;
     assert_eq!(row, " No majority (1 of 3 servers up). Ne… │ unread 7 │ 1 queued");
@@ -289,8 +286,8 @@ fn a_guest_sees_which_cluster_relays() {
         let mut b = guest(columns, rows);
         b.cluster(Some(1), 8, 3);
         let (row, role) = status(&b);
-        assert!(row.starts_with(" alice@east via west n2 ▸ n1 t8 │ east "), "{row}");
-        assert_eq!(role, Role::Good);
+        assert!(row.starts_with(" connected via west  "), "{row}");
+        assert_eq!(role, Role::Dim);
         b.keys("'/status enter");
         let answer = "connected to n1 of east via west n2 at";
         assert!(b.screen().contains(answer), "{}", b.screen());
@@ -326,16 +323,15 @@ fn a_guest_whose_home_is_away_sees_what_works_and_what_does_not() {
         assert_eq!(role, Role::Warning);
         assert_eq!(notices(&b), 1, "{}", b.screen());
         b.ready(1);
-        assert!(status(&b).0.starts_with(" alice@n1"), "{}", status(&b).0);
+        assert!(status(&b).0.starts_with(" connected"), "{}", status(&b).0);
     }
 }
 
 #[test]
 fn each_theme_shows_the_same_in_its_own_way() {
-    let signs = ["│      ✓✓ alice  thanks", "│      ✓  alice  rolling back", "dave            ✎ │"];
-    let letters =
-        ["│      r  alice  thanks", "│      c  alice  rolling back", "dave            e │"];
-    let ascii = ["|      r  alice  thanks", "|      c  alice  rolling back", "dave            e |"];
+    let signs = ["│ . is it back?", "│ ✓ rolling back", "dave            ✎ │"];
+    let letters = ["│ . is it back?", "│ c rolling back", "dave            e │"];
+    let ascii = ["| . is it back?", "| c rolling back", "dave            e |"];
     for (name, is_coloured, expected) in [
         ("auto", true, signs),
         ("dark", true, signs),

@@ -159,41 +159,6 @@ fn no_answer_moves_what_is_being_typed() {
 }
 
 #[test]
-fn numbers_stay_with_their_conversations() {
-    let mut b = Bench::cold(80, 24);
-    b.talk(1, &[ALICE, BOB], 0, 0);
-    b.talk(2, &[ALICE, 3], 0, 0);
-    b.ready(2);
-    b.keys("alt+1");
-    assert_eq!(title(&b), "carol", "of two without a message the newer one");
-    b.say(1, BOB, 1, &["newest"]);
-    b.talk(3, &[ALICE], 0, 0);
-    b.say(3, ALICE, 1, &["a note"]);
-    let list = |b: &Bench| {
-        let screen = b.screen();
-        let rows = screen.lines().skip(1).take(3).map(|row| row[..12].trim_end().to_owned());
-        rows.collect::<Vec<_>>()
-    };
-    assert_eq!(list(&b), [" 2 bob", " 3 alice (yo", ">1 carol"], "the newest first");
-    b.keys("alt+2");
-    assert_eq!(title(&b), "bob");
-    // After a restart, conversations arrive in another order, and a new user has written.
-    let memory = b.model.memory();
-    let mut b = Bench::cold(80, 24);
-    b.model.restore(memory);
-    b.talk(4, &[ALICE, 4], 0, 0);
-    b.say(4, 4, 1, &["hello"]);
-    b.talk(3, &[ALICE], 1, 1);
-    b.talk(2, &[ALICE, 3], 0, 0);
-    b.talk(1, &[ALICE, BOB], 1, 1);
-    b.ready(2);
-    for (key, name) in [("alt+1", "carol"), ("alt+2", "bob"), ("alt+4", "dave")] {
-        b.keys(key);
-        assert_eq!(title(&b), name, "{key}");
-    }
-}
-
-#[test]
 fn drafts_and_history_are_there_after_a_restart() {
     let mut b = Bench::new(80, 24, 0);
     b.keys("for_nobody alt+1 sent enter draft /msg enter");
@@ -315,7 +280,9 @@ fn tab_goes_to_the_oldest_unread_and_completes_what_is_written() {
     b.say(2, 3, 1, &["newer"]);
     b.say(1, BOB, 1, &["older"]);
     let carol = b.model.chats.iter_mut().find(|chat| chat.title == "carol").unwrap();
-    carol.messages.get_mut(&Seq(1)).unwrap().at_ms += 5;
+    let mut later = carol.messages.get(&Seq(1)).unwrap().clone();
+    later.at_ms += 5;
+    carol.messages.insert(Seq(1), later);
     b.keys("tab");
     assert_eq!(b.model.current().unwrap().title, "bob");
     b.keys("tab");
@@ -372,7 +339,7 @@ fn a_failed_message_can_be_sent_again_or_dropped() {
     }
     b.refuse(1, Refusal::NotMember);
     b.refuse(2, Refusal::NotMember);
-    assert!(b.screen().contains("!  alice  lost"), "{}", b.screen());
+    assert!(b.screen().contains("! lost"), "{}", b.screen());
     assert!(b.screen().contains("▸ not sent: you are not a member"), "{}", b.screen());
     assert_eq!(b.model.unsent(), UnsentCounts { waiting: 1, failed: 2 });
     b.keys("/retry enter /discard enter");
@@ -400,9 +367,9 @@ fn a_text_that_did_not_reach_the_disk_comes_back() {
 fn the_help_opens_scrolls_and_closes_and_takes_no_text() {
     let mut b = Bench::new(80, 24, 0);
     b.keys("f1");
+    assert!(b.screen().contains("Main keys"), "{}", b.screen());
+    b.keys(&"pgdn ".repeat(20));
     assert!(b.screen().contains("saved by most servers"), "{}", b.screen());
-    b.keys("pgdn pgdn pgdn pgdn pgdn pgdn pgdn pgdn");
-    assert!(b.screen().contains("/quit"), "{}", b.screen());
     b.keys("esc");
     assert!(b.model.overlays.front().is_none());
     b.keys("/help enter x");
@@ -434,10 +401,15 @@ fn every_key_of_the_help_does_something() {
             keymap::Action::Edit(Edit::LineStart | Edit::CutToStart) => b.keys("end"),
             keymap::Action::FirstUnread => b.keys("alt+2 ctrl+end"),
             keymap::Action::Nth(_) => b.keys("alt+2"),
+            keymap::Action::CodeLeft | keymap::Action::CodeRight => {
+                b.say(1, BOB, 41, &[&format!("```\n{}\n```", "code ".repeat(40))]);
+                b.keys("shift+right");
+            }
             _ => {}
         }
         let state = |b: &Bench| {
-            let chat = b.model.current().map(|c| (c.key, c.scroll, c.selection.clone()));
+            let chat =
+                b.model.current().map(|c| (c.key, c.scroll, c.code_column, c.selection.clone()));
             let editor = b.model.editor();
             let text = (editor.text().to_owned(), editor.before_cursor().len());
             let model = &b.model;

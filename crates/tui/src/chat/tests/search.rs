@@ -42,7 +42,7 @@ fn results_have_the_chosen_time_format() {
     b.model.settings.clock = Clock::new("12h").unwrap();
     b.keys("ctrl+s disk enter");
     found(&mut b, vec![run(1, BOB, 5, &["Disk?"])]);
-    assert_eq!(right(&b)[1], "> 02:02 PM bob: Disk?");
+    assert_eq!(right(&b)[2], "> 02:02 PM bob: Disk?");
 }
 
 #[test]
@@ -59,7 +59,7 @@ fn results_fill_the_timeline_of_a_small_screen() {
     found(&mut b, vec![run(1, ALICE, 4, &["which\ndisk do you mean"])]);
     let rows = right(&b);
     assert_eq!(
-        rows[..5],
+        [&rows[..1], &rows[2..6]].concat(),
         [
             " search               Enter opens the message, Esc closes",
             "> 14:02   #ops carol: the disk of db2 is full",
@@ -79,15 +79,15 @@ fn a_wide_screen_keeps_its_lists_beside_the_results() {
     let mut b = Bench::new(120, 40, 0);
     b.tell(ClientEvent::Conversation(room(11, "ops", &[ALICE, BOB, 3], 0, 0)));
     b.model.open = b.model.chats.iter().find(|chat| chat.room.is_some()).map(|chat| chat.key);
-    b.keys("/search_disk enter");
+    b.keys("f8 /search_disk enter");
     found(&mut b, (1..=50).rev().map(|seq| run(1, BOB, seq, &["disk full"])).collect());
     let shown = |b: &Bench| right(b).iter().filter(|row| row.contains("disk full")).count();
-    assert_eq!(shown(&b), 35);
+    assert_eq!(shown(&b), 34);
     let first = b.screen().lines().next().unwrap().to_owned();
-    assert!(first.starts_with(" rustchat") && first.ends_with("│ OWNERS"), "{first}");
+    assert!(first.starts_with(" alice") && first.ends_with("│ OWNERS"), "{first}");
     b.keys("pgdn down");
-    assert_eq!(shown(&b), 15, "the second page");
-    assert!(right(&b)[2].starts_with("> 14:02   bob: disk full"), "{}", b.screen());
+    assert_eq!(shown(&b), 16, "the second page");
+    assert!(right(&b)[3].starts_with("> 14:02   bob: disk full"), "{}", b.screen());
 }
 
 #[test]
@@ -106,7 +106,7 @@ fn enter_opens_the_message_with_those_around_it() {
     let texts: Vec<&str> = texts.iter().map(String::as_str).collect();
     b.msg(Msg::Page { chat, result: Ok(vec![run(1, BOB, 150, &texts)]) });
     let rows = right(&b);
-    assert!(rows[1].ends_with("disk 194") && rows[7].ends_with("disk 200"), "{}", b.screen());
+    assert!(rows[2].ends_with("disk 194") && rows[8].ends_with("disk 200"), "{}", b.screen());
     b.keys("ctrl+s");
     assert_eq!(b.text(), "disk", "the results are still there");
     assert!(b.screen().contains("> 14:05   bob: disk 200"), "{}", b.screen());

@@ -210,7 +210,10 @@ fn check(b: &Bench, seed: u64, at: usize) {
         for x in edges.into_iter().flatten() {
             for y in 0..layout.rule.y {
                 let symbol = buf[(x, y)].symbol();
-                assert_eq!(symbol, "│", "RUSTCHAT_SEED={seed} step {at}: {x},{y} of {w}x{h}");
+                assert!(
+                    "│├┤".contains(symbol),
+                    "RUSTCHAT_SEED={seed} step {at}: {x},{y} of {w}x{h}"
+                );
             }
         }
     }

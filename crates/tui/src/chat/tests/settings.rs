@@ -27,7 +27,7 @@ fn a_remapped_key_works_and_appears_in_the_help() {
     let first = title(&b).to_owned();
     b.keys("ctrl+n");
     assert_eq!((title(&b), b.text()), (first.as_str(), ""), "it does nothing any more");
-    b.keys("f1 pgdn");
+    b.keys("f1");
     let line =
         b.screen().lines().find(|line| line.contains("next conversation")).map(str::to_owned);
     assert!(line.as_ref().is_some_and(|line| line.contains("alt+down  ctrl+t")), "{line:?}");
@@ -55,8 +55,8 @@ fn settings_that_are_read_again_apply_at_once() {
     b.say(1, BOB, 1, &["hello"]);
     b.queue(1, 1, "hi");
     let screen = b.screen();
-    assert!(screen.contains("│02:02 PM      bob  hello"), "{screen}");
-    assert!(screen.contains("│02:02 PM .  alice  hi"), "{screen}");
+    assert!(screen.contains("│ bob 02:02 PM\n"), "{screen}");
+    assert!(screen.contains("│ alice 02:02 PM\n"), "{screen}");
     b.keys("/theme_pink enter");
     assert!(b.flash().starts_with("no theme \"pink\"; choose one of auto"), "{}", b.flash());
 }
@@ -65,7 +65,7 @@ fn settings_that_are_read_again_apply_at_once() {
 fn the_switcher_finds_by_a_part_of_the_name() {
     let mut b = with_three();
     b.tell(ClientEvent::Conversation(room(7, "on-call", &[ALICE, BOB], 0, 0)));
-    b.keys("alt+1 ctrl+g rol");
+    b.keys("alt+2 ctrl+g rol");
     assert!(b.screen().contains("─ switch to: rol ─"), "{}", b.screen());
     b.keys("enter");
     assert_eq!(title(&b), "carol");
@@ -124,7 +124,7 @@ fn queued_messages_can_be_read_edited_and_withdrawn() {
     let first = run(1, ALICE, 1, &[]).id(0);
     let conversation = conversation(1);
     b.msg(Msg::Committed { ids, first, conversation, first_seq: Seq(1), at_ms });
-    assert!(b.screen().contains("│15:02 ✓  alice  to bob  written Mon 14:02"), "{}", b.screen());
+    assert!(b.screen().contains("│ ✓ to bob  written Mon 14:02"), "{}", b.screen());
 }
 
 #[test]
@@ -142,6 +142,6 @@ fn the_mouse_scrolls_and_opens() {
     assert_eq!(mouse(MouseEventKind::ScrollDown, 30, 5), ("bob".into(), true));
     assert_eq!(mouse(down, 30, 2), ("bob".into(), true), "in the timeline");
     assert_eq!(mouse(down, 3, 15), ("bob".into(), true), "below the list");
-    assert_ne!(mouse(down, 3, 2).0, "bob");
-    assert_eq!(mouse(down, 3, 1).0, "bob");
+    assert_ne!(mouse(down, 3, 4).0, "bob");
+    assert_eq!(mouse(down, 3, 3).0, "bob");
 }

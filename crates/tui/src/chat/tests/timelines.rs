@@ -44,10 +44,10 @@ fn an_own_message_advances_from_queued_to_read() {
     b.keys("ctrl+n");
     b.queue(1, 1, "ladder");
     for (step, (text, role)) in [
-        (".  alice  ladder", Role::Queued),
-        ("✓  alice  ladder", Role::Committed),
-        ("✓✓ alice  ladder", Role::Delivered),
-        ("✓✓ alice  ladder", Role::Read),
+        (" . ladder", Role::Queued),
+        (" ✓ ladder", Role::Committed),
+        ("✓✓ ladder", Role::Delivered),
+        ("✓✓ ladder", Role::Read),
     ]
     .into_iter()
     .enumerate()
@@ -63,7 +63,7 @@ fn an_own_message_advances_from_queued_to_read() {
         let y = all.iter().position(|row| row.contains(text));
         let y = y.unwrap_or_else(|| panic!("{text}:\n{}", all.join("\n")));
         let style = b.theme.style(role);
-        let cell = &buf[(28, u16::try_from(y).unwrap())];
+        let cell = &buf[(23, u16::try_from(y).unwrap())];
         assert_eq!(Some(cell.fg), style.fg, "{text} {role:?}");
         assert_eq!(cell.modifier, style.add_modifier, "{text} {role:?}");
     }
@@ -78,12 +78,12 @@ fn without_colour_letters_show_the_states() {
     b.queue(1, 2, "two");
     b.commit(1, 1, 1);
     let has = |b: &Bench, text: &str| assert!(b.screen().contains(text), "{}", b.screen());
-    has(&b, "c  alice  one");
-    has(&b, ".  alice  two");
+    has(&b, " c one");
+    has(&b, " . two");
     b.mark(1, BOB, 1, 0);
-    has(&b, "d  alice  one");
+    has(&b, " d one");
     b.mark(1, BOB, 1, 1);
-    has(&b, "r  alice  one");
+    has(&b, " r one");
 }
 
 #[test]
@@ -94,7 +94,7 @@ fn committed_never_shows_before_the_cluster_says_so() {
     b.mark(1, BOB, 9, 9);
     b.tell(ClientEvent::Connection(Connection::Discovering));
     b.ready(3);
-    assert!(b.screen().contains(".  alice  a"), "{}", b.screen());
+    assert!(b.screen().contains(" . a\n"), "{}", b.screen());
     assert_eq!(b.model.unsent(), UnsentCounts { waiting: 1, failed: 0 });
 }
 
@@ -113,7 +113,7 @@ fn the_first_message_makes_the_conversation() {
     b.talk(7, &[ALICE, BOB], 1, 0);
     assert_eq!(b.model.chats.len(), 1);
     assert_eq!(b.model.unread(), 0, "an own message is not unread");
-    assert_eq!(b.screen().matches("alice  hi").count(), 1, "{}", b.screen());
+    assert_eq!(b.screen().matches(" hi\n").count(), 1, "{}", b.screen());
     let to = Recipient::Known(Target::Conversation(conversation(7)));
     assert_eq!(b.model.current().unwrap().recipient(), Some(to));
 }
@@ -231,7 +231,7 @@ fn many_unread_open_at_the_first_of_them() {
     let screen = b.screen();
     assert!(screen.contains("── 60 new ──") && screen.contains("message 1."), "{screen}");
     assert_eq!(b.model.unread(), 60, "nothing counts as read yet");
-    assert!(screen.contains("↓ 42 new"), "{screen}");
+    assert!(screen.contains("↓ 44 new"), "{screen}");
     for _ in 0..4 {
         b.keys("pgdn");
     }
@@ -354,7 +354,7 @@ fn scrolling_up_and_down_comes_back_to_the_same_rows() {
 
 #[test]
 fn a_failover_is_one_notice_and_not_a_message() {
-    let mut b = Bench::new(130, 24, 0);
+    let mut b = Bench::new(170, 24, 0);
     b.keys("ctrl+n");
     b.say(1, BOB, 1, &["before"]);
     let why = "connection reset".into();
@@ -365,14 +365,18 @@ fn a_failover_is_one_notice_and_not_a_message() {
     b.cluster(None, 8, 2);
     b.after(200);
     b.cluster(Some(3), 8, 2);
-    let text = "~ connection to n2 lost · connected to n3 after 1.3s · n1 no longer leads";
+    let text = "~ connection to server 2 lost · connected to server 3 after 1.3s · server 1 no";
     let buf = b.draw();
     let all = rows(&buf);
     let y = all.iter().position(|row| row.contains(text));
     let y = y.unwrap_or_else(|| panic!("{}", all.join("\n")));
-    assert!(all[y].ends_with("n3 leads (term 8) after 0.2s"), "{}", all.join("\n"));
+    assert!(
+        all[y].ends_with("longer leads · server 3 leads after at least 0.2s"),
+        "{}",
+        all.join("\n")
+    );
     let style = b.theme.style(Role::System);
-    let cell = &buf[(23, u16::try_from(y).unwrap())];
+    let cell = &buf[(25, u16::try_from(y).unwrap())];
     assert_eq!((cell.symbol(), Some(cell.fg), cell.modifier), ("~", style.fg, style.add_modifier));
     b.say(1, BOB, 2, &["after"]);
     b.cluster(Some(1), 9, 3);
@@ -388,7 +392,7 @@ fn a_regained_quorum_is_reported() {
     b.cluster(Some(1), 8, 2);
     let parts = &b.model.current().unwrap().notices[0].parts;
     assert_eq!(parts[0], "no majority: 1 of 3 servers up; new messages wait here");
-    assert_eq!(parts[1], "2 of 3 servers are up again after 12.3s");
+    assert_eq!(parts[1], "2 of 3 servers are up again after at least 12.3s");
 }
 
 #[test]
@@ -475,12 +479,9 @@ fn edits_and_reactions_are_shown_with_their_message() {
     assert_eq!(b.model.unread(), 2);
     b.keys("ctrl+n");
     let screen = b.screen();
-    for text in [
-        "  bob  deploy is out  edited · [+1]\n",
-        "  bob  (deleted)\n",
-        "alice  > bob: deploy is out\n",
-        "great\n",
-    ] {
+    for text in
+        ["  deploy is out  edited [+1 1]\n", "  (deleted)\n", "✓ > bob: deploy is out\n", "great\n"]
+    {
         assert!(screen.contains(text), "{text}{screen}");
     }
     for text in ["aut", "wrong", "forged", "oops"] {

@@ -51,7 +51,7 @@ pub(crate) fn beginning(start: &str) -> Vec<(&'static str, &'static str)> {
 
 /// Replaces emoji by their names, for terminals that cannot draw them.
 #[must_use]
-pub(super) fn spelled(text: &str) -> Cow<'_, str> {
+pub(crate) fn spelled(text: &str) -> Cow<'_, str> {
     if text.is_ascii() {
         return Cow::Borrowed(text);
     }

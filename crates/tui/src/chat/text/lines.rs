@@ -1,11 +1,10 @@
 //! The text of messages as lines of the timeline. Laying out a long text is slow, so the lines are
 //! cached until the width or the display options change.
 
-use super::markdown::{self, Mark, Part};
+use super::markdown::{self, Line, Mark, Part};
 use super::{bundle, emoji};
 use crate::cells;
 use crate::chat::settings::Reading;
-use rustchat_chat::text::printable;
 use std::borrow::Cow;
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -19,31 +18,103 @@ const LONG: usize = 20;
 /// Lines of a folded message that stay visible.
 const FOLDED: usize = 12;
 
-/// One line: printable parts with their marks. Cheap to clone.
+/// Printable text in one style.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct MarkedLine(Arc<[(String, Mark)]>);
+pub(crate) struct Span {
+    pub text: String,
+    pub mark: Mark,
+    /// The address that a click on it opens, as it was written.
+    pub link: Option<Arc<str>>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) enum LineKind {
+    #[default]
+    Prose,
+    /// A part of a link that is wider than the text. It has no indentation, so that terminals and
+    /// people can join the parts.
+    Link,
+    /// A line of a block of code, which is never wrapped.
+    Code {
+        /// Width of the block's widest line, in cells.
+        widest: usize,
+        /// The language, on the block's first line; else empty.
+        language: String,
+    },
+}
+
+/// One line. Cheap to clone.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct MarkedLine {
+    pub kind: LineKind,
+    spans: Arc<[Span]>,
+    width: usize,
+}
 
 impl MarkedLine {
+    fn new(kind: LineKind, spans: Vec<Span>) -> Self {
+        let width = spans.iter().map(|span| cells::width(&span.text)).sum();
+        Self { kind, spans: spans.into(), width }
+    }
+
     /// A line that quotes something, clipped to `width` cells.
     #[must_use]
     pub(crate) fn quote(text: &str, width: usize) -> Self {
-        Self([(cells::clip(text, width), Mark::QUOTE)].into())
+        let span = Span { text: cells::clip(text, width), mark: Mark::QUOTE, link: None };
+        Self::new(LineKind::Prose, vec![span])
     }
 
-    pub(crate) fn parts(&self) -> impl Iterator<Item = (&str, Mark)> {
-        self.0.iter().map(|(text, mark)| (text.as_str(), *mark))
-    }
-
-    #[must_use]
-    pub(crate) fn is_empty(&self) -> bool {
-        self.0.is_empty()
+    pub(crate) fn spans(&self) -> &[Span] {
+        &self.spans
     }
 
     /// Width in cells.
     #[must_use]
-    pub(crate) fn width(&self) -> usize {
-        self.parts().map(|(text, _)| cells::width(text)).sum()
+    pub(crate) const fn width(&self) -> usize {
+        self.width
     }
+
+    /// The part of the line in these columns. Half of a wide character becomes a space.
+    #[must_use]
+    pub(crate) fn slice(&self, columns: Range<usize>) -> Self {
+        let mut spans = Vec::new();
+        let mut column = 0;
+        for span in self.spans.iter() {
+            let mut text = String::new();
+            for (grapheme, width) in cells::graphemes(&span.text) {
+                if column >= columns.end {
+                    break;
+                }
+                let inside =
+                    (column + width).min(columns.end).checked_sub(column.max(columns.start));
+                match inside {
+                    Some(inside) if inside == width => text.push_str(grapheme),
+                    inside => text.extend(std::iter::repeat_n(' ', inside.unwrap_or(0))),
+                }
+                column += width;
+            }
+            if !text.is_empty() {
+                spans.push(Span { text, mark: span.mark, link: span.link.clone() });
+            }
+        }
+        Self::new(self.kind.clone(), spans)
+    }
+
+    /// The address to which the text in this column leads.
+    #[must_use]
+    pub(crate) fn link_at(&self, column: usize) -> Option<Arc<str>> {
+        self.slice(column..column + 1).spans.first()?.link.clone()
+    }
+}
+
+/// What the lines of a text depend on.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Format {
+    /// Cells of a line of prose.
+    pub width: usize,
+    /// Cells of a [`LineKind::Link`]; not less than `width`.
+    pub link_width: usize,
+    pub reading: Reading,
 }
 
 /// How many of its lines a folded message shows.
@@ -59,8 +130,8 @@ pub(crate) fn folded(text: &str, lines: usize) -> usize {
 
 #[derive(Clone, Debug, Default)]
 struct CachedLines {
-    /// The width and the options with which the cached lines were laid out.
-    by: Option<(usize, Reading)>,
+    /// How the cached lines were laid out.
+    by: Option<Format>,
     lines: BTreeMap<Box<str>, Arc<[MarkedLine]>>,
     /// Bytes of the texts.
     bytes: usize,
@@ -71,63 +142,143 @@ struct CachedLines {
 pub(crate) struct LineCache(RefCell<CachedLines>);
 
 impl LineCache {
-    /// The lines of a text, with at most `width` cells each.
+    /// The lines of a text. `reader` is the user's name, which never changes.
     #[must_use]
-    pub(crate) fn lines(&self, text: &str, width: usize, reading: Reading) -> Arc<[MarkedLine]> {
+    pub(crate) fn lines(&self, text: &str, format: Format, reader: &str) -> Arc<[MarkedLine]> {
         let mut cached = self.0.borrow_mut();
-        let by = Some((width, reading));
+        let by = Some(format);
         if cached.by != by || cached.bytes + text.len() > BYTES {
             *cached = CachedLines { by, ..CachedLines::default() };
         }
         if let Some(lines) = cached.lines.get(text) {
             return Arc::clone(lines);
         }
-        let lines: Arc<[MarkedLine]> = lay_out(text, width, reading).into();
+        let lines: Arc<[MarkedLine]> = lay_out(text, format, reader).into();
         cached.bytes += text.len();
         cached.lines.insert(text.into(), Arc::clone(&lines));
         lines
     }
 }
 
-fn lay_out(text: &str, width: usize, reading: Reading) -> Vec<MarkedLine> {
+fn lay_out(text: &str, format: Format, reader: &str) -> Vec<MarkedLine> {
+    let reading = format.reading;
     let text = if reading.emoji_names { emoji::spelled(text) } else { Cow::Borrowed(text) };
-    let lines = if reading.markdown { markdown::parse(&text) } else { markdown::plain(&text) };
-    lines.iter().flat_map(|parts| wrap(parts, width.max(1))).collect()
+    let parse = if reading.markdown { markdown::parse } else { markdown::plain };
+    let lines = parse(&text, reader);
+    let is_same_block =
+        |a: &Line<'_>, b: &Line<'_>| !matches!(a, Line::Prose(_)) && matches!(b, Line::Code(_));
+    let mut out = Vec::new();
+    for lines in lines.chunk_by(is_same_block) {
+        match lines {
+            [Line::Prose(parts)] => push_prose(&mut out, &spans(parts), format),
+            block => push_block(&mut out, block, format.width),
+        }
+    }
+    out
+}
+
+fn spans(parts: &[Part<'_>]) -> Vec<Span> {
+    let mut column = 0;
+    let mut last_link: Option<Arc<str>> = None;
+    let span = |part: &Part<'_>| {
+        // A label can have many parts, which share their address.
+        let known = last_link.take().filter(|known| Some(&**known) == part.link);
+        last_link = known.or_else(|| part.link.map(Arc::from));
+        let text = cells::expand(part.text, &mut column);
+        Span { text, mark: part.mark, link: last_link.clone() }
+    };
+    parts.iter().map(span).collect()
+}
+
+/// The language is shown beside the first line, or above it if there is no room.
+fn push_block(out: &mut Vec<MarkedLine>, block: &[Line<'_>], width: usize) {
+    let mut language = String::new();
+    let mut lines = Vec::new();
+    for line in block {
+        match line {
+            Line::Language(name) => (*name).clone_into(&mut language),
+            Line::Prose(parts) | Line::Code(parts) => {
+                lines.push(MarkedLine::new(LineKind::Prose, spans(parts)));
+            }
+        }
+    }
+    let needed = lines.first().map_or(0, MarkedLine::width) + language.len() + 2;
+    if !language.is_empty() && needed > width {
+        lines.insert(0, MarkedLine::default());
+    }
+    let widest = lines.iter().map(MarkedLine::width).max().unwrap_or(0);
+    for line in lines {
+        let kind = LineKind::Code { widest, language: std::mem::take(&mut language) };
+        out.push(MarkedLine { kind, ..line });
+    }
+}
+
+/// Links that are wider than the text get lines of their own.
+fn push_prose(out: &mut Vec<MarkedLine>, spans: &[Span], format: Format) {
+    let is_long_link = |span: &Span| {
+        span.link.is_some() && !span.text.contains(' ') && cells::width(&span.text) > format.width
+    };
+    if !spans.iter().any(is_long_link) {
+        return out.extend(wrap(spans, &LineKind::Prose, format.width));
+    }
+    // Punctuation stays with the link that it follows.
+    let is_attached = |span: &Span| span.link.is_none() && !span.text.contains(' ');
+    let mut rest = spans;
+    while let Some(first) = rest.first() {
+        let length = if is_long_link(first) {
+            let length = 1 + rest[1..].iter().take_while(|span| is_attached(span)).count();
+            out.extend(wrap(&rest[..length], &LineKind::Link, format.link_width));
+            length
+        } else {
+            let length = rest.iter().position(is_long_link).unwrap_or(rest.len());
+            let mut words = rest[..length].to_vec();
+            if rest.len() < spans.len() {
+                words[0].text = first.text.trim_start().to_owned();
+            }
+            if words.iter().any(|span| !span.text.trim().is_empty()) {
+                out.extend(wrap(&words, &LineKind::Prose, format.width));
+            }
+            length
+        };
+        rest = &rest[length..];
+    }
 }
 
 /// Breaks a line as [`cells::wrap`] does.
-fn wrap(parts: &[Part<'_>], width: usize) -> Vec<MarkedLine> {
+fn wrap(spans: &[Span], kind: &LineKind, width: usize) -> Vec<MarkedLine> {
+    let width = width.max(1);
     let mut line = String::new();
-    // Where each part ends in the printable line.
-    let mut ends = Vec::with_capacity(parts.len());
-    for (part, mark) in parts {
-        line.push_str(&printable(&part.replace('\t', cells::TAB)));
-        ends.push((line.len(), *mark));
+    let mut ends = Vec::with_capacity(spans.len());
+    for span in spans {
+        line.push_str(&span.text);
+        ends.push(line.len());
     }
-    cells::rows(&line, width).into_iter().map(|row| row_of(&line, &ends, row, width)).collect()
-}
-
-fn row_of(line: &str, ends: &[(usize, Mark)], row: Range<usize>, width: usize) -> MarkedLine {
-    let whole = &line[row.clone()];
-    let plain = |text: &str| MarkedLine([(text.to_owned(), Mark::default())].into());
-    let fitting = cells::fit(whole, width);
-    if fitting != whole {
-        return plain(fitting);
-    }
-    let first = ends.partition_point(|(end, _)| *end <= row.start);
-    let mut start = row.start;
-    let mut parts = Vec::new();
-    for (end, mark) in ends.iter().skip(first) {
-        if start >= row.end {
-            break;
+    let plain = |text: &str| {
+        MarkedLine::new(kind.clone(), vec![Span { text: text.to_owned(), ..Span::default() }])
+    };
+    let row = |row: Range<usize>| {
+        let whole = &line[row.clone()];
+        let fitting = cells::fit(whole, width);
+        if fitting != whole {
+            return plain(fitting);
         }
-        let end = (*end).min(row.end);
-        parts.push((line[start..end].to_owned(), *mark));
-        start = end;
-    }
-    let marked = MarkedLine(parts.into());
-    // A grapheme that is split across parts can become wider.
-    if marked.width() > width { plain(whole) } else { marked }
+        let first = ends.partition_point(|end| *end <= row.start);
+        let mut start = row.start;
+        let mut parts = Vec::new();
+        for (span, end) in spans.iter().zip(&ends).skip(first) {
+            if start >= row.end {
+                break;
+            }
+            let end = (*end).min(row.end);
+            let text = line[start..end].to_owned();
+            parts.push(Span { text, mark: span.mark, link: span.link.clone() });
+            start = end;
+        }
+        let marked = MarkedLine::new(kind.clone(), parts);
+        // A grapheme that is split across parts can become wider.
+        if marked.width() > width { plain(whole) } else { marked }
+    };
+    cells::rows(&line, width).into_iter().map(row).collect()
 }
 
 #[cfg(test)]
@@ -138,45 +289,71 @@ mod tests {
 
     const PLAIN: Reading = Reading { markdown: false, folds: false, emoji_names: false };
 
+    fn lines(text: &str, width: usize, reading: Reading) -> Vec<MarkedLine> {
+        lay_out(text, Format { width, link_width: width + 3, reading }, "alice")
+    }
+
     fn text(lines: &[MarkedLine]) -> Vec<String> {
-        lines.iter().map(|line| line.parts().map(|(text, _)| text).collect()).collect()
+        let line = |line: &MarkedLine| line.spans().iter().map(|span| span.text.as_str()).collect();
+        lines.iter().map(line).collect()
     }
 
     #[test]
     fn lines_keep_their_marks_when_they_break() {
-        let cache = LineCache::default();
-        let lines = cache.lines("see **big news** at\thttps://example.org/news", 12, PLAIN);
-        assert_eq!(text(&lines), ["see **big", "news** at", "https://exam", "ple.org/news"]);
-        let lines = cache.lines("see **big news** today", 12, Reading::default());
-        assert_eq!(text(&lines), ["see **big", "news** today"]);
+        let broken = lines("see **big news** today", 12, Reading::default());
+        assert_eq!(text(&broken), ["see **big", "news** today"]);
         let bold = |line: &MarkedLine| {
-            let bold = line.parts().filter(|(_, mark)| *mark == Mark::BOLD);
-            bold.map(|(text, _)| text.to_owned()).collect::<Vec<_>>()
+            let bold = line.spans().iter().filter(|span| span.mark == Mark::BOLD);
+            bold.map(|span| span.text.clone()).collect::<Vec<_>>()
         };
-        assert_eq!(lines.iter().map(bold).collect::<Vec<_>>(), [["big"], ["news"]]);
+        assert_eq!(broken.iter().map(bold).collect::<Vec<_>>(), [["big"], ["news"]]);
         let named = Reading { emoji_names: true, ..PLAIN };
-        assert_eq!(text(&cache.lines("up 🚀", 12, named)), ["up :rocket:"]);
+        assert_eq!(text(&lines("up 🚀", 12, named)), ["up :rocket:"]);
+    }
+
+    #[test]
+    fn a_long_link_has_lines_of_its_own_that_all_lead_to_it() {
+        let link = "https://example.org/news";
+        let broken = lines(&format!("[see]({link}) now"), 12, Reading::default());
+        assert_eq!(text(&broken), ["[see](", "https://example", ".org/news)", "now"]);
+        let links = broken.iter().map(|line| line.link_at(1)).collect::<Vec<_>>();
+        assert_eq!(links, [Some(link.into()), Some(link.into()), Some(link.into()), None]);
+    }
+
+    #[test]
+    fn code_keeps_its_lines_and_columns() {
+        let block = lines("```sh\nNAME\tUP SINCE\n日本\tyes\n```", 12, Reading::default());
+        assert_eq!(text(&block), ["", "NAME    UP SINCE", "日本    yes"]);
+        assert_eq!(block[0].kind, LineKind::Code { widest: 16, language: "sh".into() });
+        assert_eq!(text(&[block[2].slice(1..9), block[2].slice(0..3)]), [" 本    y", "日 "]);
     }
 
     #[test]
     fn a_text_is_laid_out_once() {
         let cache = LineCache::default();
-        let lines = |text: &str, width| cache.lines(text, width, PLAIN);
-        let first = lines("hello", 9);
-        assert!(Arc::ptr_eq(&first, &lines("hello", 9)));
-        assert!(!Arc::ptr_eq(&first, &lines("hello", 8)));
+        let lines =
+            |width| cache.lines("hello", Format { width, link_width: 9, reading: PLAIN }, "alice");
+        let first = lines(9);
+        assert!(Arc::ptr_eq(&first, &lines(9)));
+        assert!(!Arc::ptr_eq(&first, &lines(8)));
     }
 
     #[track_caller]
     fn fits(written: &str, width: usize) {
-        let cache = LineCache::default();
-        let plain = cache.lines(written, width, PLAIN);
-        assert_eq!(text(&plain), cells::wrap(written, width), "{written:?} in {width}");
+        if !written.contains("://") {
+            let plain = lines(written, width, PLAIN);
+            assert_eq!(text(&plain), cells::wrap(written, width), "{written:?} in {width}");
+        }
         for markdown in [false, true] {
-            for line in cache.lines(written, width, Reading { markdown, ..PLAIN }).iter() {
-                assert!(line.width() <= width, "{line:?} in {width}");
-                for (part, _) in line.parts() {
-                    assert_eq!(part.chars().find(|c| hostile::acts(*c)), None, "{part:?}");
+            for line in lines(written, width, Reading { markdown, ..PLAIN }) {
+                let (line, most) = match line.kind {
+                    LineKind::Prose => (line, width),
+                    LineKind::Link => (line, width + 3),
+                    LineKind::Code { .. } => (line.slice(1..width + 1), width),
+                };
+                assert!(line.width() <= most, "{line:?} in {width}");
+                for span in line.spans() {
+                    assert_eq!(span.text.chars().find(|c| hostile::acts(*c)), None, "{span:?}");
                 }
             }
         }
@@ -187,6 +364,7 @@ mod tests {
         for (_, text) in hostile::texts() {
             for width in [2, 16, 57] {
                 fits(&text, width);
+                fits(&format!("```\n{text}\n```"), width);
             }
         }
     }

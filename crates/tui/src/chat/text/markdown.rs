@@ -1,8 +1,10 @@
-//! The subset of Markdown that chats use: bold, italic, code, quotes and lists. It only adds style:
-//! every character stays, because `*` and backticks also occur in commands that people run. Takes
-//! linear time and accepts any text, because one message must not stop the screens of all its readers.
+//! The subset of Markdown that chats use: bold, italic, code, links, quotes and lists. It only adds
+//! style: every character but the fences of a block stays, because `*` and backticks also occur in
+//! commands that people run. Takes linear time and accepts any text, because one message must not
+//! stop the screens of all its readers.
 
 use super::links;
+use rustchat_chat::{markup, mentions};
 use std::ops::Range;
 
 /// How a part of a message is shown.
@@ -23,6 +25,9 @@ impl Mark {
     /// Characters such as `**`, which cause a style.
     pub(crate) const DELIMITER: Self = Self(32);
 
+    /// The reader's name, or a word for everybody.
+    pub(crate) const MENTION: Self = Self(64);
+
     #[must_use]
     pub(crate) const fn has(self, other: Self) -> bool {
         self.0 & other.0 != 0
@@ -30,8 +35,29 @@ impl Mark {
 }
 
 /// A part of a line.
-pub(crate) type Part<'a> = (&'a str, Mark);
+pub(super) struct Part<'a> {
+    pub text: &'a str,
+    pub mark: Mark,
+    /// The address that a click on it opens.
+    pub link: Option<&'a str>,
+}
 
+pub(super) enum Line<'a> {
+    Prose(Vec<Part<'a>>),
+    /// The language of the block that follows.
+    Language(&'a str),
+    /// A line of a block of code.
+    Code(Vec<Part<'a>>),
+}
+
+/// A part of a line that leads to an address. Both are ranges of bytes.
+struct Link {
+    text: Range<usize>,
+    address: Range<usize>,
+}
+
+/// Longest name of a language, in bytes.
+const LANGUAGE: usize = 16;
 /// Marks of emphasis, with the length of the mark and what it means.
 const EMPHASIS: [(char, usize, u8); 4] = [
     ('*', 1, Mark::ITALIC.0),
@@ -44,67 +70,92 @@ const BEFORE: &str = "([{\"'*_~>";
 /// Characters that may follow emphasis, besides spaces.
 const AFTER: &str = ")]}\"'*_~.,;:!?";
 
-/// The lines of a text. A carriage return at the end of a line is dropped.
-fn lines(text: &str) -> impl Iterator<Item = &str> {
-    let (above, last) = match text.rsplit_once('\n') {
-        Some((above, last)) => (Some(above), last),
-        None => (None, text),
-    };
-    let above = above.into_iter().flat_map(|above| above.split('\n'));
-    above.map(|line| line.strip_suffix('\r').unwrap_or(line)).chain([last])
+/// The lines of a text, as ranges of bytes. A carriage return before a line break is dropped.
+fn lines(text: &str) -> impl Iterator<Item = Range<usize>> {
+    text.split('\n').scan(0, move |next, line| {
+        let start = std::mem::replace(next, *next + line.len() + 1);
+        let end = start + line.len();
+        Some(start..end - usize::from(end < text.len() && line.ends_with('\r')))
+    })
 }
 
-/// The lines of a text as it was written, in which only links are marked.
+/// The lines of a text as it was written, in which only links and mentions of `reader` are marked.
 #[must_use]
-pub(super) fn plain(text: &str) -> Vec<Vec<Part<'_>>> {
-    lines(text).map(|line| parts(line, &link_marks(line))).collect()
+pub(super) fn plain<'a>(text: &'a str, reader: &str) -> Vec<Line<'a>> {
+    let mut marks = mention_marks(text, reader);
+    let line = |range: Range<usize>| Line::Prose(unstyled(&text[range.clone()], &mut marks[range]));
+    lines(text).map(line).collect()
 }
 
 /// The lines of a text with their marks applied.
 #[must_use]
-pub(super) fn parse(text: &str) -> Vec<Vec<Part<'_>>> {
-    let lines: Vec<&str> = lines(text).collect();
-    // A fence that is never closed is ordinary text.
-    let last_end = lines.iter().rposition(|line| is_fence_end(line));
-    let mut out = Vec::with_capacity(lines.len());
-    let mut is_code = false;
-    for (at, &line) in lines.iter().enumerate() {
-        let begins = !is_code && last_end.is_some_and(|end| at < end) && is_fence(line);
-        if begins || is_code && is_fence_end(line) {
-            is_code = begins;
-            let word = line.trim_start().trim_start_matches('`');
-            let mut marks = vec![Mark::CODE.0; line.len()];
-            set(&mut marks, 0..line.len() - word.len(), Mark::DELIMITER.0);
-            out.push(parts(line, &marks));
-        } else if is_code {
-            out.push(vec![(line, Mark::CODE)]);
-        } else {
-            out.push(parts(line, &marks(line)));
+pub(super) fn parse<'a>(text: &'a str, reader: &str) -> Vec<Line<'a>> {
+    let mut marks = mention_marks(text, reader);
+    let (blocks, spans): (Vec<_>, Vec<_>) =
+        markup::code(text).into_iter().partition(|code| code.info.is_some());
+    for span in spans {
+        set(&mut marks, span.whole.start..span.content.start, Mark::DELIMITER.0);
+        set(&mut marks, span.content.clone(), Mark::CODE.0);
+        set(&mut marks, span.content.end..span.whole.end, Mark::DELIMITER.0);
+    }
+    let mut blocks = blocks.iter().peekable();
+    let mut out = Vec::new();
+    for range in lines(text) {
+        while blocks.next_if(|block| block.whole.end < range.start).is_some() {}
+        let line = &text[range.clone()];
+        let marks = &mut marks[range.clone()];
+        match blocks.peek().filter(|block| block.whole.start <= range.start) {
+            None => out.push(Line::Prose(styled(line, marks))),
+            Some(block) if block.content.contains(&range.start) => {
+                out.push(Line::Code(unstyled(line, marks)));
+            }
+            Some(block) if block.whole.start == range.start => {
+                let info = &text[block.info.clone().unwrap_or_default()];
+                let has_content = !block.content.is_empty();
+                if has_content && is_language(info) {
+                    out.push(Line::Language(info));
+                } else if !has_content || !info.is_empty() {
+                    // People also begin their code directly after the fence.
+                    out.push(Line::Code(unstyled(info, &mut vec![0; info.len()])));
+                }
+            }
+            Some(_) => {}
         }
     }
     out
 }
 
-/// Whether a line can begin a block of code.
-fn is_fence(line: &str) -> bool {
-    let rest = line.trim_start().strip_prefix("```");
-    rest.is_some_and(|rest| !rest.trim_start_matches('`').contains('`'))
+fn is_language(info: &str) -> bool {
+    let is_part = |byte: u8| byte.is_ascii_alphanumeric() || b"+#-".contains(&byte);
+    (1..=LANGUAGE).contains(&info.len()) && info.bytes().all(is_part)
 }
 
-fn is_fence_end(line: &str) -> bool {
-    let line = line.trim();
-    line.len() >= 3 && line.bytes().all(|byte| byte == b'`')
+/// Marks for every byte of a text, of which those are set that may mention `reader`.
+fn mention_marks(text: &str, reader: &str) -> Vec<u8> {
+    let mut marks = vec![0; text.len()];
+    let reader = reader.split('@').next().unwrap_or(reader);
+    for mention in mentions::find(text) {
+        let written = text[mention.range.clone()].trim_start_matches('@');
+        let is_reader = |name: &str| name.eq_ignore_ascii_case(reader);
+        if mention.is_for_all() || is_reader(mention.word) || is_reader(written) {
+            set(&mut marks, mention.range, Mark::MENTION.0);
+        }
+    }
+    marks
 }
 
 /// Groups the bytes of a line by their marks.
-fn parts<'a>(line: &'a str, marks: &[u8]) -> Vec<Part<'a>> {
+fn parts<'a>(line: &'a str, marks: &[u8], links: &[Link]) -> Vec<Part<'a>> {
     let mut out = Vec::new();
     let mut end = 0;
     for group in marks.chunk_by(|a, b| a == b) {
         let start = end;
         end += group.len();
         let mark = Mark(group.first().copied().unwrap_or_default());
-        out.extend(line.get(start..end).map(|part| (part, mark)));
+        let link = links.get(links.partition_point(|link| link.text.end <= start));
+        let link = link.filter(|link| link.text.start <= start);
+        let link = link.and_then(|link| line.get(link.address.clone()));
+        out.extend(line.get(start..end).map(|text| Part { text, mark, link }));
     }
     out
 }
@@ -113,26 +164,55 @@ fn set(marks: &mut [u8], range: Range<usize>, mark: u8) {
     marks.get_mut(range).into_iter().flatten().for_each(|byte| *byte |= mark);
 }
 
-fn link_marks(line: &str) -> Vec<u8> {
-    let mut marks = vec![0; line.len()];
-    for link in links::find(line) {
-        set(&mut marks, link, Mark::LINK.0);
-    }
-    marks
+/// Marks the addresses in a line, and returns them.
+fn mark_addresses(line: &str, marks: &mut [u8]) -> Vec<Link> {
+    let link = |address: Range<usize>| {
+        set(marks, address.clone(), Mark::LINK.0);
+        Link { text: address.clone(), address }
+    };
+    links::find(line).into_iter().map(link).collect()
 }
 
-/// The marks of every byte of a line.
-fn marks(line: &str) -> Vec<u8> {
-    let mut marks = link_marks(line);
-    mark_code(line, &mut marks);
-    mark_emphasis(line, &mut marks);
+/// Marks the labels of `[label](address)`, and adds them to the links. The address stays visible,
+/// so that no label can hide where it leads.
+fn mark_labels(line: &str, marks: &mut [u8], addresses: Vec<Link>) -> Vec<Link> {
+    let mut links: Vec<Link> = Vec::new();
+    for link in addresses {
+        let Range { start, end } = link.address;
+        let from = links.last().map_or(0, |last| last.text.end);
+        if !Mark(marks[start]).has(Mark::CODE)
+            && line[end..].starts_with(')')
+            && let Some(before) = line[from..start].strip_suffix("](")
+            && let Some((_, label)) = before.rsplit_once('[')
+            && !label.is_empty()
+        {
+            let text = start - 2 - label.len()..start - 2;
+            set(marks, text.start - 1..text.start, Mark::DELIMITER.0);
+            set(marks, text.clone(), Mark::LINK.0);
+            set(marks, text.end..end + 1, Mark::DELIMITER.0);
+            links.push(Link { text, address: start..end });
+        }
+        links.push(link);
+    }
+    links
+}
+
+fn unstyled<'a>(line: &'a str, marks: &mut [u8]) -> Vec<Part<'a>> {
+    let links = mark_addresses(line, marks);
+    parts(line, marks, &links)
+}
+
+fn styled<'a>(line: &'a str, marks: &mut [u8]) -> Vec<Part<'a>> {
+    let addresses = mark_addresses(line, marks);
+    let links = mark_labels(line, marks, addresses);
+    mark_emphasis(line, marks);
     let text = line.trim_start();
     let start = line.len() - text.len();
     if text == ">" || text.starts_with("> ") || text.starts_with(">>") {
-        set(&mut marks, 0..line.len(), Mark::QUOTE.0);
+        set(marks, 0..line.len(), Mark::QUOTE.0);
     }
-    set(&mut marks, start..start + bullet(text), Mark::BOLD.0);
-    marks
+    set(marks, start..start + bullet(text), Mark::BOLD.0);
+    parts(line, marks, &links)
 }
 
 /// Length of the bullet or number with which a line of a list begins; else 0.
@@ -142,30 +222,6 @@ fn bullet(text: &str) -> usize {
     match (digits, mark) {
         (0, "- " | "* " | "+ ") | (1..=9, ". " | ") ") => digits + 1,
         _ => 0,
-    }
-}
-
-/// Marks code between backticks. Both ends have the same number of them.
-fn mark_code(line: &str, marks: &mut [u8]) {
-    let mut ticks: Vec<Range<usize>> = Vec::new();
-    for (at, _) in line.match_indices('`') {
-        match ticks.last_mut() {
-            Some(last) if last.end == at => last.end += 1,
-            _ => ticks.push(at..at + 1),
-        }
-    }
-    let mut rest = ticks.as_slice();
-    while let Some((open, after)) = rest.split_first() {
-        rest = after;
-        // This is not quadratic: a search fails at most once for each run length.
-        let Some(at) = after.iter().position(|close| close.len() == open.len()) else { continue };
-        let Some(close) = after.get(at) else { continue };
-        if line.get(open.end..close.start).is_some_and(|code| !code.trim().is_empty()) {
-            set(marks, open.end..close.start, Mark::CODE.0);
-            set(marks, open.clone(), Mark::DELIMITER.0);
-            set(marks, close.clone(), Mark::DELIMITER.0);
-        }
-        rest = after.get(at + 1..).unwrap_or_default();
     }
 }
 
@@ -215,14 +271,15 @@ mod tests {
 
     /// The lines of a text. Marked parts are in braces, after the first letters of their marks.
     /// Delimiters are in angle brackets.
-    fn shown(lines: &[Vec<Part<'_>>]) -> String {
-        let part = |(text, mark): &Part<'_>| {
+    fn shown(lines: &[Line<'_>]) -> String {
+        let part = |Part { text, mark, .. }: &Part<'_>| {
             let marks = [
                 (Mark::BOLD, 'b'),
                 (Mark::ITALIC, 'i'),
                 (Mark::CODE, 'c'),
                 (Mark::QUOTE, 'q'),
                 (Mark::LINK, 'l'),
+                (Mark::MENTION, 'm'),
             ];
             let letters = marks.iter().filter(|(one, _)| mark.has(*one)).map(|(_, letter)| letter);
             match letters.collect::<String>() {
@@ -231,7 +288,11 @@ mod tests {
                 letters => format!("{{{letters}:{text}}}"),
             }
         };
-        let line = |line: &Vec<Part<'_>>| line.iter().map(part).collect::<String>();
+        let line = |line: &Line<'_>| match line {
+            Line::Prose(parts) => parts.iter().map(part).collect(),
+            Line::Language(name) => format!("({name})"),
+            Line::Code(parts) => format!("|{}", parts.iter().map(part).collect::<String>()),
+        };
         lines.iter().map(line).collect::<Vec<_>>().join("\n")
     }
 
@@ -246,10 +307,15 @@ mod tests {
             ("`a*b*c` ``x`y``", "<`>{c:a*b*c}<`> <``>{c:x`y}<``>"),
             ("> *so* it is", "{q:> }<*>{iq:so}<*>{q: it is}"),
             ("- one\n* two\n12. three", "{b:-} one\n{b:*} two\n{b:12.} three"),
-            ("a\n```rust\nlet *x* = 1;\n```\nb", "a\n<```>{c:rust}\n{c:let *x* = 1;}\n<```>\nb"),
+            ("a\n```rust\nlet *x* = 1;\n```\nb", "a\n(rust)\n|let *x* = 1;\nb"),
+            ("```rm -r x\r\n\r\nls\r\n```\r\n```\ny\n```", "|rm -r x\n|\n|ls\n|y"),
+            ("```ls\n```\n```\n```", "|ls\n|"),
+            ("[the plan](http://a.example)!", "<[>{l:the plan}<](><http://a.example><)>!"),
+            ("`[a](http://a.example)`", "<`>{c:[a](}{cl:http://a.example}{c:)}<`>"),
+            ("@Alice. @bob @all `@alice`", "{m:@Alice}. @bob {m:@all} <`>{c:@alice}<`>"),
             ("*see https://x.example/_a_/b*", "<*>{i:see }{il:https://x.example/_a_/b}<*>"),
         ] {
-            assert_eq!(shown(&parse(text)), expected, "{text}");
+            assert_eq!(shown(&parse(text, "alice")), expected, "{text}");
         }
     }
 
@@ -267,23 +333,31 @@ mod tests {
             "",
             "\n\n",
         ] {
-            assert_eq!(shown(&parse(text)), text);
+            assert_eq!(shown(&parse(text, "alice")), text);
         }
     }
 
     #[track_caller]
     fn loses_nothing(text: &str) {
-        let line = |line: &Vec<Part<'_>>| line.iter().map(|(part, _)| *part).collect::<String>();
-        for lines in [parse(text), plain(text)] {
-            let written: Vec<String> = lines.iter().map(line).collect();
-            assert_eq!(written.join("\n"), text.replace("\r\n", "\n"));
+        let line = |line: &Line<'_>| match line {
+            Line::Prose(parts) | Line::Code(parts) => parts.iter().map(|part| part.text).collect(),
+            Line::Language(name) => (*name).to_owned(),
+        };
+        let joined = |lines: Vec<Line<'_>>| lines.iter().map(line).collect::<Vec<_>>().join("\n");
+        let written = text.replace("\r\n", "\n");
+        assert_eq!(joined(plain(text, "a")), written);
+        if markup::code(text).iter().all(|code| code.info.is_none()) {
+            assert_eq!(joined(parse(text, "a")), written);
         }
+        let bare = |text: &str| text.replace(|c: char| c == '`' || c.is_whitespace(), "");
+        assert_eq!(bare(&joined(parse(text, "a"))), bare(text));
     }
 
     #[test]
     fn hostile_texts_lose_nothing() {
         hostile::texts().iter().for_each(|(_, text)| loses_nothing(text));
-        for mark in ["*a ", "**a", "*a*", "_", "`a``b", "```\n", "> ", "***", "a*", "http://a.bc*"]
+        for mark in
+            ["*a ", "**a", "*a*", "_", "`a``b", "```\n", "> ", "***", "a*", "[a](http://a.bc)*"]
         {
             loses_nothing(&mark.repeat(4_000));
         }

@@ -1,41 +1,89 @@
 //! The text of the help, generated from the tables of keys and commands.
 
+use super::overlay::text_width;
+use crate::cells;
+use crate::chat::model::Model;
 use crate::chat::model::commands::{self, COMMANDS, Command};
-use crate::keymap::{BINDINGS, Keymap};
+use crate::editor::Edit;
+use crate::keymap::{Action, BINDINGS, Binding};
 
-/// The first line of the last page of the help, on a terminal with this many rows.
-#[must_use]
-pub(crate) fn last_page(keymap: &Keymap, rows: u16) -> u16 {
-    let count = u16::try_from(lines(keymap).len()).unwrap_or(u16::MAX);
-    count.saturating_sub(rows.saturating_sub(4).max(1))
+/// The keys with which the help begins.
+const MAIN_KEYS: [Action; 10] = [
+    Action::Send,
+    Action::Edit(Edit::Newline),
+    Action::Switcher,
+    Action::Complete,
+    Action::Next,
+    Action::PageUp,
+    Action::Select,
+    Action::Search,
+    Action::Rooms,
+    Action::Interrupt,
+];
+
+/// A line of the help.
+#[derive(Default)]
+pub(super) struct Line {
+    /// Keys, a command, or a heading.
+    pub keys: String,
+    pub text: String,
+    pub is_heading: bool,
 }
 
-/// Lines of the help: a key or command, and what it does. A heading has no second part.
+/// The first line of the last page of the help.
 #[must_use]
-pub(super) fn lines(keymap: &Keymap) -> Vec<(String, &'static str)> {
-    let mut out = Vec::new();
-    let mut part = |heading: &str, lines: Vec<(String, &'static str)>| {
-        if !out.is_empty() {
-            out.push((String::new(), ""));
-        }
-        out.push((heading.to_owned(), ""));
-        out.extend(lines);
-    };
-    let own = |all: &[(&str, &'static str)]| {
+pub(crate) fn last_page(model: &Model) -> u16 {
+    cells::coordinate(lines(model).len()).saturating_sub(model.size.1.saturating_sub(4).max(1))
+}
+
+/// Width of the column of keys, in an overlay of this width.
+pub(super) fn key_width(width: u16) -> usize {
+    usize::from(width / 3).max(14)
+}
+
+/// The lines of the help, wrapped for the terminal.
+#[must_use]
+pub(super) fn lines(model: &Model) -> Vec<Line> {
+    let binding = |binding: &Binding| (model.settings.keymap.keys(binding), binding.help);
+    let main = MAIN_KEYS.iter().filter_map(|main| BINDINGS.iter().find(|it| it.action == *main));
+    let others = BINDINGS.iter().filter(|it| !MAIN_KEYS.contains(&it.action));
+    let own = |all: &[(&str, &'static str)]| -> Vec<_> {
         all.iter().map(|(sign, help)| ((*sign).to_owned(), *help)).collect()
     };
-    part("Your messages", own(SIGNS));
-    part("Rooms", own(ROOMS));
-    part("People", own(PEOPLE));
-    part("Status line", own(STATUS));
-    let keys = commands::MESSAGE_KEYS.iter().map(|known| (known.key.to_string(), known.help));
-    part(
-        SELECTION,
-        SELECTING.iter().map(|(key, help)| ((*key).to_owned(), *help)).chain(keys).collect(),
-    );
-    part("Keys", BINDINGS.iter().map(|b| (keymap.keys(b), b.help)).collect());
-    part("Commands", commands());
+    let mut selection = own(SELECTING);
+    selection.extend(commands::MESSAGE_KEYS.iter().map(|it| (it.key.to_string(), it.help)));
+    let parts = [
+        ("Main keys", main.map(binding).collect()),
+        (SELECTION, selection),
+        ("Commands", commands()),
+        ("More keys", others.map(binding).collect()),
+        ("Your last message", own(SIGNS)),
+        ("Other marks", own(MARKS)),
+    ];
+    let width = text_width(model.size.0);
+    let mut out = Vec::new();
+    for (heading, entries) in parts {
+        out.extend((!out.is_empty()).then(Line::default));
+        out.push(Line { keys: heading.to_owned(), text: String::new(), is_heading: true });
+        for (keys, text) in entries {
+            push_entry(&mut out, keys.trim_end(), text, width);
+        }
+    }
     out
+}
+
+/// Keys that are wider than their column get lines of their own.
+fn push_entry(out: &mut Vec<Line>, keys: &str, text: &str, width: u16) {
+    let column = key_width(width);
+    let width = usize::from(width);
+    let mut beside = keys.to_owned();
+    if cells::width(keys) + 2 > column {
+        let line = |keys| Line { keys, ..Line::default() };
+        out.extend(cells::wrap(&std::mem::take(&mut beside), width).into_iter().map(line));
+    }
+    for text in cells::wrap(text, width.saturating_sub(column)) {
+        out.push(Line { keys: std::mem::take(&mut beside), text, is_heading: false });
+    }
 }
 
 /// The usage of each command, and what it does.
@@ -48,15 +96,16 @@ pub(crate) fn commands() -> Vec<(String, &'static str)> {
 
 /// Index of the help line at which the keys for a selected message begin.
 #[must_use]
-pub(crate) fn of_selection(keymap: &Keymap) -> u16 {
-    let heading = lines(keymap).iter().position(|(text, _)| text == SELECTION);
+pub(crate) fn of_selection(model: &Model) -> u16 {
+    let heading = lines(model).iter().position(|line| line.keys == SELECTION);
     heading.and_then(|at| u16::try_from(at).ok()).unwrap_or(0)
 }
 
 const SELECTION: &str = "Selected message (Ctrl+O)";
 const SELECTING: &[(&str, &str)] = &[
     ("up  down", "another message (also k and j)"),
-    ("enter", "show a long message in full, or fold it"),
+    ("left  right", "scroll code sideways"),
+    ("enter", "show a long message and its reactions in full, or fold them"),
     ("esc", "back to writing"),
 ];
 const SIGNS: &[(&str, &str)] = &[
@@ -66,12 +115,11 @@ const SIGNS: &[(&str, &str)] = &[
     ("✓✓  r", "read (green); in a room, by everybody"),
     ("!", "refused; /retry or /discard"),
 ];
-const ROOMS: &[(&str, &str)] = &[
+const MARKS: &[(&str, &str)] = &[
     ("#ops 3 @1", "3 unread messages, 1 mentions you"),
     ("@", "a message that mentions you"),
     ("*", "a change of the room, never unread"),
     ("read by 5 of 14", "only in rooms of up to 20 members"),
+    ("●  ○", "online; offline, or does not show it"),
+    ("‹  ›", "the code continues beyond the edge"),
 ];
-const PEOPLE: &[(&str, &str)] = &[("●", "online"), ("○", "offline, or does not show it")];
-const STATUS: &[(&str, &str)] =
-    &[("alice@n2", "you are connected to server 2"), ("▸ n1 t7", "server 1 leads, in term 7")];

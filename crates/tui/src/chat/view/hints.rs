@@ -1,5 +1,6 @@
 //! Describes messages and what a key or command would do to them, for the line below the timeline.
 
+use super::layout::RULE_MARGIN;
 use crate::cells;
 use crate::chat::model::commands::words;
 use crate::chat::model::targets::{self, Usual};
@@ -8,12 +9,10 @@ use crate::editor::is_command;
 
 /// Maximum width of the quoted message in the line above the input, in cells.
 const QUOTE: usize = 40;
-/// Cells of that line that are not available for text.
-const HINT_MARGIN: usize = 6;
 
 /// Clips a quoted message, so that it fits into the line above the input beside the text `rest`.
 pub(crate) fn fitted(model: &Model, quoted: &str, rest: &str) -> String {
-    let left = usize::from(model.size.0).saturating_sub(cells::width(rest) + HINT_MARGIN);
+    let left = usize::from(model.size.0).saturating_sub(cells::width(rest) + RULE_MARGIN);
     cells::clip(quoted, if model.is_plain { QUOTE } else { left.clamp(QUOTE / 2, QUOTE) })
 }
 

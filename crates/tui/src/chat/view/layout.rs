@@ -1,19 +1,22 @@
 //! Positions of the parts of the chat screen, for every terminal size.
 
+use crate::cells;
 use crate::chat::model::Model;
 use ratatui::layout::Rect;
 
 /// Smallest supported size. On a smaller terminal, the screen only says so.
 pub(super) const SMALLEST: (u16, u16) = (40, 8);
-/// From this width on, the list of conversations is shown.
-const WITH_SIDEBAR: u16 = 60;
-/// From this width on, the list of members is shown: in rooms, and if there are more than two.
-const WITH_MEMBERS: u16 = 100;
-const SIDEBAR: u16 = 22;
-/// Below this width, the list of conversations is narrower.
-const WIDE: u16 = 76;
-const NARROW_SIDEBAR: u16 = 16;
-const MEMBERS: u16 = 16;
+/// The width of the list of conversations, from each width of the terminal on.
+const SIDEBARS: [(u16, u16); 3] = [(110, 24), (76, 22), (60, 16)];
+const MEMBERS: u16 = 20;
+/// The members are not shown if they would leave less than this for the timeline.
+const NARROWEST_TIMELINE: u16 = 38;
+/// From this height on, a line separates the title from the messages.
+const WITH_HEADER_RULE: u16 = 16;
+/// Maximum rows of a hint or an error that does not fit into the line below the messages.
+const HINT: usize = 6;
+/// Cells of that line that are not available for its text.
+pub(super) const RULE_MARGIN: usize = 6;
 /// Maximum rows of the input.
 const INPUT: u16 = 8;
 /// Cells before the text of the input.
@@ -24,10 +27,14 @@ pub(crate) struct Layout {
     /// The list of conversations.
     pub sidebar: Option<Rect>,
     pub header: Rect,
+    /// The line below the title, with the date of the topmost message.
+    pub header_rule: Option<Rect>,
     pub timeline: Rect,
     pub members: Option<Rect>,
     /// The line below the messages, which also shows hints and errors.
     pub rule: Rect,
+    /// The rows of a hint or an error that is too long for `rule`.
+    pub hint: Option<Rect>,
     /// Connection, unread and queued messages.
     pub status: Rect,
     pub input: Rect,
@@ -39,6 +46,14 @@ pub(crate) fn input_width(model: &Model) -> usize {
     usize::from(model.size.0.saturating_sub(PROMPT + 1))
 }
 
+/// The rows of the current hint or error; none if it fits into the line below the messages.
+pub(super) fn long_hint(model: &Model) -> Vec<String> {
+    let width = usize::from(model.size.0);
+    let text = model.flash.as_ref().map(|flash| &flash.text);
+    let text = text.filter(|text| cells::width(text) + RULE_MARGIN > width);
+    text.map(|text| cells::wrap(text, width.saturating_sub(2))).unwrap_or_default()
+}
+
 impl Layout {
     /// The layout for the model's terminal size; `None` if that is too small.
     #[must_use]
@@ -47,32 +62,33 @@ impl Layout {
         if w < SMALLEST.0 || h < SMALLEST.1 {
             return None;
         }
+        let hint = cells::coordinate(long_hint(model).len().min(HINT)).min(h - 6);
         let rows = model.editor().rows(input_width(model)).0.len();
-        let most = INPUT.min(h - 6);
-        let input = u16::try_from(rows).unwrap_or(most).clamp(1, most);
+        let input = cells::coordinate(rows).clamp(1, INPUT.min(h - 5 - hint.max(1)));
         let panes = model.settings.panes;
-        let sidebar = match w {
-            _ if panes.bare || panes.no_list => 0,
-            WIDE.. => SIDEBAR,
-            WITH_SIDEBAR.. => NARROW_SIDEBAR,
-            _ => 0,
-        };
-        let many = model.current().is_some_and(|chat| match chat.role() {
+        let sidebar = SIDEBARS.iter().find(|(from, _)| w >= *from && !panes.bare && !panes.no_list);
+        let sidebar = sidebar.map_or(0, |(_, width)| *width);
+        let has_members = model.current().is_some_and(|chat| match chat.role() {
             Some(role) => role.is_present(),
-            None => chat.members.len() > 2,
+            None => !chat.members.is_empty(),
         });
-        let members = if w >= WITH_MEMBERS && many && !panes.bare { MEMBERS } else { 0 };
-        let body = h - input - 2;
+        let fits = w - sidebar >= NARROWEST_TIMELINE + MEMBERS;
+        let members = if panes.members && has_members && fits && !panes.bare { MEMBERS } else { 0 };
+        let body = h - input - hint - 2;
+        let header_rule = u16::from(h >= WITH_HEADER_RULE && body > 3);
+        let top = 1 + header_rule;
         let middle = w - sidebar - members;
-        let some = |rect: Rect| (rect.width > 0).then_some(rect);
+        let some = |rect: Rect| (!rect.is_empty()).then_some(rect);
         Some(Self {
             sidebar: some(Rect::new(0, 0, sidebar, body)),
             header: Rect::new(sidebar, 0, middle, 1),
-            timeline: Rect::new(sidebar, 1, middle, body - 1),
+            header_rule: some(Rect::new(sidebar, 1, middle, header_rule)),
+            timeline: Rect::new(sidebar, top, middle, body - top),
             members: some(Rect::new(w - members, 0, members, body)),
             rule: Rect::new(0, body, w, 1),
-            status: Rect::new(0, body + 1, w, 1),
-            input: Rect::new(0, body + 2, w, input),
+            hint: some(Rect::new(0, body + 1, w, hint)),
+            status: Rect::new(0, body + hint + 1, w, 1),
+            input: Rect::new(0, body + hint + 2, w, input),
         })
     }
 }
@@ -88,12 +104,14 @@ mod tests {
             for h in 1..=60 {
                 let mut model = Model::new("alice".into(), TimeZone::UTC, (w, h), 0);
                 model.home.set(&"x\n".repeat(usize::from(h)));
+                model.show_error("a long error ".repeat(usize::from(w % 20)));
                 let Some(l) = Layout::of(&model) else {
                     assert!(w < 40 || h < 8, "{w}x{h}");
                     continue;
                 };
                 let parts = [Some(l.header), Some(l.timeline), Some(l.rule), Some(l.status)];
-                let parts = parts.into_iter().chain([Some(l.input), l.sidebar, l.members]);
+                let parts =
+                    parts.into_iter().chain([Some(l.input), l.sidebar, l.header_rule, l.hint]);
                 let cells: u32 = parts.flatten().map(|r| r.area()).sum();
                 assert_eq!(cells, u32::from(w) * u32::from(h), "{w}x{h}");
                 assert!(l.timeline.height >= 2 && l.timeline.width >= 38, "{w}x{h}");

@@ -1,5 +1,6 @@
 //! Overlays that cover the screen: the help, and lists to choose from.
 
+use super::names::Names;
 use super::{Painter, help, presence};
 use crate::chat::model::list::{List, ListKind};
 use crate::theme::Role;
@@ -12,34 +13,30 @@ const WIDTH: u16 = 90;
 /// Words of a choice that are visible at a time.
 const WORDS: usize = 8;
 
+/// Width of an overlay's text on a terminal with this many columns.
+pub(super) fn text_width(columns: u16) -> u16 {
+    columns.saturating_sub(2).min(WIDTH)
+}
+
 impl Painter<'_> {
     /// Clears the screen except for a title and a footer, and returns the area between them.
     fn overlay(&self, buf: &mut Buffer, area: Rect, title: &str, foot: &str) -> Rect {
         paint::fill(buf, area, self.style(Role::Text));
         let line = self.style(Role::Rule);
         paint::rule(buf, area, area.y, title, line, self.style(Role::Title));
-        paint::rule(buf, area, area.bottom() - 1, foot, line, self.style(Role::Dim));
-        let width = area.width.saturating_sub(2).min(WIDTH);
+        paint::rule(buf, area, area.bottom() - 1, foot, line, self.style(Role::Text));
+        let width = text_width(area.width);
         Rect::new((area.width - width) / 2, 1, width, area.height.saturating_sub(2))
     }
 
     pub(crate) fn help(&self, buf: &mut Buffer, area: Rect, first: usize) {
         let inner = self.overlay(buf, area, "help", "Esc closes, PgUp and PgDn scroll");
-        let second = inner.x + (inner.width / 2).clamp(16, 34).min(inner.width);
-        let lines = help::lines(&self.model.settings.keymap);
-        for (y, (keys, help)) in (inner.top()..inner.bottom()).zip(lines.iter().skip(first)) {
-            let role = if help.is_empty() { Role::Title } else { Role::Own };
-            let available = if help.is_empty() { inner.width } else { second - inner.x - 1 };
-            let keys = cells::clip(keys, usize::from(available));
-            paint::put(buf, inner, (inner.x, y), &keys, self.style(role));
-            let available = usize::from(inner.right() - second);
-            paint::put(
-                buf,
-                inner,
-                (second, y),
-                &cells::clip(help, available),
-                self.style(Role::Text),
-            );
+        let lines = help::lines(self.model);
+        for (y, line) in (inner.top()..inner.bottom()).zip(lines.iter().skip(first)) {
+            let role = if line.is_heading { Role::Unread } else { Role::Title };
+            paint::put(buf, inner, (inner.x, y), &line.keys, self.style(role));
+            let second = inner.x + cells::coordinate(help::key_width(inner.width));
+            paint::put(buf, inner, (second, y), &line.text, self.style(Role::Text));
         }
     }
 
@@ -89,6 +86,7 @@ impl Painter<'_> {
         let first = list.selected / page * page;
         let shown = entries.iter().enumerate().skip(first).take(page);
         let widest = shown.clone().map(|(_, entry)| cells::width(&entry.name)).max().unwrap_or(0);
+        let all: Names<'_> = entries.iter().map(|entry| entry.name.as_str()).collect();
         let names = u16::try_from(widest).unwrap_or(u16::MAX).min(inner.width / 2);
         for (y, (at, entry)) in (inner.top()..inner.bottom()).zip(shown) {
             let row = Rect { y, height: 1, ..inner };
@@ -98,7 +96,7 @@ impl Painter<'_> {
                 paint::fill(buf, row, style(Role::Selected));
                 paint::put(buf, row, (row.x, y), ">", style(Role::Selected));
             }
-            let name = cells::clip(&entry.name, usize::from(names));
+            let name = all.shorten(&entry.name, usize::from(names));
             paint::put(buf, row, (row.x + 2, y), &name, style(Role::Title));
             if let Some((mark, role)) = entry.user.and_then(|user| presence::mark(self.model, user))
             {

@@ -1,4 +1,4 @@
-//! The status line: the server, the leader, and whether messages get through.
+//! The status line: whether messages get through. It is quiet while they do.
 
 use super::presence;
 use crate::cells;
@@ -7,11 +7,13 @@ use crate::chat::model::{Model, UnsentCounts};
 use crate::chat::text::long;
 use crate::theme::Role;
 use rustchat_client::Connection;
+use rustchat_wire::message::ClusterState;
 
 /// Cells between two items.
 const SEPARATOR: usize = 3;
 /// The connection's text is clipped to this width before other items are dropped.
 const REASON: usize = 36;
+const ELECTING: &str = "The servers are electing a leader. New messages wait here";
 
 /// The state of the connection in words, and the role that sets its colour.
 #[must_use]
@@ -27,9 +29,7 @@ pub(crate) fn connection(model: &Model) -> (String, Role) {
             ("Connection lost. Looking for another server".to_owned(), Role::Warning)
         }
         (_, Some(Outage::NoMajority { live, voters })) => (no_majority(live, voters), Role::Error),
-        (_, Some(Outage::NoLeader)) => {
-            ("The servers are electing a leader. New messages wait here".to_owned(), Role::Warning)
-        }
+        (_, Some(Outage::NoLeader)) => (ELECTING.to_owned(), Role::Warning),
         (_, Some(Outage::Silence)) => {
             ("Offline: no connection to a server. New messages wait here".to_owned(), Role::Error)
         }
@@ -56,27 +56,23 @@ fn away(model: &Model, home: &str, via: &str) -> String {
     }
 }
 
-/// The text for a working connection: the user's server, and the leader.
+/// The text while the client is logged in.
 fn served(model: &Model) -> (String, Role) {
-    let name = &model.name;
-    let at = match (&model.network.via, model.network.node_id) {
-        (Some(via), _) => {
-            format!("{name}@{} via {} n{}", model.network.cluster_name, via.cluster, via.node_id())
-        }
-        (None, Some(node_id)) => format!("{name}@n{node_id}"),
-        (None, None) => name.clone(),
+    let network = &model.network;
+    let connected = match &network.via {
+        Some(via) => format!("connected via {}", via.cluster),
+        None => "connected".to_owned(),
     };
-    let Some(state) = model.network.cluster else { return (at, Role::Good) };
-    let term = state.term;
-    match state.leader {
-        _ if !quorum(state) => {
-            let live = state.live;
-            let voters = state.voters;
-            let text = no_majority(live, voters);
-            (text, Role::Error)
+    let Some(state) = network.cluster else { return (connected, Role::Dim) };
+    let ClusterState { live, voters, .. } = state;
+    match (state.leader, network.recent_takeover(model.now_ms)) {
+        _ if !quorum(state) => (no_majority(live, voters), Role::Error),
+        (None, _) => (ELECTING.to_owned(), Role::Warning),
+        (Some(leader), true) => {
+            (format!("{connected} · server {leader} has taken over"), Role::Good)
         }
-        None => (format!("{at} ▸ no leader t{term}"), Role::Warning),
-        Some(leader) => (format!("{at} ▸ n{leader} t{term}"), Role::Good),
+        _ if live < voters => (format!("{connected} · {live} of {voters} servers up"), Role::Dim),
+        _ => (connected, Role::Dim),
     }
 }
 
@@ -126,8 +122,5 @@ fn items(model: &Model) -> Vec<(String, Role)> {
         out.push((format!("{waiting} queued"), Role::Queued));
     }
     out.extend(presence::writing(model).map(|text| (text, Role::Dim)));
-    if !model.network.cluster_name.is_empty() {
-        out.push((model.network.cluster_name.clone(), Role::Dim));
-    }
     out
 }

@@ -1,120 +1,44 @@
-//! Lays out the timeline of a conversation as rows of text, and scrolls it. A block is a message
-//! with the rows before it (a gap, the date, the unread line) and the notices after it. Consecutive
-//! notes are one block. The tail is the block after the last message.
+//! Which rows of a conversation are in view, and scrolling. [`super::blocks`] makes the rows.
 
+use super::blocks::Origin;
+use super::row::Row;
 use crate::cells;
-use crate::chat::model::{At, Chat, Content, Message, MessageState, Model, Notice, Reach, Scroll};
+use crate::chat::model::{At, Chat, Model, Scroll};
 use crate::chat::settings::{Clock, Reading};
-use crate::chat::text::lines::{self, LineCache, MarkedLine};
-use crate::chat::text::notes;
+use crate::chat::text::lines::{LineCache, LineKind, MarkedLine};
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, Zoned};
-use ratatui::layout::Rect;
-use rustchat_chat::ids::{MessageId, Seq, UserId};
-use rustchat_client::LocalId;
-use std::ops::Range;
+use ratatui::layout::{Position, Rect};
+use rustchat_chat::ids::{Seq, UserId};
+use std::sync::Arc;
 
 /// Stands in for a sequence number: the block after the last message.
-const TAIL: Seq = Seq::MAX;
-/// Maximum width of names; narrower if all names are short.
-const NICK: usize = 12;
-/// Maximum width of names on a narrow screen.
-const NICK_NARROW: usize = 8;
-/// Cells between time and name: a space, two cells of state, a space.
-const AFTER_TIME: usize = 4;
-/// Cells between name and text.
-const AFTER_NICK: usize = 2;
-/// Messages of the same minute show the time once.
-const MINUTE_MS: u64 = 60_000;
-/// Time zone offsets are multiples of 15 minutes, so the date never changes within such a period.
-const QUARTER_MS: u64 = 900_000;
-/// A block of notes ends before each sequence number that is a multiple of this. This bounds the
-/// search for its first note.
-const NOTES: u64 = 512;
+pub(super) const TAIL: Seq = Seq::MAX;
+/// From this width of the terminal on, names are beside the texts and not above them.
+const WIDE_TERMINAL: u16 = 100;
+/// The same for the timeline, which the side columns can make narrow.
+const WIDE_TIMELINE: u16 = 76;
+/// Cells for a time and a name together. A longer name has a row of its own.
+const TIME_AND_NAME: usize = 17;
+/// Cells for the sign of a message, and the space after it.
+const SIGN: usize = 3;
 
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Row {
-    /// The beginning of the conversation.
-    Start,
-    /// The beginning of a day.
-    Date(String),
-    /// The line above the unread messages, with their number.
-    Unread(u64),
-    /// Messages that are not loaded: first and last sequence number.
-    Gap(Seq, Seq),
-    /// A line of a message.
-    Text {
-        /// Only on the first line of the message.
-        head: Option<Head>,
-        text: MarkedLine,
-        /// The message mentions the user.
-        mention: bool,
-        selected: bool,
-        suffix: Suffix,
-    },
-    /// A line about changes of the room.
-    Note {
-        /// Only on the first line.
-        time: Option<String>,
-        text: String,
-    },
-    /// A line from the program.
-    Notice(String),
+/// The columns of a conversation's timeline, in cells.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Columns {
+    /// Width of the names beside the texts; `None` if they are above them.
+    pub name: Option<usize>,
+    /// Where texts begin. Nothing that a user writes is further left, except for long links.
+    pub text: usize,
+    /// Width of the texts.
+    pub width: usize,
 }
 
-/// Added by the program to the last line of a message.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) enum Suffix {
-    #[default]
-    Nothing,
-    /// Why the message failed.
-    Failure(String),
-    /// How many members have it.
-    Reach(String),
-    /// How many more lines it has.
-    Folded(String),
-}
-
-impl Suffix {
-    fn with(&self, text: String) -> Self {
-        match self {
-            Self::Nothing => Self::Nothing,
-            Self::Failure(_) => Self::Failure(text),
-            Self::Reach(_) => Self::Reach(text),
-            Self::Folded(_) => Self::Folded(text),
-        }
+impl Columns {
+    /// Where this line begins.
+    pub(super) fn of(self, line: &MarkedLine) -> usize {
+        if line.kind == LineKind::Link { 0 } else { self.text }
     }
-
-    #[must_use]
-    pub(crate) fn text(&self) -> &str {
-        match self {
-            Self::Nothing => "",
-            Self::Failure(text) | Self::Reach(text) | Self::Folded(text) => text,
-        }
-    }
-}
-
-/// The columns before the first line of a message.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Head {
-    /// `14:02`; empty if the message before is of the same minute.
-    pub time: String,
-    /// Only for own messages.
-    pub state: Option<MessageState>,
-    /// `None` on an unsent message while the user's ID is unknown.
-    pub sender: Option<UserId>,
-    /// The sender's name, aligned to the right.
-    pub nick: String,
-    /// The message mentions the user.
-    pub mention: bool,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Block {
-    /// Number of rows before the message itself.
-    pub lead: usize,
-    /// Empty only for a tail, and for changes of other messages.
-    pub rows: Vec<Row>,
 }
 
 /// What the timeline depends on, besides the conversation.
@@ -132,15 +56,8 @@ pub(crate) struct Frame<'a> {
     pub cache: &'a LineCache,
     /// Shows texts as written and without indentation, for selecting with the mouse.
     pub bare: bool,
-}
-
-/// A message to be laid out.
-struct MessageView<'a> {
-    at: At,
-    /// The message that it answers.
-    about: Option<MessageId>,
-    text: &'a str,
-    suffix: Suffix,
+    /// Names are beside the texts.
+    pub is_wide: bool,
 }
 
 /// A row of the timeline. Positions are ordered from top to bottom.
@@ -164,6 +81,26 @@ pub(crate) struct Window {
     pub at_bottom: bool,
 }
 
+impl Window {
+    /// The screen's row of its first row. A short timeline is aligned to the bottom, next to the
+    /// input.
+    pub(super) fn first_y(&self, area: Rect) -> u16 {
+        area.bottom().saturating_sub(cells::coordinate(self.rows.len()))
+    }
+
+    /// Width of the widest block of code in view, in cells.
+    fn widest_code(&self) -> usize {
+        let widest = |row: &Row| match row {
+            Row::Text(row) => match row.line.kind {
+                LineKind::Code { widest, .. } => widest,
+                LineKind::Prose | LineKind::Link => 0,
+            },
+            _ => 0,
+        };
+        self.rows.iter().map(widest).max().unwrap_or(0)
+    }
+}
+
 impl<'a> Frame<'a> {
     #[must_use]
     pub(crate) fn new(model: &'a Model, area: Rect) -> Self {
@@ -175,294 +112,46 @@ impl<'a> Frame<'a> {
             name: &model.name,
             zone: &model.zone,
             clock: &model.settings.clock,
-            width: usize::from(area.width).saturating_sub(usize::from(!bare)),
+            width: usize::from(area.width),
             height: usize::from(area.height),
             reading: if bare { written } else { reading },
             cache: &model.lines,
             bare,
+            is_wide: !bare && model.size.0 >= WIDE_TERMINAL && area.width >= WIDE_TIMELINE,
         }
     }
 
-    fn nick_width(&self, chat: &Chat) -> usize {
-        let most = if self.width < 50 { NICK_NARROW } else { NICK };
+    #[must_use]
+    pub(super) fn columns(&self, chat: &Chat) -> Columns {
+        if self.bare {
+            return Columns { name: None, text: 0, width: self.width };
+        }
+        let name = self.is_wide.then(|| self.name_width(chat));
+        let text = name.map_or(0, |name| 1 + self.clock.width() + 1 + name + 1) + SIGN;
+        Columns { name, text, width: self.width.saturating_sub(text + 1).max(1) }
+    }
+
+    fn name_width(&self, chat: &Chat) -> usize {
+        let most = TIME_AND_NAME - self.clock.width();
         if chat.room.is_some() {
             // A fixed width, so that texts do not shift when members join or leave.
             return most;
         }
         let names = chat.members.iter().map(|m| m.name.as_str()).chain([self.name]);
-        names.map(cells::width).max().unwrap_or(0).clamp(3, most)
+        names.map(cells::width).max().unwrap_or(0).min(most)
     }
 
-    /// Cells before the text of a message.
-    #[must_use]
-    pub(super) fn indent(&self, chat: &Chat) -> usize {
-        let before = self.clock.width() + AFTER_TIME + self.nick_width(chat) + AFTER_NICK;
-        if self.bare { 0 } else { before }
+    pub(super) fn time(&self, at_ms: u64) -> String {
+        self.clock.text(&self.local(at_ms))
     }
 
-    fn local(&self, at_ms: u64) -> Zoned {
+    pub(super) fn date(&self, at_ms: u64) -> String {
+        self.local(at_ms).strftime("%a %-d %b %Y").to_string()
+    }
+
+    pub(super) fn local(&self, at_ms: u64) -> Zoned {
         let at = i64::try_from(at_ms).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok());
         at.unwrap_or(Timestamp::UNIX_EPOCH).to_zoned(self.zone.clone())
-    }
-
-    /// The block of a loaded message, or the tail.
-    #[must_use]
-    fn block(&self, chat: &Chat, seq: Seq) -> Block {
-        let Some(message) = chat.messages.get(&seq) else { return self.tail(chat) };
-        let before = chat.messages.range(..seq).next_back();
-        let mut rows = self.lead(chat, seq, message, before);
-        let lead = rows.len();
-        let minute = |message: &Message| message.at_ms / MINUTE_MS;
-        let mut above = chat.messages.range(..seq).rev().map(|(_, message)| message);
-        let again = rows.is_empty()
-            && !message.is_change()
-            && above.find(|m| !m.is_change()).is_some_and(|above| minute(above) == minute(message));
-        let at = self.local(message.at_ms);
-        let time = if again { String::new() } else { self.clock.text(&at) };
-        let next = self.next(chat, seq);
-        match &message.content {
-            Content::Note(_) if !is_selected(chat, seq) => {
-                self.push_notes(chat, &mut rows, time, seq..next);
-            }
-            Content::Change(_) => {}
-            // A selected topic is shown like a message of the user who set it.
-            Content::Text(_) | Content::Mention(_) | Content::Deleted | Content::Note(_) => {
-                let own = Some(message.sender) == self.me;
-                let head = Head {
-                    time,
-                    state: own.then(|| chat.state(self.me, seq)),
-                    sender: Some(message.sender),
-                    nick: cells::right(&self.nick(chat, message), self.nick_width(chat)),
-                    mention: !own && matches!(message.content, Content::Mention(_)),
-                };
-                let at = At::Committed(seq);
-                let text = chat.text_at(at).unwrap_or_default();
-                let suffix = self.suffix(chat, seq, message);
-                let about = if chat.is_deleted(message) { None } else { message.about };
-                self.push_text(chat, &mut rows, head, &MessageView { at, about, text, suffix });
-                rows.extend(self.details(chat, at));
-            }
-        }
-        rows.extend(self.notices(chat, seq..next));
-        Block { lead, rows }
-    }
-
-    /// The rows before a message, given the loaded one before it.
-    fn lead(
-        &self,
-        chat: &Chat,
-        seq: Seq,
-        message: &Message,
-        before: Option<(&Seq, &Message)>,
-    ) -> Vec<Row> {
-        let first = chat.first();
-        let mut rows = Vec::new();
-        match before {
-            None if seq <= first => rows.push(Row::Start),
-            None => rows.push(Row::Gap(first, seq - 1)),
-            Some((&last, _)) if last + 1 < seq => rows.push(Row::Gap(last + 1, seq - 1)),
-            Some(_) => {}
-        }
-        if before.is_none() {
-            rows.extend(self.notices(chat, Seq::ZERO..seq));
-        }
-        let at = self.local(message.at_ms);
-        if before.is_none_or(|(_, b)| self.local(b.at_ms).date() != at.date()) {
-            rows.push(Row::Date(at.strftime("%a %-d %b %Y").to_string()));
-        }
-        let marked = chat
-            .unread_line
-            .filter(|line| line.first <= seq && before.is_none_or(|(last, _)| *last < line.first));
-        rows.extend(marked.map(|line| Row::Unread(line.count)));
-        rows
-    }
-
-    /// The annotations after a message: edits and reactions, when it was written if it has waited,
-    /// and how many members have the user's last message in a room.
-    fn suffix(&self, chat: &Chat, seq: Seq, message: &Message) -> Suffix {
-        let written = chat.waited_since(seq).map(|ms| {
-            let at = self.local(ms);
-            format!("written {} {}", at.strftime("%a"), self.clock.text(&at).trim_start())
-        });
-        let is_last = chat.room.is_some() && seq == chat.last_own;
-        let reach = if is_last { chat.reach(self.me, seq) } else { None };
-        let reach = reach.filter(|reach| reach.others > 1).and_then(Reach::words);
-        let annotations = chat.annotations(message).into_iter();
-        let parts: Vec<_> = annotations.chain(written).chain(reach).collect();
-        if parts.is_empty() { Suffix::Nothing } else { Suffix::Reach(parts.join(" · ")) }
-    }
-
-    /// Whether two loaded messages are notes on the same line.
-    fn is_one_line(&self, chat: &Chat, above: Seq, below: Seq) -> bool {
-        let note = |seq| chat.messages.get(&seq).filter(|message| message.is_note());
-        let (Some(a), Some(b)) = (note(above), note(below)) else { return false };
-        above + 1 == below
-            && !is_selected(chat, above)
-            && !is_selected(chat, below)
-            && !below.0.is_multiple_of(NOTES)
-            && chat.unread_line.is_none_or(|line| line.first != below)
-            && (a.at_ms / QUARTER_MS == b.at_ms / QUARTER_MS
-                || self.local(a.at_ms).date() == self.local(b.at_ms).date())
-    }
-
-    /// The first message of the block that contains a loaded one.
-    fn start(&self, chat: &Chat, seq: Seq) -> Seq {
-        let mut start = seq;
-        while self.is_one_line(chat, start.previous(), start) {
-            start = start.previous();
-        }
-        start
-    }
-
-    /// The first message of the block after the one that begins with `seq`.
-    fn next(&self, chat: &Chat, seq: Seq) -> Seq {
-        let mut last = seq;
-        while self.is_one_line(chat, last, last.next()) {
-            last = last.next();
-        }
-        chat.messages.range(last.next()..).next().map_or(TAIL, |(&next, _)| next)
-    }
-
-    fn push_notes(&self, chat: &Chat, rows: &mut Vec<Row>, time: String, seqs: Range<Seq>) {
-        let notes = chat.messages.range(seqs).filter(|(_, message)| message.is_note());
-        let notes: Vec<_> = notes.map(|(_, message)| (message, chat.note_of(message))).collect();
-        let notes = notes.iter().map(|(message, note)| (self.nick(chat, message), note.as_deref()));
-        let available = self.width.saturating_sub(self.indent(chat)).max(1);
-        let mut text = notes::line(notes);
-        let mut time = Some(time);
-        if self.bare {
-            text = format!("{} * {text}", time.take().unwrap_or_default());
-        }
-        for text in cells::wrap(&text, available) {
-            rows.push(Row::Note { time: time.take(), text });
-        }
-    }
-
-    fn nick(&self, chat: &Chat, message: &Message) -> String {
-        if Some(message.sender) == self.me {
-            self.name.to_owned()
-        } else if message.is_note() && message.sender.number == 0 {
-            "an administrator".to_owned()
-        } else {
-            chat.name_of(message.sender)
-        }
-    }
-
-    fn tail(&self, chat: &Chat) -> Block {
-        let mut rows = Vec::new();
-        let last = chat.messages.keys().next_back().copied();
-        let next = last.map_or(chat.first(), |last| last + 1);
-        if next <= chat.last_seq && chat.is_joined() {
-            rows.push(Row::Gap(next, chat.last_seq));
-        } else if last.is_none() {
-            rows.push(Row::Start);
-        }
-        if last.is_none() {
-            rows.extend(self.notices(chat, Seq::ZERO..TAIL));
-        }
-        let lead = rows.len();
-        let mut minute = None;
-        let mut day = chat.messages.values().next_back().map(|m| self.local(m.at_ms).date());
-        for (id, pending) in &chat.pending {
-            // A waiting message may be days old.
-            let at = self.local(pending.at_ms);
-            if day.replace(at.date()).is_some_and(|day| day != at.date()) {
-                rows.push(Row::Date(at.strftime("%a %-d %b %Y").to_string()));
-            }
-            let state = match (&pending.refused, pending.accepted) {
-                (Some(_), _) => MessageState::Failed,
-                (None, true) => MessageState::Committed,
-                (None, false) => MessageState::Queued,
-            };
-            let again = minute == Some(pending.at_ms / MINUTE_MS);
-            minute = Some(pending.at_ms / MINUTE_MS);
-            let head = Head {
-                time: if again { String::new() } else { self.clock.text(&at) },
-                state: Some(state),
-                sender: self.me,
-                nick: cells::right(self.name, self.nick_width(chat)),
-                mention: false,
-            };
-            let suffix = pending.refused.as_ref().map(|why| format!("▸ not sent: {why}"));
-            let suffix = suffix.map_or(Suffix::Nothing, Suffix::Failure);
-            let at = At::Unsent(*id);
-            // A change needs no quote, because its text describes it.
-            let about = if pending.is_change { None } else { pending.about };
-            self.push_text(
-                chat,
-                &mut rows,
-                head,
-                &MessageView { at, about, text: &pending.text, suffix },
-            );
-            rows.extend(self.details(chat, at));
-            let here = chat.notices.iter().filter(|n| preceding_unsent(chat, n) == Some(*id));
-            rows.extend(here.flat_map(|n| self.notice(&n.parts.join(" · "))));
-        }
-        Block { lead, rows }
-    }
-
-    fn push_text(&self, chat: &Chat, rows: &mut Vec<Row>, head: Head, view: &MessageView<'_>) {
-        let MessageView { at, about, text, suffix } = view;
-        let available = self.width.saturating_sub(self.indent(chat)).max(1);
-        let selected = chat.selected().is_some_and(|selection| selection.at == *at);
-        let mention = head.mention;
-        let mut head = Some(head);
-        let mut push = |text: MarkedLine, suffix: Suffix| {
-            rows.push(Row::Text { head: head.take(), text, mention, selected, suffix });
-        };
-        if self.bare {
-            push(MarkedLine::default(), Suffix::Nothing);
-        }
-        if let Some(quote) = self.quote(chat, *about, available) {
-            push(quote, Suffix::Nothing);
-        }
-        let lines = self.cache.lines(text, available, self.reading);
-        let is_whole = !self.reading.folds || chat.unfolded.contains(at);
-        let shown = if is_whole { lines.len() } else { lines::folded(text, lines.len()) };
-        for line in lines.iter().take(shown) {
-            push(line.clone(), Suffix::Nothing);
-        }
-        if shown < lines.len() {
-            push(
-                MarkedLine::default(),
-                Suffix::Folded(format!("▸ {} more lines", lines.len() - shown)),
-            );
-        }
-        if *suffix == Suffix::Nothing {
-            return;
-        }
-        if let Some(Row::Text { text, suffix: slot, .. }) = rows.last_mut()
-            && *slot == Suffix::Nothing
-            && text.width() + cells::width(suffix.text()) + 2 <= available
-        {
-            suffix.clone_into(slot);
-            return;
-        }
-        for part in cells::wrap(suffix.text(), available) {
-            let text = MarkedLine::default();
-            let suffix = suffix.with(part);
-            rows.push(Row::Text { head: None, text, mention, selected, suffix });
-        }
-    }
-
-    /// The details of the selected message, if the user has asked for them.
-    fn details(&self, chat: &Chat, at: At) -> Vec<Row> {
-        let selection = chat.selected().filter(|selection| selection.at == at);
-        let details = selection.into_iter().flat_map(|selection| &selection.details);
-        details.flat_map(|text| self.notice(text)).collect()
-    }
-
-    /// The notices after the messages of this range, oldest first.
-    fn notices(&self, chat: &Chat, after: Range<Seq>) -> Vec<Row> {
-        let here = chat.notices.iter().filter(|n| after.contains(&n.after));
-        let here = here.filter(|n| preceding_unsent(chat, n).is_none());
-        here.flat_map(|n| self.notice(&n.parts.join(" · "))).collect()
-    }
-
-    fn notice(&self, text: &str) -> Vec<Row> {
-        let mut lines = cells::wrap(text, self.width.saturating_sub(4).max(1)).into_iter();
-        let first = lines.next().map(|line| Row::Notice(format!("~ {line}")));
-        first.into_iter().chain(lines.map(|line| Row::Notice(format!("  {line}")))).collect()
     }
 
     #[must_use]
@@ -517,7 +206,7 @@ impl<'a> Frame<'a> {
         let mut left = lines;
         while left > row {
             left -= row;
-            let Some(before) = chat.messages.range(..seq).next_back() else {
+            let Some(before) = chat.messages.shown(..seq).next_back() else {
                 return RowPosition { seq, row: 0 };
             };
             seq = self.start(chat, *before.0);
@@ -546,7 +235,7 @@ impl<'a> Frame<'a> {
 
     /// The row of a scroll position. For a message that is not loaded, the next loaded one counts.
     fn resolve(&self, chat: &Chat, seq: Seq, line: i64) -> RowPosition {
-        let found = chat.messages.range(seq..).next().map_or(TAIL, |(&seq, _)| seq);
+        let found = chat.messages.shown(seq..).next().map_or(TAIL, |(&seq, _)| seq);
         let is_loaded = found == seq;
         let found = self.start(chat, found);
         let lead = self.block(chat, found).lead;
@@ -590,19 +279,43 @@ impl<'a> Frame<'a> {
             At::Unsent(_) => TAIL,
         };
         let rows = self.block(chat, seq).rows;
-        let is_selected = |row: &Row| matches!(row, Row::Text { selected: true, .. });
         let (Some(first), Some(last)) =
-            (rows.iter().position(is_selected), rows.iter().rposition(is_selected))
+            (rows.iter().position(Row::is_selected), rows.iter().rposition(Row::is_selected))
         else {
             return chat.scroll;
         };
-        let end = last + 1 + self.details(chat, at).len();
+        let details = chat.selected().into_iter().flat_map(|selection| &selection.details);
+        let end = last + 1 + details.map(|text| self.notice(text).len()).sum::<usize>();
         let top = self.window(chat).top;
         // If the message is taller than the window, its first lines are shown.
         let to = top
             .max(self.back(chat, RowPosition { seq, row: end }, self.height))
             .min(RowPosition { seq, row: first });
         if to == top { chat.scroll } else { self.anchor(chat, to) }
+    }
+
+    /// Who wrote the message at the top of the window, and when; `None` above the first message.
+    pub(super) fn top_origin(&self, chat: &Chat, window: &Window) -> Option<Origin> {
+        let mut rows = window.rows.iter().take_while(|row| !matches!(row, Row::Date(_)));
+        rows.find(|row| matches!(row, Row::Name { .. } | Row::Text(_) | Row::Note { .. }))?;
+        let (_, message) = chat.messages.shown(..=window.top.seq).next_back()?;
+        Some(self.origin(chat, message)).filter(|_| window.top.seq != TAIL)
+    }
+
+    /// How far the code in view can be scrolled sideways, in cells.
+    #[must_use]
+    pub(crate) fn code_overflow(&self, chat: &Chat, window: &Window) -> usize {
+        window.widest_code().saturating_sub(self.columns(chat).width)
+    }
+
+    /// The address of the link at this position of the screen. `area` is that of the timeline.
+    #[must_use]
+    pub(crate) fn link_at(&self, chat: &Chat, area: Rect, at: Position) -> Option<Arc<str>> {
+        let window = self.window(chat);
+        let row = window.rows.get(usize::from(at.y.checked_sub(window.first_y(area))?));
+        let Some(Row::Text(row)) = row else { return None };
+        let column = usize::from(at.x.checked_sub(area.x)?);
+        row.line.link_at(column.checked_sub(self.columns(chat).of(&row.line))?)
     }
 
     /// The gap in the window or within one window of it. Of several, the one nearest to the end.
@@ -634,22 +347,4 @@ pub(crate) struct Gap {
     pub last: Seq,
     /// The view approaches the gap from above: load its first messages, not its last.
     pub from_above: bool,
-}
-
-fn is_selected(chat: &Chat, seq: Seq) -> bool {
-    chat.selection.as_ref().is_some_and(|selection| selection.at == At::Committed(seq))
-}
-
-/// The unsent own message that the notice follows.
-fn preceding_unsent(chat: &Chat, notice: &Notice) -> Option<LocalId> {
-    chat.pending.range(..=notice.below?).next_back().map(|(id, _)| *id)
-}
-
-impl Frame<'_> {
-    /// The line above an answer, in at most `width` cells.
-    #[must_use]
-    fn quote(&self, chat: &Chat, about: Option<MessageId>, width: usize) -> Option<MarkedLine> {
-        let quoted = chat.quoted(self.me, self.name, about?);
-        Some(MarkedLine::quote(&format!("> {quoted}"), width))
-    }
 }

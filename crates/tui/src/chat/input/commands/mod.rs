@@ -85,6 +85,8 @@ fn handler(verb: Verb) -> Run {
         Verb::Emoji => text::emoji,
         Verb::Status => show_status,
         Verb::Reconnect => reconnect,
+        Verb::Star => preferences::star,
+        Verb::Members => preferences::members,
         Verb::Theme => preferences::theme,
         Verb::Mouse => preferences::mouse,
         Verb::Reload => preferences::reload,
@@ -143,7 +145,7 @@ fn switch(model: &mut Model, rest: &str, _: &mut Vec<Effect>) -> Result<(), Stri
     }
     let name = rest.trim_start_matches(['#', '@']).to_lowercase();
     let plain = |chat: &Chat| chat.title.trim_start_matches('#').to_lowercase();
-    let number = rest.parse().ok().filter(|n: &u32| *n > 0);
+    let number = rest.parse().ok();
     let chats = || model.chats.iter().filter(|chat| switcher::has_sign(&chat.title, rest));
     let mut same = chats().filter(|chat| plain(chat) == name);
     let exact = same.next();
@@ -152,7 +154,7 @@ fn switch(model: &mut Model, rest: &str, _: &mut Vec<Effect>) -> Result<(), Stri
         return Err(format!("A room and a user have this name: /switch #{name} or @{name}"));
     }
     let found = number
-        .and_then(|number| chats().find(|chat| chat.number == number))
+        .and_then(|number| model.nth(number))
         .or(exact)
         .or_else(|| chats().find(|c| plain(c).starts_with(&name)))
         .or_else(|| chats().find(|c| plain(c).contains(&name)));

@@ -1,6 +1,7 @@
 //! Commands that change how the chat looks, and the reloading of settings.
 
 use crate::chat::effect::{DisplayChange, Effect};
+use crate::chat::input::navigation;
 use crate::chat::model::Model;
 use crate::chat::model::memory::presence_settings;
 use crate::chat::settings::Settings;
@@ -35,6 +36,23 @@ pub(super) fn reload(_: &mut Model, _: &str, effects: &mut Vec<Effect>) -> Resul
     Ok(())
 }
 
+pub(super) fn star(model: &mut Model, _: &str, _: &mut Vec<Effect>) -> Result<(), String> {
+    let chat = model.current_mut().ok_or("No conversation is open")?;
+    chat.is_starred = !chat.is_starred;
+    let text = match chat.is_starred {
+        true => format!("{} is starred; /star again removes the star", chat.title),
+        false => format!("{} is no longer starred", chat.title),
+    };
+    model.show_info(text);
+    model.mark_unsaved();
+    Ok(())
+}
+
+pub(super) fn members(model: &mut Model, _: &str, _: &mut Vec<Effect>) -> Result<(), String> {
+    navigation::toggle_members(model);
+    Ok(())
+}
+
 pub(super) fn theme(
     model: &mut Model,
     name: &str,
@@ -59,7 +77,7 @@ pub(super) fn mouse(
     };
     model.settings.mouse = on;
     model.show_info(match on {
-        true => "The mouse scrolls and opens conversations. With Shift it selects text",
+        true => "The mouse scrolls and opens conversations and links. Shift selects text",
         false => "The mouse selects text",
     });
     effects.push(Effect::Display(DisplayChange::Mouse(on)));

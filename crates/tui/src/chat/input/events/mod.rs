@@ -15,6 +15,9 @@ use rustchat_chat::write::Kind;
 use rustchat_client::{ClientEvent, Connection};
 use rustchat_wire::message::{ClusterState, ConversationInfo, MarkEntry, Member};
 
+/// A server reports an outage only after a timeout, so the client does not see its beginning.
+const AT_LEAST: &str = "after at least";
+
 pub(super) fn on_event(model: &mut Model, event: ClientEvent) {
     match event {
         ClientEvent::Connection(connection) => {
@@ -59,10 +62,10 @@ fn on_connection(model: &mut Model, connection: Connection) {
             model.network.node_id = Some(node_id);
             model.identify(*user);
             if again {
-                let took = duration_text(model);
-                let by = via.as_ref().map(|via| format!(" via {} n{}", via.cluster, via.node_id()));
-                let by = by.unwrap_or_default();
-                notices::append_notice(model, &format!("connected to n{node_id}{by}{took}"));
+                let took = duration_text(model, "after");
+                let by =
+                    via.as_ref().map(|via| format!(" via {}", via.cluster)).unwrap_or_default();
+                notices::append_notice(model, &format!("connected to server {node_id}{by}{took}"));
             }
         }
         Connection::Waiting { why, .. } => {
@@ -106,18 +109,18 @@ fn on_restored(model: &mut Model, backup: bool) {
 fn lost(model: &mut Model, was_ready: bool) {
     if was_ready && let Some(node_id) = model.network.node_id {
         model.network.lost_at_ms = Some(model.network.lost_at_ms.unwrap_or(model.now_ms));
-        notices::append_notice(model, &format!("connection to n{node_id} lost"));
+        notices::append_notice(model, &format!("connection to server {node_id} lost"));
     }
 }
 
 /// Clears the start time of the outage, and returns its duration as text.
-fn duration_text(model: &mut Model) -> String {
+fn duration_text(model: &mut Model, after: &str) -> String {
     let Some(since) = model.network.lost_at_ms.take() else { return String::new() };
     let ms = model.now_ms.saturating_sub(since);
     if ms < 100 {
         return String::new();
     }
-    format!(" after {}.{}s", ms / 1000, ms % 1000 / 100)
+    format!(" {after} {}.{}s", ms / 1000, ms % 1000 / 100)
 }
 
 fn on_cluster(model: &mut Model, state: ClusterState) {
@@ -136,17 +139,18 @@ fn on_cluster(model: &mut Model, state: ClusterState) {
     if !quorum(before) && quorum(state) && state.leader == before.leader {
         let live = state.live;
         let voters = state.voters;
-        let took = duration_text(model);
+        let took = duration_text(model, AT_LEAST);
         notices::append_notice(model, &format!("{live} of {voters} servers are up again{took}"));
     }
     match (before.leader, state.leader) {
         (Some(old), None) => {
             model.network.lost_at_ms = Some(model.network.lost_at_ms.unwrap_or(model.now_ms));
-            notices::append_notice(model, &format!("n{old} no longer leads"));
+            notices::append_notice(model, &format!("server {old} no longer leads"));
         }
         (_, Some(new)) if before.term != state.term || before.leader != state.leader => {
-            let took = if model.ready() { duration_text(model) } else { String::new() };
-            notices::append_notice(model, &format!("n{new} leads (term {}){took}", state.term));
+            let took = if model.ready() { duration_text(model, AT_LEAST) } else { String::new() };
+            model.network.takeover_ms = Some(model.now_ms);
+            notices::append_notice(model, &format!("server {new} leads{took}"));
         }
         _ => {}
     }

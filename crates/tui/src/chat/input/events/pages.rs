@@ -2,7 +2,9 @@
 
 use crate::chat::effect::Effect;
 use crate::chat::model::runs::messages_of;
-use crate::chat::model::{Change, Chat, ChatKey, Content, Model, PageRequest, QuoteRequest};
+use crate::chat::model::{
+    Change, Chat, ChatKey, Content, Model, PageRequest, QuoteRequest, RetentionCheck,
+};
 use crate::chat::view::timeline::{Gap, Window};
 use rustchat_chat::ids::{MessageId, Seq};
 use rustchat_chat::message::Run;
@@ -14,6 +16,8 @@ use std::collections::BTreeSet;
 pub(crate) const PAGE: u64 = 100;
 /// A failed page or quote is requested again after this time, in milliseconds.
 const FETCH_AGAIN_MS: u64 = 1_000;
+/// The open conversation is checked for removed messages this often, in milliseconds.
+const RETENTION_CHECK_MS: u64 = 5 * 60_000;
 
 impl Chat {
     pub(crate) fn request_page(&mut self, from: Seq, to: Seq, current: bool) -> Option<Effect> {
@@ -33,9 +37,8 @@ pub(crate) fn request(
     now_ms: u64,
 ) -> Vec<Effect> {
     let in_window =
-        chat.messages.range(window.top.seq..).take_while(|(seq, _)| **seq <= window.last);
-    let shown = in_window.chain(chat.messages.iter().rev().take(newest));
-    let shown = shown.filter(|(_, message)| newest > 0 || !message.is_change());
+        chat.messages.shown(window.top.seq..).take_while(|(seq, _)| **seq <= window.last);
+    let shown = in_window.chain(chat.messages.range(..).rev().take(newest));
     let shown: Vec<Seq> = shown.map(|(seq, _)| *seq).collect();
     let outdated = chat.outdated(&shown);
     let mut effects = request_quotes(chat, &shown, &outdated, now_ms);
@@ -54,6 +57,29 @@ pub(crate) fn request(
     let current = to == chat.last_seq && chat.fetch_failures.is_multiple_of(2);
     effects.extend(chat.request_page(from, to, current));
     effects
+}
+
+/// Asks whether the oldest loaded messages of the open conversation still exist.
+pub(crate) fn check_retention(model: &mut Model) -> Option<Effect> {
+    let now_ms = model.now_ms;
+    let next = RetentionCheck::At(now_ms + RETENTION_CHECK_MS);
+    for chat in &mut model.chats {
+        if chat.retention_check == RetentionCheck::Unplanned && chat.messages.first_seq().is_some()
+        {
+            chat.retention_check = next;
+        }
+    }
+    let is_ready = model.ready();
+    let chat =
+        model.current_mut().filter(|it| is_ready && it.is_joined() && it.may_fetch(now_ms))?;
+    let from = chat.messages.first_seq()?;
+    let to = match chat.retention_check {
+        RetentionCheck::At(due_ms) if due_ms <= now_ms => from,
+        RetentionCheck::Again => chat.last_seq.min(from + PAGE - 1),
+        RetentionCheck::At(_) | RetentionCheck::Unplanned => return None,
+    };
+    chat.retention_check = next;
+    chat.request_page(from, to, false)
 }
 
 fn request_quotes(
@@ -96,6 +122,9 @@ pub(crate) fn on_page(model: &mut Model, key: ChatKey, result: Result<Vec<Run>, 
     let messages = runs.into_iter().flat_map(|run| messages_of(model, key, run)).collect();
     let Some(chat) = model.chat_mut(key) else { return };
     for run in &removed {
+        if chat.messages.contains_key(&run.last()) {
+            chat.retention_check = RetentionCheck::Again;
+        }
         chat.remove_upto(me, run.last());
     }
     // Without a request, the conversation was reset meanwhile.

@@ -25,7 +25,7 @@ impl Chat {
         let ahead = self.read;
         self.room = Some(room);
         let first = self.first();
-        if self.messages.first_key_value().is_some_and(|(seq, _)| *seq < first) {
+        if self.messages.first_seq().is_some_and(|seq| seq < first) {
             // After joining again, earlier messages are hidden.
             self.unload(first);
         }

@@ -79,8 +79,8 @@ pub(crate) fn on_waiting(model: &mut Model, all: Vec<WaitingMessage>, effects: &
 /// The text of an unsent message, or what it changes. A reaction is removed by a deletion.
 fn waiting_text(chat: &Chat, body: &Body) -> Box<str> {
     let deleted = body.refers_to.filter(|_| body.kind == KIND_DELETION);
-    let deleted = deleted.and_then(|id| chat.messages.values().rev().find(|it| it.id == id));
-    match deleted.map(|message| &message.content) {
+    let deleted = deleted.and_then(|id| chat.messages.range(..).rev().find(|(_, it)| it.id == id));
+    match deleted.map(|(_, message)| &message.content) {
         Some(Content::Change(Change::Reaction(text))) => format!("removed {text}").into(),
         _ => body_text(body),
     }

@@ -1,0 +1,77 @@
+//! Which conversation is open at the start, and what a chat that stays open learns later.
+
+use super::*;
+use crate::chat::model::memory::Memory;
+use rustchat_chat::ids::SeqRange;
+use rustchat_chat::space::placeholders;
+
+/// A new process, to which the conversations of the last time are reported before the login.
+fn start(memory: Memory) -> Bench {
+    let mut b = Bench::cold(80, 24);
+    b.model.restore(memory);
+    b.model.is_starting = true;
+    b.talk(1, &[ALICE, BOB], 0, 0);
+    for (n, title, last_at_ms, mentions) in [(2, "a", 5, 0), (3, "b", 7, 1), (4, "c", 9, 0)] {
+        let mut info = ConversationInfo { last_at_ms, ..room(n, title, &[ALICE, BOB], 1, 0) };
+        info.room.as_mut().unwrap().mentions = mentions;
+        b.tell(ClientEvent::Conversation(info));
+    }
+    b
+}
+
+fn title(b: &Bench) -> Option<&str> {
+    b.model.current().map(|chat| chat.title.as_str())
+}
+
+#[test]
+fn the_first_start_opens_the_room_that_mentions_the_user_unless_they_type() {
+    let mut b = start(Memory::default());
+    b.ready(1);
+    assert_eq!(title(&b), Some("#b"));
+    let mut b = start(Memory::default());
+    b.keys("/ms");
+    b.ready(1);
+    assert_eq!((title(&b), b.text()), (None, "/ms"));
+}
+
+#[test]
+fn the_last_conversation_opens_at_once_and_then_at_its_first_unread_message() {
+    let mut earlier = start(Memory::default());
+    earlier.ready(1);
+    earlier.keys("/switch_bob enter");
+    let mut b = start(earlier.model.memory());
+    assert_eq!(title(&b), Some("bob"), "before any server has answered");
+    b.after(5_000);
+    b.say(1, BOB, 1, &["while you were away"; 60]);
+    b.ready(1);
+    b.after(5_000);
+    assert!(b.screen().contains("── 60 new ──"), "{}", b.screen());
+    assert_eq!(b.model.current().unwrap().unread(), 60);
+}
+
+#[test]
+fn an_open_chat_drops_what_retention_has_removed() {
+    const CUT: u64 = 250;
+    let mut b = Bench::new(80, 24, 0);
+    b.keys("alt+1");
+    b.say(1, BOB, 1, &["old"; 250]);
+    b.say(1, BOB, CUT + 1, &["recent"]);
+    b.effects.clear();
+    b.after(5 * 60_000);
+    let mut requests = 0;
+    while let Some(Effect::History { chat, from, to, .. }) = std::mem::take(&mut b.effects)
+        .into_iter()
+        .find(|effect| matches!(effect, Effect::History { .. }))
+    {
+        requests += 1;
+        let seqs = SeqRange::new(from, to.min(Seq(CUT)));
+        let answer = match from.0 {
+            ..=CUT => placeholders(user(ALICE).cluster, conversation(1), seqs, START_MS),
+            _ => run(1, BOB, from.0, &["recent"]),
+        };
+        b.msg(Msg::Page { chat, result: Ok(vec![answer]) });
+    }
+    let screen = b.screen();
+    assert!(screen.contains("no longer kept") && screen.contains("recent"), "{screen}");
+    assert_eq!((screen.contains("old"), requests), (false, 5));
+}

@@ -1,0 +1,452 @@
+//! Lays out messages as rows. A block is a message with the rows before it (a gap, the date, the
+//! unread line) and the notices after it. Consecutive notes are one block. The tail is the block
+//! after the last message. Changes of messages have no block.
+
+use super::row::{Author, Label, Row, Sign, TextRow};
+use super::timeline::{Frame, TAIL};
+use crate::cells;
+use crate::chat::model::{At, Chat, Content, Message, MessageState, Notice, Pending, Reach};
+use crate::chat::text::lines::{self, Format, LineKind, MarkedLine};
+use crate::chat::text::{emoji, notes};
+use crate::theme::Role;
+use rustchat_chat::ids::{MessageId, Seq};
+use rustchat_chat::markup;
+use rustchat_client::LocalId;
+use std::ops::Range;
+
+/// Messages of the same minute show the time once.
+const MINUTE_MS: u64 = 60_000;
+/// After a pause of this length, the author's name is shown again.
+const PAUSE_MS: u64 = 5 * MINUTE_MS;
+/// Time zone offsets are multiples of 15 minutes, so the date never changes within such a period.
+const QUARTER_MS: u64 = 15 * MINUTE_MS;
+/// A block of notes ends before each sequence number that is a multiple of this. This bounds the
+/// search for its first note.
+const NOTES: u64 = 512;
+/// Different reactions that are shown until the message is unfolded.
+const REACTIONS: usize = 5;
+/// Different reactions that are shown at most.
+const REACTIONS_UNFOLDED: usize = 100;
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Block {
+    /// Number of rows before the message itself.
+    pub lead: usize,
+    /// Empty only for a tail.
+    pub rows: Vec<Row>,
+}
+
+/// Who wrote a message, and when.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Origin {
+    /// `None` for a note.
+    pub author: Option<Author>,
+    pub at_ms: u64,
+}
+
+/// A message to be laid out.
+struct MessageView<'a> {
+    at: At,
+    origin: Origin,
+    /// Of the message directly above, unless another row is between them.
+    above: Option<Origin>,
+    /// The message that it answers.
+    about: Option<MessageId>,
+    text: &'a str,
+    sign: Option<Sign>,
+    is_faint: bool,
+    /// Each group stays on one row, if it fits into one.
+    labels: Vec<Vec<Label>>,
+    receipt: Option<String>,
+}
+
+impl Frame<'_> {
+    /// The block of a loaded message, or the tail.
+    #[must_use]
+    pub(super) fn block(&self, chat: &Chat, seq: Seq) -> Block {
+        let Some(message) = chat.messages.get(&seq) else { return self.tail(chat) };
+        let before = chat.messages.shown(..seq).next_back();
+        let mut rows = self.lead(chat, seq, message, before);
+        let lead = rows.len();
+        let above = before.filter(|_| lead == 0).and_then(|above| self.above(chat, above, seq));
+        let next = self.next(chat, seq);
+        // A selected topic is shown like a message of the user who set it.
+        if message.is_note() && !is_selected(chat, seq) {
+            self.push_notes(
+                chat,
+                &mut rows,
+                self.new_time(above.as_ref(), message.at_ms),
+                seq..next,
+            );
+        } else {
+            self.push_message(chat, &mut rows, self.committed(chat, seq, message, above));
+        }
+        rows.extend(self.notices(chat, seq..next));
+        Block { lead, rows }
+    }
+
+    /// The origin of a message, unless a notice separates it from the block at `below`.
+    fn above(&self, chat: &Chat, (seq, message): (&Seq, &Message), below: Seq) -> Option<Origin> {
+        notices_after(chat, *seq..below).next().is_none().then(|| self.origin(chat, message))
+    }
+
+    pub(super) fn origin(&self, chat: &Chat, message: &Message) -> Origin {
+        let author = (!message.is_note()).then(|| self.author(chat, message));
+        Origin { author, at_ms: message.at_ms }
+    }
+
+    fn author(&self, chat: &Chat, message: &Message) -> Author {
+        let user = Some(message.sender).filter(|sender| Some(*sender) != self.me);
+        let name = match user {
+            None => self.name.to_owned(),
+            Some(user) if message.is_note() && user.number == 0 => "an administrator".to_owned(),
+            Some(user) => chat.name_of(user),
+        };
+        Author { user, name }
+    }
+
+    /// The time of a message; empty if the one above is of the same minute.
+    fn new_time(&self, above: Option<&Origin>, at_ms: u64) -> String {
+        let is_shown = above.is_some_and(|above| above.at_ms / MINUTE_MS == at_ms / MINUTE_MS);
+        if is_shown { String::new() } else { self.time(at_ms) }
+    }
+
+    fn committed<'a>(
+        &self,
+        chat: &'a Chat,
+        seq: Seq,
+        message: &Message,
+        above: Option<Origin>,
+    ) -> MessageView<'a> {
+        let at = At::Committed(seq);
+        let is_own = Some(message.sender) == self.me;
+        let is_deleted = chat.is_deleted(message);
+        // Markers only move forward, so the last own message stands for all before it.
+        let is_last_own = is_own && seq == chat.last_own;
+        let is_mention = !is_own && !is_deleted && matches!(message.content, Content::Mention(_));
+        let state = is_last_own.then(|| Sign::State(chat.state(self.me, seq)));
+        let reach =
+            if is_last_own && chat.room.is_some() { chat.reach(self.me, seq) } else { None };
+        MessageView {
+            at,
+            origin: Origin { author: Some(self.author(chat, message)), at_ms: message.at_ms },
+            above,
+            about: message.about.filter(|_| !is_deleted),
+            text: chat.text_at(at).unwrap_or_default(),
+            sign: state.or(is_mention.then_some(Sign::Mention)),
+            is_faint: is_deleted,
+            labels: self.labels(chat, seq, message),
+            receipt: reach.filter(|reach| reach.others > 1).and_then(Reach::words),
+        }
+    }
+
+    fn unsent<'a>(
+        &self,
+        id: LocalId,
+        pending: &'a Pending,
+        above: Option<Origin>,
+    ) -> MessageView<'a> {
+        let state = match (&pending.refused, pending.accepted) {
+            (Some(_), _) => MessageState::Failed,
+            (None, true) => MessageState::Committed,
+            (None, false) => MessageState::Queued,
+        };
+        let author = Author { user: None, name: self.name.to_owned() };
+        let failure = |why| vec![Label::new(format!("▸ not sent: {why}"), Role::Error)];
+        MessageView {
+            at: At::Unsent(id),
+            origin: Origin { author: Some(author), at_ms: pending.at_ms },
+            above,
+            // A change needs no quote, because its text describes it.
+            about: pending.about.filter(|_| !pending.is_change),
+            text: &pending.text,
+            sign: Some(Sign::State(state)),
+            is_faint: pending.refused.is_some(),
+            labels: pending.refused.iter().map(failure).collect(),
+            receipt: None,
+        }
+    }
+
+    /// The gaps before `end`, back to the message `before`, or to the start of the conversation.
+    fn gaps(&self, chat: &Chat, before: Option<Seq>, end: Seq) -> Vec<Row> {
+        let from = before.map_or(chat.first(), Seq::next);
+        let gaps = chat.messages.gaps(from..end);
+        let is_start = before.is_none() && gaps.first().is_none_or(|gap| gap.start > from);
+        let mut rows = Vec::from_iter(is_start.then_some(Row::Start));
+        rows.extend(gaps.into_iter().map(|gap| Row::Gap(gap.start, gap.end.previous())));
+        if before.is_none() {
+            rows.extend(self.notices(chat, Seq::ZERO..self.first_block(chat)));
+        }
+        rows
+    }
+
+    fn first_block(&self, chat: &Chat) -> Seq {
+        chat.messages.shown(..).next().map_or(TAIL, |(seq, _)| *seq)
+    }
+
+    /// The rows before a message, given the one before it.
+    fn lead(
+        &self,
+        chat: &Chat,
+        seq: Seq,
+        message: &Message,
+        before: Option<(&Seq, &Message)>,
+    ) -> Vec<Row> {
+        let mut rows = self.gaps(chat, before.map(|(seq, _)| *seq), seq);
+        if before.is_none_or(|(_, before)| !self.is_same_day(before.at_ms, message.at_ms)) {
+            rows.push(Row::Date(self.date(message.at_ms)));
+        }
+        let marked = chat
+            .unread_line
+            .filter(|line| line.first <= seq && before.is_none_or(|(last, _)| *last < line.first));
+        rows.extend(marked.map(|line| Row::Unread(line.count)));
+        rows
+    }
+
+    fn is_same_day(&self, a_ms: u64, b_ms: u64) -> bool {
+        a_ms / QUARTER_MS == b_ms / QUARTER_MS || self.local(a_ms).date() == self.local(b_ms).date()
+    }
+
+    /// What follows a message: whether it was edited, its reactions, and when it was written if it
+    /// has waited.
+    fn labels(&self, chat: &Chat, seq: Seq, message: &Message) -> Vec<Vec<Label>> {
+        let dim = |text: String| vec![Label::new(text, Role::Dim)];
+        let mut labels = Vec::from_iter(chat.is_edited(message).then(|| dim("edited".to_owned())));
+        let reactions = chat.reactions(message);
+        let is_unfolded = chat.unfolded.contains(&At::Committed(seq));
+        let most = if is_unfolded { REACTIONS_UNFOLDED } else { REACTIONS };
+        labels.extend(reactions.iter().take(most).map(|reaction| {
+            let is_own = self.me.is_some_and(|me| reaction.by.contains_key(&me));
+            let edge = if is_own { Role::Good } else { Role::Dim };
+            vec![
+                Label::new("[", edge),
+                Label::new(format!("{} ", self.reaction_text(&reaction.label())), Role::Text),
+                Label::new(reaction.by.len().to_string(), Role::Count),
+                Label::new("]", edge),
+            ]
+        }));
+        if reactions.len() > most {
+            labels.push(dim(format!("▸ {} more", reactions.len() - most)));
+        }
+        labels.extend(chat.waited_since(seq).map(|ms| {
+            dim(format!("written {} {}", self.local(ms).strftime("%a"), self.time(ms).trim_start()))
+        }));
+        labels
+    }
+
+    /// Leaves room for the count in the same row.
+    fn reaction_text(&self, text: &str) -> String {
+        let names = self.reading.emoji_names;
+        let text = if names { emoji::spelled(text) } else { text.into() };
+        cells::clip(&text, self.width / 3)
+    }
+
+    /// Whether two loaded messages are notes on the same line.
+    fn is_one_line(&self, chat: &Chat, above: Seq, below: Seq) -> bool {
+        let note = |seq| chat.messages.get(&seq).filter(|message| message.is_note());
+        let (Some(a), Some(b)) = (note(above), note(below)) else { return false };
+        above + 1 == below
+            && !is_selected(chat, above)
+            && !is_selected(chat, below)
+            && !below.0.is_multiple_of(NOTES)
+            && chat.unread_line.is_none_or(|line| line.first != below)
+            && self.is_same_day(a.at_ms, b.at_ms)
+    }
+
+    /// The first message of the block that contains a loaded one.
+    pub(super) fn start(&self, chat: &Chat, seq: Seq) -> Seq {
+        let mut start = seq;
+        while self.is_one_line(chat, start.previous(), start) {
+            start = start.previous();
+        }
+        start
+    }
+
+    /// The first message of the block after the one that begins with `seq`.
+    pub(super) fn next(&self, chat: &Chat, seq: Seq) -> Seq {
+        let mut last = seq;
+        while self.is_one_line(chat, last, last.next()) {
+            last = last.next();
+        }
+        chat.messages.shown(last.next()..).next().map_or(TAIL, |(&next, _)| next)
+    }
+
+    fn push_notes(&self, chat: &Chat, rows: &mut Vec<Row>, time: String, seqs: Range<Seq>) {
+        let notes = chat.messages.shown(seqs);
+        let notes: Vec<_> = notes.map(|(_, message)| (message, chat.note_of(message))).collect();
+        let notes = notes.iter().map(|(it, note)| (self.author(chat, it).name, note.as_deref()));
+        let columns = self.columns(chat);
+        let mut text = notes::line(notes);
+        let mut time = Some(time);
+        if columns.name.is_none() {
+            text = format!("{text}  {}", time.replace(String::new()).unwrap_or_default().trim());
+        }
+        if self.bare {
+            text.insert_str(0, "* ");
+        }
+        for text in cells::wrap(text.trim_end(), columns.width) {
+            rows.push(Row::Note { time: time.take(), text });
+        }
+    }
+
+    fn tail(&self, chat: &Chat) -> Block {
+        let last = chat.messages.shown(..).next_back();
+        let end = if chat.is_joined() { chat.last_seq.next() } else { Seq::ZERO };
+        let mut rows = self.gaps(chat, last.map(|(seq, _)| *seq), end);
+        let lead = rows.len();
+        let mut above = last.filter(|_| lead == 0).and_then(|last| self.above(chat, last, TAIL));
+        let mut above_ms = last.map(|(_, message)| message.at_ms);
+        for (id, pending) in &chat.pending {
+            // A waiting message may be days old.
+            if above_ms
+                .replace(pending.at_ms)
+                .is_some_and(|ms| !self.is_same_day(ms, pending.at_ms))
+            {
+                rows.push(Row::Date(self.date(pending.at_ms)));
+                above = None;
+            }
+            let view = self.unsent(*id, pending, above.take());
+            above = Some(view.origin.clone());
+            self.push_message(chat, &mut rows, view);
+            for notice in chat.notices.iter().filter(|it| preceding_unsent(chat, it) == Some(*id)) {
+                rows.extend(self.notice(&notice.parts.join(" · ")));
+                above = None;
+            }
+        }
+        Block { lead, rows }
+    }
+
+    fn push_message(&self, chat: &Chat, rows: &mut Vec<Row>, view: MessageView<'_>) {
+        let columns = self.columns(chat);
+        let selection = chat.selected().filter(|selection| selection.at == view.at);
+        let blank = TextRow {
+            mention: view.sign == Some(Sign::Mention),
+            selected: selection.is_some(),
+            is_faint: view.is_faint,
+            ..TextRow::default()
+        };
+        let mut texts = self.text_rows(chat, &view, &blank);
+        let Origin { author, at_ms } = view.origin;
+        let continues = view.above.as_ref().is_some_and(|above| {
+            above.author == author
+                && above.at_ms.abs_diff(at_ms) < PAUSE_MS
+                // Where the time stands beside the name, a long run still needs one now and then.
+                && (columns.name.is_some() || above.at_ms / QUARTER_MS == at_ms / QUARTER_MS)
+        });
+        let sign = view.sign.filter(|_| self.bare);
+        let mut author = author.filter(|_| !continues || sign.is_some());
+        let mut time = self.new_time(view.above.as_ref(), at_ms);
+        let fits =
+            |author: &Author| columns.name.is_some_and(|it| cells::width(&author.name) <= it);
+        if let Some(author) = author.take_if(|author| !fits(author)) {
+            let time =
+                if columns.name.is_some() { std::mem::take(&mut time) } else { self.time(at_ms) };
+            rows.push(Row::Name { author, time, sign, selected: blank.selected });
+        }
+        // A long link takes the columns before the text.
+        let is_beside = author.is_some() || view.sign.is_some() && !self.bare;
+        if is_beside && texts.first().is_some_and(|first| first.line.kind == LineKind::Link) {
+            texts.insert(0, blank.clone());
+        }
+        if let Some(first) = texts.first_mut() {
+            first.time = if columns.name.is_some() { time } else { String::new() };
+            first.author = author;
+            first.sign = view.sign;
+        }
+        for group in view.labels {
+            push_labels(&mut texts, group, &blank, columns.width);
+        }
+        if let Some(receipt) = view.receipt {
+            let used = texts.last().and_then(TextRow::used);
+            match texts.last_mut() {
+                Some(last) if used.is_some_and(|it| it + receipt.len() + 2 <= columns.width) => {
+                    last.receipt = receipt;
+                }
+                _ => texts.push(TextRow { receipt, ..blank }),
+            }
+        }
+        rows.extend(texts.into_iter().map(Row::Text));
+        let details = selection.into_iter().flat_map(|selection| &selection.details);
+        rows.extend(details.flat_map(|text| self.notice(text)));
+    }
+
+    /// The quote of an answer, and the lines of the text as far as they are unfolded.
+    fn text_rows(&self, chat: &Chat, view: &MessageView<'_>, blank: &TextRow) -> Vec<TextRow> {
+        let width = self.columns(chat).width;
+        let mut rows = Vec::new();
+        if let Some(about) = view.about {
+            let quoted = format!("> {}", chat.quoted(self.me, self.name, about));
+            rows.push(TextRow { line: MarkedLine::quote(&quoted, width), ..blank.clone() });
+        }
+        let action = markup::action(view.text).filter(|_| self.reading.markdown);
+        let action = action.zip(view.origin.author.as_ref());
+        let action = action.map(|(action, author)| format!("* {} {action}", author.name));
+        let text = action.as_deref().unwrap_or(view.text);
+        let format = Format { width, link_width: self.width, reading: self.reading };
+        let lines = self.cache.lines(text, format, self.name);
+        let is_whole = !self.reading.folds || chat.unfolded.contains(&view.at);
+        let shown = if is_whole { lines.len() } else { lines::folded(text, lines.len()) };
+        rows.extend(lines.iter().take(shown).map(|line| match line.kind {
+            LineKind::Code { widest, .. } => {
+                let first = chat.code_column.min(widest.saturating_sub(width));
+                TextRow {
+                    line: line.slice(first..first + width),
+                    has_more_left: first > 0 && line.width() > 0,
+                    has_more_right: line.width() > first + width,
+                    ..blank.clone()
+                }
+            }
+            LineKind::Prose | LineKind::Link => TextRow { line: line.clone(), ..blank.clone() },
+        }));
+        if shown < lines.len() {
+            let label = Label::new(format!("▸ {} more lines", lines.len() - shown), Role::Dim);
+            rows.push(TextRow { labels: vec![label], ..blank.clone() });
+        }
+        rows
+    }
+
+    /// The notices after the messages of this range, oldest first.
+    fn notices(&self, chat: &Chat, after: Range<Seq>) -> Vec<Row> {
+        notices_after(chat, after).flat_map(|it| self.notice(&it.parts.join(" · "))).collect()
+    }
+
+    pub(super) fn notice(&self, text: &str) -> Vec<Row> {
+        let mut lines = cells::wrap(text, self.width.saturating_sub(4)).into_iter();
+        let first = lines.next().map(|line| Row::Notice(format!("~ {line}")));
+        first.into_iter().chain(lines.map(|line| Row::Notice(format!("  {line}")))).collect()
+    }
+}
+
+/// Appends labels to the last row, or to new ones if they do not fit.
+fn push_labels(rows: &mut Vec<TextRow>, labels: Vec<Label>, blank: &TextRow, width: usize) {
+    let needed: usize = labels.iter().map(|label| cells::width(&label.text)).sum();
+    if let Some(last) = rows.last_mut() {
+        let space = if last.labels.is_empty() { "  " } else { " " };
+        if last.used().is_some_and(|used| used + space.len() + needed <= width) {
+            last.labels.push(Label::new(space, Role::Text));
+            return last.labels.extend(labels);
+        }
+    }
+    match labels.as_slice() {
+        [Label { text, role }] => {
+            let row = |text| TextRow { labels: vec![Label::new(text, *role)], ..blank.clone() };
+            rows.extend(cells::wrap(text, width).into_iter().map(row));
+        }
+        _ => rows.push(TextRow { labels, ..blank.clone() }),
+    }
+}
+
+fn is_selected(chat: &Chat, seq: Seq) -> bool {
+    chat.selection.as_ref().is_some_and(|selection| selection.at == At::Committed(seq))
+}
+
+/// The notices that follow the committed messages of this range.
+fn notices_after(chat: &Chat, seqs: Range<Seq>) -> impl Iterator<Item = &Notice> {
+    let here = chat.notices.iter().filter(move |notice| seqs.contains(&notice.after));
+    here.filter(|notice| preceding_unsent(chat, notice).is_none())
+}
+
+/// The unsent own message that the notice follows.
+fn preceding_unsent(chat: &Chat, notice: &Notice) -> Option<LocalId> {
+    chat.pending.range(..=notice.below?).next_back().map(|(id, _)| *id)
+}

@@ -1,0 +1,86 @@
+//! The title of the open conversation, and the line below it.
+
+use super::row::Row;
+use super::timeline::Window;
+use super::{Painter, presence};
+use crate::cells::{self, coordinate};
+use crate::chat::model::Chat;
+use crate::chat::model::list::members_text;
+use crate::paint;
+use crate::theme::Role;
+use ratatui::buffer::Buffer;
+use ratatui::layout::Rect;
+
+impl Painter<'_> {
+    pub(super) fn header(&self, buf: &mut Buffer, chat: &Chat, window: &Window) {
+        self.title(buf, chat);
+        self.header_rule(buf);
+        self.top_origin(buf, chat, window);
+    }
+
+    /// The name has priority over the numbers of members, and those over the topic.
+    fn title(&self, buf: &mut Buffer, chat: &Chat) {
+        let area = self.layout.header;
+        let area = Rect { x: area.x + 1, width: area.width - 2, ..area };
+        let names: super::names::Names<'_> =
+            self.model.chats.iter().map(|chat| chat.title.as_str()).collect();
+        let title = names.shorten(&chat.title, usize::from(area.width));
+        let x = paint::put(buf, area, (area.x, area.y), &title, self.style(Role::Title)) + 2;
+        let mut free = Rect { x, width: area.right().saturating_sub(x), ..area };
+        let facts = self.facts(chat);
+        if cells::width(&facts) <= usize::from(free.width) {
+            let start = paint::put_right(buf, free, area.y, &facts, self.style(Role::Dim));
+            free.width = start.saturating_sub(x + 2);
+        }
+        if let Some(room) = &chat.room {
+            let topic = cells::clip(&room.info.topic, usize::from(free.width));
+            paint::put(buf, free, (x, area.y), &topic, self.style(Role::Text));
+        }
+    }
+
+    fn facts(&self, chat: &Chat) -> String {
+        let Some(room) = &chat.room else {
+            let word = chat.peer.and_then(|peer| presence::word(self.model, peer));
+            return word.unwrap_or_default().to_owned();
+        };
+        let signs = [(room.info.archived, "archived, "), (room.info.private, "private, ")];
+        let signs = signs.into_iter().filter(|(is_so, _)| *is_so).map(|(_, sign)| sign);
+        let members = match presence::online(self.model, chat) {
+            Some(online) => format!("{online} of {} online", room.info.members),
+            None => members_text(room.info.members),
+        };
+        signs.collect::<String>() + &members
+    }
+
+    pub(super) fn header_rule(&self, buf: &mut Buffer) {
+        let Some(area) = self.layout.header_rule else { return };
+        let line = self.style(Role::Rule);
+        paint::rule(buf, area, area.y, "", line, line);
+        if let Some(sidebar) = self.layout.sidebar {
+            paint::put(buf, sidebar, (sidebar.right() - 1, area.y), "├", line);
+        }
+        if let Some(members) = self.layout.members {
+            paint::put(buf, members, (members.x, area.y), "┤", line);
+        }
+    }
+
+    /// Says who wrote the topmost message and when, as far as that has scrolled out of view.
+    fn top_origin(&self, buf: &mut Buffer, chat: &Chat, window: &Window) {
+        let frame = self.frame();
+        let Some(area) = self.layout.header_rule else { return };
+        let Some(origin) = frame.top_origin(chat, window) else { return };
+        let dim = self.style(Role::Dim);
+        let date = frame.date(origin.at_ms);
+        let text = format!(" {date} {} ", frame.time(origin.at_ms).trim_start());
+        let right = Rect { width: area.width - 1, ..area };
+        let end = paint::put_right(buf, right, area.y, &text, dim);
+        let is_nameless =
+            matches!(window.rows.first(), Some(Row::Text(row)) if row.author.is_none());
+        if let Some(author) = origin.author.filter(|_| is_nameless) {
+            let free = Rect { width: end.saturating_sub(area.x + 1), ..area };
+            let blank = Rect { width: coordinate(cells::width(&author.name) + 2), ..area };
+            paint::fill(buf, blank.intersection(free), dim);
+            self.author(buf, free, area.x + 1, chat, &author);
+        }
+    }
+}

@@ -1,0 +1,83 @@
+//! The column of members on the right.
+
+use super::names::Names;
+use super::{Painter, presence};
+use crate::chat::model::Chat;
+use crate::chat::model::room::Room;
+use crate::paint;
+use crate::theme::Role;
+use ratatui::buffer::Buffer;
+use ratatui::layout::Rect;
+use rustchat_chat::write::RoomRole;
+use rustchat_wire::message::Member;
+
+/// A row of the members' column.
+enum Row<'a> {
+    Heading(&'static str),
+    Member(&'a Member),
+    /// The number of members that do not fit on the screen, or are not known.
+    More(usize),
+}
+
+/// The members by role; `height` rows at most.
+fn member_rows(chat: &Chat, height: usize) -> Vec<Row<'_>> {
+    let mut rows = Vec::new();
+    for group in chat.members.chunk_by(|a, b| a.role == b.role) {
+        rows.extend(group.first().map(|member| Row::Heading(heading(member.role))));
+        rows.extend(group.iter().map(Row::Member));
+    }
+    if rows.is_empty() {
+        let count = chat.room.as_ref().map_or(0, |room| room.info.members);
+        rows.push(Row::Heading("MEMBERS"));
+        rows.push(Row::More(usize::try_from(count).unwrap_or(usize::MAX)));
+    }
+    if rows.len() > height {
+        let hidden = rows.split_off(height.saturating_sub(1));
+        rows.push(Row::More(hidden.iter().filter(|row| matches!(row, Row::Member(_))).count()));
+    }
+    rows
+}
+
+const fn heading(role: RoomRole) -> &'static str {
+    match role {
+        RoomRole::Owner => "OWNERS",
+        RoomRole::Moderator => "MODERATORS",
+        RoomRole::Member | RoomRole::None => "MEMBERS",
+        RoomRole::Invited => "INVITED",
+        RoomRole::Banned => "BANNED",
+    }
+}
+
+/// The names of all who are in a conversation or have written there.
+pub(super) fn names(chat: &Chat) -> Names<'_> {
+    let members = chat.members.iter().map(|member| &member.name);
+    members.chain(chat.names.values()).map(String::as_str).collect()
+}
+
+impl Painter<'_> {
+    pub(super) fn members(&self, buf: &mut Buffer) {
+        let Some(area) = self.layout.members else { return };
+        paint::side(buf, Rect { width: 1, ..area }, self.style(Role::Rule));
+        let area = Rect { x: area.x + 2, width: area.width - 2, ..area };
+        let Some(chat) = self.model.current() else { return };
+        let rows = member_rows(chat, usize::from(area.height));
+        let names = names(chat);
+        // In larger rooms, servers do not report the presence of each member.
+        let is_small = chat.room.as_ref().is_none_or(Room::shares_markers);
+        let dim = self.style(Role::Dim);
+        for (y, row) in (area.top()..area.bottom()).zip(rows) {
+            let at = (area.x, y);
+            match row {
+                Row::Heading(text) => paint::put(buf, area, at, text, dim),
+                Row::More(count) => paint::put(buf, area, at, &format!("{count}: see /who"), dim),
+                Row::Member(member) => {
+                    let name = names.shorten(&member.name, usize::from(area.width) - 2);
+                    let x = paint::put(buf, area, at, &name, self.name_style(Some(member.user)));
+                    let mark = presence::mark(self.model, member.user).filter(|_| is_small);
+                    let (mark, role) = mark.unwrap_or(("", Role::Text));
+                    paint::put(buf, area, (x + 1, y), mark, self.style(role))
+                }
+            };
+        }
+    }
+}

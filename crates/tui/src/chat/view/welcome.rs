@@ -1,0 +1,121 @@
+//! What the screen says where there are no messages: above the first one, and while no conversation
+//! is open.
+
+use super::Painter;
+use crate::chat::model::Chat;
+use crate::chat::model::network::Outage;
+use crate::paint;
+use crate::theme::Role;
+use ratatui::buffer::Buffer;
+use ratatui::layout::Rect;
+use rustchat_chat::ids::Seq;
+use rustchat_chat::write::RoomRole;
+
+impl Painter<'_> {
+    /// The text above the first message.
+    pub(super) fn start(&self, chat: &Chat) -> String {
+        let notes = chat.peer.is_some() && chat.peer == self.model.me;
+        let name = &chat.title;
+        // Joining hides only earlier messages. If later ones are missing too, retention removed
+        // them.
+        let is_cut = chat
+            .room
+            .as_ref()
+            .is_some_and(|room| (Seq::FIRST..chat.first()).contains(&Seq(room.info.since)));
+        if chat.is_joined() && (is_cut || chat.removed_upto > Seq::ZERO) {
+            return "Earlier messages are no longer kept".to_owned();
+        }
+        if let Some(room) = &chat.room {
+            return match room.info.role {
+                RoomRole::Invited => {
+                    format!("You are invited to {name}. Enter joins, /leave declines")
+                }
+                RoomRole::None | RoomRole::Banned => format!("You are not in {name}"),
+                RoomRole::Member | RoomRole::Moderator | RoomRole::Owner
+                    if chat.first() > Seq::FIRST =>
+                {
+                    format!("You joined {name} here. Earlier messages are hidden")
+                }
+                RoomRole::Member | RoomRole::Moderator | RoomRole::Owner => {
+                    format!("Start of {name}")
+                }
+            };
+        }
+        match &chat.unresolved {
+            Some(unresolved) if unresolved.missing && name.starts_with('#') => {
+                format!("No room {name}")
+            }
+            Some(unresolved) if unresolved.missing => format!("No user {name}"),
+            _ if notes => "Your notes".to_owned(),
+            _ if chat.is_empty() => format!("No messages yet. Write to {name}"),
+            _ => format!("Start of your conversation with {name}"),
+        }
+    }
+
+    pub(super) fn welcome(&self, buf: &mut Buffer, area: Rect) {
+        let model = self.model;
+        let unread = model.unread();
+        let second = match model.network.outage {
+            Some(Outage::Looking) if model.network.node_id.is_none() => "Looking for a server …",
+            Some(Outage::Silence) if model.network.node_id.is_none() => {
+                "No connection. Name a server with --server HOST:PORT"
+            }
+            _ => "",
+        };
+        let hints = [
+            "/msg NAME TEXT   write to somebody",
+            "/join #ROOM      join a room (F2 lists them)",
+            "Ctrl+N  Ctrl+P   next, previous",
+            "F1 or /help      keys and commands",
+            "/quit            quit",
+        ];
+        let mut lines =
+            vec![(self.unread_summary(), if unread > 0 { Role::Unread } else { Role::Text })];
+        lines.push((second.to_owned(), Role::Warning));
+        let available = usize::from(area.height).saturating_sub(lines.len() + hints.len() + 1);
+        lines.extend(self.offers(available).into_iter().map(|text| (text, Role::Text)));
+        lines.extend(hints.map(|hint| (hint.to_owned(), Role::Text)));
+        let top = area.y + area.height.saturating_sub(u16::try_from(lines.len()).unwrap_or(0)) / 3;
+        for (y, (text, role)) in (top..area.bottom()).zip(lines) {
+            paint::put(buf, area, (area.x + 2, y), &text, self.style(role));
+        }
+    }
+
+    /// Summarizes the unread messages in one sentence.
+    fn unread_summary(&self) -> String {
+        let model = self.model;
+        let with = model.chats.iter().filter(|c| c.alerts() > 0).count();
+        let others: u64 = model.chats.iter().filter(|c| !c.is_muted()).map(Chat::unread).sum();
+        match (model.unread(), with, model.chats.len()) {
+            (0, _, 0) if model.network.node_id.is_none() => format!("Welcome, {}.", model.name),
+            (0, _, 0) => format!("Welcome, {}. No messages yet.", model.name),
+            (0, _, _) if others > 0 => format!("{others} unread in rooms: press Tab to read them"),
+            (0, _, _) => "No unread messages.".to_owned(),
+            (1, ..) => "1 unread: press Tab to read it".to_owned(),
+            (n, 1, _) => format!("{n} unread: press Tab to read them"),
+            (n, with, _) => {
+                format!("{n} unread in {with} conversations: Tab opens the oldest")
+            }
+        }
+    }
+
+    /// Invitations, and rooms for a user without conversations, in at most `most` lines.
+    fn offers(&self, most: usize) -> Vec<String> {
+        let invited = |chat: &&Chat| chat.role() == Some(RoomRole::Invited);
+        let invitations = self.model.chats.iter().filter(invited);
+        let mut lines: Vec<String> = invitations
+            .map(|chat| format!("You are invited to {0}: /join {0} accepts", chat.title))
+            .collect();
+        let offers = self.model.offers.iter().flatten();
+        let mut rooms = offers.map(|room| format!("  {}  {}", room.name, room.detail)).peekable();
+        if self.model.chats.is_empty() && rooms.peek().is_some() {
+            lines.push("These rooms are open to you. F2 chooses one:".to_owned());
+            lines.extend(rooms);
+        }
+        lines.truncate(most);
+        if !lines.is_empty() {
+            lines.push(String::new());
+        }
+        lines
+    }
+}
