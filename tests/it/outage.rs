@@ -2,12 +2,15 @@
 
 use crate::edits::change;
 use crate::harness::{
-    Cluster, Flow, Person, PrintedMessage, Stores, over_every_store, texts, wait_until,
+    Cluster, Flow, Person, PrintedMessage, Setup, Stores, over_every_store, texts, wait_until,
 };
 use crate::offline::{SOON, config, run, start, until};
+use crate::recover;
+use crate::released::releases;
 use crate::rooms::create;
 use crate::support::slow_fsync;
 use rustchat::client::{Body, Client, ClientEvent, Connection, Security, StartOptions};
+use tempfile::NamedTempFile;
 use tokio::sync::mpsc::Receiver;
 
 over_every_store! {
@@ -26,6 +29,34 @@ fn talk(cluster: &Cluster) -> (Person, Person) {
     alice.send("bob", &[RUNBOOK]);
     cluster.same_state();
     (alice, bob)
+}
+
+/// The wall clock of all servers of a cluster.
+struct Clock(NamedTempFile);
+
+impl Clock {
+    fn new() -> Self {
+        Self(NamedTempFile::new().unwrap())
+    }
+
+    fn setup(&self) -> Setup {
+        Cluster::setup()
+            .variable("LD_PRELOAD", slow_fsync::clock().to_str().unwrap())
+            .variable(slow_fsync::CLOCK, self.0.path().to_str().unwrap())
+    }
+
+    fn set_hours(&self, ahead: i64) {
+        std::fs::write(self.0.path(), (ahead * 3600).to_string()).unwrap();
+    }
+
+    fn pass_idle_hours(&self, cluster: &Cluster, hours: i64) {
+        let before = cluster.status_of(1).unwrap().applied;
+        self.set_hours(hours);
+        wait_until(SOON, "the idle log gets an entry", || {
+            cluster.status_of(1).filter(|own| own.applied > before)
+        });
+        cluster.same_state();
+    }
 }
 
 fn leave_only_server_1(cluster: &mut Cluster) {
@@ -201,35 +232,78 @@ fn a_device_that_the_server_does_not_know_keeps_its_token() {
 
 #[test]
 fn reading_ends_a_day_after_the_last_leader_but_not_after_an_idle_day() {
-    let dir = tempfile::tempdir().unwrap();
-    let clock = dir.path().join("ahead");
-    let set_hours = |hours: i64| std::fs::write(&clock, (hours * 3600).to_string()).unwrap();
-    let mut cluster = Cluster::setup()
-        .variable("LD_PRELOAD", slow_fsync::clock().to_str().unwrap())
-        .variable(slow_fsync::CLOCK, clock.to_str().unwrap())
-        .start(3);
+    let clock = Clock::new();
+    let mut cluster = clock.setup().start(3);
     let (_, bob) = talk(&cluster);
-    let before = cluster.status_of(1).unwrap().applied;
-    set_hours(30);
-    wait_until(SOON, "the idle log gets an entry", || {
-        cluster.status_of(1).filter(|own| own.applied > before)
-    });
-    cluster.same_state();
+    clock.pass_idle_hours(&cluster, 30);
     leave_only_server_1(&mut cluster);
     cluster.signal(1, "TERM");
     cluster.node(1).ended(SOON);
-    set_hours(30 + 23);
+    clock.set_hours(30 + 23);
     cluster.up(1);
     assert_eq!(search(&bob, &["runbook"]).0, [RUNBOOK]);
     for (hours, reason) in [(30 + 25, "no leader for 24 hours"), (1, "clock is behind its data")] {
         cluster.kill(1);
-        set_hours(hours);
+        clock.set_hours(hours);
         cluster.up(1);
         run(async {
             let (client, mut events) = reader(&cluster, &bob);
             waits(&mut events, reason).await;
             waits(&mut events, reason).await;
             assert!(matches!(&client.take_warnings()[..], [once] if once.contains(reason)));
+        });
+    }
+}
+
+#[test]
+fn a_reader_follows_a_recovery_and_does_not_return_to_old_or_lost_data() {
+    let mut cluster = Cluster::start(3);
+    let (_, bob) = talk(&cluster);
+    leave_only_server_1(&mut cluster);
+    run(async {
+        let (client, mut events) = reader(&cluster, &bob);
+        ready(&mut events).await;
+        client.write("alice", Body::text("still there?")).await.unwrap();
+        cluster.kill(1);
+        let plan = recover::plan(&mut cluster, 1, "n1.plan");
+        let id = recover::read(&plan)["cluster"].as_str().unwrap().to_owned();
+        recover::recover(&mut cluster, 1, &plan, &id, 0);
+        cluster.up(1);
+        until(&mut events, "the message is committed", |event| {
+            matches!(event, ClientEvent::Committed { first_seq: 2, .. }).then_some(())
+        })
+        .await;
+        cluster.kill(1);
+        cluster.up(2);
+        waits(&mut events, "this server has old data").await;
+        cluster.kill(2);
+        recover::new_disk(&mut cluster, 3);
+        cluster.node(3).start(&["--rejoin"]);
+        waits(&mut events, "no majority").await;
+        waits(&mut events, "no majority").await;
+    });
+}
+
+#[test]
+#[ignore = "needs released programs: tests/all"]
+fn earlier_releases_take_the_entry_of_an_idle_log_and_let_nobody_read() {
+    for release in releases() {
+        let clock = Clock::new();
+        let mut cluster = clock.setup().of(3);
+        cluster.node(2).runs_on(&release.program);
+        cluster.node(3).runs_on(&release.program);
+        cluster.start_all();
+        cluster.make_leader(2);
+        let (_, bob) = talk(&cluster);
+        clock.pass_idle_hours(&cluster, 1);
+        leave_only_server_1(&mut cluster);
+        assert_eq!(search(&bob, &["runbook"]).0, [RUNBOOK], "{release:?}");
+        cluster.kill(1);
+        cluster.up(2);
+        run(async {
+            let (_client, mut events) = reader(&cluster, &bob);
+            waits(&mut events, "no majority").await;
+            waits(&mut events, "no majority").await;
         });
     }
 }

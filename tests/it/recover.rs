@@ -25,14 +25,14 @@ const SOON: Duration = Duration::from_secs(20);
 
 /// Creates the recovery plan of a server.
 #[track_caller]
-fn plan(cluster: &mut Cluster, node_id: u32, name: &str) -> PathBuf {
+pub fn plan(cluster: &mut Cluster, node_id: u32, name: &str) -> PathBuf {
     let file = cluster.home().join(name);
     let out = file.to_str().unwrap().to_owned();
     ends(&cluster.node(node_id).tool(&["recover", "plan", "--out", &out]), 0);
     file
 }
 
-fn read(plan: &Path) -> Value {
+pub fn read(plan: &Path) -> Value {
     serde_json::from_slice(&std::fs::read(plan).unwrap()).unwrap()
 }
 
@@ -46,14 +46,14 @@ fn merge(cluster: &Cluster, plans: &[&Path], out: &str) -> (PathBuf, String) {
 }
 
 #[track_caller]
-fn recover(cluster: &mut Cluster, node_id: u32, plan: &Path, accept: &str, code: i32) -> String {
+pub fn recover(cluster: &mut Cluster, node_id: u32, plan: &Path, accept: &str, code: i32) -> String {
     let plan = plan.to_str().unwrap().to_owned();
     let words = ["recover", "quorum", "--plan", &plan, "--accept-data-loss", accept];
     ends(&cluster.node(node_id).tool(&words), code)
 }
 
 /// Replaces the server's disk by an empty one.
-fn new_disk(cluster: &mut Cluster, node_id: u32) {
+pub fn new_disk(cluster: &mut Cluster, node_id: u32) {
     let node = cluster.node(node_id);
     #[cfg(feature = "mongodb")]
     if node.store().is_some() {
