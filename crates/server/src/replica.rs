@@ -112,13 +112,13 @@ impl Replica {
                 r.state.apply(entry.at_ms, &commands)
             };
             #[cfg(feature = "simulation")]
-            crate::probe::report(&crate::probe::AppliedEntry {
+            crate::probe::report(crate::probe::Observed::Applied(&crate::probe::AppliedEntry {
                 node_id: self.store.identity().node_id,
                 index,
                 commands: &commands,
                 writes: &applied.writes,
                 state: &r.state,
-            });
+            }));
             linked = applied.events.iter().any(|event| matches!(event, Event::Linked { .. }));
             audiences(&r.state, applied.events, &mut notifications);
             (applied.writes, r.state.shards().stored_by(raft_id))

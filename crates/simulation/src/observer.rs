@@ -11,7 +11,7 @@ use rustchat_chat::message::{self, Body, Run};
 use rustchat_chat::space::{Retention, SpaceCommand};
 use rustchat_chat::state::State;
 use rustchat_chat::write::Write;
-use rustchat_server::probe::{self, AppliedEntry};
+use rustchat_server::probe::{self, AppliedEntry, Observed};
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 
@@ -21,31 +21,46 @@ thread_local! {
 }
 
 pub(crate) fn begin(world: &'static World) {
-    probe::observe(move |applied| {
-        let name = &applied.state.meta().name;
-        let sites = [Site::West, Site::East, Site::Copy];
-        let Some(site) = sites.into_iter().find(|site| site.to_string() == *name) else { return };
-        let entry = entry(applied);
-        let mut model = world.model.borrow_mut();
-        if applied.index.0 > model.at(site).floor().index {
-            entry.messages.iter().for_each(|message| note!("applies {message:?}"));
-            for Cut { conversation, upto, .. } in &entry.cuts {
-                let known = model.at(site).conversations.get(conversation);
-                if known.is_some_and(|known| !known.is_cut(*upto, u64::MAX)) {
-                    note!("applies a cut up to c{conversation}#{upto}");
-                }
-            }
-            for command in applied.commands {
-                if let Command::Shards(_) | Command::StopLink { .. } = command {
-                    note!("applies {command:?}");
-                }
-                trace::record_cause(cause_of(command).to_string());
-            }
-        }
-        if let Err(why) = model.applied(site, applied.index.0, entry) {
-            fail!("{site}{}: {why}", applied.node_id);
+    probe::observe(move |observed| match observed {
+        Observed::Applied(applied) => on_applied(world, applied),
+        Observed::ReadOnlyLogin { user, index, state } => {
+            let site = site_of(state).unwrap();
+            let person = person(state, user).unwrap();
+            note!("lets {person} read without a majority, at entry {index}");
+            trace::record_cause("ReadOnlyLogin".to_owned());
+            let verdict = world.model.borrow_mut().at_mut(site).read_only_login(person, index.0);
+            verdict.unwrap_or_else(|why| fail!("{why}"));
         }
     });
+}
+
+fn site_of(state: &State) -> Option<Site> {
+    let sites = [Site::West, Site::East, Site::Copy];
+    sites.into_iter().find(|site| site.to_string() == state.meta().name)
+}
+
+fn on_applied(world: &World, applied: &AppliedEntry<'_>) {
+    let Some(site) = site_of(applied.state) else { return };
+    let entry = entry(applied);
+    let mut model = world.model.borrow_mut();
+    if applied.index.0 > model.at(site).floor().index {
+        entry.messages.iter().for_each(|message| note!("applies {message:?}"));
+        for Cut { conversation, upto, .. } in &entry.cuts {
+            let known = model.at(site).conversations.get(conversation);
+            if known.is_some_and(|known| !known.is_cut(*upto, u64::MAX)) {
+                note!("applies a cut up to c{conversation}#{upto}");
+            }
+        }
+        for command in applied.commands {
+            if let Command::Shards(_) | Command::StopLink { .. } = command {
+                note!("applies {command:?}");
+            }
+            trace::record_cause(cause_of(command).to_string());
+        }
+    }
+    if let Err(why) = model.applied(site, applied.index.0, entry) {
+        fail!("{site}{}: {why}", applied.node_id);
+    }
 }
 
 fn entry(applied: &AppliedEntry<'_>) -> Entry {

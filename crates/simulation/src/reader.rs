@@ -96,7 +96,7 @@ impl Reader {
         let model = self.world.model.borrow();
         let history = model.at(self.site);
         history.message(conversation, seq).is_some_and(|message| {
-            message.index <= history.index_of(self.floor)
+            message.index <= history.index_for(self.person, self.floor)
                 && model.sight(self.site, self.person, message, self.floor) == Sight::Shown
         })
     }

@@ -488,6 +488,14 @@ impl Session {
         };
         match self.verify_token(device, proof).and_then(|_| self.context.state.read(account)) {
             Ok(account) => {
+                #[cfg(feature = "simulation")]
+                self.context.state.read(|r| {
+                    crate::probe::report(crate::probe::Observed::ReadOnlyLogin {
+                        user: account.user,
+                        index: r.applied,
+                        state: &r.state,
+                    });
+                });
                 self.finish_login(account, proof.name.clone(), Bytes::new(), LoginResult::ReadOnly);
             }
             Err(refusal) => self.refuse_login(refusal, ""),

@@ -50,6 +50,8 @@ choices! {
         Backup,
         Restore,
         Recover,
+        /// Only one server is left, and may restart.
+        Outage,
     }
 }
 
@@ -57,6 +59,7 @@ impl Fault {
     pub(crate) const fn weight(self) -> u32 {
         match self {
             Self::PowerOffAll
+            | Self::Outage
             | Self::Restore
             | Self::Recover
             | Self::AddServer
@@ -165,6 +168,20 @@ async fn inject(world: &'static World, cluster: &'static Cluster, fault: Fault) 
             join_all(claims.iter().map(|claim| claim.0.power_off())).await;
             join_all(claims.into_iter().map(async |claim| {
                 world.last(seconds(0.1, 4.0)).await;
+                claim.0.machine.power_on().await;
+            }))
+            .await;
+        }
+        Fault::Outage => {
+            let claims = Claim::all(cluster).await?;
+            let survivor = pick(&claims)?.0;
+            note!("fault: only {} is left", survivor.machine.name);
+            let is_lost = |claim: &&Claim| claim.0.id != survivor.id || one_in(4);
+            let lost: Vec<_> = claims.iter().filter(is_lost).collect();
+            join_all(lost.iter().map(|claim| claim.0.power_off())).await;
+            join_all(lost.iter().map(async |claim| {
+                let longest = if claim.0.id == survivor.id { 2.0 } else { 15.0 };
+                world.last(seconds(longest / 3.0, longest)).await;
                 claim.0.machine.power_on().await;
             }))
             .await;

@@ -76,6 +76,8 @@ pub(crate) struct Floor {
     /// Counts restores and recoveries, after which log indexes are used again.
     pub era: u32,
     pub index: u64,
+    /// Counts the read-only logins so far. A later one may lead to a server that is further behind.
+    read_only_logins: usize,
 }
 
 #[derive(Clone, Default)]
@@ -90,13 +92,33 @@ pub(crate) struct History {
     pub(super) undone: BTreeSet<Token>,
     era: u32,
     entries: BTreeMap<u64, Entry>,
+    /// Who has logged in without a majority, and what that server had applied.
+    read_only_logins: Vec<(Person, u64)>,
     /// The conversation and seq of each text.
     tokens: BTreeMap<Token, (u64, u64)>,
 }
 
 impl History {
     pub(crate) fn floor(&self) -> Floor {
-        Floor { era: self.era, index: self.entries.keys().next_back().copied().unwrap_or(0) }
+        let index = self.entries.keys().next_back().copied().unwrap_or(0);
+        Floor { era: self.era, index, read_only_logins: self.read_only_logins.len() }
+    }
+
+    /// The entry that each server has applied which has served a person since `floor`.
+    pub(crate) fn index_for(&self, person: Person, floor: Floor) -> u64 {
+        let logins = self.read_only_logins.iter().skip(floor.read_only_logins);
+        let own = logins.filter(|(who, _)| *who == person).map(|(_, index)| *index);
+        own.fold(self.index_of(floor), u64::min)
+    }
+
+    /// A server without a leader has let a person in, when it had applied this entry.
+    pub(crate) fn read_only_login(&mut self, person: Person, index: u64) -> Verdict {
+        self.read_only_logins.push((person, index));
+        let accounts = self.entries.range(..=index).rev().find_map(|(_, it)| it.accounts.as_ref());
+        match accounts.and_then(|accounts| accounts.get(&person)) {
+            Some(account) if account.is_active => Ok(()),
+            account => Err(format!("{person} may read at entry {index}, as {account:?}")),
+        }
     }
 
     pub(crate) const fn index_of(&self, floor: Floor) -> u64 {

@@ -260,7 +260,7 @@ impl Model {
         let conversation = &history.conversations[&message.conversation];
         let is_second_reaction = conversation.subject_of(message).kind == Kind::Reaction
             && conversation.subject_of(message).seq != message.seq;
-        match conversation.sight(person, message, history.index_of(floor)) {
+        match conversation.sight(person, message, history.index_for(person, floor)) {
             // It is accepted only while the holders of the first one are down, and may be shown.
             _ if is_second_reaction && history.was_sharded() => Sight::Either,
             hidden @ Sight::Hidden(_) => hidden,

@@ -141,8 +141,8 @@ impl Device {
         config.account.register = registers;
         config.account.invite =
             (registers && one_in(2)).then(|| format!("{INVITATION}{}", self.person));
-        let options =
-            StartOptions::new().presence(PresenceSettings { visible: true, others: one_in(2) });
+        let presence = PresenceSettings { visible: true, others: one_in(2) };
+        let options = StartOptions::new().presence(presence).read_in_outage(!one_in(4));
         let servers = config.finding.servers.clone();
         let (client, mut events) = Client::start_with(config, &options).unwrap();
         let _directory = client.people();
@@ -234,7 +234,7 @@ impl Device {
                 process.is_ready = matches!(connection, Connection::Ready { .. });
                 match connection {
                     Connection::Connecting { .. } => process.connecting = reader.up_to_date().floor,
-                    // A login passes through the log.
+                    // A login passes through the log, or the model is told of it.
                     Connection::Ready { seat, .. } => {
                         note!("{} is ready at server {seat}", self.label());
                         self.floor.set(process.connecting);
@@ -323,6 +323,9 @@ impl Device {
         let Some(process) = process.as_ref().filter(|process| process.is_ready) else {
             return Some(format!("{label} is not connected"));
         };
+        if process.client.is_read_only() {
+            return Some(format!("{label} can only read"));
+        }
         let mut unsent = self.unsent.borrow_mut();
         for message in process.client.waiting() {
             let token = observer::token_of(&message.body);
