@@ -22,7 +22,7 @@ const RUNBOOK: &str = "the runbook is on the NAS";
 
 /// Alice has written to Bob, and every server has that.
 fn talk(cluster: &Cluster) -> (Person, Person) {
-    cluster.healthy();
+    cluster.leader();
     let alice = cluster.person("alice");
     let bob = cluster.person("bob");
     bob.register();

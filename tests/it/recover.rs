@@ -46,7 +46,13 @@ fn merge(cluster: &Cluster, plans: &[&Path], out: &str) -> (PathBuf, String) {
 }
 
 #[track_caller]
-pub fn recover(cluster: &mut Cluster, node_id: u32, plan: &Path, accept: &str, code: i32) -> String {
+pub fn recover(
+    cluster: &mut Cluster,
+    node_id: u32,
+    plan: &Path,
+    accept: &str,
+    code: i32,
+) -> String {
     let plan = plan.to_str().unwrap().to_owned();
     let words = ["recover", "quorum", "--plan", &plan, "--accept-data-loss", accept];
     ends(&cluster.node(node_id).tool(&words), code)

@@ -245,7 +245,7 @@ fn messages_written_without_a_majority_arrive_once() {
     cluster.kill(1);
     cluster.kill(2);
     let mut screen = alice.screen();
-    screen.wait_for(SOON, "No majority (1 of 3 servers up). New messages wait here");
+    screen.wait_for(SOON, "No majority (1 of 3 servers up): may be behind, new messages wait");
     screen.wait_for_message(SOON, "bob", "before the outage");
     screen.keys("to bob\r");
     screen.wait_for(SOON, ". to bob");

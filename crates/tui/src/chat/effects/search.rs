@@ -4,7 +4,12 @@ use crate::chat::msg::{Msg, SearchMsg};
 use rustchat_client::export::{ExportRequest, export_to};
 use rustchat_client::{Client, SearchQuery};
 use std::path::PathBuf;
+use std::time::Duration;
 use tokio::sync::mpsc;
+
+/// A search begins after this pause, so that one which the next key replaces costs no server
+/// anything.
+const TYPING_PAUSE: Duration = Duration::from_millis(150);
 
 /// Runs a search and passes on its results.
 pub(super) async fn search(
@@ -13,6 +18,7 @@ pub(super) async fn search(
     query: SearchQuery,
     answers: mpsc::Sender<Msg>,
 ) {
+    tokio::time::sleep(TYPING_PAUSE).await;
     let answer = |part| answers.send(Msg::Search(SearchMsg::Part { number, part }));
     let mut search = match client.search(query).await {
         Ok(search) => search,
@@ -39,7 +45,10 @@ pub(super) async fn export(client: Client, order: ExportRequest, file: PathBuf) 
             let messages = done.messages;
             let events = done.events;
             let file = file.display();
-            Ok(format!("{file}: {messages} messages, {events} events of the cluster{missing}"))
+            let behind = if client.is_read_only() { " (may be behind)" } else { "" };
+            Ok(format!(
+                "{file}: {messages} messages{behind}, {events} events of the cluster{missing}"
+            ))
         }
         Err(error) => Err(error.to_string()),
     }))

@@ -1,11 +1,12 @@
-//! The search overlay: results arrive while the server is still searching, and the user can jump to
-//! each in its conversation. While the search is open, the input holds the query.
+//! The search overlay: it searches while the user types, results arrive while the server is still
+//! searching, and the user can jump to each in its conversation. While the search is open, the input
+//! holds the query.
 
 use super::jump;
 use crate::chat::effect::{Effect, SearchEffect};
 use crate::chat::model::Model;
 use crate::chat::model::overlay::{Layer, Overlay};
-use crate::chat::model::search::{Hit, Progress};
+use crate::chat::model::search::{Hit, Progress, Search};
 use crate::chat::model::selection::end_selection;
 use crate::chat::msg::SearchMsg;
 use crate::chat::view::layout::Layout;
@@ -46,16 +47,61 @@ pub(super) fn run(model: &mut Model, text: &str, effects: &mut Vec<Effect>) -> R
 fn start(model: &mut Model, text: &str, effects: &mut Vec<Effect>) -> Result<(), QueryError> {
     let query = SearchQuery::parse(text, model.now_ms, &model.zone)?;
     let query = if model.is_plain { SearchQuery { limit: PLAIN_HITS, ..query } } else { query };
+    let offline_hits = is_offline(model).then(|| model.loaded_hits(&query));
     let search = &mut model.search;
     search.number = search.number.wrapping_add(1).max(1);
     text.clone_into(&mut search.asked);
-    search.pattern = Pattern::new(&query.words).unwrap_or_default();
-    search.hits.clear();
-    search.selected = 0;
-    search.progress = Progress::Looking(0);
-    let number = search.number;
-    effects.push(Effect::Search(SearchEffect::Start { number, query }));
+    search.next_pattern = Some(Pattern::new(&query.words).unwrap_or_default());
+    if model.is_plain {
+        search.begin_results();
+    }
+    if let Some(hits) = offline_hits {
+        stop(search, effects);
+        search.begin_results();
+        search.hits = hits;
+        search.progress = Progress::Offline;
+    } else {
+        search.progress = Progress::Looking(0);
+        effects.push(Effect::Search(SearchEffect::Start { number: search.number, query }));
+    }
     Ok(())
+}
+
+fn stop(search: &mut Search, effects: &mut Vec<Effect>) {
+    if matches!(search.progress, Progress::Looking(_)) {
+        search.begin_results();
+        search.progress = Progress::Done { more: true };
+        effects.push(Effect::Search(SearchEffect::Stop));
+    }
+}
+
+/// Whether there is no server. A failover is too short to count.
+const fn is_offline(model: &Model) -> bool {
+    model.network.outage.is_some()
+}
+
+/// Searches for what is typed, and again when the server is lost or back. A query that is not
+/// valid may be half typed, so it keeps the results and has no error until Enter is pressed.
+pub(super) fn settle(model: &mut Model, effects: &mut Vec<Effect>) {
+    let is_open = model.overlays.has(Layer::Search);
+    let has_wrong_source = match model.search.progress {
+        Progress::Looking(_) => is_offline(model),
+        Progress::Offline => is_open && !is_offline(model),
+        _ => false,
+    };
+    let search = &mut model.search;
+    let text = if is_open { search.query.text().trim() } else { &search.asked };
+    if text == search.asked && !has_wrong_source {
+        return;
+    }
+    let text = text.to_owned();
+    if text.is_empty() {
+        stop(search, effects);
+        let query = std::mem::take(&mut search.query);
+        *search = Search { query, number: search.number, ..Search::default() };
+    } else {
+        drop(start(model, &text, effects));
+    }
 }
 
 /// Handles a key while the search is open. Returns true if the key is passed on to the input or to
@@ -107,13 +153,14 @@ pub(super) fn press(model: &mut Model, action: Option<Action>, effects: &mut Vec
     false
 }
 
-/// Closes the search. The results stay for the next time.
+/// Closes the search. The results stay for the next time; one that has none yet starts again then.
 fn close(model: &mut Model, effects: &mut Vec<Effect>) {
     model.overlays.close(Layer::Search);
     let search = &mut model.search;
-    if matches!(search.progress, Progress::Looking(_)) {
-        search.progress = Progress::Done { more: true };
-        effects.push(Effect::Search(SearchEffect::Stop));
+    let was_running = matches!(search.progress, Progress::Looking(_));
+    stop(search, effects);
+    if was_running && search.hits.is_empty() {
+        search.asked.clear();
     }
 }
 
@@ -124,6 +171,9 @@ fn enter(model: &mut Model, effects: &mut Vec<Effect>) {
         if let Err(error) = start(model, &typed, effects) {
             model.show_error(error.to_string());
         }
+        return;
+    }
+    if model.search.next_pattern.is_some() {
         return;
     }
     let Some(hit) = model.search.hits.get(model.search.selected).cloned() else { return };
@@ -143,6 +193,7 @@ pub(super) fn on_msg(model: &mut Model, msg: SearchMsg) {
     if number != search.number || !matches!(search.progress, Progress::Looking(_)) {
         return;
     }
+    search.begin_results();
     search.progress = match part {
         Ok(SearchPart::Found { runs, back_to_ms, .. }) => {
             search.hits.extend(runs.iter().filter_map(hit));

@@ -170,6 +170,7 @@ pub(crate) fn settle(model: &mut Model) -> Vec<Effect> {
     navigation::settle_sidebar(model);
     let mut effects = lookups::look_up(model);
     effects.extend(jump::settle(model));
+    search::settle(model, &mut effects);
     effects.extend(list::request_offers(model).or_else(|| members::request(model)));
     effects.extend(pages::check_retention(model));
     expire_mutes_and_marks(model);

@@ -1,8 +1,12 @@
 //! The last search and its results.
 
+use super::Model;
 use crate::editor::Editor;
 use rustchat_chat::ids::{ConversationId, Seq, UserId};
+use rustchat_chat::limits;
 use rustchat_chat::search::Pattern;
+use rustchat_client::SearchQuery;
+use std::cmp::Reverse;
 
 /// A message that was found. All texts are untrusted.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -12,7 +16,7 @@ pub(crate) struct Hit {
     /// Unix time in milliseconds.
     pub at_ms: u64,
     pub sender: UserId,
-    /// Only in rooms.
+    /// May be empty outside rooms.
     pub sender_name: String,
     pub text: String,
 }
@@ -28,6 +32,8 @@ pub(crate) enum Progress {
     Done {
         more: bool,
     },
+    /// No server answers, so only the messages on this machine were searched.
+    Offline,
     Failed(String),
 }
 
@@ -36,12 +42,57 @@ pub(crate) enum Progress {
 pub(crate) struct Search {
     /// The query being typed.
     pub query: Editor,
-    /// The query of the results.
+    /// The query that was searched for last.
     pub asked: String,
+    /// The words of the results that are shown.
     pub pattern: Pattern,
+    /// The words of a search that has not answered yet. Until it does, the previous results stay.
+    pub next_pattern: Option<Pattern>,
     pub hits: Vec<Hit>,
     pub selected: usize,
     pub progress: Progress,
     /// Grows with each search.
     pub number: u32,
+}
+
+impl Search {
+    /// Removes the previous results, if the search that replaces them has not done so yet.
+    pub(crate) fn begin_results(&mut self) {
+        if let Some(pattern) = self.next_pattern.take() {
+            self.pattern = pattern;
+            self.hits.clear();
+            self.selected = 0;
+        }
+    }
+}
+
+impl Model {
+    /// Searches the loaded messages. Returns the newest first.
+    #[must_use]
+    pub(crate) fn loaded_hits(&self, query: &SearchQuery) -> Vec<Hit> {
+        let pattern = Pattern::new(&query.words).unwrap_or_default();
+        let most = if query.limit == 0 { limits::SEARCH_RESULTS } else { query.limit as usize };
+        let mut scratch = String::new();
+        let mut hits = Vec::new();
+        for chat in &self.chats {
+            let Some(conversation) = chat.id else { continue };
+            let place = chat.peer.map_or_else(|| chat.title.clone(), |peer| chat.name_of(peer));
+            let found = chat.messages.range(..).rev().filter_map(|(seq, message)| {
+                let text = chat.text_of(message).filter(|_| !chat.is_deleted(message))?;
+                let text = pattern.matches(text.as_bytes(), &mut scratch).then_some(text)?;
+                let sender = message.sender;
+                let is_own = Some(sender) == self.me;
+                let sender_name = if is_own { self.name.clone() } else { chat.name_of(sender) };
+                let at_ms = message.at_ms;
+                query.selects(&sender_name, &place, at_ms).then(|| {
+                    let text = text.to_owned();
+                    Hit { conversation, seq: *seq, at_ms, sender, sender_name, text }
+                })
+            });
+            hits.extend(found.take(most));
+        }
+        hits.sort_by_key(|hit| Reverse((hit.at_ms, hit.conversation, hit.seq)));
+        hits.truncate(most);
+        hits
+    }
 }

@@ -237,6 +237,7 @@ impl Printer {
             let found = search.hits.len();
             out.push(match &search.progress {
                 Progress::Failed(why) => why.clone(),
+                Progress::Offline => format!("Offline: {found} found on this machine"),
                 Progress::Done { more: true } => {
                     format!("{found} found, and maybe older ones: add before:DATE")
                 }

@@ -16,7 +16,7 @@ fn closing_the_help_returns_to_the_search() {
     b.keys("f3 disk f1");
     assert!(b.screen().contains("Main keys"), "{}", b.screen());
     b.keys("esc");
-    assert!(b.screen().contains("Enter searches"), "{}", b.screen());
+    assert!(b.screen().contains("searching …"), "{}", b.screen());
     assert_eq!(b.text(), "disk");
 }
 

@@ -76,7 +76,7 @@ fn a_conversation_is_read_and_written_in_lines() {
     assert_eq!(output.lines(), ["bob: fine"]);
     output.bench.cluster(None, 9, 1);
     assert_eq!(output.lines(), [""; 0]);
-    let lost = "No majority (1 of 3 servers up). New messages wait here";
+    let lost = "No majority (1 of 3 servers up): may be behind, new messages wait";
     assert_eq!(output.after(1_000), [lost]);
     assert_eq!(output.after(9_000), [""; 0], "nothing new, nothing written");
 }
@@ -337,4 +337,15 @@ fn a_search_and_who_is_online_are_lines_too() {
     output.bench.msg(Msg::Presence(online));
     assert_eq!(output.line("/switch")[1], "bob: online");
     assert_eq!(output.line("/switch bob"), ["Now in bob, online"]);
+}
+
+#[test]
+fn without_a_server_the_search_says_so() {
+    let mut output = PlainOutput::new(0);
+    output.bench.say(1, BOB, 1, &["Disk?"]);
+    output.bench.tell(ClientEvent::Connection(rustchat_client::Connection::Discovering));
+    output.after(1_000);
+    let lines = output.line("/search disk");
+    let expected = ["23 Nov 2026 14:02, bob, /go bob/1: Disk?", "Offline: 1 found on this machine"];
+    assert!(lines.windows(2).any(|pair| pair == expected), "{lines:?}");
 }

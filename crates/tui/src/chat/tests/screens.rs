@@ -151,7 +151,8 @@ fn the_status_line_shows_the_state_of_the_connection() {
     b.queue(1, 2, "b");
     b.cluster(None, 9, 1);
     let (row, role) = status(&b);
-    let status_text = " No majority (1 of 3 servers up). New messages wait here │ 2 queued  ";
+    let status_text =
+        " No majority (1 of 3 servers up): may be behind, new messages wait │ 2 queued  ";
     assert!(row.starts_with(status_text), "{row}");
     assert_eq!(role, Role::Error);
 }
@@ -223,10 +224,10 @@ fn a_narrow_status_line_keeps_connection_and_unread() {
     assert!(status(&b).0.contains("│ unread 7 │ 1 queued "), "{}", status(&b).0);
     b.cluster(None, 9, 1);
     let row = status(&b).0;
-    assert_eq!(row, " No majority (1 of 3 servers up). Ne… │ unread 7 │ 1 queued");
+    assert_eq!(row, " No majority (1 of 3 servers up): ma… │ unread 7 │ 1 queued");
     b.model.size = (46, 10);
     let row = status(&b).0;
-    assert_eq!(row, " No majority (1 of 3 servers up).… │ unread 7");
+    assert_eq!(row, " No majority (1 of 3 servers up):… │ unread 7");
 }
 
 #[test]

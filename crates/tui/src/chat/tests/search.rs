@@ -4,8 +4,8 @@ use super::*;
 use crate::chat::effect::SearchEffect;
 use crate::chat::msg::SearchMsg;
 use crate::chat::settings::Clock;
-use rustchat_client::SearchPart;
 use rustchat_client::export::ExportRequest;
+use rustchat_client::{Connection, SearchPart};
 use rustchat_report::transcript::Format;
 
 const DAY_MS: u64 = 86_400_000;
@@ -52,7 +52,7 @@ fn results_fill_the_timeline_of_a_small_screen() {
     b.keys("ctrl+s");
     assert!(b.screen().contains("from:bob  in:#ops  after:2h  before:2026-12-01"));
     b.keys("disk enter");
-    assert_eq!(asked(&b), Some((1, vec!["disk".to_owned()])));
+    assert_eq!(asked(&b).unwrap().1, ["disk"]);
     let of_room =
         Run { sender_name: "carol".into(), ..run(11, 3, 9, &["the disk of db2 is full"]) };
     found(&mut b, vec![of_room, run(1, BOB, 5, &["Disk?"])]);
@@ -122,11 +122,68 @@ fn a_closed_or_replaced_search_ends() {
     found(&mut b, vec![run(1, BOB, 1, &["too late"])]);
     b.keys("f3 s enter");
     let (number, words) = asked(&b).unwrap();
-    assert_eq!((number, &words[..]), (2, &["disks".to_owned()][..]));
+    assert_eq!(words, ["disks"]);
     let part =
         SearchPart::Found { runs: vec![run(1, BOB, 1, &["old"])], back_to_ms: 0, searched: 1 };
-    b.msg(Msg::Search(SearchMsg::Part { number: 1, part: Ok(part) }));
-    assert!(b.screen().contains("nothing found so far, searching …"), "{}", b.screen());
+    b.msg(Msg::Search(SearchMsg::Part { number: number - 1, part: Ok(part) }));
+    found(&mut b, Vec::new());
+    assert!(b.screen().contains("nothing found so far, searching"), "{}", b.screen());
+}
+
+#[test]
+fn typing_searches_and_keeps_the_results_until_new_ones_come() {
+    let mut b = Bench::new(80, 24, 9);
+    b.keys("ctrl+s dis");
+    assert_eq!(asked(&b).unwrap().1, ["dis"]);
+    found(&mut b, vec![run(1, BOB, 5, &["disco"])]);
+    b.keys("'k enter");
+    assert_eq!(asked(&b).unwrap().1, ["disk"]);
+    assert!(b.screen().contains("bob: disco"), "Enter opens no outdated result: {}", b.screen());
+    found(&mut b, vec![run(1, BOB, 4, &["disk"])]);
+    assert!(b.screen().contains("bob: disk") && !b.screen().contains("disco"), "{}", b.screen());
+    b.keys("_from:");
+    assert!(b.model.flash.is_none(), "a half-typed condition is no error");
+    b.effects.clear();
+    b.keys("ctrl+u");
+    assert_eq!(b.effects.first(), Some(&Effect::Search(SearchEffect::Stop)));
+    assert!(b.screen().contains("Type words"), "{}", b.screen());
+}
+
+#[test]
+fn without_a_server_the_loaded_messages_are_searched_until_one_is_back() {
+    let mut b = Bench::new(80, 24, 0);
+    b.say(1, BOB, 1, &["the dsk", "a disk to delete", "lunch"]);
+    b.say(1, ALICE, 4, &["my DÍSK"]);
+    let id = |seq| run(1, BOB, seq, &[""]).id(0);
+    b.post(1, BOB, 5, vec![Body::edit("the disk", id(1)), Body::deletion(id(2))]);
+    b.keys("ctrl+s disk");
+    b.tell(ClientEvent::Connection(Connection::Discovering));
+    b.after(1_000);
+    assert!(b.effects.contains(&Effect::Search(SearchEffect::Stop)));
+    let texts = |b: &Bench| Vec::from_iter(b.model.search.hits.iter().map(|hit| hit.text.clone()));
+    assert_eq!(texts(&b), ["my DÍSK", "the disk"]);
+    assert!(b.screen().contains("offline: 2 found on this machine"), "{}", b.screen());
+    b.effects.clear();
+    b.keys("_from:bob_in:bob");
+    assert_eq!((texts(&b), asked(&b)), (vec!["the disk".to_owned()], None));
+    b.ready(1);
+    assert_eq!(asked(&b).unwrap().1, ["disk"]);
+}
+
+#[test]
+fn a_server_without_a_leader_may_be_behind_and_lack_rooms() {
+    let mut b = Bench::new(100, 24, 0);
+    b.tell(ClientEvent::Conversation(room(11, "ops", &[ALICE, BOB], 0, 0)));
+    b.keys("/switch_bob enter");
+    b.tell(ClientEvent::Connection(Connection::Discovering));
+    b.cluster(None, 9, 1);
+    b.ready(1);
+    assert!(b.screen().contains("may be behind, new messages wait"), "{}", b.screen());
+    assert!(b.screen().contains("#ops"), "{}", b.screen());
+    b.tell(ClientEvent::Connection(Connection::Discovering));
+    b.cluster(Some(2), 10, 3);
+    b.ready(1);
+    assert!(!b.screen().contains("#ops"), "{}", b.screen());
 }
 
 #[test]
@@ -134,7 +191,7 @@ fn a_wrong_query_says_what_to_type_and_stays() {
     let mut b = Bench::new(80, 24, 0);
     b.keys("ctrl+s before:soon enter");
     assert_eq!(b.flash(), "before: wants a date such as 2026-12-01, or 2h");
-    assert_eq!((b.text(), asked(&b)), ("before:soon", None));
+    assert_eq!(b.text(), "before:soon");
     b.keys("esc esc /search_from: enter");
     assert_eq!(b.flash(), "from: wants a name such as bob");
     assert_eq!(b.text(), "/search from:");

@@ -14,7 +14,7 @@ use rustchat_chat::text::printable;
 const DATE: usize = 7;
 /// Hints on the query syntax, shown while there are no results.
 const HINTS: [&str; 5] = [
-    "Type words, or parts of words, and press Enter.",
+    "Type words, or parts of words.",
     "from:bob  in:#ops  after:2h  before:2026-12-01",
     "narrow the search, and work without words, too.",
     "",
@@ -31,11 +31,9 @@ impl Painter<'_> {
         }
         let x =
             paint::put(buf, header, (header.x + 1, header.y), "search", self.style(Role::Title));
-        let is_typed = search.query.text().trim() != search.asked;
-        let keys = match (is_typed, search.hits.is_empty()) {
-            (true, _) => "Enter searches, Esc closes",
-            (false, true) => "Esc closes",
-            (false, false) => "Enter opens the message, Esc closes",
+        let keys = match search.hits.is_empty() {
+            true => "Esc closes",
+            false => "Enter opens the message, Esc closes",
         };
         if usize::from(header.right().saturating_sub(x)) > keys.len() + 2 {
             let right = Rect { width: header.width - 1, ..header };
@@ -100,12 +98,14 @@ impl Painter<'_> {
         };
         match &search.progress {
             Progress::Nothing => String::new(),
+            Progress::Looking(_) if search.next_pattern.is_some() => "searching …".to_owned(),
             Progress::Looking(0) => format!("{found} so far, searching …"),
             Progress::Looking(at_ms) => {
                 format!("{found} so far, searching before {} …", self.day(*at_ms))
             }
             Progress::Done { more: false } => found,
             Progress::Done { more: true } => format!("{found}; there may be older ones"),
+            Progress::Offline => format!("offline: {found} on this machine"),
             Progress::Failed(why) => why.clone(),
         }
     }

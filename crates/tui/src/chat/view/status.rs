@@ -28,7 +28,9 @@ pub(crate) fn connection(model: &Model) -> (String, Role) {
         (_, Some(Outage::Looking)) => {
             ("Connection lost. Looking for another server".to_owned(), Role::Warning)
         }
-        (_, Some(Outage::NoMajority { live, voters })) => (no_majority(live, voters), Role::Error),
+        (_, Some(Outage::NoMajority { live, voters })) => {
+            (format!("{}. New messages wait here", no_majority(live, voters)), Role::Error)
+        }
         (_, Some(Outage::NoLeader)) => (ELECTING.to_owned(), Role::Warning),
         (_, Some(Outage::Silence)) => {
             ("Offline: no connection to a server. New messages wait here".to_owned(), Role::Error)
@@ -36,10 +38,8 @@ pub(crate) fn connection(model: &Model) -> (String, Role) {
     }
 }
 
-/// The text is the same with and without a connection, because that makes no difference to the
-/// user.
 fn no_majority(live: u32, voters: u32) -> String {
-    format!("No majority ({live} of {voters} servers up). New messages wait here")
+    format!("No majority ({live} of {voters} servers up)")
 }
 
 /// For a guest whose own cluster is unreachable. This takes the whole line, because it already says
@@ -66,7 +66,10 @@ fn served(model: &Model) -> (String, Role) {
     let Some(state) = network.cluster else { return (connected, Role::Dim) };
     let ClusterState { live, voters, .. } = state;
     match (state.leader, network.recent_takeover(model.now_ms)) {
-        _ if !quorum(state) => (no_majority(live, voters), Role::Error),
+        _ if !quorum(state) => (
+            format!("{}: may be behind, new messages wait", no_majority(live, voters)),
+            Role::Error,
+        ),
         (None, _) => (ELECTING.to_owned(), Role::Warning),
         (Some(leader), true) => {
             (format!("{connected} · server {leader} has taken over"), Role::Good)

@@ -61,7 +61,10 @@ fn on_connection(model: &mut Model, connection: Connection) {
             let node_id = NodeId(*seat);
             model.network.node_id = Some(node_id);
             model.identify(*user);
-            if again {
+            if model.network.cluster.is_some_and(|state| state.leader.is_none()) {
+                let text = format!("reading from server {node_id}, which may be behind");
+                notices::append_notice(model, &text);
+            } else if again {
                 let took = duration_text(model, "after");
                 let by =
                     via.as_ref().map(|via| format!(" via {}", via.cluster)).unwrap_or_default();
