@@ -20,8 +20,8 @@ struct Word {
     given: String,
     folded: String,
     finder: Finder<'static>,
-    /// Not only ASCII letters and digits, so a text may have delimiters within it.
-    may_span_delimiters: bool,
+    /// Its longest run of ASCII letters and digits, which no delimiter divides in a text.
+    anchor: Finder<'static>,
 }
 
 impl Pattern {
@@ -33,9 +33,10 @@ impl Pattern {
             let mut folded = String::new();
             fold(word, &mut folded);
             let finder = Finder::new(folded.as_bytes()).into_owned();
-            let may_span_delimiters = !folded.bytes().all(|byte| byte.is_ascii_alphanumeric());
-            let given = word.clone();
-            (!folded.is_empty()).then_some(Word { given, folded, finder, may_span_delimiters })
+            let runs = folded.split(|c: char| !c.is_ascii_alphanumeric());
+            let anchor = runs.max_by_key(|run| run.len()).unwrap_or_default();
+            let anchor = Finder::new(anchor).into_owned();
+            (!folded.is_empty()).then_some(Word { given: word.clone(), folded, finder, anchor })
         };
         let mut words = words.iter().map(word).collect::<Option<Vec<_>>>()?;
         words.sort_by_key(|word| std::cmp::Reverse(word.folded.len()));
@@ -103,9 +104,11 @@ impl Word {
         if let Some(at) = self.finder.find(text) {
             return Some(at..at + self.folded.len());
         }
-        if !self.may_span_delimiters || delimiters(text).next().is_none() {
+        if self.anchor.needle().len() == self.folded.len() {
             return None;
         }
+        self.anchor.find(text)?;
+        delimiters(text).next()?;
         let mut bare = Vec::with_capacity(text.len());
         let mut next = 0;
         for at in delimiters(text).chain([text.len()]) {
