@@ -32,12 +32,16 @@ pub(super) fn strip(model: &Model, width: usize) -> Vec<StyledLine> {
         let edge = if at == 0 { "" } else { "|" };
         let (text, fill, term) = match first {
             Some(LeaderSpan::By(node_id, term)) => {
-                (format!("{edge}n{node_id}"), '=', format!("{term}"))
+                // A part of a name would read as another name.
+                let names = [format!("{edge}n{node_id}"), format!("{edge}{node_id}")];
+                let name = names.into_iter().find(|name| name.len() <= run);
+                (name.unwrap_or_else(|| edge.to_owned()), '=', format!("{term}"))
             }
             Some(LeaderSpan::Nobody) => (String::new(), '?', String::new()),
             None => (String::new(), ' ', String::new()),
         };
-        put(&mut leaders, at, run, &text, fill);
+        leaders += &text;
+        leaders.extend(std::iter::repeat_n(fill, run - text.len()));
         // The number of a term may extend below later runs that show none.
         let fits = (cells::width(&terms) < at || at == 0) && at + term.len() <= columns;
         if !term.is_empty() && fits {
@@ -50,14 +54,6 @@ pub(super) fn strip(model: &Model, width: usize) -> Vec<StyledLine> {
         vec![(" leader  ".into(), Role::Dim), (leaders, Role::Text), (note, Role::Dim)],
         vec![(" term    ".into(), Role::Dim), (terms, Role::Dim)],
     ]
-}
-
-/// Appends a run of `run` cells at column `at`: the text, clipped to the run, and then `fill`.
-fn put(line: &mut String, at: usize, run: usize, text: &str, fill: char) {
-    let text: String = text.chars().take(run).collect();
-    let rest = (at + run).saturating_sub(at + text.chars().count());
-    line.push_str(&text);
-    line.extend(std::iter::repeat_n(fill, rest));
 }
 
 /// The entries of the timeline that pass the filter, newest first.

@@ -332,3 +332,14 @@ fn a_leader_that_was_without_a_majority_leads_since_it_came_back() {
     tell(&mut model, Status { events: vec![again(1)], ..at(60, 1, "leader", 41) });
     assert!(screen(&model, 80, 24).contains("leader n1 t41 for 5.0s"));
 }
+
+#[test]
+fn the_strip_does_not_cut_the_name_of_a_brief_leader() {
+    let mut model = healthy();
+    let elected = |node_id, ago_ms, term| event(node_id, NOW - ago_ms, term, "elected", None, "");
+    for (node_id, ago_ms, term) in [(2, 100_000, 39), (3, 96_000, 40)] {
+        let events = vec![elected(node_id, ago_ms, term)];
+        tell(&mut model, Status { events, ..at(60, node_id, "follower", 41) });
+    }
+    assert!(screen(&model, 80, 24).contains("==|2|n3=="), "{}", screen(&model, 80, 24));
+}
