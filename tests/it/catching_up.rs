@@ -1,6 +1,6 @@
 //! Mentions, pins, threads, unread marks and the directory, through the library and real servers.
 
-use crate::harness::{Cluster, Stores, over_every_store};
+use crate::harness::{Cluster, Stores, ends, over_every_store};
 use rustchat::chat::command::Target;
 use rustchat::chat::ids::{ConversationId, UserId};
 use rustchat::chat::message::{Body, Run};
@@ -171,6 +171,11 @@ fn mentions_threads_and_pins_outlast_a_restart(stores: Stores) {
         })
         .await;
     });
+    let exported = ends(&cluster.person("bob").command("export", &["#ops"]), 0);
+    let (pins, timeline) = exported.split_once("## Timeline").expect(&exported);
+    let pinned: Vec<_> = pins.lines().filter_map(|line| Some(line.split_once("Z` ")?.1)).collect();
+    assert_eq!(pinned, ["**alice**: runbook 2", "**bob**: shall I fail over?"], "{exported}");
+    assert!(timeline.contains("alice pinned \"runbook 1\" (alice, "), "{exported}");
 }
 
 fn the_directory_has_everybody_and_devices_have_names(stores: Stores) {

@@ -53,7 +53,7 @@ pub enum ExportError {
     Write(#[from] io::Error),
 }
 
-/// Writes the timeline, the oldest entries first.
+/// Writes the pinned messages, and then the timeline, the oldest entries first.
 pub async fn export(
     client: &Client,
     request: &ExportRequest,
@@ -67,6 +67,9 @@ pub async fn export(
     let mut events = events.into_iter().filter(|event| times.contains(&event.at_ms)).peekable();
     let mut transcript = Transcript::new(request.format, &request.conversation);
     out.write_all(transcript.head(request.from_ms, request.to_ms.min(now_ms())).as_bytes())?;
+    let pins = client.pins(id).await?;
+    let pins = pins.iter().map(|run| (run, author(run, other.as_ref(), &request.own_name)));
+    out.write_all(transcript.pins(pins).as_bytes())?;
     let mut exported = Exported { silent, ..Exported::default() };
     let mut next = first(client, request).await?.max(visible_from);
     let mut has_begun = false;

@@ -18,6 +18,7 @@ pub mod links;
 mod markdown;
 pub mod message_object;
 mod node_report;
+pub mod note_text;
 pub mod reason;
 mod row;
 pub mod shards;

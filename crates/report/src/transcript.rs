@@ -5,12 +5,13 @@ use super::event_words::EventLine;
 use super::format::time;
 use super::markdown::{self, escaped};
 use super::message_object::{MessageObject, note_of, text_of};
+use super::note_text::sentence;
 use rustchat_chat::ids::MessageId;
 use rustchat_chat::markup;
 use rustchat_chat::message::{
     Body, KIND_DELETED, KIND_DELETION, KIND_EDIT, KIND_NOTE, KIND_REACTION, Run,
 };
-use rustchat_chat::note::{Note, role_word};
+use rustchat_chat::note::Note;
 use rustchat_chat::text::{printable, printable_json, printable_lines};
 use serde::Serialize;
 use std::collections::{BTreeMap, VecDeque};
@@ -72,6 +73,15 @@ struct EventObject<'a> {
     term: Option<u64>,
 }
 
+/// A pinned message as JSON. Scripts that do not know pins take it for a change of the room, and
+/// not for a second message with this text.
+#[derive(Serialize)]
+struct PinObject<'a> {
+    #[serde(flatten)]
+    message: MessageObject<'a>,
+    pinned: Option<&'a str>,
+}
+
 impl Transcript {
     #[must_use]
     pub fn new(format: Format, title: &str) -> Self {
@@ -88,6 +98,29 @@ impl Transcript {
         }
         let from = if from_ms == 0 { "the beginning".to_owned() } else { at(from_ms) };
         format!("# {}\n\nFrom {from} to {}.\n\n", escaped(&self.title), at(to_ms))
+    }
+
+    /// The section that precedes the timeline: each pinned message as a run of its own, with its
+    /// author. Empty without any.
+    #[must_use]
+    pub fn pins<'a>(&self, pins: impl IntoIterator<Item = (&'a Run, &'a str)>) -> String {
+        let entry = |(run, author): (&Run, &str)| {
+            let body = run.bodies.first()?;
+            Some(match self.format {
+                Format::Json => {
+                    let object = self.object(run, 0, body, author);
+                    let message = MessageObject { note: Some("pin"), text: None, ..object };
+                    json(&PinObject { message, pinned: text_of(body) })
+                }
+                Format::Text => self.message(run, 0, body, &format!("[pinned] {author}")),
+                Format::Markdown => self.message(run, 0, body, author),
+            })
+        };
+        let entries: String = pins.into_iter().filter_map(entry).collect();
+        if self.format == Format::Markdown && !entries.is_empty() {
+            return format!("## Pinned\n\n{entries}\n## Timeline\n\n");
+        }
+        entries
     }
 
     /// The messages of a run, each with its line feed.
@@ -109,30 +142,47 @@ impl Transcript {
         out
     }
 
+    fn object<'a>(
+        &'a self,
+        run: &Run,
+        offset: u64,
+        body: &'a Body,
+        author: &'a str,
+    ) -> MessageObject<'a> {
+        MessageObject {
+            at: at(run.at_ms),
+            conversation: run.conversation.to_string(),
+            from: author,
+            id: run.id(offset).to_string(),
+            note: note_of(body),
+            room: self.title.starts_with('#').then_some(&*self.title),
+            seq: run.first() + offset,
+            text: text_of(body),
+            to: &self.title,
+            ..MessageObject::default()
+        }
+    }
+
     fn message(&self, run: &Run, offset: u64, body: &Body, author: &str) -> String {
         if self.format == Format::Json {
-            let object = MessageObject {
-                at: at(run.at_ms),
-                conversation: run.conversation.to_string(),
-                from: author,
-                id: run.id(offset).to_string(),
-                note: note_of(body),
-                room: self.title.starts_with('#').then_some(&*self.title),
-                seq: run.first() + offset,
-                text: text_of(body),
-                to: &self.title,
-                ..MessageObject::default()
-            };
-            return json(&object.referring(body));
+            return json(&self.object(run, offset, body, author).referring(body));
         }
+        let of = body.refers_to.map(|id| self.reference(id)).unwrap_or_default();
         if body.kind == KIND_NOTE {
-            return self.line(run.at_ms, "", &sentence(author, body));
+            let note = Note::of(body);
+            let is_topic = matches!(note, Some(Note::Topic(_)));
+            let sentence = sentence(author, note, &of);
+            // Only a topic has code and links. A quote may end in the middle of one.
+            return match is_topic {
+                true => self.line(run.at_ms, "", &sentence),
+                false => self.line(run.at_ms, &self.plain(&sentence), ""),
+            };
         }
+        let of = self.plain(&of);
         let author = match self.format {
             Format::Markdown => format!("**{}**", escaped(author)),
             _ => printable(author).into_owned(),
         };
-        let of = body.refers_to.map(|id| self.reference(id)).unwrap_or_default();
         if let Some(action) = text_of(body).and_then(markup::action).filter(|_| of.is_empty()) {
             return self.line(run.at_ms, &format!("{} {author} ", self.plain("*")), action);
         }
@@ -154,7 +204,7 @@ impl Transcript {
         let Some(QuotedMessage { author, at_ms, summary }) = self.known.get(&id) else {
             return "an earlier message".to_owned();
         };
-        format!("{} ({}, {})", self.plain(summary), self.plain(author), at(*at_ms))
+        format!("{summary} ({author}, {})", at(*at_ms))
     }
 
     /// An event of the cluster, with its line feed.
@@ -223,20 +273,6 @@ fn summary(body: &Body) -> String {
             let end = line.char_indices().nth(QUOTED).map(|(end, _)| end);
             end.map_or_else(|| format!("\"{line}\""), |end| format!("\"{}…\"", &line[..end]))
         }
-    }
-}
-
-/// Describes a change of a room.
-fn sentence(by: &str, note: &Body) -> String {
-    let by = if by.is_empty() { "an administrator" } else { by };
-    match Note::of(note) {
-        None => format!("{by} changed the room"),
-        Some(Note::Created) => format!("{by} created the room"),
-        Some(Note::Role(user, role)) => format!("{by} made {user} {}", role_word(role)),
-        Some(Note::Topic(topic)) if topic.is_empty() => format!("{by} removed the topic"),
-        Some(Note::Topic(topic)) => format!("{by} set the topic: {topic}"),
-        Some(Note::Renamed(name)) => format!("{by} renamed the room to #{name}"),
-        Some(note) => format!("{by} {note}"),
     }
 }
 
@@ -349,6 +385,28 @@ mod tests {
             let text = transcript.run(&first, "bob") + &transcript.run(&answer, "ann");
             assert!(text.contains(action) && text.contains("answered \"reboot\" (bob"), "{text}");
         }
+    }
+
+    #[test]
+    fn pins_are_marked_in_every_format_and_take_no_room_without_any() {
+        let pinned = run(1, vec![Body::text("db2 is the primary")]);
+        let section = |format| {
+            let transcript = Transcript::new(format, "#ops");
+            assert_eq!(transcript.pins([]), "");
+            transcript.pins([(&pinned, "bob")])
+        };
+        assert_eq!(
+            section(Format::Markdown),
+            "## Pinned\n\n- `2023-11-14T22:13:20.001Z` **bob**: db2 is the primary\n\n## Timeline\n\n"
+        );
+        assert_eq!(
+            section(Format::Text),
+            "2023-11-14T22:13:20.001Z [pinned] bob: db2 is the primary\n"
+        );
+        let object: serde_json::Value = serde_json::from_str(&section(Format::Json)).unwrap();
+        assert_eq!(object["pinned"], "db2 is the primary");
+        assert_eq!(object["id"], pinned.id(0).to_string());
+        assert!(object["text"].is_null() && object["note"] == "pin", "{object}");
     }
 
     #[test]

@@ -3,6 +3,7 @@
 
 use rustchat_chat::name::EVERYBODY;
 use rustchat_chat::note::{Note, role_word};
+use rustchat_report::note_text::setting_text;
 
 /// Maximum number of parts in a line. The newest ones are shown.
 const PARTS: usize = 6;
@@ -86,26 +87,6 @@ fn guest(name: &str) -> String {
         Some((EVERYBODY, cluster)) => format!("everybody in {cluster}"),
         _ => name.to_owned(),
     }
-}
-
-fn setting_text(setting: &str, on: bool) -> String {
-    let text = match (setting, on) {
-        ("mention-all", true) => "allowed every member to use @all",
-        ("mention-all", false) => "limited @all to moderators, if there are more than 20 members",
-        ("private", true) => "made the room private",
-        ("private", false) => "made the room public",
-        ("moderated", true) => "allowed only moderators to write",
-        ("moderated", false) => "allowed everybody to write",
-        ("shared-history", true) => "let new members read the history from here on",
-        ("shared-history", false) => "hid earlier messages from new members",
-        ("default", true) => "made this a default room for new users",
-        ("default", false) => "stopped adding new users to this room",
-        ("archived", true) => "archived the room",
-        ("archived", false) => "reopened the room",
-        (_, true) => return format!("turned {setting} on"),
-        (_, false) => return format!("turned {setting} off"),
-    };
-    text.to_owned()
 }
 
 #[cfg(test)]
