@@ -11,6 +11,7 @@ const TARGETS: &[(&str, &str)] = &[
     ("rustchat_federation", "rustchat::federation"),
     ("rustchat_net::discovery", "rustchat::discovery"),
     ("rustchat_net::dns", "rustchat::raft::peers::resolver"),
+    ("rustchat_net::tls", "rustchat::tls"),
     ("rustchat_os::priority", "rustchat::priority"),
     ("rustchat_raft", "rustchat::raft"),
     ("rustchat_raft::leader_transfer", "rustchat::raft::conditions"),
