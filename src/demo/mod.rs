@@ -142,9 +142,10 @@ fn client_config(servers: &Servers, user: &str) -> anyhow::Result<ClientConfig> 
 /// The command with which another user joins from a second terminal. Its files stay in the demo's
 /// directory.
 fn command_for(servers: &Servers, user: &str) -> anyhow::Result<String> {
-    let server = servers.addresses.first().context("no servers")?;
+    // All of them, because the user is invited to kill any.
+    let addresses = servers.addresses.join(" --server ");
     Ok(format!(
-        "{} chat --user {user} --register --server {server} --discovery {} \
+        "{} chat --user {user} --register --server {addresses} --discovery {} \
          --password-file {} --state {}",
         quoted(&program()?),
         servers.discovery,

@@ -92,7 +92,7 @@ fn its_commands_work_and_a_signal_removes_everything() {
 #[test]
 fn a_killed_server_comes_back_and_ends_with_the_demo() {
     let mut demo = Demo::start(&[]);
-    demo.command();
+    let alice = demo.command();
     let dir = demo.dirs().pop().expect("a directory");
     let restart = || {
         let output = Command::new("sh").arg(dir.join("restart")).output().unwrap();
@@ -104,6 +104,9 @@ fn a_killed_server_comes_back_and_ends_with_the_demo() {
         let running = restart();
         let ids = running.strip_prefix("All servers are running.\nProcess IDs: ").expect(&running);
         signal(ids.split(' ').next().unwrap().parse().unwrap(), "KILL");
+        let line = format!("echo hello | {alice} --send alice --within 30s");
+        let sent = Command::new("sh").arg("-c").arg(line).output().unwrap();
+        assert!(sent.status.success(), "without server 1: {}", texts(&sent).1);
         let is_back = || restart().starts_with("Server 1 starts again.").then_some(());
         wait_until(END, "the demo finds that it has ended", is_back);
         let mut status = program(demo.home.path());
