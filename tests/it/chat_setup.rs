@@ -142,7 +142,7 @@ fn settings_apply_and_their_mistakes_are_named() {
     screen.keys("\x14");
     screen.wait_for_message(SOON, "bob", "hello");
     let text = screen.text();
-    let row = text.lines().find(|line| line.contains("│ bob ")).unwrap();
+    let row = text.lines().find(|line| line.contains("│ bob ") && line.contains(':')).unwrap();
     assert_eq!(row.matches(':').count(), 2, "{row}");
     write_settings(&alice, "[keys]\nctrl-t = \"next\"\n\"ctrl+t\" = \"last\"\n");
     screen.keys("/reload\r");
