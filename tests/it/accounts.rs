@@ -112,6 +112,9 @@ fn a_revoked_device_is_disconnected_and_needs_the_password_again(stores: Stores)
     let this: Vec<_> = all.iter().map(|device| device["this"] == true).collect();
     assert_eq!(this.iter().filter(|this| **this).count(), 1, "{all:?}");
     assert_eq!((all.len(), all.iter().filter(|d| d["revoked"] == false).count()), (2, 2));
+    cluster.newest_format();
+    account(&cluster, &alice, 0, &["devices", "--rename", "abab", "old laptop"]);
+    assert!(devices(&cluster, &alice).iter().any(|device| device["name"] == "old laptop"));
     account(&cluster, &alice, 64, &["devices", "--revoke", "ff00"]);
     let printed = account(&cluster, &alice, 0, &["devices", "--revoke", "abab"]);
     assert!(printed.contains("abababababab is revoked"), "{printed}");

@@ -183,7 +183,7 @@ fn an_idle_screen_writes_nothing() {
     let mut screen = alice.screen();
     screen.wait_for(SOON, "1 unread: press Tab to read");
     screen.keys("\t");
-    screen.wait_for_message(SOON, "bob", "🚀");
+    screen.wait_for_message(SOON, "bob", "👩");
     let quiet = Duration::from_secs(2);
     let mut length = 0;
     let mut last_write = Instant::now();
@@ -344,7 +344,7 @@ fn an_hour_with_a_paste_a_resize_a_kill_a_search_and_a_reply() {
     quit(screen);
 
     bob.send("alice", &["thanks"]);
-    let mut screen = alice.screen();
+    let screen = alice.screen();
     for text in ["thanks", "the first one", "sdb1 12%"] {
         screen.wait_for(SOON, text);
         assert_eq!(screen.text().matches(text).count(), 1, "{}", screen.text());
@@ -375,4 +375,34 @@ fn a_message_shows_the_changes_that_were_made_many_pages_later(stores: Stores) {
     screen.keys("/go 1\r");
     screen.wait_for(SOON, "cancelled  edited [ok 1]");
     quit(screen);
+}
+
+#[test]
+fn a_user_catches_up_on_a_reply_far_back_and_pins_it() {
+    let cluster = Cluster::start(1);
+    cluster.newest_format();
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
+    alice.register();
+    cluster.done(&["rooms", "create", "ops", "--owner", "alice"]);
+    let question = alice.send("#ops", &["shall I fail over?"]).remove(0).id;
+    bob.send("#ops", &["between"; 300]);
+    change(&bob, "#ops", &["--reply-to", &question], &["go ahead"]);
+    bob.send("#ops", &["between"; 300]);
+    let mut screen = alice.screen();
+    screen.wait_for(SOON, "@1");
+    screen.keys("/mentions\r");
+    screen.wait_for(SOON, "bob: go ahead");
+    screen.keys("\r");
+    screen.wait_for(SOON, "> alice: shall I fail over?");
+    screen.keys("\x0ft");
+    screen.wait_for(SOON, "Start of the thread");
+    assert!(!screen.text().contains("between"), "{}", screen.text());
+    screen.keys("/pin\r");
+    screen.wait_for(SOON, "Pinned go ahead");
+    screen.keys("/read all\r/markunread 2\r");
+    screen.wait_for(SOON, "2 unread again");
+    let elsewhere = cluster.person("alice").elsewhere("laptop").screen();
+    elsewhere.wait_for(SOON, "unread 2");
+    elsewhere.wait_for(SOON, "Pinned go ahead");
 }

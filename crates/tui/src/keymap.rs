@@ -50,6 +50,8 @@ pub(crate) enum Action {
     Search,
     /// Finds a conversation by a part of its name.
     Switcher,
+    /// Lists the user's mentions.
+    Mentions,
     /// Selects a message.
     Select,
     /// Opens the input in the user's editor.
@@ -96,6 +98,7 @@ pub(crate) const BINDINGS: &[Binding] = &[
     bind(Action::NextUnread, &["alt+a", "f4"], "next unread conversation"),
     bind(Action::FirstUnread, &["alt+u", "f6"], "first unread message"),
     bind(Action::Switcher, &["ctrl+g", "alt+g"], "find a conversation by a part of its name"),
+    bind(Action::Mentions, &["f9", "alt+m"], "list your mentions and replies to you"),
     bind(Action::Rooms, &["f2", "ctrl+r"], "list rooms, to join them"),
     bind(Action::Search, &["ctrl+s", "f3"], "search all messages; again: close"),
     bind(Action::Select, &["ctrl+o", "alt+k", "alt+j"], "select a message: copy, links, details"),
@@ -148,6 +151,7 @@ const NAMES: &[(&str, Action)] = &[
     ("next-unread", Action::NextUnread),
     ("first-unread", Action::FirstUnread),
     ("switcher", Action::Switcher),
+    ("mentions", Action::Mentions),
     ("rooms", Action::Rooms),
     ("search", Action::Search),
     ("select", Action::Select),

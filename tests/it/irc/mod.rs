@@ -54,6 +54,25 @@ fn a_message_to_a_disabled_user_gets_a_notice() {
 }
 
 #[test]
+fn pins_full_names_and_away_texts_of_the_chat_are_shown() {
+    let (cluster, alice) = start(1);
+    alice.send("#ops", &["the runbook"]);
+    let mut irc = Irc::log_in(address(&cluster, 1), "alice", &add_token(&alice, &["phone"]), "");
+    irc.expect(" JOIN #ops");
+    let mut screen = alice.screen();
+    screen.wait_for(LEADER, "the runbook");
+    screen.wait_for(LEADER, "connected");
+    screen.keys("/name Alice Ng\r");
+    screen.wait_for(LEADER, "Your full name is Alice Ng");
+    screen.keys("/away at lunch\r");
+    screen.wait_for(LEADER, "you are away");
+    screen.keys("/pin\r");
+    irc.expect(" NOTICE #ops :pinned a message");
+    irc.ask("WHOIS alice", " * :Alice Ng");
+    irc.expect(" 301 alice alice :at lunch");
+}
+
+#[test]
 fn a_token_logs_in_one_client_until_it_is_revoked() {
     let (cluster, alice) = start(1);
     let at = address(&cluster, 1);

@@ -1,11 +1,12 @@
 //! Everything that an update asks the program to do.
 
 use super::model::ChatKey;
+use super::model::list::Collection;
 use super::model::memory::Memory;
-use rustchat_chat::command::RoomAction;
+use rustchat_chat::command::{Attribute, RoomAction};
 use rustchat_chat::ids::{ConversationId, MessageId, Seq};
 use rustchat_chat::message::Body;
-use rustchat_chat::write::RoomRole;
+use rustchat_chat::write::{RoomRole, UnreadMark};
 use rustchat_client::export::ExportRequest;
 use rustchat_client::{LocalId, PresenceSettings, Recipient, SearchQuery};
 use std::path::PathBuf;
@@ -84,6 +85,25 @@ pub(crate) enum Effect {
         chat: ChatKey,
         conversation: ConversationId,
         message: MessageId,
+    },
+    /// Request the messages for a list.
+    Collect(Collection),
+    /// Request a message with all its replies.
+    Thread {
+        conversation: ConversationId,
+        message: MessageId,
+        /// The conversation's last sequence number. Returned with the answer.
+        as_of: Seq,
+    },
+    SetAttribute {
+        attribute: Attribute,
+        /// Status text shown on success.
+        done: String,
+    },
+    MarkUnread {
+        /// Returned with the answer.
+        chat: ChatKey,
+        mark: UnreadMark,
     },
     /// Search or export messages.
     Search(SearchEffect),

@@ -7,11 +7,11 @@ use super::input::update::{settle, update};
 use super::model::Model;
 use super::model::timers::TICK_MS;
 use super::msg::Msg;
-use rustchat_chat::ids::Seq;
+use rustchat_chat::ids::{ConversationId, Seq, UserId};
 use rustchat_chat::limits;
-use rustchat_client::{Client, ClientError, ClientEvent, Connection, Presence};
+use rustchat_client::{Client, ClientError, ClientEvent, Connection, Details, Person, Presence};
 use rustchat_os::clock::now_ms;
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 use tokio::sync::{mpsc, watch};
 
@@ -23,19 +23,63 @@ pub(super) async fn pause(ms: Option<u64>) {
     }
 }
 
-/// Converts a client event, and those that have already arrived after it. `None` means that the
-/// client has stopped.
-pub(super) fn client_messages(
-    client: &Client,
-    first: Option<ClientEvent>,
-    events: &mut mpsc::Receiver<ClientEvent>,
-) -> Vec<Msg> {
-    let Some(first) = first else { return vec![Msg::Ended] };
-    let more = std::iter::from_fn(|| events.try_recv().ok()).take(limits::UI_BATCH);
-    let each = |event| committed(client, &event).into_iter().chain([Msg::Client(event)]);
-    let mut messages: Vec<Msg> = std::iter::once(first).chain(more).flat_map(each).collect();
-    messages.extend(client.take_warnings().into_iter().map(Msg::Warning));
-    messages
+/// Everything that the client reports.
+pub(super) struct Reports<'a> {
+    client: &'a Client,
+    /// `None` once the client has stopped.
+    events: Option<mpsc::Receiver<ClientEvent>>,
+    waiting: watch::Receiver<u64>,
+    presence: watch::Receiver<Presence>,
+    people: watch::Receiver<BTreeMap<UserId, Person>>,
+    details: watch::Receiver<Option<BTreeMap<ConversationId, Details>>>,
+}
+
+impl<'a> Reports<'a> {
+    pub(super) fn new(client: &'a Client, events: mpsc::Receiver<ClientEvent>) -> Self {
+        let mut waiting = client.changes();
+        waiting.mark_changed();
+        Self {
+            client,
+            events: Some(events),
+            waiting,
+            presence: client.presence(),
+            people: client.people(),
+            details: client.details(),
+        }
+    }
+
+    /// Waits for the next reports. Safe to cancel.
+    pub(super) async fn next(&mut self) -> Vec<Msg> {
+        let Self { client, events, waiting, presence, people, details } = self;
+        let event = async { Some(events.as_mut()?.recv().await) };
+        let msg = tokio::select! {
+            Ok(()) = waiting.changed() => Msg::Waiting(client.waiting()),
+            Ok(()) = presence.changed() => Msg::Presence(presence.borrow_and_update().clone()),
+            Ok(()) = people.changed() => Msg::People(people.borrow_and_update().clone()),
+            Ok(()) = details.changed() => Msg::Details(details.borrow_and_update().clone()),
+            Some(event) = event => return self.with_later_events(event),
+            else => std::future::pending().await,
+        };
+        vec![msg]
+    }
+
+    /// Converts a client event, and those that have already arrived after it. `None` means that the
+    /// client has stopped.
+    fn with_later_events(&mut self, first: Option<ClientEvent>) -> Vec<Msg> {
+        let (Some(first), Some(events)) = (first, &mut self.events) else {
+            self.events = None;
+            return vec![Msg::Ended];
+        };
+        let more = std::iter::from_fn(|| events.try_recv().ok()).take(limits::UI_BATCH);
+        let each = |event| committed(self.client, &event).into_iter().chain([Msg::Client(event)]);
+        let mut messages: Vec<Msg> = std::iter::once(first).chain(more).flat_map(each).collect();
+        messages.extend(self.client.take_warnings().into_iter().map(Msg::Warning));
+        // They say which of these messages mention the user.
+        if self.details.has_changed().unwrap_or(false) {
+            messages.insert(0, Msg::Details(self.details.borrow_and_update().clone()));
+        }
+        messages
+    }
 }
 
 /// Own messages that get their sequence numbers from this event, with their local IDs.
@@ -115,10 +159,4 @@ pub(super) fn next(model: &Model, quits: bool, suspends: bool) -> LoopStep {
         _ if suspends => LoopStep::Suspend,
         _ => LoopStep::Continue,
     }
-}
-
-/// Waits for the next change of presence.
-pub(super) async fn next_presence(changes: &mut watch::Receiver<Presence>) -> Option<Msg> {
-    changes.changed().await.ok()?;
-    Some(Msg::Presence(changes.borrow_and_update().clone()))
 }

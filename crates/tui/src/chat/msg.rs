@@ -2,15 +2,17 @@
 
 use super::effect::RoomsFor;
 use super::model::ChatKey;
+use super::model::list::Collection;
 use super::settings::Settings;
 use crossterm::event::{KeyEvent, MouseEvent};
-use rustchat_chat::ids::{ConversationId, MessageId, Seq};
+use rustchat_chat::ids::{ConversationId, MessageId, Seq, UserId};
 use rustchat_chat::message::{Body, Run};
 use rustchat_client::{
-    ClientError, ClientEvent, FoundUser, LocalId, Presence, Saved, SearchError, SearchPart,
-    WaitingMessage,
+    ClientError, ClientEvent, Details, FoundUser, LocalId, Person, Presence, Saved, SearchError,
+    SearchPart, WaitingMessage,
 };
 use rustchat_wire::message::{ConversationInfo, Member};
+use std::collections::BTreeMap;
 
 /// Input of `update`.
 #[derive(Clone, Debug)]
@@ -106,6 +108,26 @@ pub(crate) enum Msg {
     Search(SearchMsg),
     /// Who is online and who is writing now.
     Presence(Presence),
+    /// The directory as it is now.
+    People(BTreeMap<UserId, Person>),
+    /// The details of all conversations that have any; `None` if the server reports none.
+    Details(Option<BTreeMap<ConversationId, Details>>),
+    /// The answer to `Effect::Collect`.
+    Collected {
+        of: Collection,
+        result: Result<Vec<Run>, ClientError>,
+    },
+    /// The answer to `Effect::Thread`.
+    Thread {
+        message: MessageId,
+        as_of: Seq,
+        result: Result<Vec<Run>, ClientError>,
+    },
+    /// The answer to `Effect::MarkUnread`.
+    MarkedUnread {
+        chat: ChatKey,
+        result: Result<(), ClientError>,
+    },
     /// Drafts cannot be saved, for this reason.
     SaveFailed(String),
     /// The user's settings were read again.

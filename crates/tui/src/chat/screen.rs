@@ -3,9 +3,8 @@
 use super::effects::display::Display;
 use super::effects::memory_file::MemoryFile;
 use super::effects::runner::EffectRunner;
-use super::event_loop::{self, LoopStep, next_presence, pause};
+use super::event_loop::{self, LoopStep, Reports, pause};
 use super::model::Model;
-use super::msg::Msg;
 use super::settings::Reload;
 use crate::input::Input;
 use crate::terminal::{Continued, ExitSignals};
@@ -25,7 +24,7 @@ const WATCHDOG: Duration = Duration::from_secs(2);
 
 pub(super) async fn show(
     client: &Client,
-    mut events: mpsc::Receiver<ClientEvent>,
+    events: mpsc::Receiver<ClientEvent>,
     theme: Theme,
     model: &mut Model,
     file: Option<MemoryFile>,
@@ -39,14 +38,11 @@ pub(super) async fn show(
     let (runner, mut answers) = EffectRunner::new(client.clone(), file);
     model.size = display.screen.size();
     model.is_starting = true;
-    let mut changes = client.changes();
-    changes.mark_changed();
-    let mut people = client.presence();
+    let mut reports = Reports::new(client, events);
     let mut watchdog = interval(WATCHDOG);
     watchdog.set_missed_tick_behavior(MissedTickBehavior::Skip);
     let mut drawn = Instant::now();
     let mut dirty = true;
-    let mut open = true;
     let ended = loop {
         if dirty && drawn.elapsed() >= FRAME {
             match display.draw(model, &mut input) {
@@ -70,12 +66,7 @@ pub(super) async fn show(
                 batch.extend(std::iter::once(event).chain(more).flat_map(|e| display.messages(e)));
             }
             Some(msg) = answers.recv() => batch.push_back(msg),
-            Some(msg) = next_presence(&mut people) => batch.push_back(msg),
-            Ok(()) = changes.changed() => batch.push_back(Msg::Waiting(client.waiting())),
-            event = events.recv(), if open => {
-                open = event.is_some();
-                batch.extend(event_loop::client_messages(client, event, &mut events));
-            }
+            messages = reports.next() => batch.extend(messages),
             // A closed terminal does not always send a signal.
             _ = watchdog.tick() => if display.screen.is_gone() { break Ok(None) } else { continue },
             () = pause(model.next_update_in()) => {}

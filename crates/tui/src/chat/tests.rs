@@ -1,6 +1,7 @@
 //! Drives the chat screen with keys and client events.
 
 mod attention;
+mod catch_up;
 mod completion;
 mod costs;
 mod hostile;
@@ -9,6 +10,7 @@ mod look;
 mod names;
 mod overlays;
 mod pages;
+mod people;
 mod plain;
 mod presence;
 mod reading;

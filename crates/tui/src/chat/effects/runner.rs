@@ -7,6 +7,7 @@ use super::rooms::{self, change_room, invite};
 use super::search::{export, search};
 use crate::chat::effect::{Effect, SearchEffect};
 use crate::chat::model::ChatKey;
+use crate::chat::model::list::Collection;
 use crate::chat::model::memory::Memory;
 use crate::chat::msg::Msg;
 use rustchat_chat::limits;
@@ -21,6 +22,9 @@ use tokio_util::task::TaskTracker;
 
 /// Time for the last texts to reach the disk when the screen closes.
 const FLUSH_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// Mentions that are listed.
+const MENTIONS: usize = 100;
 
 /// Messages on their way to the outbox.
 struct Outgoing {
@@ -94,6 +98,17 @@ impl EffectRunner {
             | Effect::Invite { .. }
             | Effect::Rooms { .. }
             | Effect::Members { .. }) => self.ask_about_rooms(effect),
+            Effect::Collect(of) => self.ask(move |client| collect(client, of)),
+            Effect::Thread { conversation, message, as_of } => self.ask(move |client| async move {
+                Msg::Thread { message, as_of, result: client.thread(conversation, message).await }
+            }),
+            Effect::SetAttribute { attribute, done } => self.ask(move |client| async move {
+                let result = client.set_attribute(attribute).await;
+                Msg::EffectDone(result.map(|()| done).map_err(|why| format!("Not changed: {why}")))
+            }),
+            Effect::MarkUnread { chat, mark } => self.ask(move |client| async move {
+                Msg::MarkedUnread { chat, result: client.mark_unread(mark).await }
+            }),
             Effect::Search(effect) => self.search(effect),
             Effect::OpenLink(link) => {
                 self.ask(move |_| async move { Msg::EffectDone(programs::open_link(link).await) });
@@ -259,6 +274,14 @@ async fn write_all(
 fn texts(bodies: &[Body]) -> Vec<String> {
     let typed = bodies.iter().filter(|body| body.kind != KIND_DELETION);
     typed.map(|body| String::from_utf8_lossy(&body.data).into_owned()).collect()
+}
+
+async fn collect(client: Client, of: Collection) -> Msg {
+    let result = match of {
+        Collection::Mentions => client.mentions(MENTIONS).await,
+        Collection::Pins(room) => client.pins(room).await,
+    };
+    Msg::Collected { of, result }
 }
 
 async fn withdraw(client: Client, ids: Vec<LocalId>, edit: Option<ChatKey>) -> Msg {

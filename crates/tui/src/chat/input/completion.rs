@@ -99,7 +99,8 @@ fn candidates(model: &Model, typed: &Typed<'_>) -> Vec<Word> {
     let users = || {
         let peers = model.chats.iter().map(|chat| chat.title.clone());
         let peers = peers.filter(|title| !title.starts_with('#'));
-        model.chats.iter().flat_map(people).chain(peers)
+        let directory = model.colleagues().map(|person| person.name.clone());
+        model.chats.iter().flat_map(people).chain(peers).chain(directory)
     };
     let rooms = || own_rooms(model).filter(|_| !typed.has_sign);
     match typed.argument() {

@@ -164,12 +164,15 @@ pub(super) fn enter(model: &mut Model, text: &str, effects: &mut Vec<Effect>) ->
     true
 }
 
-/// Converts texts from the input to bodies. If a reply is in progress, the first body is that
-/// reply.
+/// Converts texts from the input to bodies. If a reply is in progress or a thread is open, the
+/// first body is a reply.
 pub(super) fn messages(model: &mut Model, key: ChatKey, texts: Vec<String>) -> Vec<Body> {
     let is_answer = |intent: &mut Intent| intent.kind == IntentKind::Reply;
-    let intent = model.chat_mut(key).and_then(|chat| chat.intent.take_if(is_answer));
-    answers(texts, intent.map(|intent| intent.message))
+    let answered = model.chat_mut(key).and_then(|chat| {
+        let intended = chat.intent.take_if(is_answer).map(|intent| intent.message);
+        intended.or(chat.thread.as_ref().map(|thread| thread.root))
+    });
+    answers(texts, answered)
 }
 
 /// Converts texts to bodies, of which the first one replies to `message`.

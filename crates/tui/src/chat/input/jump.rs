@@ -26,6 +26,7 @@ pub(super) fn to_message(
     if !(chat.first()..=chat.last_seq).contains(&seq) {
         return Err(format!("You cannot see message {seq} of {}", chat.title));
     }
+    chat.close_thread();
     navigation::open(model, key);
     model.jump = Some(Jump { chat: key, seq });
     Ok(())

@@ -2,10 +2,11 @@
 
 use super::sending::{self, is_bundle_offered, write};
 use super::{
-    choice, commands, completion, intent, list, lookups, message_keys, navigation, rooms, search,
-    selection, switcher, targets,
+    catch_up, choice, commands, completion, intent, list, lookups, message_keys, navigation, rooms,
+    search, selection, switcher, targets,
 };
 use crate::chat::effect::Effect;
+use crate::chat::model::list::Collection;
 use crate::chat::model::overlay::{Confirmation, Layer, Overlay};
 use crate::chat::model::selection::end_selection;
 use crate::chat::model::{Chat, Model, Scroll};
@@ -128,10 +129,12 @@ fn act(model: &mut Model, action: Action, effects: &mut Vec<Effect>) {
         }
         Action::Escape if model.flash.take().is_some() => {}
         Action::Escape if forget_intent(model) => {}
+        Action::Escape if model.current_mut().is_some_and(Chat::close_thread) => {}
         Action::Escape => navigation::scroll_to(model, Scroll::Bottom),
         Action::Help => model.overlays.open(Overlay::Help { first_line: 0 }),
         Action::Switcher => switcher::open(model),
         Action::Rooms => list::open_rooms(model, "", effects),
+        Action::Mentions => catch_up::open_list(model, Collection::Mentions, effects),
         Action::Search => search::open(model),
         Action::Select => selection::start(model),
         Action::Bare => navigation::toggle_bare(model),

@@ -2,7 +2,7 @@
 
 use super::events::members;
 use super::rooms::join;
-use super::{completion, navigation, queue, switcher};
+use super::{catch_up, completion, navigation, queue, switcher};
 use crate::chat::effect::{Effect, RoomsFor};
 use crate::chat::model::list::{Entry, List, ListKind};
 use crate::chat::model::overlay::{Layer, Overlay};
@@ -57,7 +57,7 @@ pub(super) fn on_rooms(
 ) {
     let rooms = result.map(|infos| infos.iter().map(Entry::of_room).collect::<Vec<_>>());
     match (purpose, rooms) {
-        (RoomsFor::List, rooms) => fill(model, &ListKind::Rooms(search.to_owned()), rooms),
+        (RoomsFor::List, rooms) => drop(fill(model, &ListKind::Rooms(search.to_owned()), rooms)),
         (RoomsFor::Welcome, Ok(rooms)) => model.offers = Some(rooms),
         (RoomsFor::Completion(text), Ok(rooms)) if model.editor().before_cursor() == text => {
             completion::complete_room(model, rooms.into_iter().map(|room| room.name).collect());
@@ -80,7 +80,8 @@ pub(super) fn on_members(
     let entries = result.map(|mut all| {
         all.sort_by(|a, b| (Reverse(a.role), &a.name).cmp(&(Reverse(b.role), &b.name)));
         let last = |user: UserId| if Some(user) == me { None } else { last };
-        all.iter().map(|member| Entry::of_member(member, last(member.user))).collect()
+        let entry = |it: &Member| Entry::of_member(it, &model.about(Some(it.user)), last(it.user));
+        all.iter().map(entry).collect()
     });
     fill(model, &ListKind::Members(room), entries);
 }
@@ -91,22 +92,22 @@ fn last_message(chat: &Chat) -> Option<Seq> {
     (is_shared && chat.last_own > Seq::ZERO).then_some(chat.last_own)
 }
 
-/// Fills the open list if it waits for this answer.
-fn fill(model: &mut Model, kind: &ListKind, entries: Result<Vec<Entry>, ClientError>) {
-    let Some(Overlay::List(list)) = model.overlays.front_mut() else { return };
-    if list.kind != *kind {
-        return;
-    }
-    match entries {
-        Ok(entries) => {
-            list.selected = list.selected.min(entries.len().saturating_sub(1));
-            list.entries = Some(entries);
-        }
-        Err(error) => {
-            model.overlays.close(Layer::FullScreen);
-            model.show_error(error.to_string());
-        }
-    }
+/// Fills the open list if it waits for this answer, and returns it.
+pub(super) fn fill<'a>(
+    model: &'a mut Model,
+    kind: &ListKind,
+    entries: Result<Vec<Entry>, ClientError>,
+) -> Option<&'a mut List> {
+    model.overlays.list().filter(|list| list.kind == *kind)?;
+    let entries = entries.inspect_err(|error| {
+        model.overlays.close(Layer::FullScreen);
+        model.show_error(error.to_string());
+    });
+    let entries = entries.ok()?;
+    let Some(Overlay::List(list)) = model.overlays.front_mut() else { return None };
+    list.selected = list.selected.min(entries.len().saturating_sub(1));
+    list.entries = Some(entries);
+    Some(list)
 }
 
 /// Moves in the open list, chooses or closes it. Returns true if the key is passed on to the input.
@@ -145,8 +146,15 @@ pub(super) fn press(
     false
 }
 
-/// Opens the selected room, which joins it, or the conversation with the selected member.
+/// Opens the selected message or room, which joins it, or the conversation with the selected member.
 fn choose(model: &mut Model, effects: &mut Vec<Effect>) {
+    if let Some(List { kind: ListKind::Messages { places, .. }, selected, .. }) =
+        model.overlays.list()
+        && let Some(&place) = places.get(*selected)
+    {
+        model.overlays.close(Layer::FullScreen);
+        return catch_up::go(model, place);
+    }
     let chosen = model.overlays.list().and_then(|list| list.entries.as_ref()?.get(list.selected));
     // `*@cluster` stands for all users of a cluster, and cannot be a recipient.
     let chosen = chosen.filter(|entry| !entry.name.starts_with(EVERYBODY));

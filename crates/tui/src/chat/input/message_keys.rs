@@ -2,7 +2,7 @@
 //! Any other character goes back to writing, so that a sentence typed by mistake does not run as a
 //! series of commands.
 
-use super::{inspect, intent, navigation, selection};
+use super::{attributes, catch_up, inspect, intent, navigation, selection};
 use crate::chat::effect::{DisplayChange, Effect};
 use crate::chat::model::commands::{MESSAGE_KEYS, MessageVerb};
 use crate::chat::model::overlay::{Confirmation, Layer, Overlay};
@@ -122,6 +122,8 @@ fn handler(verb: MessageVerb) -> Run {
         MessageVerb::Edit => edit,
         MessageVerb::Delete => delete,
         MessageVerb::React => react,
+        MessageVerb::Thread => thread,
+        MessageVerb::Pin => pin,
         MessageVerb::Inspect => inspect::ask,
         MessageVerb::Retry => retry,
         MessageVerb::Discard => discard,
@@ -230,6 +232,18 @@ fn delete(model: &mut Model, at: At, effects: &mut Vec<Effect>) {
 
 fn react(model: &mut Model, at: At, _: &mut Vec<Effect>) {
     let done = intent::react(model, at);
+    explain(model, done);
+}
+
+fn thread(model: &mut Model, at: At, effects: &mut Vec<Effect>) {
+    let done = catch_up::open_thread(model, at, effects);
+    explain(model, done);
+}
+
+fn pin(model: &mut Model, at: At, effects: &mut Vec<Effect>) {
+    let is_pinned = |chat: &Chat| matches!(at, At::Committed(seq) if chat.is_pinned(seq));
+    let done = attributes::pin(model, at, !model.current().is_some_and(is_pinned), effects);
+    end_selection(model);
     explain(model, done);
 }
 

@@ -1,5 +1,7 @@
 //! Turns messages into changes of the model and into effects, without I/O. Start at `update`.
 
+mod attributes;
+mod catch_up;
 mod choice;
 mod commands;
 mod completion;

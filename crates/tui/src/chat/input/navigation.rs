@@ -42,6 +42,7 @@ pub(super) fn open(model: &mut Model, key: ChatKey) {
             left.unread_line = None;
         }
         left.selection = None;
+        left.close_thread();
         left.code_column = 0;
     }
     model.overlays.close(Layer::Choice);
@@ -63,8 +64,8 @@ pub(super) fn open_at_start(model: &mut Model) {
     }
     let is_ready = model.ready();
     let rooms = model.chats.iter().filter(|chat| chat.role().is_some_and(RoomRole::is_present));
-    let room = rooms.max_by_key(|chat| (!chat.is_muted(), chat.mentions > 0, chat.latest_ms));
-    let last = model.last_open().filter(|chat| chat.is_joined());
+    let room = rooms.max_by_key(|chat| (!chat.is_muted(), chat.mentions() > 0, chat.latest_ms));
+    let last = model.last_open().filter(|chat| chat.is_joined() && !chat.is_closed);
     // A draft without a conversation would be hidden.
     if let Some(chat) = last.or(room.filter(|_| is_ready)).filter(|_| model.home.is_empty()) {
         open(model, chat.key);
@@ -90,6 +91,7 @@ fn show_unread(model: &mut Model) {
 /// Closes the open conversation.
 pub(super) fn close(model: &mut Model) {
     end_selection(model);
+    model.current_mut().map(Chat::close_thread);
     model.last = model.open.take();
     model.activity.viewing = None;
 }
@@ -109,7 +111,7 @@ pub(super) fn forget_blank(model: &mut Model, key: ChatKey) {
 }
 
 pub(super) fn step(model: &mut Model, by: isize) {
-    let count = isize::try_from(model.chats.len()).unwrap_or(0);
+    let count = isize::try_from(model.listed().len()).unwrap_or(0);
     if count == 0 {
         return;
     }
@@ -130,11 +132,12 @@ pub(super) fn next_unread(model: &mut Model) {
     let me = model.me;
     let oldest = |chat: &&Chat| {
         let mut above = chat.messages.shown(chat.read + 1..);
-        let first = above.find(|(_, m)| m.can_be_unread(me)).map_or(u64::MAX, |(_, m)| m.at_ms);
+        let first = above.find(|(_, m)| chat.is_news(me, m)).map_or(u64::MAX, |(_, m)| m.at_ms);
         (chat.alerts() == 0, first)
     };
     let is_open = |chat: &Chat| Some(chat.key) == model.open;
-    let others = model.chats.iter().filter(|c| c.unread() > 0 && !c.is_muted() && !is_open(c));
+    let has_news = |chat: &Chat| chat.unread() > 0 || chat.mentions() > 0;
+    let others = model.chats.iter().filter(|c| has_news(c) && !c.is_muted() && !is_open(c));
     match others.min_by_key(oldest).map(|chat| chat.key) {
         Some(key) => open(model, key),
         None if model.current().is_some_and(|c| c.unread() > 0) => first_unread(model),
@@ -143,6 +146,7 @@ pub(super) fn next_unread(model: &mut Model) {
 }
 
 pub(super) fn first_unread(model: &mut Model) {
+    model.current_mut().map(Chat::close_thread);
     match model.current().and_then(|chat| chat.unread_line) {
         Some(UnreadLine { first: seq, .. }) => scroll_to(model, Scroll::At { seq, line: -OVERLAP }),
         None => model.show_info("No unread messages here"),

@@ -4,15 +4,19 @@
 
 use crate::cells;
 use crate::chat::effect::{DisplayChange, Effect, Notification};
-use crate::chat::model::{Chat, Content, Model, Notified};
+use crate::chat::model::{Chat, Model, Notified};
 use crate::chat::settings::{NotifyMethod, When};
+use crate::chat::text::long::one_line;
 use rustchat_chat::ids::UserId;
-use rustchat_chat::write::Notify;
+use rustchat_chat::write::{Notify, RoomRole};
 
 /// Messages that arrive within this time share a notification, in milliseconds.
 const GATHER_MS: u64 = 500;
 /// Minimum time between two notifications, in milliseconds.
 const PAUSE_MS: u64 = 3_000;
+/// Where the terminal reports no focus, a direct message is silent this long after a key, in
+/// milliseconds.
+const TALKING_MS: u64 = 10_000;
 /// Longest title of a notification, in cells.
 const LONGEST_TITLE: usize = 40;
 /// Longest text of a notification, in cells.
@@ -42,36 +46,45 @@ fn terminal_title(model: &Model) -> String {
         return String::new();
     }
     let alerting = model.chats.iter().filter(|chat| chat.alerts() > 0);
-    match (model.unread(), alerting.map(|chat| chat.mentions).sum::<u64>()) {
+    match (model.unread(), alerting.map(Chat::mentions).sum::<u64>()) {
         (0, _) => TITLE.to_owned(),
         (unread, 0) => format!("({unread}) {TITLE}"),
         (unread, mentions) => format!("({unread} @{mentions}) {TITLE}"),
     }
 }
 
+/// Whether a conversation has messages of which the user is still to be notified.
+pub(super) fn is_due(model: &Model, chat: &Chat) -> bool {
+    let is_open = model.open == Some(chat.key);
+    let is_seen = || match model.settings.notifications.when {
+        // Only the messages of the open conversation are printed.
+        _ if model.is_plain => is_open,
+        When::Never => true,
+        _ if !model.watched() || may_be_missed(model, chat) => false,
+        When::Unfocused => true,
+        // While no conversation is open, the screen says what is unread.
+        When::Elsewhere => model.open.is_none() || is_open && chat.thread.is_none(),
+    };
+    chat.unnotified() > 0 && !is_seen()
+}
+
+/// Without reports of the focus, only a later key shows that the user has not turned away.
+fn may_be_missed(model: &Model, chat: &Chat) -> bool {
+    let since_key_ms = chat.arrived_ms.saturating_sub(model.activity.key_at_ms);
+    model.activity.focus.is_none()
+        && match chat.room {
+            Some(_) => since_key_ms > 0 && chat.mentions_after(chat.notified.last_seq) > 0,
+            None => since_key_ms > TALKING_MS,
+        }
+}
+
 fn due_notification(model: &mut Model) -> Option<Notification> {
     let now_ms = model.now_ms;
-    let open = model.open;
-    let is_plain = model.is_plain;
-    let is_present = model.watched();
-    let when = model.settings.notifications.when;
-    let is_seen = |chat: &Chat| match when {
-        // Only the messages of the open conversation are printed.
-        _ if is_plain => open == Some(chat.key),
-        When::Never => true,
-        When::Unfocused => is_present,
-        // While no conversation is open, the screen says what is unread.
-        When::Elsewhere => is_present && open.is_none_or(|open| open == chat.key),
-    };
-    let mut is_due = false;
-    for chat in &mut model.chats {
-        if chat.needs_notification() && !is_seen(chat) {
-            is_due = true;
-        } else {
-            chat.notified = Notified { alerts: chat.alerts(), last_seq: chat.last_seq };
-        }
+    let due: Vec<bool> = model.chats.iter().map(|chat| is_due(model, chat)).collect();
+    for (chat, _) in model.chats.iter_mut().zip(&due).filter(|(_, is_due)| !**is_due) {
+        chat.notified = Notified { alerts: chat.alerts(), last_seq: chat.last_seq };
     }
-    if !is_due {
+    if !due.contains(&true) {
         model.notifier.pending_since_ms = None;
         return None;
     }
@@ -90,39 +103,35 @@ fn due_notification(model: &mut Model) -> Option<Notification> {
 }
 
 impl Chat {
-    /// Whether there are messages that the user was not notified of. A count may also rise without
-    /// a new message, for example when a room is no longer muted.
-    fn needs_notification(&self) -> bool {
-        self.alerts() > self.notified.alerts && self.last_seq > self.notified.last_seq
+    /// Counts the messages that the user was not notified of. The alerts may also rise without a new
+    /// message, as when a room is no longer muted, and stay despite one: not all mentions are kept.
+    fn unnotified(&self) -> u64 {
+        let Notified { alerts, last_seq } = self.notified;
+        if self.alerts() == 0 || self.last_seq <= last_seq && self.is_joined() {
+            return 0;
+        }
+        self.alerts().saturating_sub(alerts).max(self.mentions_after(last_seq))
     }
 
     /// The newest message that matches the notification settings, in one line.
     fn newest(&self, me: Option<UserId>) -> Option<String> {
+        if self.role() == Some(RoomRole::Invited) {
+            return Some("You are invited".to_owned());
+        }
         let only_mentions =
             self.room.as_ref().is_some_and(|room| room.info.notify == Notify::Mentions);
-        let mut all = self
-            .messages
-            .shown(..)
-            .rev()
-            .map(|(_, it)| it)
-            .filter(|message| message.can_be_unread(me));
-        let (from, text) = all.find_map(|message| match &message.content {
-            Content::Text(_) if only_mentions => None,
-            Content::Text(_) | Content::Mention(_) => {
-                Some((message.sender, self.text_of(message)?))
-            }
-            Content::Note(_) | Content::Change(_) | Content::Deleted => None,
+        let (_, message) = self.messages.shown(..).rev().find(|(seq, message)| {
+            (!only_mentions || self.mentioned.contains(seq)) && self.is_news(me, message)
         })?;
-        let text: Vec<&str> = text.split_whitespace().take(LONGEST_TEXT).collect();
-        let from = self.room.as_ref().map(|_| format!("{}: ", self.name_of(from)));
-        Some(from.unwrap_or_default() + &text.join(" "))
+        let from = self.room.as_ref().map(|_| format!("{}: ", self.name_of(message.sender)));
+        Some(from.unwrap_or_default() + &one_line(self.text_of(message)?))
     }
 }
 
 /// Summarizes all messages that the user was not notified of.
 fn summary(model: &Model) -> Notification {
-    let fresh = model.chats.iter().filter(|chat| chat.needs_notification());
-    let fresh: Vec<_> = fresh.map(|chat| (chat, chat.alerts() - chat.notified.alerts)).collect();
+    let fresh = model.chats.iter().filter(|chat| chat.unnotified() > 0);
+    let fresh: Vec<_> = fresh.map(|chat| (chat, chat.unnotified())).collect();
     let count = fresh.iter().map(|(_, count)| count).sum::<u64>();
     let messages =
         if count == 1 { "new message".to_owned() } else { format!("{count} new messages") };

@@ -8,12 +8,13 @@ use crate::editor::Edit;
 use crate::keymap::{self, Action};
 use crossterm::event::KeyEvent;
 use rustchat_chat::ids::UserId;
+use rustchat_chat::write::RoomRole;
 use rustchat_client::Recipient;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 pub(super) fn open(model: &mut Model) {
-    fill(model, String::new());
+    open_with(model, String::new());
 }
 
 /// Handles a key in the switcher, except those that move in the list. Returns false if the key is
@@ -35,7 +36,7 @@ pub(super) fn press(model: &mut Model, key: KeyEvent, action: Option<Action>) ->
         (Some(Action::Edit(Edit::CutToStart | Edit::CutWordBack)), _) => search.clear(),
         _ => return false,
     }
-    fill(model, search);
+    open_with(model, search);
     true
 }
 
@@ -59,47 +60,56 @@ fn choose(model: &mut Model, search: &str) {
     navigation::open(model, key);
 }
 
-fn fill(model: &mut Model, search: String) {
+pub(super) fn open_with(model: &mut Model, search: String) {
     let (keys, entries) = found(model, &search);
     let title = format!("switch to: {search}");
     let kind = ListKind::Switcher { search, keys };
     model.overlays.open(Overlay::List(List { kind, title, entries: Some(entries), selected: 0 }));
 }
 
-/// The matches, best first: conversations, then people who are known from rooms.
+/// The matches, best first: conversations, then people from the directory or from rooms.
 fn found(model: &Model, search: &str) -> (Vec<Option<ChatKey>>, Vec<Entry>) {
-    let chats = model.chats.iter().filter_map(|chat| {
+    let fit = |name: &str, user: Option<UserId>| {
+        let person = user.and_then(|user| model.people.get(&user));
+        fit(name, search).max(person.and_then(|person| fit(&person.full_name, search)))
+    };
+    let chats = if search.is_empty() { model.listed() } else { &model.chats };
+    let chats = chats.iter().filter_map(|chat| {
         let order = (Some(chat.key) != model.last, Reverse(chat.latest_ms));
-        Some((fit(&chat.title, search)?, order, Some(chat.key), entry(chat)))
+        Some((fit(&chat.title, chat.peer)?, order, Some(chat.key), entry(model, chat)))
     });
     let titles: BTreeSet<&str> = model.chats.iter().map(|chat| chat.title.as_str()).collect();
-    let rooms = model.chats.iter().filter(|chat| chat.room.is_some() && !search.is_empty());
-    let members = rooms.flat_map(|chat| &chat.members);
+    let members = model.chats.iter().flat_map(|chat| &chat.members);
     let members = members.map(|member| (member.name.as_str(), member.user));
-    let others = members.filter(|(name, _)| !titles.contains(name) && *name != model.name);
+    let all = members.chain(model.colleagues().map(|person| (person.name.as_str(), person.user)));
+    let others =
+        all.filter(|(name, _)| !search.is_empty() && !titles.contains(name) && *name != model.name);
     let others: BTreeMap<&str, UserId> = others.collect();
     let people = others.into_iter().filter_map(|(name, user)| {
-        let own = name.to_owned();
-        let detail = "no conversation yet".to_owned();
-        let entry = Entry { name: own, detail, user: Some(user) };
-        Some((fit(name, search)?, (true, Reverse(0)), None, entry))
+        let fit = fit(name, Some(user))?;
+        let mut parts = model.about(Some(user));
+        parts.push("no conversation yet".to_owned());
+        let entry = Entry { name: name.to_owned(), detail: parts.join(" · "), user: Some(user) };
+        Some((fit, (true, Reverse(0)), None, entry))
     });
     let mut found: Vec<_> = chats.chain(people).collect();
     found.sort_by_key(|(fit, order, key, _)| (Reverse(*fit), key.is_none(), *order));
     found.into_iter().map(|(_, _, key, entry)| (key, entry)).unzip()
 }
 
-fn entry(chat: &Chat) -> Entry {
+fn entry(model: &Model, chat: &Chat) -> Entry {
+    let is_invited = chat.role() == Some(RoomRole::Invited);
     let parts = [
         (chat.unread() > 0, format!("{} unread", chat.unread())),
-        (chat.mentions > 0, format!("{} mention you", chat.mentions)),
+        (is_invited, "invited".to_owned()),
+        (chat.mentions() > 0 && !is_invited, format!("{} mention you", chat.mentions())),
         (chat.is_muted(), "muted".to_owned()),
         (!chat.editor.is_empty(), "draft".to_owned()),
         (chat.unsent().waiting > 0, format!("{} queued", chat.unsent().waiting)),
         (chat.unsent().failed > 0, format!("{} failed", chat.unsent().failed)),
     ];
     let parts = parts.into_iter().filter(|(is_so, _)| *is_so).map(|(_, text)| text);
-    let detail = parts.collect::<Vec<_>>().join(" · ");
+    let detail = model.about(chat.peer).into_iter().chain(parts).collect::<Vec<_>>().join(" · ");
     Entry { name: chat.title.clone(), detail, user: chat.peer }
 }
 

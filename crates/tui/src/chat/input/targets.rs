@@ -36,7 +36,7 @@ pub(super) fn confirm_line(model: &mut Model, previous_ms: u64) -> Result<(), St
     let typed = model.editor().as_typed();
     let (name, rest) = words(&typed);
     let acts_at_once = match name.to_ascii_lowercase().as_str() {
-        "/open" => true,
+        "/open" | "/pin" => true,
         "/reply" | "/react" => {
             targets::find(model, rest, Usual::OfOthers).is_ok_and(|(_, text)| !text.is_empty())
         }

@@ -4,7 +4,8 @@
 use super::commands::preferences;
 use super::events::{self, members, pages, waiting};
 use super::{
-    inspect, jump, keys, list, lookups, mouse, navigation, notify, presence, rooms, search, targets,
+    attributes, catch_up, inspect, jump, keys, list, lookups, mouse, navigation, notify, presence,
+    rooms, search, targets,
 };
 use crate::chat::effect::Effect;
 use crate::chat::model::activity::Viewing;
@@ -53,7 +54,10 @@ pub(crate) fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
             on_input(model, |model| paste(model, &text));
         }
         Msg::Resize(columns, rows) => model.size = (columns, rows),
-        Msg::Focus(focused) => model.activity.focus = Some(focused),
+        Msg::Focus(focused) => {
+            model.activity.focus = Some(focused);
+            model.activity.focus_at_ms = model.now_ms;
+        }
         Msg::Client(event) => events::on_event(model, event),
         Msg::Ended => model.network.connection = Connection::Failed(ClientError::Closed),
         Msg::Waiting(all) => waiting::on_waiting(model, all, &mut effects),
@@ -77,6 +81,13 @@ pub(crate) fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
         Msg::Search(msg) => search::on_msg(model, msg),
         Msg::Warning(text) => events::on_warning(model, text),
         Msg::Presence(presence) => model.presence = presence,
+        Msg::People(people) => model.people = people,
+        Msg::Details(all) => attributes::on_details(model, all),
+        Msg::Collected { of, result } => catch_up::on_list(model, of, result),
+        Msg::Thread { message, as_of, result } => {
+            catch_up::on_thread(model, message, as_of, result)
+        }
+        Msg::MarkedUnread { chat, result } => attributes::on_marked(model, chat, &result),
         Msg::SaveFailed(why) => model.show_error(format!("Drafts cannot be saved: {why}")),
         Msg::Settings(result) => preferences::on_settings(model, *result, &mut effects),
         Msg::EffectDone(Ok(done)) if done.is_empty() => {}
@@ -174,6 +185,7 @@ pub(crate) fn settle(model: &mut Model) -> Vec<Effect> {
     effects.extend(list::request_offers(model).or_else(|| members::request(model)));
     effects.extend(pages::check_retention(model));
     expire_mutes_and_marks(model);
+    effects.extend(attributes::send_marks(model));
     effects.extend(settle_view(model));
     // After the view, which changes what is unread.
     effects.extend(notify::watch(model));
@@ -191,6 +203,7 @@ fn settle_view(model: &mut Model) -> Vec<Effect> {
     };
     let is_covered = model.overlays.has(Layer::FullScreen)
         || model.overlays.has(Layer::Search)
+        || model.current().is_some_and(|chat| chat.thread.is_some())
         || model.is_composing;
     let watched = model.watched() && !is_covered && !model.is_starting;
     let me = model.me;
@@ -210,7 +223,8 @@ fn settle_view(model: &mut Model) -> Vec<Effect> {
         _ if touched => Some(Viewing { chat: key, since_ms: 0 }),
         viewing => viewing.or(Some(Viewing { chat: key, since_ms: now_ms })),
     };
-    let seen = model.has_seen(key);
+    // A message that is to ring stays unread until it has.
+    let seen = model.has_seen(key) && model.current().is_some_and(|it| !notify::is_due(model, it));
     let Some(chat) = model.current_mut() else { return effects };
     if bottom {
         chat.scroll = Scroll::Bottom;

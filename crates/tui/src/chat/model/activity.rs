@@ -6,6 +6,8 @@ use super::ChatKey;
 pub(crate) struct Activity {
     /// Whether the terminal has focus; `None` if it never reported that.
     pub focus: Option<bool>,
+    /// When it last got the focus.
+    pub focus_at_ms: u64,
     pub key_at_ms: u64,
     /// Until when a second Ctrl+C quits.
     pub quit_until_ms: u64,
@@ -18,12 +20,18 @@ impl Activity {
     pub(super) const fn new(now_ms: u64) -> Self {
         Self {
             focus: None,
+            focus_at_ms: 0,
             // Starting the program counts as a key press.
             key_at_ms: now_ms,
             quit_until_ms: 0,
             viewing: None,
             touched: false,
         }
+    }
+
+    /// When the user last did something at the terminal.
+    pub(crate) fn present_at_ms(&self) -> u64 {
+        self.key_at_ms.max(self.focus_at_ms)
     }
 }
 

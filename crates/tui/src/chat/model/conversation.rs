@@ -1,16 +1,17 @@
 //! One conversation of the chat screen: its messages, unsent messages and draft.
 
+use super::attention::{MarkSync, UnreadAgain};
 use super::edits::ChangesCache;
 use super::loaded::Loaded;
 use super::message::{At, Change, Content, Message, MessageState, Pending, Reach};
 use super::room::Room;
+use super::thread::Thread;
 use crate::editor::Editor;
 use rustchat_chat::command::Target;
 use rustchat_chat::ids::{ConversationId, MessageId, Seq, UserId};
-use rustchat_chat::write::{Notify, RoomRole};
+use rustchat_chat::write::{Notify, Pin, RoomRole};
 use rustchat_client::{LocalId, Recipient};
 use rustchat_wire::message::Member;
-use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A message that waited longer than this for the servers shows when it was written, in
@@ -24,15 +25,6 @@ const LOADED: usize = 20_000;
 /// The same with edits, deletions and reactions. Unloading them would also unload the messages that
 /// are in view before them.
 const LOADED_WITH_CHANGES: usize = 10 * LOADED;
-
-/// Messages that count as unread again. Read markers on the servers never move back, so this state
-/// is local to this machine.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct UnreadAgain {
-    /// Sequence number of the first one.
-    pub first: Seq,
-    pub count: u64,
-}
 
 /// How the text in the input is sent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -174,6 +166,8 @@ pub(crate) struct Chat {
     pub unresolved: Option<UnresolvedName>,
     /// The user wants it at the top of the list.
     pub is_starred: bool,
+    /// The user has taken it off the list, until there is something new.
+    pub is_closed: bool,
     /// When the newest message arrived or was written. Unix time in milliseconds.
     pub latest_ms: u64,
     /// Untrusted text: make it printable before it is shown.
@@ -196,10 +190,17 @@ pub(crate) struct Chat {
     /// The sequence number of each loaded or detached message by its ID, and those of its changes.
     pub seqs_by_id: BTreeSet<(MessageId, Seq)>,
     pub changes_cache: ChangesCache,
-    /// Messages above `read` that do not count as unread: own ones, notes and changes.
+    /// Messages above `read` that do not count as unread: own and deleted ones, notes and changes.
     pub quiet: u64,
-    /// Messages above `read` that mention the user.
-    pub mentions: u64,
+    /// The server reports mentions, pins and the unread mark.
+    pub has_details: bool,
+    /// The last messages that mention the user or answer them.
+    pub mentioned: BTreeSet<Seq>,
+    /// The newest last.
+    pub pins: Vec<Pin>,
+    /// Every member may use `@all`.
+    pub has_open_mentions: bool,
+    pub thread: Option<Thread>,
     /// Sequence number of the last own message among the loaded ones.
     pub last_own: Seq,
     /// Own messages that are not committed yet, in the order they were written.
@@ -234,6 +235,7 @@ pub(crate) struct Chat {
     /// Unix time in milliseconds; 0 if not muted.
     pub muted_until_ms: u64,
     pub unread_again: UnreadAgain,
+    pub mark_sync: MarkSync,
     pub notified: Notified,
     /// The time at which each committed own message was written, by sequence number.
     pub written: BTreeMap<Seq, u64>,
@@ -248,6 +250,7 @@ impl Chat {
             room: None,
             unresolved: None,
             is_starred: false,
+            is_closed: false,
             latest_ms: 0,
             title,
             untitled: false,
@@ -261,7 +264,11 @@ impl Chat {
             seqs_by_id: BTreeSet::new(),
             changes_cache: ChangesCache::default(),
             quiet: 0,
-            mentions: 0,
+            has_details: false,
+            mentioned: BTreeSet::new(),
+            pins: Vec::new(),
+            has_open_mentions: false,
+            thread: None,
             last_own: Seq::ZERO,
             pending: BTreeMap::new(),
             notices: Vec::new(),
@@ -282,6 +289,7 @@ impl Chat {
             fetch_failures: 0,
             muted_until_ms: 0,
             unread_again: UnreadAgain::default(),
+            mark_sync: MarkSync::default(),
             notified: Notified::default(),
             written: BTreeMap::new(),
         }
@@ -301,7 +309,10 @@ impl Chat {
         self.read = Seq::ZERO;
         self.last_own = Seq::ZERO;
         self.quiet = 0;
-        self.mentions = 0;
+        self.mentioned.clear();
+        self.pins.clear();
+        self.thread = None;
+        self.mark_sync = MarkSync::default();
         self.removed_upto = Seq::ZERO;
         self.unread_again = UnreadAgain::default();
         self.notified = Notified::default();
@@ -324,15 +335,9 @@ impl Chat {
         above.saturating_add(self.unread_again.count)
     }
 
-    /// Unread messages that match the user's notification settings.
     #[must_use]
-    pub(crate) fn alerts(&self) -> u64 {
-        match self.room.as_ref().map(|room| room.info.notify) {
-            _ if self.muted_until_ms > 0 => 0,
-            None | Some(Notify::All) => self.unread(),
-            Some(Notify::Mentions) => self.mentions.saturating_add(self.unread_again.count),
-            Some(Notify::Nothing) => 0,
-        }
+    pub(crate) fn is_pinned(&self, seq: Seq) -> bool {
+        self.pins.iter().any(|pin| pin.seq == seq)
     }
 
     /// Sequence number of the first message that the user may see.
@@ -456,17 +461,20 @@ impl Chat {
             return false;
         }
         self.detached.remove(&seq);
-        if let (Content::Change(Change::Deletion), Some(id)) = (&message.content, message.about) {
-            self.on_deletion(id);
-        }
+        let is_deletion = message.content == Content::Change(Change::Deletion);
+        let deleted = message.about.filter(|_| is_deletion);
+        deleted.into_iter().for_each(|id| self.on_deletion(id));
         if Some(message.sender) == me && !message.is_quiet() {
             self.last_own = self.last_own.max(seq);
         }
-        if seq > self.read {
-            self.count(me, seq, &message);
+        if let Some(thread) = &mut self.thread {
+            thread.offer(seq, &message);
         }
+        let changed = [Some(seq), deleted.and_then(|id| self.seq_of(id))].into_iter().flatten();
+        let before = self.count_quiet(me, changed.clone());
         self.index(seq, &message);
         self.messages.insert(seq, message);
+        self.quiet = (self.quiet + self.count_quiet(me, changed)).saturating_sub(before);
         self.last_seq = self.last_seq.max(seq);
         true
     }
@@ -479,26 +487,35 @@ impl Chat {
         }
     }
 
-    /// Counts a message above `read`. In a room, notes and mentions up to `counted_to` are skipped,
-    /// because the server has counted them.
-    fn count(&mut self, me: Option<UserId>, seq: Seq, message: &Message) {
-        let is_new = self.room.as_ref().is_none_or(|room| seq > room.counted_to);
-        let is_own = Some(message.sender) == me;
-        let (quiet, mention) = match message.content {
-            Content::Note(_) | Content::Change(_) => (is_new, false),
-            Content::Text(_) | Content::Deleted => (is_own, false),
-            Content::Mention(_) => (is_own, is_new && !is_own),
+    /// How many of these messages are loaded and above `read`, but not unread. In a room, the server
+    /// has counted those up to `counted_to`.
+    fn count_quiet(&self, me: Option<UserId>, seqs: impl Iterator<Item = Seq>) -> u64 {
+        let counted_to = self.room.as_ref().map_or(Seq::ZERO, |room| room.counted_to);
+        let is_quiet = |seq: &Seq| {
+            self.messages.get(seq).is_some_and(|message| match self.is_never_unread(message) {
+                true => *seq > counted_to,
+                false => Some(message.sender) == me,
+            })
         };
-        self.quiet += u64::from(quiet);
-        self.mentions += u64::from(mention);
+        seqs.filter(|seq| *seq > self.read).filter(is_quiet).count() as u64
+    }
+
+    /// Whether the message counts as unread for nobody.
+    #[must_use]
+    pub(crate) fn is_never_unread(&self, message: &Message) -> bool {
+        message.is_quiet() || self.is_gone(message)
     }
 
     pub(crate) fn set_read(&mut self, me: Option<UserId>, read: Seq) {
         if read <= self.read {
             return;
         }
-        if let Some(room) = &mut self.room {
-            room.subtract_read(self.messages.range(self.read + 1..=read), read);
+        if let Some(upto) = self.room.as_ref().map(|room| room.counted_to.min(read)) {
+            let passed =
+                self.messages.range(self.read.next()..).take_while(|(seq, _)| **seq <= upto);
+            let quiet = passed.filter(|(_, message)| self.is_never_unread(message)).count() as u64;
+            let mentions = self.mentions_after(self.read) - self.mentions_after(upto);
+            self.room.iter_mut().for_each(|room| room.subtract_read(quiet, mentions, read));
         }
         self.read = read;
         self.recount(me);
@@ -511,20 +528,15 @@ impl Chat {
         self.recount(Some(me));
     }
 
-    /// Recomputes `quiet` and `mentions`.
+    /// Recomputes `quiet`.
     pub(crate) fn recount(&mut self, me: Option<UserId>) {
-        let counted = self.room.as_ref().map(|room| (room.notes, room.mentions));
-        (self.quiet, self.mentions) = counted.unwrap_or_default();
-        let messages = std::mem::take(&mut self.messages);
-        for (&seq, message) in messages.range(self.read + 1..) {
-            self.count(me, seq, message);
-        }
-        self.messages = messages;
+        let above = self.messages.range(self.read.next()..).map(|(seq, _)| *seq);
+        self.quiet = self.room.as_ref().map_or(0, |room| room.notes) + self.count_quiet(me, above);
     }
 
     /// Unloads the oldest messages above the limit, unless the user has scrolled up.
     pub(crate) fn trim(&mut self, me: Option<UserId>) {
-        if self.scroll != Scroll::Bottom {
+        if self.scroll != Scroll::Bottom || self.thread.is_some() {
             return;
         }
         // A quarter at once, so that this is rare.

@@ -84,6 +84,11 @@ impl Chat {
             .any(|(_, by, change)| *change == Change::Deletion && may_delete(by))
     }
 
+    /// As [`Chat::is_deleted`], for messages that are not shown: it fills no cache.
+    pub(super) fn is_gone(&self, message: &Message) -> bool {
+        message.is_tombstone() || self.has_deletion(message)
+    }
+
     fn outcome(&self, message: &Message) -> Changes {
         let mut cache = self.changes_cache.0.borrow_mut();
         let key = (message.id, self.room.is_some());
@@ -91,7 +96,7 @@ impl Chat {
     }
 
     fn apply_changes(&self, message: &Message) -> Changes {
-        if message.is_tombstone() || self.has_deletion(message) {
+        if self.is_gone(message) {
             return Changes { is_deleted: true, ..Changes::default() };
         }
         let mut last_edit = None;
@@ -134,10 +139,8 @@ impl Chat {
     #[must_use]
     pub(crate) fn text_of<'a>(&'a self, message: &'a Message) -> Option<&'a str> {
         match &message.content {
-            Content::Text(_) | Content::Mention(_) if self.is_deleted(message) => Some(DELETED),
-            Content::Text(text) | Content::Mention(text) => {
-                Some(self.last_edit(message).unwrap_or(text))
-            }
+            Content::Text(_) if self.is_deleted(message) => Some(DELETED),
+            Content::Text(text) => Some(self.last_edit(message).unwrap_or(text)),
             Content::Deleted => Some(DELETED),
             Content::Note(_) | Content::Change(_) => None,
         }
@@ -171,9 +174,7 @@ impl Chat {
         let messages = seqs.filter_map(|(_, seq)| self.known(*seq));
         let own = messages.filter(|message| Some(message.sender) == me);
         let texts = own.filter_map(|message| match &message.content {
-            Content::Text(text) | Content::Mention(text) | Content::Change(Change::Edit(text)) => {
-                Some(&**text)
-            }
+            Content::Text(text) | Content::Change(Change::Edit(text)) => Some(&**text),
             _ => message.topic(),
         });
         texts.map(str::to_owned).collect()

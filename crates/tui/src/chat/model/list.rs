@@ -55,6 +55,8 @@ pub(crate) enum ListKind {
     Switcher { search: String, keys: Vec<Option<ChatKey>> },
     /// Own messages that wait.
     Waiting(Vec<QueuedMessage>),
+    /// Messages from all over the history.
+    Messages { of: Collection, places: Vec<Place> },
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -82,8 +84,8 @@ impl Entry {
         Self { name: format!("#{}", info.title), detail, user: None }
     }
 
-    /// `last` is the user's last message in the room.
-    pub(crate) fn of_member(member: &Member, last: Option<Seq>) -> Self {
+    /// `about` is from the directory, and `last` is the user's last message in the room.
+    pub(crate) fn of_member(member: &Member, about: &[String], last: Option<Seq>) -> Self {
         let state = match last {
             Some(seq) if member.read_seq() >= seq => " · has read your last message",
             Some(seq) if member.delivered_seq() >= seq => " · has received your last message",
@@ -91,7 +93,8 @@ impl Entry {
         };
         let role = role_word(member.role);
         let name = member.name.clone();
-        let detail = format!("{role}{state}");
+        let about: String = about.iter().flat_map(|fact| [" · ", fact]).collect();
+        let detail = format!("{role}{about}{state}");
         Self { name, detail, user: Some(member.user) }
     }
 }
@@ -100,6 +103,21 @@ impl Entry {
 #[must_use]
 pub(crate) fn members_text(count: u32) -> String {
     if count == 1 { "1 member".to_owned() } else { format!("{count} members") }
+}
+
+/// Which messages a list has.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Collection {
+    Mentions,
+    Pins(ConversationId),
+}
+
+/// Where an entry of such a list leads.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Place {
+    pub chat: ChatKey,
+    /// `None` for an invitation.
+    pub seq: Option<Seq>,
 }
 
 /// An own message that is not committed yet.

@@ -51,7 +51,16 @@ impl Loaded {
         &self,
         seqs: impl RangeBounds<Seq>,
     ) -> impl DoubleEndedIterator<Item = (&Seq, &Message)> {
-        self.shown.range(seqs).filter_map(|seq| Some((seq, self.get(seq)?)))
+        self.among(None, seqs)
+    }
+
+    /// The same, or only those of a set.
+    pub(super) fn among<'a>(
+        &'a self,
+        only: Option<&'a BTreeSet<Seq>>,
+        seqs: impl RangeBounds<Seq>,
+    ) -> impl DoubleEndedIterator<Item = (&'a Seq, &'a Message)> {
+        only.unwrap_or(&self.shown).range(seqs).filter_map(|seq| Some((seq, self.get(seq)?)))
     }
 
     pub(super) fn shown_len(&self) -> usize {

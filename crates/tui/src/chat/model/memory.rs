@@ -1,6 +1,6 @@
 //! What is saved for the next start: drafts, sent texts and stars.
 
-use super::conversation::UnreadAgain;
+use super::attention::UnreadAgain;
 use crate::chat::settings::PresenceChoice;
 use rustchat_chat::limits;
 use rustchat_client::PresenceSettings;
@@ -23,6 +23,7 @@ pub(crate) struct SavedChat {
     /// The conversation ID; empty before the first message.
     pub id: String,
     pub starred: bool,
+    pub closed: bool,
     /// When the newest message arrived. Unix time in milliseconds.
     pub latest_ms: u64,
     pub draft: String,
@@ -32,6 +33,7 @@ pub(crate) struct SavedChat {
     pub sent: Vec<String>,
     /// 0 if not muted.
     pub muted_until_ms: u64,
+    /// Only while no server has it.
     pub unread_again: UnreadAgain,
 }
 

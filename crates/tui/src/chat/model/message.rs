@@ -21,8 +21,6 @@ pub(crate) struct Message {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Content {
     Text(Box<str>),
-    /// A text in a room that mentions the user.
-    Mention(Box<str>),
     /// A change of the room; `None` if this version does not know it.
     Note(Option<Note>),
     /// A message that was deleted before it was loaded.
@@ -61,12 +59,6 @@ impl Message {
     #[must_use]
     pub(crate) const fn is_quiet(&self) -> bool {
         self.is_note() || self.is_change()
-    }
-
-    /// True for ordinary messages from other users.
-    #[must_use]
-    pub(crate) fn can_be_unread(&self, me: Option<UserId>) -> bool {
-        Some(self.sender) != me && !self.is_quiet()
     }
 
     /// The ID under which it is displayed: its target's for a change, else its own.

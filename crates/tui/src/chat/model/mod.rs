@@ -2,6 +2,7 @@
 //! `input`, `view` or `effects`.
 
 pub(super) mod activity;
+pub(super) mod attention;
 pub(super) mod bundles;
 pub(super) mod commands;
 mod conversation;
@@ -16,12 +17,14 @@ pub(super) mod notices;
 pub(super) mod outage;
 pub(super) mod overlay;
 mod pages;
+pub(super) mod people;
 mod recall;
 pub(super) mod room;
 pub(super) mod runs;
 pub(super) mod search;
 pub(super) mod selection;
 pub(super) mod targets;
+mod thread;
 pub(super) mod timers;
 pub(super) mod unread;
 
@@ -43,13 +46,14 @@ use network::Network;
 use overlay::{Layer, Overlays};
 use rustchat_chat::command::Target;
 use rustchat_chat::ids::{ConversationId, Seq, UserId};
-use rustchat_client::{Connection, Presence, Recipient};
-
+use rustchat_client::{Connection, Details, Person, Presence, Recipient};
 use search::Search;
+use std::collections::BTreeMap;
 
 /// The end of a conversation counts as read after being visible for this long.
 const SEEN_MS: u64 = 1_500;
-/// Where the terminal reports no focus, a key press counts as presence for this long.
+/// The user counts as present for this long after a key. A terminal keeps its focus when they walk
+/// away.
 const PRESENT_MS: u64 = 60_000;
 /// How long a hint or an error is shown.
 const FLASH_MS: u64 = 8_000;
@@ -104,6 +108,10 @@ pub(crate) struct Model {
     pub network: Network,
     /// Who else is online and who is writing.
     pub presence: Presence,
+    /// The cluster's users; empty until a server that has a directory has answered.
+    pub people: BTreeMap<UserId, Person>,
+    /// `None` until a server that reports details has answered.
+    pub details: Option<BTreeMap<ConversationId, Details>>,
     /// In the order of the list.
     pub chats: Vec<Chat>,
     pub sidebar: SidebarScroll,
@@ -151,6 +159,8 @@ impl Model {
             lines: LineCache::default(),
             network: Network::new(now_ms),
             presence: Presence::default(),
+            people: BTreeMap::new(),
+            details: None,
             chats: Vec::new(),
             sidebar: SidebarScroll::default(),
             open: None,
@@ -314,13 +324,24 @@ impl Model {
 
     /// Sorts the conversations by section and name, so that messages never move one.
     pub(super) fn arrange(&mut self) {
-        self.chats.sort_by(|a, b| (a.section(), &a.title).cmp(&(b.section(), &b.title)));
+        for chat in self.chats.iter_mut().filter(|chat| chat.is_closed) {
+            chat.is_closed =
+                chat.unread() == 0 && chat.pending.is_empty() && Some(chat.key) != self.open;
+        }
+        let place = |chat: &Chat| (chat.is_closed, chat.section());
+        self.chats.sort_by(|a, b| (place(a), &a.title).cmp(&(place(b), &b.title)));
+    }
+
+    /// The conversations of the list.
+    #[must_use]
+    pub(super) fn listed(&self) -> &[Chat] {
+        &self.chats[..self.chats.iter().rposition(|chat| !chat.is_closed).map_or(0, |at| at + 1)]
     }
 
     /// The conversation at this position of the list, from 1.
     #[must_use]
     pub(super) fn nth(&self, number: usize) -> Option<&Chat> {
-        self.chats.get(number.checked_sub(1)?)
+        self.listed().get(number.checked_sub(1)?)
     }
 
     /// The input of the open conversation, or of the search.
@@ -356,12 +377,11 @@ impl Model {
         self.chats.iter().map(Chat::unsent).fold(UnsentCounts::default(), add)
     }
 
-    /// Whether somebody is at the screen, judged by focus or the last key.
+    /// Whether somebody is at the screen.
     #[must_use]
     pub(super) fn watched(&self) -> bool {
-        self.activity
-            .focus
-            .unwrap_or(self.now_ms.saturating_sub(self.activity.key_at_ms) < PRESENT_MS)
+        self.activity.focus != Some(false)
+            && self.now_ms.saturating_sub(self.activity.present_at_ms()) < PRESENT_MS
     }
 
     /// Whether the end of this conversation counts as read: it was in view for long enough, or a
@@ -376,6 +396,16 @@ impl Model {
     #[must_use]
     pub(super) const fn ready(&self) -> bool {
         matches!(self.network.connection, Connection::Ready { .. })
+    }
+
+    /// For requests that, unlike messages, are not queued.
+    pub(super) fn check_ready(&self) -> Result<(), String> {
+        let why = match (self.ready(), self.network.cluster.is_none_or(network::quorum)) {
+            (true, true) => return Ok(()),
+            (true, false) => "This needs a majority of the servers",
+            (false, _) => "No server answers now",
+        };
+        Err(format!("{why}. Enter tries again"))
     }
 
     pub(super) fn show_info(&mut self, text: impl Into<String>) {

@@ -36,6 +36,13 @@ impl Chat {
         self.current_to.get(&seq).copied().unwrap_or(seq) < last_missing
     }
 
+    /// The newest pin, if its present text is not known.
+    pub(crate) fn missing_pin(&self) -> Option<MessageId> {
+        let pin = self.pins.last()?;
+        let is_current = |seq| !self.is_outdated(seq, self.last_missing());
+        (!self.seq_of(pin.message).is_some_and(is_current)).then_some(pin.message)
+    }
+
     /// The outdated ones among these messages and the loaded messages that are shown with them.
     pub(crate) fn outdated(&self, shown: &[Seq]) -> BTreeSet<Seq> {
         let last_missing = self.last_missing();

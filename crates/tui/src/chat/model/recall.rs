@@ -94,9 +94,12 @@ impl Model {
         let Some(saved) = self.memory.conversations.remove(name) else { return };
         let Some(chat) = self.chat_mut(key) else { return };
         chat.is_starred |= saved.starred;
+        chat.is_closed = saved.closed;
         chat.latest_ms = chat.latest_ms.max(saved.latest_ms);
         chat.muted_until_ms = saved.muted_until_ms;
-        chat.unread_again = saved.unread_again;
+        if saved.unread_again.count > 0 {
+            chat.set_unread_again(saved.unread_again);
+        }
         if chat.editor.is_empty() && chat.editor.history().is_empty() {
             chat.editor = Editor::restored(&saved.draft, saved.sent);
             chat.restore_reply(MessageId::parse(&saved.answers));
@@ -192,12 +195,15 @@ impl Chat {
             title: self.title.clone(),
             id: self.id.map(|id| id.to_string()).unwrap_or_default(),
             starred: self.is_starred,
+            closed: self.is_closed,
             latest_ms: self.latest_ms,
             draft,
             answers: answers.map(|id| id.to_string()).unwrap_or_default(),
             sent: self.editor.history().to_vec(),
             muted_until_ms: self.muted_until_ms,
-            unread_again: self.unread_again,
+            unread_again: Some(self.unread_again)
+                .filter(|_| self.mark_sync.is_local())
+                .unwrap_or_default(),
         }
     }
 }

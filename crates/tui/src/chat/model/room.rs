@@ -1,6 +1,5 @@
 //! A room as the server describes it.
 
-use super::message::{Content, Message};
 use rustchat_chat::ids::Seq;
 use rustchat_chat::limits;
 use rustchat_wire::message::RoomInfo;
@@ -11,9 +10,9 @@ pub(crate) struct Room {
     pub info: RoomInfo,
     /// The server has counted notes and mentions up to this sequence number.
     pub counted_to: Seq,
-    /// Notes and changes of messages between the user's read marker and `counted_to`.
+    /// Notes, changes and deleted messages between the user's read marker and `counted_to`.
     pub notes: u64,
-    /// Mentions in the same range.
+    /// Mentions in the same range, for servers that report no details.
     pub mentions: u64,
     /// A server has listed the room since the connection was last lost.
     pub listed: bool,
@@ -40,25 +39,11 @@ impl Room {
         self.mentions = 0;
     }
 
-    /// Subtracts the messages that were read, up to `read`, from the counts.
-    pub(super) fn subtract_read<'a>(
-        &mut self,
-        passed: impl Iterator<Item = (&'a Seq, &'a Message)>,
-        read: Seq,
-    ) {
-        let counted_to = self.counted_to;
-        for (_, message) in passed.take_while(|(seq, _)| **seq <= counted_to) {
-            match message.content {
-                Content::Note(_) | Content::Change(_) => {
-                    self.notes = self.notes.saturating_sub(1);
-                }
-                Content::Mention(_) => self.mentions = self.mentions.saturating_sub(1),
-                Content::Text(_) | Content::Deleted => {}
-            }
-        }
-        let left = counted_to.since(read);
-        self.notes = self.notes.min(left);
-        self.mentions = self.mentions.min(left);
+    /// Subtracts the notes and mentions that were read, up to `read`, from the counts.
+    pub(super) fn subtract_read(&mut self, notes: u64, mentions: u64, read: Seq) {
+        let left = self.counted_to.since(read);
+        self.notes = self.notes.saturating_sub(notes).min(left);
+        self.mentions = self.mentions.saturating_sub(mentions).min(left);
     }
 }
 

@@ -40,7 +40,13 @@ pub(crate) fn messages_of(model: &mut Model, key: ChatKey, run: &Run) -> Vec<(Se
     let mut messages = Vec::new();
     let mut deleted = Vec::new();
     for (seq, body) in run.messages() {
-        let content = chat.content(is_named, run.sender, body);
+        let content = chat.content(body);
+        if !chat.has_details && chat.room.is_some() && Some(run.sender) != me {
+            let found = Mentions::in_body(body, rustchat_chat::state::FORMAT);
+            if is_named(&found) || found.all && chat.may_mention_all(run.sender) {
+                chat.guess_mention(seq);
+            }
+        }
         let id = run.id(seq.since(run.first()));
         let at_ms = run.at_ms;
         let sender = run.sender;
@@ -70,36 +76,21 @@ pub(crate) fn body_text(body: &Body) -> Box<str> {
 }
 
 impl Chat {
-    /// The content of a message from `sender`; `is_named` says whether mentions name the user.
-    pub(crate) fn content(
-        &self,
-        is_named: impl Fn(&Mentions) -> bool,
-        sender: UserId,
-        body: &Body,
-    ) -> Content {
+    pub(crate) fn content(&self, body: &Body) -> Content {
         if let Some(change) = Change::of(body) {
             return Content::Change(change);
         }
         if body.is_deleted() {
             return Content::Deleted;
         }
-        if self.room.is_none() {
-            return Content::Text(body_text(body));
-        }
-        if body.kind == KIND_NOTE {
+        if self.room.is_some() && body.kind == KIND_NOTE {
             return Content::Note(Note::of(body));
         }
-        let found = Mentions::in_body(body, rustchat_chat::state::FORMAT);
-        let mentions_user = is_named(&found) || found.all && self.may_mention_all(sender);
-        if mentions_user {
-            Content::Mention(body_text(body))
-        } else {
-            Content::Text(body_text(body))
-        }
+        Content::Text(body_text(body))
     }
 
-    /// Whether `@all` of this sender mentions everybody. In a large room whose members are not
-    /// known yet, errs on the side of highlighting.
+    /// Whether `@all` of this sender mentions everybody on a server before version 0.3.0. In a large
+    /// room whose members are not known yet, errs on the side of highlighting.
     fn may_mention_all(&self, sender: UserId) -> bool {
         let member = self.members.iter().find(|member| member.user == sender);
         self.room.as_ref().is_some_and(Room::shares_markers)

@@ -41,7 +41,7 @@ impl Chat {
             At::Unsent(id) => (Seq::MAX, self.pending.range(..id).next_back()),
         };
         let is_text = |(_, message): &(&Seq, &Message)| is_selectable(message);
-        let committed = || self.messages.shown(..end).rev().find(is_text);
+        let committed = || self.in_view(..end).rev().find(is_text);
         let unsent = unsent.map(|(id, _)| At::Unsent(*id));
         unsent.or_else(|| committed().map(|(seq, _)| At::Committed(*seq)))
     }
@@ -49,7 +49,7 @@ impl Chat {
     pub(crate) fn below(&self, at: At) -> Option<At> {
         let (committed, first) = match at {
             At::Committed(seq) => {
-                let mut later = self.messages.shown(seq.next()..);
+                let mut later = self.in_view(seq.next()..);
                 (later.find(|(_, message)| is_selectable(message)), LocalId(0))
             }
             At::Unsent(id) => (None, LocalId(id.0.saturating_add(1))),

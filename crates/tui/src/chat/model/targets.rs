@@ -68,7 +68,7 @@ pub(crate) fn find<'a>(
 /// The `n`-th link of a conversation, counted from 1 and from the end.
 #[must_use]
 fn nth_last_link(chat: &Chat, n: usize) -> Option<&str> {
-    let messages = chat.messages.shown(..).rev().filter(|(seq, _)| chat.may_be_target(**seq));
+    let messages = chat.in_view(..).rev().filter(|(seq, _)| chat.may_be_target(**seq));
     let texts = messages.filter_map(|(_, message)| chat.text_of(message));
     let mut links = texts.flat_map(|text| {
         let found = links::find(text).into_iter().rev();

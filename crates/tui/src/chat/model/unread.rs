@@ -1,31 +1,41 @@
 //! Which messages count as unread, and the line above them.
 
 use super::Model;
-use super::conversation::{Chat, ChatKey, UnreadAgain, UnreadLine};
+use super::attention::UnreadAgain;
+use super::conversation::{Chat, ChatKey, UnreadLine};
+use super::message::Message;
 use rustchat_chat::ids::{Seq, UserId};
 
 /// Unread messages shown when a conversation is opened. `/older` shows the others.
 pub(crate) const UNREAD_SHOWN: usize = 50;
 
-/// Ends expired mutes, and clears a conversation's unread mark once the user has seen it.
+/// Ends expired mutes, and clears a conversation's unread mark once the user has seen it. A
+/// mark from another device needs a key here, or a screen that was left open would undo it.
 pub(crate) fn expire_mutes_and_marks(model: &mut Model) {
     let now_ms = model.now_ms;
     let is_over = |chat: &&mut Chat| (1..=now_ms).contains(&chat.muted_until_ms);
     model.chats.iter_mut().filter(is_over).for_each(|chat| chat.muted_until_ms = 0);
+    let key_at_ms = model.activity.key_at_ms;
     if let Some(open) = model.open
         && model.has_seen(open)
         && let Some(chat) = model.chat_mut(open)
         && chat.unread_again.count > 0
+        && chat.mark_sync.received_ms.is_none_or(|received_ms| received_ms < key_at_ms)
     {
-        chat.unread_again = UnreadAgain::default();
+        chat.set_unread_again(UnreadAgain::default());
         model.mark_unsaved();
     }
 }
 
 impl Chat {
+    /// Whether the message is unread while the read marker is before it.
+    pub(crate) fn is_news(&self, me: Option<UserId>, message: &Message) -> bool {
+        Some(message.sender) != me && !self.is_never_unread(message)
+    }
+
     /// The newest messages from others that the user has read, at most `limit`.
     pub(crate) fn last_read(&self, me: Option<UserId>, limit: usize) -> Option<UnreadAgain> {
-        let read = self.messages.shown(..=self.read).rev().filter(|(_, m)| m.can_be_unread(me));
+        let read = self.messages.shown(..=self.read).rev().filter(|(_, m)| self.is_news(me, m));
         let seqs: Vec<Seq> = read.take(limit).map(|(seq, _)| *seq).collect();
         let count = u64::try_from(seqs.len()).unwrap_or(u64::MAX);
         seqs.last().map(|first| UnreadAgain { first: *first, count })
@@ -46,7 +56,7 @@ pub(crate) fn update_unread_line(model: &mut Model, key: ChatKey) {
     let known = chat.unread_line.map(|line| line.first).filter(|first| *first > chat.read);
     let mut first = known.unwrap_or(chat.read + 1);
     if chat.messages.contains_key(&first) {
-        let mut unread_messages = chat.messages.shown(first..).filter(|(_, m)| m.can_be_unread(me));
+        let mut unread_messages = chat.messages.shown(first..).filter(|(_, m)| chat.is_news(me, m));
         first = unread_messages.next().map_or(first, |(&seq, _)| seq);
     }
     if chat.unread_again.count > 0 {

@@ -9,7 +9,7 @@ use super::effects::display::{Surface, copy, notify_methods, reload_settings, sh
 use super::effects::memory_file::MemoryFile;
 use super::effects::notifications::NotifyMethods;
 use super::effects::runner::EffectRunner;
-use super::event_loop::{LoopStep, client_messages, handle_batch, next_presence, pause};
+use super::event_loop::{LoopStep, Reports, handle_batch, pause};
 use super::model::Model;
 use super::msg::Msg;
 use super::settings::{NotifyMethod, Reload};
@@ -39,7 +39,7 @@ struct PlainOutput {
 /// The terminal cannot be used.
 pub(super) async fn show(
     client: &Client,
-    mut events: mpsc::Receiver<ClientEvent>,
+    events: mpsc::Receiver<ClientEvent>,
     model: &mut Model,
     file: Option<MemoryFile>,
     reload: Option<Reload>,
@@ -54,10 +54,7 @@ pub(super) async fn show(
     model.is_plain = true;
     let mut greeting =
         Some(format!("You are {}. /help lists the commands, /quit exits", model.name));
-    let mut changes = client.changes();
-    changes.mark_changed();
-    let mut people = client.presence();
-    let mut open = true;
+    let mut reports = Reports::new(client, events);
     let failed = loop {
         let mut batch = VecDeque::new();
         tokio::select! {
@@ -67,12 +64,7 @@ pub(super) async fn show(
                 None => break None,
             },
             Some(msg) = answers.recv() => batch.push_back(msg),
-            Some(msg) = next_presence(&mut people) => batch.push_back(msg),
-            Ok(()) = changes.changed() => batch.push_back(Msg::Waiting(client.waiting())),
-            event = events.recv(), if open => {
-                open = event.is_some();
-                batch.extend(client_messages(client, event, &mut events));
-            }
+            messages = reports.next() => batch.extend(messages),
             () = pause(printer.next_update_in(model)) => {}
         }
         let next = handle_batch(model, batch, &runner, &mut output);

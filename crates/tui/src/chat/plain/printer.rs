@@ -14,12 +14,13 @@ use crate::chat::model::{
 };
 use crate::chat::msg::Msg;
 use crate::chat::text::notes;
-use crate::chat::view::hints::intent_summary;
+use crate::chat::view::hints::{intent_summary, reactions};
 use crate::chat::view::layout::Layout;
 use crate::chat::view::row::Row;
 use crate::chat::view::timeline::Frame;
 use crate::chat::view::{help, presence, status};
 use rustchat_chat::ids::Seq;
+use rustchat_chat::markup;
 use rustchat_chat::write::RoomRole;
 use std::ops::Range;
 
@@ -142,6 +143,7 @@ impl Printer {
         if model.open != self.open {
             self.open(model, &mut out);
         }
+        self.thread(model, &mut out);
         if let Some(chat) = model.current() {
             self.older(model, chat, &mut out);
             self.messages(model, chat, &mut out);
@@ -204,7 +206,9 @@ impl Printer {
                 word.map_or_else(String::new, |word| format!(", {word}"))
             }
         };
-        out.push(format!("Now in {}{online}{unread}{room}", chat.title));
+        let about: String = model.about(chat.peer).iter().flat_map(|fact| [", ", fact]).collect();
+        let pins = if chat.pins.is_empty() { "" } else { ". /pins lists its pins" };
+        out.push(format!("Now in {}{about}{online}{unread}{room}{pins}", chat.title));
         // Announce a reply in progress.
         if chat.editor.is_empty() {
             out.extend(intent_summary(model));
@@ -275,6 +279,16 @@ impl Printer {
         }
     }
 
+    /// Prints a thread once it is loaded, and closes it.
+    fn thread(&mut self, model: &mut Model, out: &mut Vec<String>) {
+        let is_loaded = |chat: &&Chat| chat.thread.as_ref().is_some_and(|it| !it.is_loading);
+        let Some(chat) = model.current().filter(is_loaded) else { return };
+        out.push("Start of the thread".to_owned());
+        chat.in_view(..).for_each(|(seq, message)| self.message(model, chat, *seq, message, out));
+        out.push("End of the thread".to_owned());
+        model.current_mut().map(Chat::close_thread);
+    }
+
     /// Prints earlier messages after `/older`, once they are loaded.
     fn older(&mut self, model: &Model, chat: &Chat, out: &mut Vec<String>) {
         if !self.wants_older {
@@ -319,7 +333,8 @@ impl Printer {
                 self.message(model, chat, seq, message, out);
             }
         }
-        let details = selection.map(|selection| selection.details.clone()).unwrap_or_default();
+        let asked = selection.into_iter().flat_map(|selection| selection.details.clone());
+        let details: Vec<_> = reactions(chat, model.me).into_iter().chain(asked).collect();
         let new = details.iter().filter(|text| !self.details.contains(text));
         out.extend(new.map(|text| text.replace(" · ", ", ")));
         self.details = details;
@@ -349,8 +364,8 @@ impl Printer {
             cells::clip(&quoted.unwrap_or_default(), QUOTE)
         };
         match &message.content {
-            Content::Text(_) | Content::Mention(_) | Content::Deleted => {
-                let mentions = matches!(message.content, Content::Mention(_));
+            Content::Text(_) | Content::Deleted => {
+                let mentions = chat.mentioned.contains(&seq);
                 let mut begin =
                     format!("{stamp}{name}{}", if mentions { " mentions you" } else { "" });
                 if message.about.is_some() {
@@ -360,6 +375,9 @@ impl Printer {
                     let time = model.settings.clock.text(&model.local(ms));
                     begin.push_str(&format!(", written {}", time.trim_start()));
                 }
+                if chat.is_pinned(seq) {
+                    begin.push_str(", pinned");
+                }
                 if chat.is_edited(message) {
                     begin.push_str(", edited");
                 }
@@ -367,7 +385,8 @@ impl Printer {
                     begin.push_str(&format!(", [{} {}]", reaction.label(), reaction.by.len()));
                 }
                 let text = chat.text_of(message).unwrap_or_default();
-                out.extend(text_lines(&format!("{begin}: "), text));
+                let action = markup::action(text).map(|action| format!("* {name} {action}"));
+                out.extend(text_lines(&format!("{begin}: "), action.as_deref().unwrap_or(text)));
             }
             Content::Note(_) => {
                 let note = notes::line(std::iter::once((name, chat.note_of(message).as_deref())));
@@ -505,7 +524,10 @@ fn commands() -> Vec<String> {
 
 /// The entries of a list, with what to do next.
 fn entries(model: &Model, list: &List) -> Vec<String> {
+    let is_people = matches!(&list.kind, ListKind::Switcher { search, .. } if !search.is_empty());
     let next = match list.kind {
+        _ if is_people => "/msg NAME writes to one",
+        ListKind::Messages { .. } => "Type the /go command of one to read on from there",
         ListKind::Rooms(_) => "/join NAME joins one",
         ListKind::Members(_) => "/msg NAME writes to one",
         ListKind::Switcher { .. } => "/switch NAME opens one",
@@ -513,13 +535,20 @@ fn entries(model: &Model, list: &List) -> Vec<String> {
     };
     let entries = list.entries.as_deref().unwrap_or_default();
     let title = if matches!(list.kind, ListKind::Switcher { .. }) {
-        "conversations"
+        if is_people { "people" } else { "conversations" }
     } else {
         list.title.as_str()
     };
     let mut lines = vec![format!("{title}: {}", entries.len())];
     for (number, entry) in (1..).zip(entries) {
-        let begin = match list.kind {
+        let begin = match &list.kind {
+            ListKind::Messages { places, .. } => {
+                let place = places.get(number - 1).and_then(|place| {
+                    let chat = model.chats.iter().find(|chat| chat.key == place.chat)?;
+                    Some(format!("{number}, /go {}/{}", chat.title, place.seq?))
+                });
+                place.unwrap_or_else(|| entry.name.clone())
+            }
             ListKind::Waiting(_) => format!("{number}, to {}", entry.name),
             _ => entry.name.clone(),
         };

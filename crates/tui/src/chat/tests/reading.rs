@@ -86,7 +86,7 @@ fn reading_screen_at_80x24() {
                      │   line 11
                      │   line 12
                      │   ▸ 18 more lines
-─ bob 14:02: read · y copies · ? all keys ──────────────────────────────────────
+─ bob 14:02: read · y copies · t thread · ? all keys ───────────────────────────
  connected                                                              F1 help
 >",
     );
@@ -164,7 +164,7 @@ fn characters_are_commands_only_while_a_message_is_selected() {
     b.keys("ctrl+o");
     assert_eq!(b.flash(), "No messages here");
     b.say(1, BOB, 1, &["one", "two", "three"]);
-    b.keys("draf ctrl+o t ctrl+o up up up up");
+    b.keys("dra ctrl+o ft ctrl+o up up up up");
     let selected = |b: &Bench| b.model.current().unwrap().selected().map(|known| known.at);
     assert_eq!((selected(&b), b.text()), (Some(At::Committed(Seq(1))), "draft"));
     b.keys("?");
@@ -307,7 +307,7 @@ fn tab_lets_the_user_choose_and_esc_brings_back_what_was_typed() {
     b.keys("/re tab tab");
     assert_eq!(b.text(), "/react");
     assert!(b.screen().contains("│ /retry"), "{}", b.screen());
-    b.keys("down down down down");
+    b.keys("down down down down down");
     assert_eq!(b.text(), "/retry");
     b.keys("esc");
     assert_eq!((b.text(), b.model.overlays.choice().is_some()), ("/re", false));

@@ -114,7 +114,7 @@ fn room_screen_at_80x24() {
                      │ alice 14:02
                      │ ✓ thanks                                  read by 1 of 3
 ─────────────────────┴──────────────────────────────────────────────────────────
- connected │ unread 3                                                   F1 help
+ connected │ unread 4                                                   F1 help
 >";
     assert!(screen == expected.trim_start_matches('\n'), "\n{screen}\n--- expected:{expected}");
 }
@@ -154,7 +154,7 @@ fn a_user_from_after_a_restore_mentions_by_name_and_one_of_another_cluster_does_
         let sender = UserId { cluster: ClusterId([9; 16]), number: seq };
         let run = run(OPS, BOB, seq, &["@alice look"]);
         b.tell(ClientEvent::Messages(Run { sender, sender_name: sender_name.into(), ..run }));
-        assert_eq!(chat(&b, "#ops").mentions, mentions, "{sender_name}");
+        assert_eq!(chat(&b, "#ops").mentions(), mentions, "{sender_name}");
     }
 }
 
@@ -166,7 +166,7 @@ fn the_server_counts_at_login_and_the_screen_from_then_on() {
     let ops = room(OPS, "ops", &[BOB, ALICE, 3], 10, 4);
     describe(&mut b, ops.clone(), |info| (info.unread, info.mentions) = (4, 1));
     b.ready(2);
-    let counts = |b: &Bench| (chat(b, "#ops").unread(), chat(b, "#ops").mentions);
+    let counts = |b: &Bench| (chat(b, "#ops").unread(), chat(b, "#ops").mentions());
     assert_eq!(counts(&b), (4, 1));
     let note = || Note::Topic("x".into()).body();
     let say = Body::text;
@@ -534,7 +534,7 @@ fn an_invitation_is_accepted_with_enter() {
     let lounge = room(4, "lounge", &[BOB], 9, 0);
     describe(&mut b, lounge, |info| (info.role, info.unread) = (RoomRole::Invited, 0));
     assert_eq!(b.flash(), "You are invited to #lounge: /join #lounge accepts");
-    assert_eq!((b.model.unread(), titles(&b)[0]), (0, "#lounge"));
+    assert_eq!((b.model.unread(), titles(&b)[0]), (1, "#lounge"));
     b.keys("/switch_lounge enter");
     let text = "You are invited to #lounge. Enter joins, /leave declines";
     assert!(b.screen().contains(text), "{}", b.screen());

@@ -290,7 +290,7 @@ fn tab_goes_to_the_oldest_unread_and_completes_what_is_written() {
     b.keys("/ms tab ca tab hi enter");
     assert_eq!(b.sent(), ["hi"]);
     b.keys("/re tab");
-    let fits = ["/react", "/reconnect", "/reload", "/reply", "/retry"];
+    let fits = ["/react", "/read", "/reconnect", "/reload", "/reply", "/retry"];
     assert_eq!((b.text(), &words(&b)[..]), ("/re", &fits[..]));
 }
 

@@ -213,6 +213,9 @@ fn without_focus_events_a_recent_key_counts() {
     b.keys("ctrl+n");
     b.after(59_000);
     b.say(1, BOB, 1, &["one"]);
+    // It rings first.
+    b.after(500);
+    b.after(250);
     assert_eq!(marks(&b), [1]);
     b.after(2_000);
     b.say(1, BOB, 2, &["two"]);
@@ -476,7 +479,7 @@ fn edits_and_reactions_are_shown_with_their_message() {
     ] {
         b.tell(ClientEvent::Messages(Run { bodies: vec![body], ..run(1, from, seq, &[]) }));
     }
-    assert_eq!(b.model.unread(), 2);
+    assert_eq!(b.model.unread(), 1);
     b.keys("ctrl+n");
     let screen = b.screen();
     for text in

@@ -81,6 +81,13 @@ pub(crate) fn too_long(text: &str) -> String {
     format!("Too long: {size}, the limit is {most}. Enter again sends {parts} messages")
 }
 
+/// The beginning of a text in one line, more than any row has room for.
+#[must_use]
+pub(crate) fn one_line(text: &str) -> String {
+    const WORDS: usize = 160;
+    text.split_whitespace().take(WORDS).collect::<Vec<_>>().join(" ")
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

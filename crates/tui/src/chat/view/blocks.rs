@@ -2,10 +2,11 @@
 //! unread line) and the notices after it. Consecutive notes are one block. The tail is the block
 //! after the last message. Changes of messages have no block.
 
+use super::hints::reactions;
 use super::row::{Author, Label, Row, Sign, TextRow};
 use super::timeline::{Frame, TAIL};
 use crate::cells;
-use crate::chat::model::{At, Chat, Content, Message, MessageState, Notice, Pending, Reach};
+use crate::chat::model::{At, Chat, Message, MessageState, Notice, Pending, Reach};
 use crate::chat::text::lines::{self, Format, LineKind, MarkedLine};
 use crate::chat::text::{emoji, notes};
 use crate::theme::Role;
@@ -65,7 +66,7 @@ impl Frame<'_> {
     #[must_use]
     pub(super) fn block(&self, chat: &Chat, seq: Seq) -> Block {
         let Some(message) = chat.messages.get(&seq) else { return self.tail(chat) };
-        let before = chat.messages.shown(..seq).next_back();
+        let before = chat.in_view(..seq).next_back();
         let mut rows = self.lead(chat, seq, message, before);
         let lead = rows.len();
         let above = before.filter(|_| lead == 0).and_then(|above| self.above(chat, above, seq));
@@ -100,6 +101,9 @@ impl Frame<'_> {
         let name = match user {
             None => self.name.to_owned(),
             Some(user) if message.is_note() && user.number == 0 => "an administrator".to_owned(),
+            Some(user) if self.people.get(&user).is_some_and(|person| person.is_bot) => {
+                format!("{} [bot]", chat.name_of(user))
+            }
             Some(user) => chat.name_of(user),
         };
         Author { user, name }
@@ -123,7 +127,8 @@ impl Frame<'_> {
         let is_deleted = chat.is_deleted(message);
         // Markers only move forward, so the last own message stands for all before it.
         let is_last_own = is_own && seq == chat.last_own;
-        let is_mention = !is_own && !is_deleted && matches!(message.content, Content::Mention(_));
+        let is_mention = !is_own && !is_deleted && chat.mentioned.contains(&seq);
+        let root = chat.thread.as_ref().map(|thread| thread.root);
         let state = is_last_own.then(|| Sign::State(chat.state(self.me, seq)));
         let reach =
             if is_last_own && chat.room.is_some() { chat.reach(self.me, seq) } else { None };
@@ -131,7 +136,7 @@ impl Frame<'_> {
             at,
             origin: Origin { author: Some(self.author(chat, message)), at_ms: message.at_ms },
             above,
-            about: message.about.filter(|_| !is_deleted),
+            about: message.about.filter(|about| !is_deleted && Some(*about) != root),
             text: chat.text_at(at).unwrap_or_default(),
             sign: state.or(is_mention.then_some(Sign::Mention)),
             is_faint: is_deleted,
@@ -170,7 +175,7 @@ impl Frame<'_> {
     /// The gaps before `end`, back to the message `before`, or to the start of the conversation.
     fn gaps(&self, chat: &Chat, before: Option<Seq>, end: Seq) -> Vec<Row> {
         let from = before.map_or(chat.first(), Seq::next);
-        let gaps = chat.messages.gaps(from..end);
+        let gaps = chat.gaps_in_view(from..end);
         let is_start = before.is_none() && gaps.first().is_none_or(|gap| gap.start > from);
         let mut rows = Vec::from_iter(is_start.then_some(Row::Start));
         rows.extend(gaps.into_iter().map(|gap| Row::Gap(gap.start, gap.end.previous())));
@@ -181,7 +186,7 @@ impl Frame<'_> {
     }
 
     fn first_block(&self, chat: &Chat) -> Seq {
-        chat.messages.shown(..).next().map_or(TAIL, |(seq, _)| *seq)
+        chat.in_view(..).next().map_or(TAIL, |(seq, _)| *seq)
     }
 
     /// The rows before a message, given the one before it.
@@ -207,11 +212,12 @@ impl Frame<'_> {
         a_ms / QUARTER_MS == b_ms / QUARTER_MS || self.local(a_ms).date() == self.local(b_ms).date()
     }
 
-    /// What follows a message: whether it was edited, its reactions, and when it was written if it
-    /// has waited.
+    /// What follows a message: whether it was edited or pinned, its reactions, and when it was
+    /// written if it has waited.
     fn labels(&self, chat: &Chat, seq: Seq, message: &Message) -> Vec<Vec<Label>> {
         let dim = |text: String| vec![Label::new(text, Role::Dim)];
         let mut labels = Vec::from_iter(chat.is_edited(message).then(|| dim("edited".to_owned())));
+        labels.extend(chat.is_pinned(seq).then(|| dim("pinned".to_owned())));
         let reactions = chat.reactions(message);
         let is_unfolded = chat.unfolded.contains(&At::Committed(seq));
         let most = if is_unfolded { REACTIONS_UNFOLDED } else { REACTIONS };
@@ -268,11 +274,11 @@ impl Frame<'_> {
         while self.is_one_line(chat, last, last.next()) {
             last = last.next();
         }
-        chat.messages.shown(last.next()..).next().map_or(TAIL, |(&next, _)| next)
+        chat.in_view(last.next()..).next().map_or(TAIL, |(&next, _)| next)
     }
 
     fn push_notes(&self, chat: &Chat, rows: &mut Vec<Row>, time: String, seqs: Range<Seq>) {
-        let notes = chat.messages.shown(seqs);
+        let notes = chat.in_view(seqs);
         let notes: Vec<_> = notes.map(|(_, message)| (message, chat.note_of(message))).collect();
         let notes = notes.iter().map(|(it, note)| (self.author(chat, it).name, note.as_deref()));
         let columns = self.columns(chat);
@@ -290,7 +296,7 @@ impl Frame<'_> {
     }
 
     fn tail(&self, chat: &Chat) -> Block {
-        let last = chat.messages.shown(..).next_back();
+        let last = chat.in_view(..).next_back();
         let end = if chat.is_joined() { chat.last_seq.next() } else { Seq::ZERO };
         let mut rows = self.gaps(chat, last.map(|(seq, _)| *seq), end);
         let lead = rows.len();
@@ -366,8 +372,18 @@ impl Frame<'_> {
             }
         }
         rows.extend(texts.into_iter().map(Row::Text));
-        let details = selection.into_iter().flat_map(|selection| &selection.details);
-        rows.extend(details.flat_map(|text| self.notice(text)));
+        rows.extend(selection.into_iter().flat_map(|_| self.details(chat)));
+    }
+
+    /// The rows below the selected message: who has reacted, and what the user has asked about it.
+    pub(super) fn details(&self, chat: &Chat) -> Vec<Row> {
+        let spelled = |text: String| match self.reading.emoji_names {
+            true => emoji::spelled(&text).into_owned(),
+            false => text,
+        };
+        let asked = chat.selected().into_iter().flat_map(|selection| selection.details.clone());
+        let texts = reactions(chat, self.me).map(spelled).into_iter().chain(asked);
+        texts.flat_map(|text| self.notice(&text)).collect()
     }
 
     /// The quote of an answer, and the lines of the text as far as they are unfolded.

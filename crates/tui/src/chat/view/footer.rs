@@ -1,6 +1,6 @@
 //! The rows below the messages: hints and errors, the status line, and the input.
 
-use super::hints::{command_summary, intent_summary, selection_summary};
+use super::hints::{command_summary, intent_summary, selection_summary, thread_summary};
 use super::layout::{PROMPT, input_width, long_hint};
 use super::timeline::Window;
 use super::{Painter, status};
@@ -59,7 +59,8 @@ impl Painter<'_> {
         let text = text
             .or_else(|| selection_summary(model))
             .or_else(|| command_summary(model, &model.editor().as_typed()))
-            .or_else(|| intent_summary(model));
+            .or_else(|| intent_summary(model))
+            .or_else(|| thread_summary(model));
         let Some(text) = text else { return rule.x };
         let text = cells::clip(&text, usize::from(rule.width) - 4);
         paint::put(buf, rule, (rule.x + 1, rule.y), &format!(" {text} "), style)
@@ -70,8 +71,8 @@ impl Painter<'_> {
         if chat.scroll == Scroll::Bottom {
             return None;
         }
-        let below = chat.messages.shown(window.last.max(chat.read).next()..);
-        Some(match below.filter(|(_, message)| message.can_be_unread(self.model.me)).count() {
+        let below = chat.in_view(window.last.max(chat.read).next()..);
+        Some(match below.filter(|(_, message)| chat.is_news(self.model.me, message)).count() {
             0 => ("↓ End".to_owned(), Role::Text),
             new => (format!("↓ {new} new"), Role::Unread),
         })

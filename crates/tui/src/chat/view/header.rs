@@ -1,4 +1,4 @@
-//! The title of the open conversation, and the line below it.
+//! The title of the open conversation, its newest pin, and the line below them.
 
 use super::row::Row;
 use super::timeline::Window;
@@ -6,6 +6,7 @@ use super::{Painter, presence};
 use crate::cells::{self, coordinate};
 use crate::chat::model::Chat;
 use crate::chat::model::list::members_text;
+use crate::chat::text::long::one_line;
 use crate::paint;
 use crate::theme::Role;
 use ratatui::buffer::Buffer;
@@ -14,6 +15,7 @@ use ratatui::layout::Rect;
 impl Painter<'_> {
     pub(super) fn header(&self, buf: &mut Buffer, chat: &Chat, window: &Window) {
         self.title(buf, chat);
+        self.pin(buf, chat);
         self.header_rule(buf);
         self.top_origin(buf, chat, window);
     }
@@ -32,10 +34,28 @@ impl Painter<'_> {
             let start = paint::put_right(buf, free, area.y, &facts, self.style(Role::Dim));
             free.width = start.saturating_sub(x + 2);
         }
-        if let Some(room) = &chat.room {
-            let topic = cells::clip(&room.info.topic, usize::from(free.width));
-            paint::put(buf, free, (x, area.y), &topic, self.style(Role::Text));
-        }
+        let about = match &chat.room {
+            _ if chat.thread.is_some() => "› thread".to_owned(),
+            Some(room) => room.info.topic.clone(),
+            None => self.model.about(chat.peer).join(" · "),
+        };
+        let about = cells::clip(&about, usize::from(free.width));
+        paint::put(buf, free, (x, area.y), &about, self.style(Role::Text));
+    }
+
+    fn pin(&self, buf: &mut Buffer, chat: &Chat) {
+        let Some((area, (pin, others))) = self.layout.pin.zip(chat.pins.split_last()) else {
+            return;
+        };
+        let area = Rect { x: area.x + 1, width: area.width - 2, ..area };
+        let dim = self.style(Role::Dim);
+        let x = paint::put(buf, area, (area.x, area.y), "Pinned ", dim);
+        let more =
+            if others.is_empty() { String::new() } else { format!(" +{} /pins", others.len()) };
+        let end = paint::put_right(buf, area, area.y, &more, dim);
+        let text = chat.known(pin.seq).and_then(|message| chat.text_of(message));
+        let text = cells::clip(&one_line(text.unwrap_or("…")), usize::from(end.saturating_sub(x)));
+        paint::put(buf, area, (x, area.y), &text, self.style(Role::Text));
     }
 
     fn facts(&self, chat: &Chat) -> String {

@@ -117,9 +117,9 @@ const SIGNS: &[(&str, &str)] = &[
 ];
 const MARKS: &[(&str, &str)] = &[
     ("#ops 3 @1", "3 unread messages, 1 mentions you"),
-    ("@", "a message that mentions you"),
+    ("@", "a message that mentions you or answers you"),
     ("*", "a change of the room, never unread"),
     ("read by 5 of 14", "only in rooms of up to 20 members"),
-    ("●  ○", "online; offline, or does not show it"),
+    ("●  z  ○", "online; away; offline, or does not show it"),
     ("‹  ›", "the code continues beyond the edge"),
 ];

@@ -6,9 +6,13 @@ use crate::chat::model::commands::words;
 use crate::chat::model::targets::{self, Usual};
 use crate::chat::model::{At, Chat, IntentKind, MessageState, Model};
 use crate::editor::is_command;
+use rustchat_chat::ids::UserId;
 
 /// Maximum width of the quoted message in the line above the input, in cells.
 const QUOTE: usize = 40;
+
+/// Reactions whose people are named, and the people that are named for each.
+const NAMED: (usize, usize) = (20, 50);
 
 /// Clips a quoted message, so that it fits into the line above the input beside the text `rest`.
 pub(crate) fn fitted(model: &Model, quoted: &str, rest: &str) -> String {
@@ -48,8 +52,31 @@ pub(super) fn selection_summary(model: &Model) -> Option<String> {
     };
     let time = model.settings.clock.text(&model.local(at_ms));
     let state = message_state(model, chat, at);
-    let keys = if selection.is_found { "" } else { " · y copies · ? all keys" };
+    let keys = if selection.is_found { "" } else { " · y copies · t thread · ? all keys" };
     Some(format!("{who} {}: {state}{keys}", time.trim_start()))
+}
+
+/// Who has reacted to the selected message, such as `[👍] bob, you · [👀] carol`.
+#[must_use]
+pub(crate) fn reactions(chat: &Chat, me: Option<UserId>) -> Option<String> {
+    let At::Committed(seq) = chat.selected()?.at else { return None };
+    let all = chat.reactions(chat.messages.get(&seq)?);
+    let name =
+        |user: &UserId| if Some(*user) == me { "you".to_owned() } else { chat.name_of(*user) };
+    let each = all.iter().take(NAMED.0).map(|reaction| {
+        let mut names: Vec<_> = reaction.by.keys().take(NAMED.1).map(name).collect();
+        let more = reaction.by.len() - names.len();
+        names.extend((more > 0).then(|| format!("{more} more")));
+        format!("[{}] {}", reaction.label(), names.join(", "))
+    });
+    Some(each.collect::<Vec<_>>().join(" · ")).filter(|text| !text.is_empty())
+}
+
+/// Says what Enter and Esc do in a thread.
+#[must_use]
+pub(super) fn thread_summary(model: &Model) -> Option<String> {
+    model.current()?.thread.as_ref()?;
+    Some("What you write answers this thread · Esc goes back".to_owned())
 }
 
 /// The state of a message in words.
@@ -99,6 +126,8 @@ pub(crate) fn command_summary(model: &Model, typed: &str) -> Option<String> {
         "delete" => ("Deletes", Usual::OwnCommitted),
         "copy" => ("Copies", Usual::Last),
         "inspect" => ("Inspects", Usual::Last),
+        "pin" => ("Pins", Usual::Last),
+        "thread" => ("Shows the thread of", Usual::Last),
         "url" => return Some(format!("Copies {}", targets::link(model, rest).ok()?)),
         "open" => return Some(format!("Opens {}", targets::link(model, rest).ok()?)),
         _ => return None,

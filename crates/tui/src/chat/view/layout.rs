@@ -13,6 +13,8 @@ const MEMBERS: u16 = 20;
 const NARROWEST_TIMELINE: u16 = 38;
 /// From this height on, a line separates the title from the messages.
 const WITH_HEADER_RULE: u16 = 16;
+/// With more rows than this above the input, the newest pin is shown.
+const WITH_PIN: u16 = 6;
 /// Maximum rows of a hint or an error that does not fit into the line below the messages.
 const HINT: usize = 6;
 /// Cells of that line that are not available for its text.
@@ -27,6 +29,8 @@ pub(crate) struct Layout {
     /// The list of conversations.
     pub sidebar: Option<Rect>,
     pub header: Rect,
+    /// The newest pin.
+    pub pin: Option<Rect>,
     /// The line below the title, with the date of the topmost message.
     pub header_rule: Option<Rect>,
     pub timeline: Rect,
@@ -76,13 +80,16 @@ impl Layout {
         let members = if panes.members && has_members && fits && !panes.bare { MEMBERS } else { 0 };
         let body = h - input - hint - 2;
         let header_rule = u16::from(h >= WITH_HEADER_RULE && body > 3);
-        let top = 1 + header_rule;
+        let pin =
+            u16::from(body > WITH_PIN && model.current().is_some_and(|it| !it.pins.is_empty()));
+        let top = 1 + pin + header_rule;
         let middle = w - sidebar - members;
         let some = |rect: Rect| (!rect.is_empty()).then_some(rect);
         Some(Self {
             sidebar: some(Rect::new(0, 0, sidebar, body)),
             header: Rect::new(sidebar, 0, middle, 1),
-            header_rule: some(Rect::new(sidebar, 1, middle, header_rule)),
+            pin: some(Rect::new(sidebar, 1, middle, pin)),
+            header_rule: some(Rect::new(sidebar, 1 + pin, middle, header_rule)),
             timeline: Rect::new(sidebar, top, middle, body - top),
             members: some(Rect::new(w - members, 0, members, body)),
             rule: Rect::new(0, body, w, 1),

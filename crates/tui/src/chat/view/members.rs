@@ -62,7 +62,7 @@ impl Painter<'_> {
         let Some(chat) = self.model.current() else { return };
         let rows = member_rows(chat, usize::from(area.height));
         let names = names(chat);
-        // In larger rooms, servers do not report the presence of each member.
+        // In larger rooms, servers report the presence only of the users in the directory.
         let is_small = chat.room.as_ref().is_none_or(Room::shares_markers);
         let dim = self.style(Role::Dim);
         for (y, row) in (area.top()..area.bottom()).zip(rows) {
@@ -73,7 +73,8 @@ impl Painter<'_> {
                 Row::Member(member) => {
                     let name = names.shorten(&member.name, usize::from(area.width) - 2);
                     let x = paint::put(buf, area, at, &name, self.name_style(Some(member.user)));
-                    let mark = presence::mark(self.model, member.user).filter(|_| is_small);
+                    let mark = presence::mark(self.model, member.user)
+                        .filter(|_| is_small || self.model.people.contains_key(&member.user));
                     let (mark, role) = mark.unwrap_or(("", Role::Text));
                     paint::put(buf, area, (x + 1, y), mark, self.style(role))
                 }

@@ -2,7 +2,7 @@
 
 use super::names::Names;
 use super::{Painter, help, presence};
-use crate::chat::model::list::{List, ListKind};
+use crate::chat::model::list::{Collection, List, ListKind};
 use crate::theme::Role;
 use crate::{cells, paint};
 use ratatui::buffer::Buffer;
@@ -67,6 +67,12 @@ impl Painter<'_> {
             ListKind::Members(_) => ("Enter writes to them, Esc closes", "Nobody"),
             ListKind::Switcher { .. } => {
                 ("Type a part of the name, Enter opens, Esc closes", "No match")
+            }
+            ListKind::Messages { of: Collection::Mentions, .. } => {
+                ("Enter goes there, Esc closes", "Nobody has mentioned or answered you in a room")
+            }
+            ListKind::Messages { of: Collection::Pins(_), .. } => {
+                ("Enter goes there, Esc closes", "No pins. /pin pins the last message")
             }
             ListKind::Waiting(_) => {
                 ("Enter edits, Delete withdraws, Esc closes", "No queued messages")

@@ -12,14 +12,19 @@ pub(super) fn mark(model: &Model, user: UserId) -> Option<(&'static str, Role)> 
         return None;
     }
     let is_online = model.presence.online.contains(&user);
-    Some(if is_online { ("●", Role::Good) } else { ("○", Role::Dim) })
+    let is_away = model.people.get(&user).is_some_and(|person| !person.away.is_empty());
+    Some(match (is_online, is_away) {
+        (true, false) => ("●", Role::Good),
+        (true, true) => ("z", Role::Warning),
+        (false, _) => ("○", Role::Dim),
+    })
 }
 
 /// The user's presence as a word, for plain mode.
 #[must_use]
 pub(crate) fn word(model: &Model, user: UserId) -> Option<&'static str> {
     let (_, role) = mark(model, user)?;
-    Some(if role == Role::Good { "online" } else { "offline" })
+    Some(if role == Role::Dim { "offline" } else { "online" })
 }
 
 /// Counts the members of a room who are online, the user among them. `None` if that is not known.

@@ -38,7 +38,7 @@ impl Sidebar {
         let height = usize::from(area.height);
         let mut rows = Vec::new();
         let mut section = None;
-        for (at, chat) in model.chats.iter().enumerate() {
+        for (at, chat) in model.listed().iter().enumerate() {
             if section.replace(chat.section()) != Some(chat.section()) {
                 rows.extend([Row::Blank, Row::Heading(chat.section())]);
             }
@@ -160,7 +160,7 @@ impl Painter<'_> {
             (failed > 0, "!".to_owned(), Role::Error),
             (chat.role() == Some(RoomRole::Invited), "invited".to_owned(), Role::Unread),
             (chat.unread() > 0, chat.unread().to_string(), counted),
-            (chat.mentions > 0, format!("@{}", chat.mentions), counted),
+            (chat.mentions() > 0 && chat.is_joined(), format!("@{}", chat.mentions()), counted),
         ];
         let shown = marks.into_iter().filter(|(is_shown, ..)| *is_shown);
         shown.map(|(_, text, role)| (text, role)).collect()

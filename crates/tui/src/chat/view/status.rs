@@ -124,6 +124,7 @@ fn items(model: &Model) -> Vec<(String, Role)> {
     if waiting > 0 {
         out.push((format!("{waiting} queued"), Role::Queued));
     }
+    out.extend(model.away().map(|_| ("you are away".to_owned(), Role::Warning)));
     out.extend(presence::writing(model).map(|text| (text, Role::Dim)));
     out
 }

@@ -10,6 +10,8 @@ use jiff::tz::TimeZone;
 use jiff::{Timestamp, Zoned};
 use ratatui::layout::{Position, Rect};
 use rustchat_chat::ids::{Seq, UserId};
+use rustchat_client::Person;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// Stands in for a sequence number: the block after the last message.
@@ -46,6 +48,7 @@ impl Columns {
 pub(crate) struct Frame<'a> {
     pub me: Option<UserId>,
     pub name: &'a str,
+    pub people: &'a BTreeMap<UserId, Person>,
     pub zone: &'a TimeZone,
     pub clock: &'a Clock,
     /// Cells in a row.
@@ -110,6 +113,7 @@ impl<'a> Frame<'a> {
         Self {
             me: model.me,
             name: &model.name,
+            people: &model.people,
             zone: &model.zone,
             clock: &model.settings.clock,
             width: usize::from(area.width),
@@ -206,7 +210,7 @@ impl<'a> Frame<'a> {
         let mut left = lines;
         while left > row {
             left -= row;
-            let Some(before) = chat.messages.shown(..seq).next_back() else {
+            let Some(before) = chat.in_view(..seq).next_back() else {
                 return RowPosition { seq, row: 0 };
             };
             seq = self.start(chat, *before.0);
@@ -235,7 +239,7 @@ impl<'a> Frame<'a> {
 
     /// The row of a scroll position. For a message that is not loaded, the next loaded one counts.
     fn resolve(&self, chat: &Chat, seq: Seq, line: i64) -> RowPosition {
-        let found = chat.messages.shown(seq..).next().map_or(TAIL, |(&seq, _)| seq);
+        let found = chat.in_view(seq..).next().map_or(TAIL, |(&seq, _)| seq);
         let is_loaded = found == seq;
         let found = self.start(chat, found);
         let lead = self.block(chat, found).lead;
@@ -284,8 +288,7 @@ impl<'a> Frame<'a> {
         else {
             return chat.scroll;
         };
-        let details = chat.selected().into_iter().flat_map(|selection| &selection.details);
-        let end = last + 1 + details.map(|text| self.notice(text).len()).sum::<usize>();
+        let end = last + 1 + self.details(chat).len();
         let top = self.window(chat).top;
         // If the message is taller than the window, its first lines are shown.
         let to = top
@@ -298,7 +301,7 @@ impl<'a> Frame<'a> {
     pub(super) fn top_origin(&self, chat: &Chat, window: &Window) -> Option<Origin> {
         let mut rows = window.rows.iter().take_while(|row| !matches!(row, Row::Date(_)));
         rows.find(|row| matches!(row, Row::Name { .. } | Row::Text(_) | Row::Note { .. }))?;
-        let (_, message) = chat.messages.shown(..=window.top.seq).next_back()?;
+        let (_, message) = chat.in_view(..=window.top.seq).next_back()?;
         Some(self.origin(chat, message)).filter(|_| window.top.seq != TAIL)
     }
 

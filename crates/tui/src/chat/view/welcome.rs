@@ -14,6 +14,11 @@ use rustchat_chat::write::RoomRole;
 impl Painter<'_> {
     /// The text above the first message.
     pub(super) fn start(&self, chat: &Chat) -> String {
+        if let Some(thread) = &chat.thread {
+            let text =
+                if thread.is_loading { "Loading the thread …" } else { "Start of the thread" };
+            return text.to_owned();
+        }
         let notes = chat.peer.is_some() && chat.peer == self.model.me;
         let name = &chat.title;
         // Joining hides only earlier messages. If later ones are missing too, retention removed

@@ -1,10 +1,14 @@
-//! Notification state on this machine: conversations that are muted, temporarily or permanently,
-//! and messages that are marked as unread.
+//! Slash commands for what asks for attention: muting conversations, marking them as read or unread,
+//! and closing them.
 
+use super::rooms;
 use crate::chat::effect::Effect;
 use crate::chat::input::navigation;
-use crate::chat::model::{Model, UnreadLine};
+use crate::chat::model::attention::UnreadAgain;
+use crate::chat::model::{Chat, Model, UnreadLine};
+use rustchat_chat::ids::UserId;
 use rustchat_chat::units;
+use rustchat_chat::write::RoomRole;
 use std::time::Duration;
 
 /// How long `/mute` lasts if no time is given.
@@ -64,12 +68,60 @@ pub(super) fn mark_unread(
     let me = model.me;
     let chat = model.current_mut().ok_or("No conversation is open")?;
     let again = chat.last_read(me, count).ok_or("There are no read messages from others here")?;
-    chat.unread_again = again;
+    chat.set_unread_again(again);
+    let only_here = if chat.has_details { "" } else { ", on this machine only" };
     chat.unread_line = Some(UnreadLine { first: again.first, count: again.count });
     let title = chat.title.clone();
     navigation::close(model);
     model.mark_unsaved();
-    model.show_info(format!("{title}: {} unread again, on this machine only", again.count));
+    model.show_info(format!("{title}: {} unread again{only_here}", again.count));
+    Ok(())
+}
+
+/// Runs `/read [all]`.
+pub(super) fn read(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> Result<(), String> {
+    let only = match rest {
+        "all" => None,
+        "" => Some(model.open.ok_or("No conversation is open. /read all marks all as read")?),
+        _ => return Err("/read [all]: the only argument is \"all\"".to_owned()),
+    };
+    let me = model.me;
+    let chats = model.chats.iter_mut().filter(|chat| only.is_none_or(|key| key == chat.key));
+    let count: u64 = chats.map(|chat| mark_read(chat, me, effects)).sum();
+    model.show_info(match count {
+        0 => "No unread messages".to_owned(),
+        1 => "Marked 1 message as read".to_owned(),
+        _ => format!("Marked {count} messages as read"),
+    });
+    Ok(())
+}
+
+/// Returns how many messages were unread.
+fn mark_read(chat: &mut Chat, me: Option<UserId>, effects: &mut Vec<Effect>) -> u64 {
+    let unread = chat.unread();
+    let Some(conversation) = chat.id.filter(|_| unread > 0 && chat.is_joined()) else { return 0 };
+    chat.set_unread_again(UnreadAgain::default());
+    chat.set_read(me, chat.last_seq);
+    chat.unread_line = None;
+    effects.push(Effect::Mark { conversation, read: chat.last_seq });
+    unread
+}
+
+/// Takes a direct conversation off the list. As in IRC clients, closing a room leaves it.
+pub(super) fn close(model: &mut Model, _: &str, effects: &mut Vec<Effect>) -> Result<(), String> {
+    let me = model.me;
+    let chat = model.current_mut().ok_or("No conversation is open")?;
+    if chat.role().is_some_and(|role| role > RoomRole::None) {
+        return rooms::leave(model, "", effects);
+    }
+    if !chat.pending.is_empty() {
+        return Err("Messages here are not sent yet. /discard all removes them".to_owned());
+    }
+    mark_read(chat, me, effects);
+    chat.is_closed = true;
+    let text = format!("{} is off the list until there is a new message", chat.title);
+    navigation::close(model);
+    model.show_info(text);
     Ok(())
 }
 

@@ -1,13 +1,14 @@
-//! The commands `/reply`, `/edit`, `/delete` and `/react`.
+//! The commands `/reply`, `/edit`, `/delete`, `/react` and `/me`.
 
 use crate::chat::effect::Effect;
-use crate::chat::input::intent;
 use crate::chat::input::sending::{self, write};
+use crate::chat::input::{intent, rooms};
 use crate::chat::model::overlay::Layer;
 use crate::chat::model::targets::{self, Usual};
 use crate::chat::model::{At, Model};
 use crate::chat::view::hints;
 use rustchat_chat::ids::MessageId;
+use rustchat_chat::markup::ACTION;
 use rustchat_client::LocalId;
 
 /// Runs `/reply [N] [TEXT]`.
@@ -27,6 +28,25 @@ pub(super) fn reply(
     model.overlays.close(Layer::Confirmation);
     write(model, key, bodies, effects);
     name_target(model, "Answered", id);
+    Ok(())
+}
+
+/// Runs `/me TEXT`. The message is this command itself, as from IRC.
+pub(super) fn me(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> Result<(), String> {
+    let chat = model.current().ok_or("No conversation is open")?;
+    let key = chat.key;
+    if let Some(why) = rooms::why_closed(chat) {
+        return Err(why);
+    }
+    if rest.is_empty() {
+        return Err("/me TEXT: the text is missing, as in /me restarts db1".to_owned());
+    }
+    let text = format!("{ACTION}{rest}");
+    if !intent::enter(model, &text, effects) {
+        let texts = sending::parts(model, &text)?;
+        let bodies = intent::messages(model, key, texts);
+        write(model, key, bodies, effects);
+    }
     Ok(())
 }
 

@@ -1,8 +1,10 @@
 //! Runs slash commands. A command that fails leaves its text in the input.
 
 mod attention;
+mod catch_up;
 mod intent;
 mod new_room;
+mod people;
 pub(super) mod preferences;
 mod rooms;
 mod text;
@@ -51,6 +53,19 @@ fn handler(verb: Verb) -> Run {
         Verb::Unread => unread,
         Verb::Older => older,
         Verb::MarkUnread => attention::mark_unread,
+        Verb::Read => attention::read,
+        Verb::Close => attention::close,
+        Verb::Mentions => catch_up::mentions,
+        Verb::Thread => catch_up::thread,
+        Verb::Pin => catch_up::pin,
+        Verb::Unpin => catch_up::unpin,
+        Verb::Pins => catch_up::pins,
+        Verb::MentionAll => catch_up::mention_all,
+        Verb::Me => intent::me,
+        Verb::People => people::people,
+        Verb::Whois => people::whois,
+        Verb::Name => people::name,
+        Verb::Away => people::away,
         Verb::Join => rooms::join,
         Verb::Leave => rooms::leave,
         Verb::Rooms => rooms::list,
@@ -227,7 +242,12 @@ fn pending(model: &Model, failed: bool) -> Vec<LocalId> {
 }
 
 fn show_status(model: &mut Model, _: &str, _: &mut Vec<Effect>) -> Result<(), String> {
-    let text = sentence(model);
+    answer(model, sentence(model));
+    Ok(())
+}
+
+/// Shows the answer to a command at the end of the open conversation.
+fn answer(model: &mut Model, text: String) {
     let now_ms = model.now_ms;
     match model.current_mut() {
         Some(chat) => {
@@ -237,7 +257,6 @@ fn show_status(model: &mut Model, _: &str, _: &mut Vec<Effect>) -> Result<(), St
         }
         None => model.show_info(text),
     }
-    Ok(())
 }
 
 /// Describes the connection in one sentence.

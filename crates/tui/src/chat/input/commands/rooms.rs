@@ -59,7 +59,7 @@ pub(super) fn list(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> 
 pub(super) fn create(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> CommandResult {
     let NewRoom { name, private, topic } = NewRoom::parse(rest)?;
     let name = room_name(name)?;
-    online(model)?;
+    model.check_ready()?;
     let chat = model.chat_for(&Recipient::Named(name.clone()));
     if model.chat_mut(chat).is_some_and(|chat| chat.room.is_some()) {
         return Err(format!("{name} exists already: /join {name}"));
@@ -171,7 +171,7 @@ fn set_role(
     order(model, effects, room, &command, change)
 }
 
-fn user_name(command: &str, text: &str) -> Result<String, String> {
+pub(super) fn user_name(command: &str, text: &str) -> Result<String, String> {
     if text.starts_with('#') {
         return Err(format!("{text} is a room: {command} needs the name of a user"));
     }
@@ -193,7 +193,7 @@ fn order(
 }
 
 fn request(model: &mut Model, effects: &mut Vec<Effect>, change: Effect) -> CommandResult {
-    online(model)?;
+    model.check_ready()?;
     if let Some(chat) = model.current_mut() {
         // The result appears at the end of the timeline.
         chat.scroll = Scroll::Bottom;
@@ -203,17 +203,12 @@ fn request(model: &mut Model, effects: &mut Vec<Effect>, change: Effect) -> Comm
 }
 
 /// The open room: its ID, settings and name.
-fn open_room(model: &Model) -> Result<(ConversationId, RoomInfo, String), String> {
+pub(super) fn open_room(model: &Model) -> Result<(ConversationId, RoomInfo, String), String> {
     let room = |chat: &Chat| Some((chat.id?, chat.room.as_ref()?.info.clone(), chat.title.clone()));
     let found = model.current().and_then(room);
     found.ok_or_else(|| {
         "This works only in a room. /join #ROOM opens one, /rooms lists them".to_owned()
     })
-}
-
-fn online(model: &Model) -> CommandResult {
-    let offline = "No server answers now. Enter tries again";
-    if model.ready() { Ok(()) } else { Err(offline.to_owned()) }
 }
 
 fn room_name(text: &str) -> Result<String, String> {

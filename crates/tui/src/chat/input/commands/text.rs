@@ -7,7 +7,7 @@ use crate::chat::model::{At, Chat, Model, bundles};
 use rustchat_chat::ids::Seq;
 
 /// The message that a command's argument selects.
-fn message(model: &Model, rest: &str) -> Result<At, String> {
+pub(super) fn message(model: &Model, rest: &str) -> Result<At, String> {
     targets::number(rest)?;
     Ok(targets::find(model, rest, Usual::Last)?.0)
 }

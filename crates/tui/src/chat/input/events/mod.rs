@@ -187,6 +187,7 @@ fn on_conversation(model: &mut Model, info: ConversationInfo) {
         model.merge(other, key);
     }
     model.recall(key);
+    model.apply_details(key);
     unread::update_unread_line(model, key);
 }
 

@@ -28,7 +28,7 @@ impl Chat {
 }
 
 /// Requests what is missing in the window or near it, or else what is outdated there, and the
-/// messages that are quoted there. The last `newest` messages count as part of the window.
+/// messages that are quoted or pinned there. The last `newest` messages count as part of the window.
 pub(crate) fn request(
     chat: &mut Chat,
     window: &Window,
@@ -36,8 +36,7 @@ pub(crate) fn request(
     newest: usize,
     now_ms: u64,
 ) -> Vec<Effect> {
-    let in_window =
-        chat.messages.shown(window.top.seq..).take_while(|(seq, _)| **seq <= window.last);
+    let in_window = chat.in_view(window.top.seq..).take_while(|(seq, _)| **seq <= window.last);
     let shown = in_window.chain(chat.messages.range(..).rev().take(newest));
     let shown: Vec<Seq> = shown.map(|(seq, _)| *seq).collect();
     let outdated = chat.outdated(&shown);
@@ -89,23 +88,20 @@ fn request_quotes(
     now_ms: u64,
 ) -> Vec<Effect> {
     let Some(conversation) = chat.id else { return Vec::new() };
-    let is_needed = |id: &MessageId| {
-        let may_ask = chat.quote_requests.get(id).is_none_or(|request| match request {
+    let may_ask = |id: &MessageId| {
+        chat.quote_requests.get(id).is_none_or(|request| match request {
             QuoteRequest::Open(_) => false,
             QuoteRequest::Failed(until_ms) => *until_ms <= now_ms,
-        });
-        let is_old = |seq| chat.detached.contains_key(&seq) && outdated.contains(&seq);
-        may_ask && chat.seq_of(*id).is_none_or(is_old)
+        })
     };
+    let is_old = |seq| chat.detached.contains_key(&seq) && outdated.contains(&seq);
     let messages = shown.iter().filter_map(|seq| chat.messages.get(seq));
     let quoting = messages.filter(|message| {
-        matches!(
-            message.content,
-            Content::Text(_) | Content::Mention(_) | Content::Change(Change::Reaction(_))
-        )
+        matches!(message.content, Content::Text(_) | Content::Change(Change::Reaction(_)))
     });
-    let needed: BTreeSet<_> =
-        quoting.filter_map(|message| message.about).filter(is_needed).collect();
+    let quoted = quoting.filter_map(|message| message.about);
+    let missing = quoted.filter(|id| chat.seq_of(*id).is_none_or(is_old));
+    let needed: BTreeSet<_> = missing.chain(chat.missing_pin()).filter(may_ask).collect();
     let request = |message| {
         chat.quote_requests.insert(message, QuoteRequest::Open(chat.last_seq));
         Effect::Quote { chat: chat.key, conversation, message }

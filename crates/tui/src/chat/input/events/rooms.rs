@@ -73,6 +73,7 @@ pub(super) fn on_room(model: &mut Model, mut info: ConversationInfo) {
         model.merge(unresolved, key);
     }
     model.recall(key);
+    model.apply_details(key);
     update_unread_line(model, key);
 }
 

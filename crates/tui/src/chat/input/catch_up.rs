@@ -1,0 +1,135 @@
+//! Gathers what is scattered over the history: the user's mentions, a room's pins, and threads.
+
+use super::{jump, list, navigation};
+use crate::chat::effect::Effect;
+use crate::chat::model::list::{Collection, Entry, List, ListKind, Place};
+use crate::chat::model::overlay::Overlay;
+use crate::chat::model::runs::{body_text, messages_of};
+use crate::chat::model::{At, Chat, ChatKey, Model, PageRequest};
+use crate::chat::text::long::one_line;
+use rustchat_chat::ids::{MessageId, Seq};
+use rustchat_chat::message::Run;
+use rustchat_chat::write::RoomRole;
+use rustchat_client::ClientError;
+
+/// Opens a list of messages, which the server fills.
+pub(super) fn open_list(model: &mut Model, of: Collection, effects: &mut Vec<Effect>) {
+    let title = match (of, model.current()) {
+        (Collection::Pins(_), Some(chat)) => format!("pins of {}", chat.title),
+        _ => "mentions and replies".to_owned(),
+    };
+    let kind = ListKind::Messages { of, places: Vec::new() };
+    model.overlays.open(Overlay::List(List { kind, title, entries: None, selected: 0 }));
+    effects.push(Effect::Collect(of));
+}
+
+/// Handles the answer to [`Effect::Collect`].
+pub(super) fn on_list(model: &mut Model, of: Collection, result: Result<Vec<Run>, ClientError>) {
+    let is_invited = |chat: &&Chat| chat.role() == Some(RoomRole::Invited);
+    let invitations = model.chats.iter().filter(|_| of == Collection::Mentions).filter(is_invited);
+    let invitations = invitations.map(|chat| {
+        let detail = "new · you are invited".to_owned();
+        (
+            Place { chat: chat.key, seq: None },
+            Entry { name: chat.title.clone(), detail, user: None },
+        )
+    });
+    let messages = result.iter().flatten().filter_map(|run| entry(model, of, run));
+    let (places, entries) = invitations.chain(messages).unzip();
+    let waiting = ListKind::Messages { of, places: Vec::new() };
+    if let Some(list) = list::fill(model, &waiting, result.map(|_| entries)) {
+        list.kind = ListKind::Messages { of, places };
+    }
+}
+
+fn entry(model: &Model, of: Collection, run: &Run) -> Option<(Place, Entry)> {
+    let chat = model.chats.iter().find(|chat| chat.id == Some(run.conversation))?;
+    let at = model.local(run.at_ms);
+    let time = match at.date() == model.local(model.now_ms).date() {
+        true => model.settings.clock.text(&at).trim_start().to_owned(),
+        false => at.strftime("%-d %b").to_string(),
+    };
+    let text = one_line(&body_text(run.bodies.first()?));
+    let author = &run.sender_name;
+    let (name, detail) = match of {
+        Collection::Pins(_) => {
+            let number = chat.pins.iter().rev().position(|pin| pin.seq == run.first())? + 1;
+            (number.to_string(), format!("{time} · {author}: {text}"))
+        }
+        Collection::Mentions => {
+            let new = if run.first() > chat.read { "new · " } else { "" };
+            (chat.title.clone(), format!("{new}{time} · {author}: {text}"))
+        }
+    };
+    Some((Place { chat: chat.key, seq: Some(run.first()) }, Entry { name, detail, user: None }))
+}
+
+/// Goes to an entry of a list of messages.
+pub(super) fn go(model: &mut Model, Place { chat, seq }: Place) {
+    let Some(id) = model.chat_mut(chat).and_then(|chat| chat.id) else { return };
+    match seq.map(|seq| jump::to_message(model, id, seq)) {
+        None => navigation::open(model, chat),
+        Some(Err(why)) => model.show_error(why),
+        Some(Ok(())) => {}
+    }
+}
+
+/// Opens the thread of a message, and asks the server for what is not loaded.
+pub(super) fn open_thread(
+    model: &mut Model,
+    at: At,
+    effects: &mut Vec<Effect>,
+) -> Result<(), String> {
+    let is_ready = model.ready();
+    let chat = model.current_mut().ok_or("No conversation is open")?;
+    let At::Committed(seq) = at else {
+        return Err("That message has not been sent yet".to_owned());
+    };
+    let message = chat.messages.get(&seq).filter(|message| !message.is_note());
+    let message = message.ok_or("Only messages have threads")?.id;
+    chat.open_thread(message);
+    let Some(conversation) = chat.id.filter(|_| !chat.is_fully_loaded()) else { return Ok(()) };
+    match &mut chat.thread {
+        Some(thread) if is_ready => {
+            thread.is_loading = true;
+            effects.push(Effect::Thread { conversation, message, as_of: chat.last_seq });
+        }
+        _ => model.show_info("No server answers: replies that are not on this machine are missing"),
+    }
+    Ok(())
+}
+
+/// Handles the answer to [`Effect::Thread`], unless the user has left that thread.
+pub(super) fn on_thread(
+    model: &mut Model,
+    message: MessageId,
+    as_of: Seq,
+    result: Result<Vec<Run>, ClientError>,
+) {
+    let Some(key) = model.current().filter(|chat| chat.is_in_thread(message)).map(|it| it.key)
+    else {
+        return;
+    };
+    let runs = result.unwrap_or_else(|error| {
+        model.show_error(format!("Replies may be missing: {error}"));
+        Vec::new()
+    });
+    put_thread(model, key, &runs, as_of);
+    let Some(chat) = model.chat_mut(key) else { return };
+    let view = (chat.scroll, chat.selection.take());
+    chat.open_thread(message);
+    (chat.scroll, chat.selection) = view;
+}
+
+/// Puts the messages into the timeline, but not their changes: each would split a gap.
+fn put_thread(model: &mut Model, key: ChatKey, runs: &[Run], as_of: Seq) {
+    let me = model.me;
+    for run in runs {
+        let messages = messages_of(model, key, run);
+        let is_change = messages.iter().any(|(_, message)| message.is_change());
+        let to = if is_change { Seq::ZERO } else { Seq::MAX };
+        if let Some(chat) = model.chat_mut(key) {
+            chat.put_answer(me, messages, PageRequest { to, as_of });
+        }
+    }
+}
