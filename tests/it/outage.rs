@@ -159,6 +159,20 @@ fn messages_and_markers_go_out_once_when_the_majority_is_back() {
 }
 
 #[test]
+fn a_failover_leads_to_no_read_only_session() {
+    let mut cluster = Cluster::start(3);
+    let (_, bob) = talk(&cluster);
+    run(async {
+        let (client, mut events) = reader(&cluster, &bob);
+        let own = ready(&mut events).await;
+        cluster.make_leader(own);
+        cluster.kill(own);
+        assert_ne!(ready(&mut events).await, own);
+        assert!(!client.is_read_only());
+    });
+}
+
+#[test]
 fn a_program_that_does_not_ask_for_it_waits_for_the_majority() {
     let mut cluster = Cluster::start(3);
     let (_, bob) = talk(&cluster);
