@@ -39,7 +39,8 @@ impl State {
         self.user(user).is_some_and(|user| user.profile.changes.contains(&request.change))
     }
 
-    /// The messages of a conversation that a user has marked as unread, if they can still read them.
+    /// The messages of a conversation that a user has marked as unread, if they can still read
+    /// them.
     #[must_use]
     pub fn unread_mark(&self, user: UserId, id: ConversationId) -> Option<UnreadMark> {
         let first = self.visibility(user, id).ok()?.first_seq();

@@ -1,6 +1,6 @@
 //! Takes deleted messages out of the unread counts of rooms. A deletion names its message by ID,
-//! and only the history has that message's seq. So apply records where deletions are, and the leader
-//! looks their messages up and proposes the seqs.
+//! and only the history has that message's seq. So apply records where deletions are, and the
+//! leader looks their messages up and proposes the seqs.
 
 use super::changes::Changes;
 use super::command::ResolveDeletions;

@@ -73,7 +73,8 @@ pub enum Event {
     Renamed { user: UserId },
     /// A local user's entry in the directory was added or changed.
     PersonChanged { user: UserId },
-    /// The mentions, pins or unread mark in a conversation changed: for this user, or for all members.
+    /// The mentions, pins or unread mark in a conversation changed: for this user, or for all
+    /// members.
     DetailsChanged { conversation: ConversationId, user: Option<UserId> },
     /// A message of this device has an `@all` that its sender may not use.
     AllIgnored { device: DeviceId },

@@ -209,8 +209,8 @@ fn is_part(c: char) -> bool {
     c.is_ascii_alphanumeric() || "._-".contains(c)
 }
 
-/// Whether the character is a letter or an accent of a script that puts spaces between words: Latin,
-/// Greek or Cyrillic. Unicode's tables would differ between the builds of two servers.
+/// Whether the character is a letter or an accent of a script that puts spaces between words:
+/// Latin, Greek or Cyrillic. Unicode's tables would differ between the builds of two servers.
 const fn is_letter(c: char) -> bool {
     matches!(c, '\u{c0}'..='\u{52f}' | '\u{1e00}'..='\u{1fff}') && !matches!(c, '×' | '÷')
 }

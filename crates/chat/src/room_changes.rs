@@ -249,7 +249,8 @@ impl State {
         Ok(())
     }
 
-    /// The room, if it is this cluster's, and the author is an administrator or has the needed role.
+    /// The room, if it is this cluster's, and the author is an administrator or has the needed
+    /// role.
     pub(super) fn room_to_change(
         &self,
         author: Author,

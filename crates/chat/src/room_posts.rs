@@ -107,8 +107,8 @@ impl State {
             || (self.meta.format >= SAFEGUARDS_FORMAT && is_hook())
     }
 
-    /// Records who a message mentions: everybody, those whom it names, and the author of the message
-    /// that it answers.
+    /// Records who a message mentions: everybody, those whom it names, and the author of the
+    /// message that it answers.
     fn mention(
         &mut self,
         changes: &mut Changes,

@@ -102,8 +102,8 @@ impl RoomState {
         seqs
     }
 
-    /// Unread messages that mention a member, at most [`limits::ROOM_MENTIONS`]. An invitation counts
-    /// as one.
+    /// Unread messages that mention a member, at most [`limits::ROOM_MENTIONS`]. An invitation
+    /// counts as one.
     #[must_use]
     pub fn mentions(&self, member: &RoomMember) -> u64 {
         if !member.role.is_present() {

@@ -369,7 +369,8 @@ pub struct Room {
     pub open_mentions: bool,
     /// The newest last; at most [`crate::limits::ROOM_PINS`].
     pub pins: Vec<Pin>,
-    /// Seqs of the last deleted messages, without notes and changes; see [`crate::deleted::merged`].
+    /// Seqs of the last deleted messages, without notes and changes; see
+    /// [`crate::deleted::merged`].
     pub deleted: Vec<SeqRange>,
     /// From the first to the last deletion whose message is not in `deleted` yet.
     pub unresolved_deletions: Option<SeqRange>,
@@ -434,8 +435,8 @@ pub struct RoomMember {
     pub read: Seq,
     /// Notes up to `read`.
     pub notes_read: u64,
-    /// Seqs of the last messages that mention them, at most [`crate::limits::KEPT_MENTIONS`]. Before
-    /// [`super::state::SAFEGUARDS_FORMAT`], only unread ones.
+    /// Seqs of the last messages that mention them, at most [`crate::limits::KEPT_MENTIONS`].
+    /// Before [`super::state::SAFEGUARDS_FORMAT`], only unread ones.
     pub mentions: Box<[Seq]>,
     /// The last two changes of their role, the latest first, so that a delayed duplicate of one
     /// cannot undo the other. All zero: none.

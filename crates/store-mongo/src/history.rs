@@ -341,8 +341,8 @@ async fn find(
     }
 }
 
-/// Lets the database leave out texts without a part of the words. Texts with letters beyond ASCII are
-/// all returned, because the database does not fold them as [`Pattern`] does.
+/// Lets the database leave out texts without a part of the words. Texts with letters beyond ASCII
+/// are all returned, because the database does not fold them as [`Pattern`] does.
 fn text_filter(pattern: &Pattern) -> Document {
     const BEYOND_ASCII: &str = r"[^\x00-\x7f]";
     match pattern.required_part() {

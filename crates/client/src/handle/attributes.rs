@@ -11,9 +11,9 @@ use std::collections::BTreeMap;
 use tokio::sync::watch;
 
 impl Client {
-    /// The mentions, pins and unread marks of the conversations that have any. They change before the
-    /// event with the message that causes it. `None` until the first login, and with a server before
-    /// version 0.3.0. What is known already counts as the first change.
+    /// The mentions, pins and unread marks of the conversations that have any. They change before
+    /// the event with the message that causes it. `None` until the first login, and with a server
+    /// before version 0.3.0. What is known already counts as the first change.
     #[must_use]
     pub fn details(&self) -> watch::Receiver<Option<BTreeMap<ConversationId, Details>>> {
         let mut receiver = self.shared.feeds.details.subscribe();
@@ -22,8 +22,8 @@ impl Client {
     }
 
     /// The directory: all users and bots of the cluster. The first call subscribes to it, and from
-    /// then on [`Client::presence`] covers all of them. Empty until a server of version 0.3.0 or later
-    /// has answered.
+    /// then on [`Client::presence`] covers all of them. Empty until a server of version 0.3.0 or
+    /// later has answered.
     #[must_use]
     pub fn people(&self) -> watch::Receiver<BTreeMap<UserId, Person>> {
         let mut receiver = self.shared.feeds.people.subscribe();
@@ -35,8 +35,9 @@ impl Client {
     /// Sets the user's full name in the directory; an empty one removes it.
     ///
     /// # Errors
-    /// It is not one line of at most 64 bytes, some servers are not upgraded yet, no answer in time,
-    /// or the client has ended. The last three also hold for the other methods that set something.
+    /// It is not one line of at most 64 bytes, some servers are not upgraded yet, no answer in
+    /// time, or the client has ended. The last three also hold for the other methods that set
+    /// something.
     pub async fn set_full_name(&self, name: &str) -> Result<(), ClientError> {
         self.set_attribute(Attribute::FullName(name.to_owned())).await
     }
@@ -70,8 +71,8 @@ impl Client {
         self.set_attribute(Attribute::Pin { room, pin, on }).await
     }
 
-    /// Sets whether all members of a room may use `@all`, however many they are. `version` is that of
-    /// the room's [`RoomInfo`](crate::RoomInfo).
+    /// Sets whether all members of a room may use `@all`, however many they are. `version` is that
+    /// of the room's [`RoomInfo`](crate::RoomInfo).
     ///
     /// # Errors
     /// The user does not own the room, or its settings have changed since.

@@ -20,8 +20,8 @@ const THREAD_MESSAGES: usize = 5_000;
 const THREAD_STEP: u64 = 2_000;
 
 impl Client {
-    /// The newest messages in rooms that mention the user or answer them, at most `limit`, the newest
-    /// first. Each is a run of its own, and has its last text.
+    /// The newest messages in rooms that mention the user or answer them, at most `limit`, the
+    /// newest first. Each is a run of its own, and has its last text.
     ///
     /// # Errors
     /// The server is older than version 0.3.0, no answer in time, or the client has ended.
@@ -59,9 +59,9 @@ impl Client {
         Ok(try_join_all(texts).await?.into_iter().flatten().collect())
     }
 
-    /// The thread of a message: the message that began it, all replies to that and to each other, and
-    /// their changes, in order. Each is a run of its own. Reads the conversation from the first of
-    /// them on.
+    /// The thread of a message: the message that began it, all replies to that and to each other,
+    /// and their changes, in order. Each is a run of its own. Reads the conversation from the first
+    /// of them on.
     ///
     /// # Errors
     /// As for [`Client::message`].

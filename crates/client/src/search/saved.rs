@@ -24,8 +24,8 @@ impl SearchQuery {
 }
 
 impl ClientConfig {
-    /// The conversations that the user's chat has saved on this machine, and their texts as a search
-    /// returns them: each as a run of its own after its last edit, the newest first.
+    /// The conversations that the user's chat has saved on this machine, and their texts as a
+    /// search returns them: each as a run of its own after its last edit, the newest first.
     #[doc(hidden)]
     #[must_use]
     pub fn saved_texts(&self) -> Option<(Vec<ConversationInfo>, Vec<Run>)> {

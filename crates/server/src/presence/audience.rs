@@ -1,6 +1,7 @@
 //! The users who see that a user is online or writing: those who share a direct conversation or a
-//! small room with them. The members of larger rooms are told only how many are online, unless their
-//! clients watch the directory: those see all of its users, and who writes in any of their rooms.
+//! small room with them. The members of larger rooms are told only how many are online, unless
+//! their clients watch the directory: those see all of its users, and who writes in any of their
+//! rooms.
 
 use super::Presence;
 use crate::hub::Hub;

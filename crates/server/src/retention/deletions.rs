@@ -1,5 +1,5 @@
-//! While this server leads, looks up the messages that new deletions in rooms refer to, and proposes
-//! their seqs. From then on they do not count as unread.
+//! While this server leads, looks up the messages that new deletions in rooms refer to, and
+//! proposes their seqs. From then on they do not count as unread.
 
 use super::{POLL_INTERVAL, pages};
 use crate::handle::ServerHandle;

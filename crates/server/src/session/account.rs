@@ -20,7 +20,8 @@ const RESUBMIT: Duration = Duration::from_secs(1);
 /// A change fails after this time, before the client gives up by itself.
 const TIMEOUT: Duration = Duration::from_secs(8);
 
-/// A user's devices: active ones first, then revoked ones, and in each group the latest login first.
+/// A user's devices: active ones first, then revoked ones, and in each group the latest login
+/// first.
 pub(super) fn listed_devices(state: &State, user: UserId) -> Vec<&Device> {
     let mut devices: Vec<&Device> = state.devices_of(user).collect();
     devices.sort_by_key(|d| (d.row.revoked, Reverse(d.row.seen_at_ms), d.row.id));

@@ -1,4 +1,5 @@
-//! What a client was told beside the messages, over all its connections, equals the model in the end.
+//! What a client was told beside the messages, over all its connections, equals the model in the
+//! end.
 
 use crate::model::{History, Person};
 use crate::observer::message_id;

@@ -146,7 +146,8 @@ pub(super) fn press(
     false
 }
 
-/// Opens the selected message or room, which joins it, or the conversation with the selected member.
+/// Opens the selected message or room, which joins it, or the conversation with the selected
+/// member.
 fn choose(model: &mut Model, effects: &mut Vec<Effect>) {
     if let Some(List { kind: ListKind::Messages { places, .. }, selected, .. }) =
         model.overlays.list()

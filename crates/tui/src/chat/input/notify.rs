@@ -103,8 +103,9 @@ fn due_notification(model: &mut Model) -> Option<Notification> {
 }
 
 impl Chat {
-    /// Counts the messages that the user was not notified of. The alerts may also rise without a new
-    /// message, as when a room is no longer muted, and stay despite one: not all mentions are kept.
+    /// Counts the messages that the user was not notified of. The alerts may also rise without a
+    /// new message, as when a room is no longer muted, and stay despite one: not all mentions are
+    /// kept.
     fn unnotified(&self) -> u64 {
         let Notified { alerts, last_seq } = self.notified;
         if self.alerts() == 0 || self.last_seq <= last_seq && self.is_joined() {

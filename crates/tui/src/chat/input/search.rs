@@ -1,6 +1,6 @@
 //! The search overlay: it searches while the user types, results arrive while the server is still
-//! searching, and the user can jump to each in its conversation. While the search is open, the input
-//! holds the query.
+//! searching, and the user can jump to each in its conversation. While the search is open, the
+//! input holds the query.
 
 use super::jump;
 use crate::chat::effect::{Effect, SearchEffect};

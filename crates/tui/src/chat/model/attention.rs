@@ -1,5 +1,5 @@
-//! What asks for the user's attention in a conversation: mentions, pins, and messages that they have
-//! marked as unread. The server decides these, and reports them as details.
+//! What asks for the user's attention in a conversation: mentions, pins, and messages that they
+//! have marked as unread. The server decides these, and reports them as details.
 
 use super::Model;
 use super::conversation::{Chat, ChatKey};

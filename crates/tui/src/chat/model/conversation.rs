@@ -487,8 +487,8 @@ impl Chat {
         }
     }
 
-    /// How many of these messages are loaded and above `read`, but not unread. In a room, the server
-    /// has counted those up to `counted_to`.
+    /// How many of these messages are loaded and above `read`, but not unread. In a room, the
+    /// server has counted those up to `counted_to`.
     fn count_quiet(&self, me: Option<UserId>, seqs: impl Iterator<Item = Seq>) -> u64 {
         let counted_to = self.room.as_ref().map_or(Seq::ZERO, |room| room.counted_to);
         let is_quiet = |seq: &Seq| {

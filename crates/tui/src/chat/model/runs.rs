@@ -89,8 +89,8 @@ impl Chat {
         Content::Text(body_text(body))
     }
 
-    /// Whether `@all` of this sender mentions everybody on a server before version 0.3.0. In a large
-    /// room whose members are not known yet, errs on the side of highlighting.
+    /// Whether `@all` of this sender mentions everybody on a server before version 0.3.0. In a
+    /// large room whose members are not known yet, errs on the side of highlighting.
     fn may_mention_all(&self, sender: UserId) -> bool {
         let member = self.members.iter().find(|member| member.user == sender);
         self.room.as_ref().is_some_and(Room::shares_markers)

@@ -147,8 +147,8 @@ impl Painter<'_> {
         }
     }
 
-    /// The marks after the name of a conversation, from left to right. Those on the left are dropped
-    /// first.
+    /// The marks after the name of a conversation, from left to right. Those on the left are
+    /// dropped first.
     fn marks(&self, chat: &Chat) -> Vec<(String, Role)> {
         let UnsentCounts { waiting, failed } = chat.unsent();
         let open = Some(chat.key) == self.model.open;

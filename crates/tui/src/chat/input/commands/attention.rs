@@ -1,5 +1,5 @@
-//! Slash commands for what asks for attention: muting conversations, marking them as read or unread,
-//! and closing them.
+//! Slash commands for what asks for attention: muting conversations, marking them as read or
+//! unread, and closing them.
 
 use super::rooms;
 use crate::chat::effect::Effect;

@@ -28,7 +28,8 @@ impl Chat {
 }
 
 /// Requests what is missing in the window or near it, or else what is outdated there, and the
-/// messages that are quoted or pinned there. The last `newest` messages count as part of the window.
+/// messages that are quoted or pinned there. The last `newest` messages count as part of the
+/// window.
 pub(crate) fn request(
     chat: &mut Chat,
     window: &Window,
