@@ -56,15 +56,15 @@ pub(super) fn open(model: &mut Model, key: ChatKey) {
     show_unread(model);
 }
 
-/// Opens the conversation of the last time. Without one, opens the room that mentions the user or
-/// was active last. Direct messages are left for the user to open, because their senders see that.
+/// Opens the conversation of the last time. Without one, opens the user's only room. Among several
+/// the user chooses, because opening one marks it as read.
 pub(super) fn open_at_start(model: &mut Model) {
     if !model.is_starting {
         return;
     }
     let is_ready = model.ready();
-    let rooms = model.chats.iter().filter(|chat| chat.role().is_some_and(RoomRole::is_present));
-    let room = rooms.max_by_key(|chat| (!chat.is_muted(), chat.mentions() > 0, chat.latest_ms));
+    let mut rooms = model.chats.iter().filter(|chat| chat.role().is_some_and(RoomRole::is_present));
+    let room = rooms.next().filter(|_| rooms.next().is_none());
     let last = model.last_open().filter(|chat| chat.is_joined() && !chat.is_closed);
     // A draft without a conversation would be hidden.
     if let Some(chat) = last.or(room.filter(|_| is_ready)).filter(|_| model.home.is_empty()) {

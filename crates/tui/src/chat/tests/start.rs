@@ -11,11 +11,7 @@ fn start(memory: Memory) -> Bench {
     b.model.restore(memory);
     b.model.is_starting = true;
     b.talk(1, &[ALICE, BOB], 0, 0);
-    for (n, title, last_at_ms, mentions) in [(2, "a", 5, 0), (3, "b", 7, 1), (4, "c", 9, 0)] {
-        let mut info = ConversationInfo { last_at_ms, ..room(n, title, &[ALICE, BOB], 1, 0) };
-        info.room.as_mut().unwrap().mentions = mentions;
-        b.tell(ClientEvent::Conversation(info));
-    }
+    b.tell(ClientEvent::Conversation(room(2, "a", &[ALICE, BOB], 1, 0)));
     b
 }
 
@@ -24,10 +20,14 @@ fn title(b: &Bench) -> Option<&str> {
 }
 
 #[test]
-fn the_first_start_opens_the_room_that_mentions_the_user_unless_they_type() {
+fn the_first_start_opens_the_only_room_unless_the_user_types() {
     let mut b = start(Memory::default());
     b.ready(1);
-    assert_eq!(title(&b), Some("#b"));
+    assert_eq!(title(&b), Some("#a"));
+    let mut b = start(Memory::default());
+    b.tell(ClientEvent::Conversation(room(3, "b", &[ALICE, BOB], 1, 0)));
+    b.ready(1);
+    assert_eq!(title(&b), None);
     let mut b = start(Memory::default());
     b.keys("/ms");
     b.ready(1);
