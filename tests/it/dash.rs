@@ -177,7 +177,7 @@ fn a_recording_can_be_replayed() {
     let screen = dash(&cluster, &["--insecure-plain", "--record", "tape.ndjson"]);
     screen.wait_for(SOON, " OK");
     cluster.kill(old.node_id);
-    screen.wait_for(SOON, " CANDIDATE");
+    screen.wait_for(SOON, " lost the leader");
     screen.wait_for(SOON, "DEGRADED");
     screen.wait_for(SOON, " was elected in ");
     // The first election has such a line, too.
@@ -203,7 +203,7 @@ fn a_recording_can_be_replayed() {
     let again: Vec<OsString> = ["dash", "--replay", "tape.ndjson"].map(OsString::from).into();
     let mut played = Terminal::run(cluster.home(), again);
     played.wait_for(SOON, "REPLAY");
-    played.wait_for(SOON, " CANDIDATE");
+    played.wait_for(SOON, " lost the leader");
     played.wait_for(SOON, &format!("REPLAY {0}/{0} paused", verdicts.len()));
     for _ in 0..verdicts.len() {
         played.keys("\x1b[D");

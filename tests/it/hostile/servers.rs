@@ -206,7 +206,7 @@ fn a_hostile_login_refusal_is_displayed_harmlessly() {
         let mut screen = Terminal::run_in(home.path(), &words, &[("RUSTCHAT_LOG", "debug")]);
         screen.wait_for(SOON, "no connection to a server");
         screen.keys("/status\r");
-        screen.wait_for(SOON, "─ Offline: no connection to a server");
+        screen.wait_for(SOON, "last attempt:");
         screen.keys("/quit\r");
         assert_eq!(screen.ended(SOON), 0, "{behaviour:?}");
         wait_until(SOON, "the terminal is given back", || (!screen.is_full_screen()).then_some(()));
