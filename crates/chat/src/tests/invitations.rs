@@ -37,7 +37,8 @@ fn start() -> State {
 /// The result of a registration: the device's epoch, or the refusal.
 fn result(state: &mut State, at_ms: u64, command: Command) -> Result<u64, Refusal> {
     match &state.apply(at_ms, &[command]).events[..] {
-        [Event::PersonChanged { .. }, Event::Attached { epoch, .. }] => Ok(*epoch),
+        [Event::PersonChanged { .. }, Event::Attached { epoch, .. }]
+        | [Event::Attached { epoch, .. }] => Ok(*epoch),
         [Event::DeviceRefused { refusal, .. }] => Err(*refusal),
         other => panic!("{other:?}"),
     }
