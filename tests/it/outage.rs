@@ -84,6 +84,14 @@ async fn ready(events: &mut Receiver<ClientEvent>) -> u32 {
     .await
 }
 
+/// Waits for an ordinary session. Until the election is over, the client may get read-only ones.
+async fn may_write(client: &Client, events: &mut Receiver<ClientEvent>) {
+    ready(events).await;
+    while client.is_read_only() {
+        ready(events).await;
+    }
+}
+
 /// Waits until the client gives this reason for having no connection. It must not get one before.
 async fn waits(events: &mut Receiver<ClientEvent>, reason: &str) {
     until(events, reason, |event| match event {
@@ -142,8 +150,7 @@ fn messages_and_markers_go_out_once_when_the_majority_is_back() {
         assert_eq!(client.history(unread.conversation, 1, 9, false).await.unwrap(), [unread]);
         assert_eq!(client.unfinished(), 1);
         cluster.up(2);
-        ready(&mut events).await;
-        assert!(!client.is_read_only());
+        may_write(&client, &mut events).await;
         let mut is_read = false;
         let mut is_sent = false;
         until(&mut events, "marker and message are committed", |event| {
@@ -239,8 +246,7 @@ fn a_device_that_the_server_does_not_know_keeps_its_token() {
         let (client, mut events) = Client::start_with(config, &options).unwrap();
         waits(&mut events, "this device is not logged in there").await;
         cluster.up(2);
-        ready(&mut events).await;
-        assert!(!client.is_read_only());
+        may_write(&client, &mut events).await;
     });
 }
 
