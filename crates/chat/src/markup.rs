@@ -56,7 +56,7 @@ pub fn ends_in_code(text: &str) -> bool {
     text.get(last.max(line)..).is_none_or(|rest| rest.contains('`'))
 }
 
-/// What its sender does, if the text is an action such as `/me waves`.
+/// Returns the text after `/me `, if the message is an action such as `/me waves`.
 #[must_use]
 pub fn action(text: &str) -> Option<&str> {
     text.strip_prefix(ACTION).filter(|rest| !rest.is_empty())
@@ -70,7 +70,7 @@ fn lines(text: &str) -> impl Iterator<Item = (usize, &str)> {
     })
 }
 
-/// What follows the backticks, if the line can begin a block.
+/// Returns the text after the backticks, if the line can begin a block.
 fn fence_info(line: &str) -> Option<&str> {
     let info = line.trim().strip_prefix("```")?.trim_start_matches('`');
     (!info.contains('`')).then(|| info.trim_start())

@@ -82,7 +82,7 @@ impl Pattern {
     #[must_use]
     pub fn find(&self, text: &str) -> Option<Range<usize>> {
         let mut folded = String::new();
-        // Where each character ends, in the folded text and in the original one.
+        // The end offset of each character, in the folded text and in the original one.
         let mut ends = Vec::new();
         for (at, c) in text.char_indices() {
             fold_char(c, &mut folded);
@@ -99,7 +99,7 @@ impl Pattern {
 }
 
 impl Word {
-    /// Where the word is in a folded text: as it is, or else with delimiters in between.
+    /// Finds the word in a folded text: unchanged, or else with delimiters in between.
     fn find(&self, text: &[u8]) -> Option<Range<usize>> {
         if let Some(at) = self.finder.find(text) {
             return Some(at..at + self.folded.len());

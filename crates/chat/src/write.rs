@@ -182,7 +182,7 @@ pub struct Account {
     pub read_times: Vec<(ConversationId, u64)>,
 }
 
-/// What users set for themselves. All defaults before [`super::state::SAFEGUARDS_FORMAT`].
+/// A user's own settings. All are defaults before [`super::state::SAFEGUARDS_FORMAT`].
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Profile {
     /// One line of at most [`super::tokens::LABEL_BYTES`]; may be empty.
@@ -233,7 +233,7 @@ pub struct Device {
     pub replayed: LogIndex,
     /// Set if the device was created with its token instead of by a login.
     pub token: Option<Box<Token>>,
-    /// What its user calls it, with the limits of a token's label; may be empty.
+    /// The name given by its user, with the limits of a token's label; may be empty.
     pub name: String,
 }
 

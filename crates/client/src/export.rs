@@ -81,7 +81,7 @@ pub async fn export(
         next = page.last().map_or(next, |last| last.last() + 1);
         let runs = page.iter().filter(|run| !run.is_placeholder());
         if !has_begun && let Some(first) = runs.clone().next() {
-            // What happened before the conversation began is no part of it.
+            // Skip the events from before the conversation began.
             while events.next_if(|event| event.at_ms < first.at_ms).is_some() {}
             has_begun = true;
         }

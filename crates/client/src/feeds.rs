@@ -8,7 +8,7 @@ use tokio::sync::watch;
 
 type AllDetails = BTreeMap<ConversationId, Details>;
 
-/// What the program reads. Cheap to clone.
+/// The channels that the program reads. Cheap to clone.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Feeds {
     pub details: watch::Sender<Option<AllDetails>>,

@@ -196,7 +196,7 @@ impl Client {
 
     /// Whether the latest [`Connection::Ready`](crate::Connection::Ready) is of a server without a
     /// leader, which [`StartOptions::read_in_outage`](crate::StartOptions::read_in_outage) allows.
-    /// What it returns may be behind. Messages, markers and changes wait until the client has
+    /// Its answers may be outdated. Messages, markers and changes wait until the client has
     /// connected again, which it does by itself when there is a leader.
     #[must_use]
     pub fn is_read_only(&self) -> bool {

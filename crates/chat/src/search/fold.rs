@@ -8,7 +8,7 @@ use unicode_normalization::char::{compose, decompose_compatible};
 /// Number of characters in the table: the Basic Multilingual Plane.
 const PLANE: u32 = 0x1_0000;
 
-/// What a character folds to.
+/// The folded form of a character.
 #[derive(Clone, Copy)]
 enum Folded {
     Nothing,

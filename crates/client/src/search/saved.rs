@@ -1,4 +1,4 @@
-//! What a search needs while no server answers: the messages that are saved on this machine, and
+//! The inputs of a search while no server answers: the messages saved on this machine, and
 //! the conditions of a query.
 
 use crate::recent::Recent;

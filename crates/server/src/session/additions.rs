@@ -171,7 +171,7 @@ impl Session {
     }
 }
 
-/// What its user calls a device, or else the label of its token.
+/// The name of a device, or else the label of its token.
 fn name_of(device: &Device) -> &str {
     if device.row.name.is_empty() { device.row.label() } else { &device.row.name }
 }

@@ -1,4 +1,4 @@
-//! Who is told of what in a room: mentions, deleted messages, pins and unread marks.
+//! Mentions, deleted messages, pins and unread marks in rooms.
 
 use super::rules::{ALICE, BOB, CAROL, DAVE, OPS, ops, three};
 use super::{ADMIN, World, register};
