@@ -12,6 +12,7 @@ mod model;
 mod names;
 mod numeric;
 mod output;
+mod packing;
 pub mod query;
 mod text;
 pub mod token;

@@ -4,6 +4,7 @@ use super::{Translator, modes};
 use crate::irc::capabilities::{Cap, MULTILINE_LINES};
 use crate::irc::line::Line;
 use crate::irc::names;
+use crate::irc::packing::packed;
 use crate::irc::text::{Style, pieces, styled};
 use rustchat_chat::ids::{ConversationId, MessageId, Seq, UserId};
 use rustchat_chat::message::{
@@ -129,6 +130,7 @@ impl Translator {
     }
 
     fn render_text(&mut self, to: &Envelope<'_>, style: Style, text: &str, lines: &mut Vec<Line>) {
+        let text = &*packed(text);
         let notice = (style == Style::Notice).then(|| to.line("NOTICE"));
         let head = notice.as_ref().unwrap_or(&to.privmsg);
         let (before, after) =
