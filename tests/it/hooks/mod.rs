@@ -74,11 +74,18 @@ fn start_server(cluster: &mut Cluster, node_id: u32) {
 }
 
 /// Returns the status and the body of the answer.
-fn request(to: SocketAddr, line: &str, headers: &str, body: &str) -> io::Result<(u16, String)> {
+fn request(
+    to: SocketAddr,
+    line: &str,
+    headers: &str,
+    body: impl AsRef<[u8]>,
+) -> io::Result<(u16, String)> {
+    let body = body.as_ref();
     let mut stream = TcpStream::connect(to)?;
     stream.set_read_timeout(Some(4 * SOON))?;
     let headers = format!("Host: {to}\r\n{headers}Content-Length: {}", body.len());
-    stream.write_all(format!("{line} HTTP/1.1\r\n{headers}\r\n\r\n{body}").as_bytes())?;
+    let head = format!("{line} HTTP/1.1\r\n{headers}\r\n\r\n");
+    stream.write_all(&[head.as_bytes(), body].concat())?;
     let mut answer = String::new();
     stream.read_to_string(&mut answer)?;
     let (head, body) = answer.split_once("\r\n\r\n").ok_or(io::ErrorKind::UnexpectedEof)?;

@@ -1,10 +1,13 @@
 //! Requests to a webhook: copies, failing servers, long and wrong requests, and `rustchat hook`.
 
-use super::{ALERT, ALERT_TEXT, Hooked, SOON, deliver, request, start_server};
+use super::{ALERT, ALERT_TEXT, Hooked, PORT, SOON, create_ops, deliver, request, start_server};
 use crate::harness::Cluster;
+use crate::irc::socket::{Irc, privmsg_texts};
+use flate2::Compression;
+use flate2::write::GzEncoder;
 use serde_json::Value;
 use std::io::{Read, Write};
-use std::net::TcpStream;
+use std::net::{SocketAddr, TcpStream};
 
 #[test]
 fn alerts_sent_to_all_servers_appear_once_and_survive_the_leader() {
@@ -74,6 +77,57 @@ fn headers_and_the_query_count_and_the_url_is_not_shown() {
 }
 
 #[test]
+fn an_event_is_summarized_unless_the_url_asks_for_all_fields() {
+    let hooked = Hooked::start(Cluster::of(1));
+    let event = r#"{"action": "created", "installation": {"uuid": "u1"}}"#;
+    for query in ["", "?window=9&fields=all"] {
+        let path = format!("{}{query}", hooked.path);
+        deliver(hooked.address(1), &path, "Sentry-Hook-Resource: installation\r\n", event);
+    }
+    let texts = ["1 field omitted", "installation.uuid: u1"];
+    assert_eq!(hooked.texts(1), texts.map(|it| format!("[CREATED] Sentry installation\n{it}")));
+}
+
+#[test]
+fn a_compressed_body_is_the_same_post_and_a_bomb_is_cut() {
+    let hooked = Hooked::start(Cluster::of(1));
+    let packed = |text: &str| {
+        let mut encoder = GzEncoder::new(Vec::new(), Compression::fast());
+        encoder.write_all(text.as_bytes()).unwrap();
+        encoder.finish().unwrap()
+    };
+    let gigabyte = packed(&"x".repeat(1 << 20)).repeat(1024);
+    for (coding, body) in [("gzip", packed(ALERT)), ("X-GZIP", packed("up")), ("gzip", gigabyte)] {
+        let header = format!("Content-Encoding: {coding}\r\n");
+        let answer = request(hooked.address(1), &format!("POST {}", hooked.path), &header, body);
+        assert_eq!(answer.unwrap().0, 200);
+    }
+    hooked.deliver(1, ALERT);
+    let texts = hooked.texts(1);
+    assert_eq!(texts[..2], [ALERT_TEXT, "up"]);
+    assert!(texts.last().unwrap().starts_with("(cut here: at least "));
+}
+
+#[test]
+fn a_refusal_needs_no_body_and_reaches_a_sender_that_still_writes() {
+    let hooked = Hooked::start(Cluster::of(1));
+    let to = hooked.address(1);
+    let wrong = format!("POST {}x", hooked.path);
+    let mut waiting = TcpStream::connect(to).unwrap();
+    waiting.set_read_timeout(Some(SOON)).unwrap();
+    write!(waiting, "{wrong} HTTP/1.1\r\nContent-Length: 20000000\r\n\r\n").unwrap();
+    let mut answer = String::new();
+    waiting.read_to_string(&mut answer).unwrap();
+    assert!(answer.starts_with("HTTP/1.1 404"), "{answer}");
+
+    // More than the sockets' buffers hold.
+    let body = "x".repeat(20_000_000);
+    assert_eq!(request(to, &wrong, "", &body).unwrap().0, 404);
+    let header = format!("Cookie: {}\r\n", "c".repeat(40_000));
+    assert_eq!(request(to, &format!("POST {}", hooked.path), &header, &body).unwrap().0, 431);
+}
+
+#[test]
 fn senders_choose_deduplication_keys_and_no_length_is_refused() {
     let hooked = Hooked::start(Cluster::of(1));
     let to = hooked.address(1);
@@ -99,6 +153,22 @@ fn senders_choose_deduplication_keys_and_no_length_is_refused() {
 }
 
 #[test]
+fn a_long_log_reaches_irc_whole_in_few_lines() {
+    let mut cluster = Cluster::of(1);
+    let [hooks, irc] = [PORT, 6667].map(|port| SocketAddr::from((cluster.host(1), port)));
+    cluster.node(1).start(&["--hooks", &hooks.to_string(), "--irc", &irc.to_string()]);
+    create_ops(&cluster);
+    let mut bob = Irc::register(irc, "bob", "");
+    bob.ask("JOIN #ops", " 366 ");
+    let url = cluster.done(&["hook", "add", "#ops", "--name", "alerts"]);
+    let log: String = (0..1000).map(|n| format!("line-{n}\n")).collect();
+    deliver(hooks, url[url.find("/hooks/").unwrap()..].trim(), "", &log);
+    let lines = privmsg_texts(&bob.until("line-999")).join("\n");
+    assert!(lines.lines().count() < 60, "{lines}");
+    assert!(lines.split_whitespace().filter(|word| *word != "↵").eq(log.lines()), "{lines}");
+}
+
+#[test]
 fn hooks_are_listed_and_revoked_and_mistakes_are_explained() {
     let hooked = Hooked::start(Cluster::of(1));
     let cluster = &hooked.cluster;
@@ -113,6 +183,7 @@ fn hooks_are_listed_and_revoked_and_mistakes_are_explained() {
         (format!("POST {path}?window=soon"), "", "text", 400),
         (format!("POST {path}"), "Content-Encoding: gzip\r\n", "text", 415),
         (format!("POST {path}"), "Content-Encoding: identity, X-GZIP\r\n", "text", 415),
+        (format!("POST {path}"), "Content-Encoding: br\r\n", "text", 415),
         (format!("POST {path}"), "Content-Type: text/plain; charset=utf-32\r\n", "t\0\0\0", 415),
         (format!("POST {path}x"), "Expect: 100-continue\r\n", "", 404),
     ] {

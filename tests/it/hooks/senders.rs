@@ -1,7 +1,8 @@
-//! Real senders: curl over TLS, and Prometheus with Alertmanager.
+//! Real senders: curl over TLS, Apprise, slack_sdk, and Prometheus with Alertmanager.
 
 use super::{Hooked, PORT, SOON};
-use crate::harness::{Cluster, Guard, signal, wait_until};
+use crate::harness::{Cluster, Guard, ends, signal, wait_until};
+use crate::support::project;
 use serde_json::json;
 use std::fs::{self, File};
 use std::path::Path;
@@ -39,6 +40,48 @@ fn curl_posts_over_tls_before_and_after_a_renewal() {
     wait_until(SOON, "the log names the reason", is_logged);
     let messages = hooked.reader.wait_for(2, SOON);
     assert!(messages.iter().map(|message| &message.text).eq(["first", "second"]), "{messages:?}");
+}
+
+/// The messages that a Python library's posts become.
+fn posts_of(library: &str) -> Vec<String> {
+    let hooked = Hooked::start(Cluster::of(1));
+    let mut python = Command::new("python3");
+    python.arg(project().join("tests/it/hooks/python_senders.py")).args([library, &hooked.url]);
+    python.env_clear().env("PATH", std::env::var_os("PATH").unwrap());
+    python.env("PYTHONPATH", project().join("target/tools/senders"));
+    ends(&python.current_dir(hooked.cluster.home()).output().unwrap(), 0);
+    hooked.texts(1)
+}
+
+#[test]
+#[ignore = "needs Apprise and slack_sdk: tests/all"]
+fn apprise_posts_in_six_formats() {
+    let expected = [
+        "[FAILURE] json\ndb1 & db2: 97% voll",
+        "[FAILURE] json\ndb1 & db2: 97% voll\nfile: df.txt (text/plain, 8 bytes, omitted)",
+        "[FAILURE] form\ndb1 & db2: 97% voll",
+        "[FAILURE] form\ndb1 & db2: 97% voll\nfilename: df.txt\nfile01: no space",
+        "(Apprise) mmost\ndb1 & db2: 97% voll",
+        "🔴 slack\ndb1 & db2: 97% voll\nApprise",
+        "🔴 discord\ndb1 & db2: 97% voll\nApprise (https://github.com/caronc/apprise)",
+        "failure\nworkflows\ndb1 & db2: 97% voll",
+    ];
+    let mut posts = posts_of("apprise");
+    let (slack, time) = posts[5].rsplit_once(" · ").unwrap();
+    assert!(time.ends_with(" UTC"), "{time}");
+    posts[5] = slack.to_owned();
+    assert_eq!(posts, expected);
+}
+
+#[test]
+#[ignore = "needs Apprise and slack_sdk: tests/all"]
+fn slack_sdk_posts_texts_blocks_and_attachments() {
+    let expected = [
+        "@all **db1** is down",
+        "Deploy failed\n❌ Run 81 (https://ci.example.org/81)\n**Branch** main",
+        "🟢 mail & jobs\nLength: 0",
+    ];
+    assert_eq!(posts_of("slack_sdk"), expected);
 }
 
 /// Runs a program with this configuration, in JSON, which is YAML too.
@@ -104,8 +147,8 @@ fn prometheus_raises_and_resolves_an_alert() {
     let mut texts = hooked.texts(1);
     texts.sort();
     let beginnings = [
-        "(Alertmanager) [FIRING:1]",
-        "(Alertmanager) [RESOLVED]",
+        "(Alertmanager) 🔴 [FIRING:1]",
+        "(Alertmanager) 🟢 [RESOLVED]",
         "[FIRING] DiskFull (severity=page)\n97% used\nsince ",
         "[RESOLVED] DiskFull (severity=page)\n97% used\nafter ",
     ];

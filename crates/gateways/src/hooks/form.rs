@@ -10,6 +10,8 @@ use memchr::memmem;
 
 /// The fields in which Slack and Discord take their JSON.
 const PAYLOADS: [&str; 2] = ["payload", "payload_json"];
+/// Uptime Kuma's field for it. Other senders may put a file there.
+const DATA: &str = "data";
 
 struct Form {
     parser: Parser,
@@ -41,7 +43,7 @@ pub(super) fn read(request: &Request, charset: &'static Encoding) -> Option<Valu
 
 impl Form {
     fn add(&mut self, name: String, text: String) -> Option<()> {
-        if PAYLOADS.contains(&name.as_str())
+        if (PAYLOADS.contains(&name.as_str()) || name == DATA)
             && let Some(payload) = self.parser.object(&text)
         {
             self.fields.extend(payload.into_fields());
@@ -92,9 +94,10 @@ fn is_encoded(body: &[u8]) -> bool {
     let is_text =
         |name: &[u8]| name == b"text" || PLAIN_TEXTS.iter().any(|it| it.as_bytes() == name);
     let has_escapes = body.iter().any(|byte| matches!(byte, b'%' | b'+'));
+    let has_several = pairs(body).filter(|(_, value)| !value.is_empty()).nth(1).is_some();
     !body.iter().any(u8::is_ascii_whitespace)
         && body.split(|byte| *byte == b'&').all(|pair| pair.is_empty() || is_pair(pair))
-        && (has_escapes || pairs(body).any(|(name, _)| is_text(name)))
+        && (has_escapes || has_several || pairs(body).any(|(name, _)| is_text(name)))
 }
 
 fn pairs(body: &[u8]) -> impl Iterator<Item = (&[u8], &[u8])> {

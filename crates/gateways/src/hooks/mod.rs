@@ -3,27 +3,39 @@
 
 mod alerts;
 mod charset;
+mod colour;
+mod discord;
 pub mod duplicates;
 mod form;
+pub mod gzip;
 mod hashing;
+mod list;
 mod request;
 pub mod secret;
+mod senders;
 mod slack;
 pub mod split;
+mod styles;
+mod teams;
 mod texts;
+mod titled;
 mod value;
 
 #[cfg(test)]
 mod tests;
 
 pub use hashing::hash;
-pub use request::{Key, Post, Request, Unreadable};
+pub use request::{KEPT_BYTES, Key, Post, Request, Unreadable};
 
 use hashing::combine;
 use rustchat_chat::limits;
-use texts::{PLAIN_TEXTS, join};
-
+use texts::join;
 use value::{Parser, Value};
+
+/// Each returns `None` for a document in another format. Teams and Apprise come before Slack, since
+/// they have `attachments`, too.
+const FORMATS: [fn(&Value) -> Option<String>; 6] =
+    [alerts::read, teams::read, titled::read_apprise, slack::read, discord::read, titled::read];
 
 /// Reads a request. A body in an unknown format is shown as it is, because refusing it would lose
 /// the alert.
@@ -33,19 +45,15 @@ pub fn read(request: &Request) -> Result<Post, Unreadable> {
         .ok_or(Unreadable::UnknownCharset)?;
     let body = charset::decode(&request.body, charset);
     // The content type does not decide: `curl -d` declares every body a form without encoding it.
-    let json = Parser::new().object(body.strip_prefix("payload=").unwrap_or(&body));
-    let (text, key) = if let Some(json) = json {
-        read_document(&json, Value::json)
-    } else if let Some(form) = form::read(request, charset) {
-        read_document(&form, Value::take_rest)
-    } else {
-        (body, Key::Content(hash([&request.body[..], charset.name().as_bytes()])))
+    let json = Parser::new().body(body.strip_prefix("payload=").unwrap_or(&body));
+    let (text, key) = match json.or_else(|| form::read(request, charset)) {
+        Some(document) => read_document(&document, request),
+        None => {
+            let key = Key::Content(hash([&request.body[..], charset.name().as_bytes()]));
+            (join([&request.event, &body], "\n"), key)
+        }
     };
-    let mut text = text.replace("\r\n", "\n");
-    if !request.event.is_empty() {
-        text.insert_str(0, &format!("{}\n", request.event));
-    }
-    let parts = split::into_entry(text.trim_matches('\n'), request.dropped);
+    let parts = split::into_entry(text.replace("\r\n", "\n").trim_matches('\n'), request);
     if parts.is_empty() {
         return Err(Unreadable::NoText);
     }
@@ -59,25 +67,17 @@ pub fn read(request: &Request) -> Result<Post, Unreadable> {
     Ok(Post { texts, key })
 }
 
-/// The text of a known format with the fields that it has left over, or else what `whole` makes of
-/// the document.
-fn read_document(document: &Value, whole: fn(&Value) -> String) -> (String, Key) {
+/// The text of a known sender or format, with the fields that it has left over.
+fn read_document(document: &Value, request: &Request) -> (String, Key) {
     let key = alerts::key(document).unwrap_or_else(|| Key::Content(document.digest(&[])));
-    let known =
-        alerts::read(document).or_else(|| slack::read(document)).or_else(|| titled(document));
-    let text = match known {
-        // The end of a long text may be cut.
-        Some(text) if text.len() > limits::BODY_BYTES => join([document.take_rest(), text], "\n"),
-        Some(text) => join([text, document.take_rest()], "\n"),
-        None if document.has_rest() => whole(document),
-        None => String::new(),
-    };
-    (text, key)
-}
-
-/// Title and text in the formats of Discord and of push services.
-fn titled(document: &Value) -> Option<String> {
-    let text = PLAIN_TEXTS.iter().map(|name| &document[*name]).find(|text| text.is_text())?;
-    document.skip(&["tts", "wait", "avatar_url", "allowed_mentions"]);
-    Some(join([document["title"].take(), text.take_untrimmed()], "\n"))
+    if let Some(summary) = senders::read(document, request) {
+        return (summary, key);
+    }
+    let event = &request.event;
+    let text = FORMATS.iter().find_map(|read| read(document)).unwrap_or_default();
+    let rest = list::rest(document);
+    // The end of a long text may be cut.
+    let parts: [&str; 3] =
+        if text.len() > limits::BODY_BYTES { [event, &rest, &text] } else { [event, &text, &rest] };
+    (join(parts, "\n"), key)
 }

@@ -1,5 +1,8 @@
 //! A webhook request, and what is read from it.
 
+/// Bytes of a body that are kept: a group of several thousand alerts. The rest is only hashed.
+pub const KEPT_BYTES: usize = 4 * 1024 * 1024;
+
 /// What matters of an HTTP request.
 #[derive(Default)]
 pub struct Request {
@@ -7,13 +10,17 @@ pub struct Request {
     pub body: Vec<u8>,
     /// Bytes of the body that were dropped.
     pub dropped: usize,
-    /// A hash of those bytes and of the query, which are not shown.
+    /// The body is the beginning of a compressed one, whose length is unknown.
+    pub is_partly_unpacked: bool,
+    /// A hash of the query and of the body's missing part, which are not shown.
     pub unshown: u64,
     pub content_type: String,
     /// The header that names the kind of event, as `name: value`; empty if there is none.
     pub event: String,
     /// The secret part of the URL.
     pub token: String,
+    /// The summary of a known sender's event is followed by its other fields.
+    pub shows_all_fields: bool,
 }
 
 /// The content of a request.
@@ -41,4 +48,5 @@ pub enum Key {
 pub enum Unreadable {
     NoText,
     UnknownCharset,
+    InvalidGzip,
 }

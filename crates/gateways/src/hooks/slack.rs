@@ -1,6 +1,8 @@
 //! Slack's format for incoming webhooks: text, blocks and attachments.
 
-use super::texts::{adds_to, join};
+use super::colour;
+use super::styles::{emoji, with_emoji, with_slack_bold, without_mention_of_all};
+use super::texts::{adds_to, join, link, utc, with_name};
 use super::value::Value;
 use jiff::Timestamp;
 
@@ -42,10 +44,13 @@ pub(super) fn read(message: &Value) -> Option<String> {
     }
     // Slack has no title, but senders for other chats put one beside the text.
     let text = join([element(&message["title"]), text], "\n");
-    match message["username"].take() {
-        "" => Some(text),
-        name => Some(format!("({name}) {text}")),
-    }
+    let text = with_name(message["username"].take(), text);
+    // Some senders choose the icon by the state.
+    let Some(icon) = emoji(message["icon_emoji"].peek().trim_matches(':')) else {
+        return Some(text);
+    };
+    message.skip(&["icon_emoji"]);
+    Some(format!("{icon} {text}"))
 }
 
 fn attachment(attachment: &Value) -> String {
@@ -54,8 +59,8 @@ fn attachment(attachment: &Value) -> String {
         pair.skip(&["short"]);
         join([element(&pair["title"]), element(&pair["value"])], ": ")
     };
+    let pretext = text("pretext");
     let content = [
-        text("pretext"),
         link(&text("author_name"), attachment["author_link"].take()),
         link(&text("title"), attachment["title_link"].take()),
         text("text"),
@@ -64,7 +69,8 @@ fn attachment(attachment: &Value) -> String {
     ];
     let content = join(content, "\n");
     let mut fallback = text("fallback");
-    if !content.is_empty() && !adds_to(&fallback, [content.as_str()]) {
+    let has_text = !pretext.is_empty() || !content.is_empty();
+    if has_text && !adds_to(&fallback, [pretext.as_str(), &content]) {
         fallback.clear();
     }
     attachment.skip(&["mrkdwn_in", "author_icon", "footer_icon"]);
@@ -75,7 +81,8 @@ fn attachment(attachment: &Value) -> String {
         text("image_url"),
         join([text("footer"), time(&attachment["ts"])], " · "),
     ];
-    join([join(lines, "\n"), attachment.take_rest()], "\n")
+    let shown = join([colour::take_sign(&attachment["color"]), &join(lines, "\n")], " ");
+    join([pretext, shown, attachment.take_rest()], "\n")
 }
 
 fn all(elements: &Value, between: &str) -> String {
@@ -92,7 +99,10 @@ fn element(value: &Value) -> String {
     let inner = |between| all(&value["elements"], between);
     let shown = match value["type"].peek() {
         "divider" => "---".to_owned(),
-        "plain_text" => unescape(field("text")),
+        "plain_text" => {
+            let text = without_mention_of_all(&unescape(field("text")));
+            if value["emoji"].peek() == "false" { text } else { with_emoji(&text) }
+        }
         "text" | "raw_text" | "markdown" => value["text"].take_untrimmed().to_owned(),
         "button" if value["url"].peek().is_empty() => format!("[{}]", text("text")),
         "button" | "link" => link(&text("text"), field("url")),
@@ -101,7 +111,7 @@ fn element(value: &Value) -> String {
             let title = link(&join([text("title"), text("alt_text")], ": "), field("video_url"));
             join([title, text("description")], "\n")
         }
-        "emoji" => format!(":{}:", field("name")),
+        "emoji" => with_emoji(&format!(":{}:", field("name"))),
         "user" => format!("@{}", field("user_id")),
         "usergroup" => format!("@{}", field("usergroup_id")),
         "channel" => format!("#{}", field("channel_id")),
@@ -136,16 +146,18 @@ fn element(value: &Value) -> String {
 
 /// A time in seconds since 1970. Anything else is not taken.
 fn time(seconds: &Value) -> String {
-    let time = seconds.peek().parse().ok().and_then(|it| Timestamp::from_second(it).ok());
+    let whole = seconds.peek().split('.').next().unwrap_or_default();
+    let time = whole.parse().ok().and_then(|it| Timestamp::from_second(it).ok());
     time.map_or_else(String::new, |time| {
         seconds.take();
-        time.strftime("%F %T UTC").to_string()
+        utc(time)
     })
 }
 
-/// Resolves `<url|label>`, `<!here>` and the like. Other angle brackets stay: few senders escape
-/// them.
+/// Resolves styles, `<url|label>`, `<!here>` and the like. Other angle brackets stay: few senders
+/// escape them.
 fn markup(text: &str) -> String {
+    let text = with_slack_bold(&with_emoji(text));
     let mut parts = text.split('<');
     let mut plain = parts.next().unwrap_or_default().to_owned();
     for part in parts {
@@ -170,14 +182,6 @@ fn tag(tag: &str) -> Option<String> {
             Some(link(label, target))
         }
         _ => None,
-    }
-}
-
-fn link(label: &str, url: &str) -> String {
-    match (label, url) {
-        ("", only) | (only, "") => only.to_owned(),
-        _ if label == url => url.to_owned(),
-        _ => format!("{label} ({url})"),
     }
 }
 

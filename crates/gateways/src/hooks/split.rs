@@ -1,5 +1,6 @@
 //! Splits a long text into messages.
 
+use super::request::Request;
 use rustchat_chat::limits;
 
 /// Maximum number of messages in a post. Together with the truncation note they fit into one log
@@ -20,13 +21,14 @@ pub fn parts(mut rest: &str) -> impl Iterator<Item = &str> {
     all.filter(|part| !part.is_empty())
 }
 
-/// The parts that fit into a log entry, and a note if there is more. `dropped` is the number of
-/// bytes that were already cut from the text.
-pub(super) fn into_entry(text: &str, dropped: usize) -> Vec<String> {
+/// The parts that fit into a log entry, and a note if the text or its request had more.
+pub(super) fn into_entry(text: &str, request: &Request) -> Vec<String> {
     let mut parts = parts(text);
     let mut texts: Vec<_> = parts.by_ref().take(MESSAGES).map(str::to_owned).collect();
-    let cut = parts.map(str::len).sum::<usize>().saturating_add(dropped);
-    if cut > 0 {
+    let cut = parts.map(str::len).sum::<usize>().saturating_add(request.dropped);
+    if request.is_partly_unpacked {
+        texts.push(format!("(cut here: at least {cut} more bytes were left out)"));
+    } else if cut > 0 {
         texts.push(format!("(cut here: {cut} more bytes were left out)"));
     }
     texts

@@ -1,5 +1,6 @@
 //! Puts a message's text together from the fields of a request.
 
+use jiff::Timestamp;
 use std::collections::BTreeSet;
 
 /// The fields in which other chats and push services take a text without markup.
@@ -38,4 +39,21 @@ pub(super) fn join(parts: impl IntoIterator<Item = impl AsRef<str>>, between: &s
         joined.push_str(part.as_ref());
     }
     joined
+}
+
+pub(super) fn link(label: &str, url: &str) -> String {
+    match (label, url) {
+        ("", only) | (only, "") => only.to_owned(),
+        _ if label == url => url.to_owned(),
+        _ => format!("{label} ({url})"),
+    }
+}
+
+/// Puts the name that a sender has chosen before its text, since the message comes from the bot.
+pub(super) fn with_name(name: &str, text: String) -> String {
+    if name.is_empty() { text } else { format!("({name}) {text}") }
+}
+
+pub(super) fn utc(time: Timestamp) -> String {
+    time.strftime("%F %T UTC").to_string()
 }

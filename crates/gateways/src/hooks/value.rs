@@ -78,6 +78,17 @@ impl Value {
         }
     }
 
+    /// The items of a list, or else the value itself.
+    pub(super) fn items_or_self(&self) -> &[Self] {
+        if let Kind::List(items) = &self.kind { items } else { std::slice::from_ref(self) }
+    }
+
+    /// Whether this is a single value or a list of them, which a reader takes for one field.
+    pub(super) fn is_leaf(&self) -> bool {
+        let is_nested = |item: &Self| matches!(item.kind, Kind::List(_) | Kind::Object(_));
+        !self.items_or_self().iter().any(is_nested)
+    }
+
     /// A string, number or boolean as text; empty for anything else.
     pub(super) fn peek(&self) -> &str {
         if let Kind::Text(text) | Kind::Literal(text) = &self.kind { text.trim() } else { "" }
@@ -97,8 +108,12 @@ impl Value {
     /// Leaves these fields out of the rest, because they say nothing about the event.
     pub(super) fn skip(&self, names: &[&str]) {
         for name in names {
-            self[*name].taken.store(true, Ordering::Relaxed);
+            self[*name].skip_whole();
         }
+    }
+
+    pub(super) fn skip_whole(&self) {
+        self.taken.store(true, Ordering::Relaxed);
     }
 
     /// Whether a value that is not blank was neither taken nor skipped.
@@ -111,25 +126,41 @@ impl Value {
         }
     }
 
+    /// The number of [leaves](Self::is_leaf) that have a rest.
+    pub(super) fn count_rest(&self) -> usize {
+        match &self.kind {
+            _ if self.is_leaf() => self.has_rest().into(),
+            _ if self.taken.load(Ordering::Relaxed) => 0,
+            Kind::List(items) => items.iter().map(Self::count_rest).sum(),
+            _ => self.fields().iter().map(|(_, value)| value.count_rest()).sum(),
+        }
+    }
+
     /// Takes the remaining fields of an object, as lines of `name: value`.
     pub(super) fn take_rest(&self) -> String {
         let lines = self.rest_of_fields("\n");
         for (_, value) in self.fields() {
-            value.taken.store(true, Ordering::Relaxed);
+            value.skip_whole();
         }
         lines
     }
 
     fn rest_of_fields(&self, between: &str) -> String {
         let rest = self.fields().iter().filter(|(_, value)| value.has_rest());
-        let pair = |(name, value): &Field| {
-            let text = if is_secret(name, value) { secret::MASK.to_owned() } else { value.rest() };
-            format!("{name}: {text}")
-        };
-        join(rest.map(pair), between)
+        join(rest.map(|(name, value)| format!("{name}: {}", value.rest_as(name))), between)
     }
 
-    fn rest(&self) -> String {
+    /// The rest of a field with this name, masked if it is a secret.
+    pub(super) fn rest_as(&self, name: &str) -> String {
+        if self.is_text() && secret::is_credential(name, self.peek()) {
+            secret::MASK.to_owned()
+        } else {
+            self.rest()
+        }
+    }
+
+    /// The values that were neither taken nor skipped, in a compact form.
+    pub(super) fn rest(&self) -> String {
         match &self.kind {
             Kind::Object(_) => format!("{{{}}}", self.rest_of_fields(", ")),
             Kind::List(items) => {
@@ -137,22 +168,6 @@ impl Value {
                 format!("[{}]", join(rest, ", "))
             }
             _ => self.peek().to_owned(),
-        }
-    }
-
-    /// The whole value as compact JSON.
-    pub(super) fn json(&self) -> String {
-        let quoted = |text: &str| serde_json::to_string(text).unwrap_or_default();
-        let pair = |(name, value): &Field| {
-            let json = if is_secret(name, value) { quoted(secret::MASK) } else { value.json() };
-            format!("{}:{json}", quoted(name))
-        };
-        match &self.kind {
-            Kind::Null => "null".to_owned(),
-            Kind::Literal(literal) => literal.clone(),
-            Kind::Text(text) => quoted(text),
-            Kind::List(items) => format!("[{}]", join(items.iter().map(Self::json), ",")),
-            Kind::Object(fields) => format!("{{{}}}", join(fields.iter().map(pair), ",")),
         }
     }
 
@@ -174,10 +189,6 @@ impl Value {
             }
         }
     }
-}
-
-fn is_secret(name: &str, value: &Value) -> bool {
-    value.is_text() && secret::is_credential(name, value.peek())
 }
 
 fn without_alertmanager_host(text: &str) -> Cow<'_, str> {
@@ -220,6 +231,12 @@ impl Parser {
             }
         }
         Value::new(Kind::Object(fields))
+    }
+
+    /// `None` unless `json` is an object, or a list with objects.
+    pub(super) fn body(&mut self, json: &str) -> Option<Value> {
+        let has_objects = |list: &Value| list.items().iter().any(Value::is_object);
+        self.object(json).or_else(|| self.json(json, '[').filter(has_objects))
     }
 
     /// `None` unless `json` is an object.

@@ -20,7 +20,7 @@ use std::convert::Infallible;
 use std::io;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, SetOnce};
 use tokio::time::sleep;
 use tokio_util::task::TaskTracker;
 
@@ -93,10 +93,10 @@ pub(super) async fn accept(
 }
 
 async fn serve(hooks: &Hooks, stream: TcpStream, slot: Slot) -> io::Result<()> {
-    let admitted = &Notify::new();
+    let admitted = &SetOnce::new();
     let from = stream.peer_addr()?.ip();
     let exchange = async {
-        let stream = TokioIo::new(hooks.listener.handshake(stream).await?);
+        let mut stream = hooks.listener.handshake(stream).await?;
         let service = service_fn(move |request| async move {
             let result = request::handle(hooks, request, admitted).await;
             if let Err(why @ (Rejection::Unknown | Rejection::Refused(_))) = result {
@@ -107,12 +107,18 @@ async fn serve(hooks: &Hooks, stream: TcpStream, slot: Slot) -> io::Result<()> {
         let mut http = hyper::server::conn::http1::Builder::new();
         // A sender that does not wait for the answer has still sent its alert.
         http.keep_alive(false).half_close(true).max_buf_size(HEADER_BYTES);
-        http.serve_connection(stream, service).await.map_err(io::Error::other)
+        let served = http.serve_connection(TokioIo::new(&mut stream), service).await;
+        if !admitted.initialized() {
+            // A wrong URL or a header that is too long is answered at once. Closing while the
+            // sender still writes would reset the connection and lose that answer.
+            tokio::io::copy(&mut stream, &mut tokio::io::sink()).await.ok();
+        }
+        served.map_err(io::Error::other)
     };
     let deadline = async {
         tokio::select! {
             () = slot.lost() => return,
-            () = admitted.notified() => {}
+            _ = admitted.wait() => {}
         }
         sleep(REQUEST_TIME).await;
     };

@@ -17,8 +17,10 @@ pub(super) enum Rejection {
     Refused(Refusal),
     #[error("send the message with POST")]
     Method,
-    #[error("send the body without compression")]
+    #[error("send the body without compression, or with gzip")]
     Encoding,
+    #[error("the body is not valid gzip, or is compressed twice")]
+    Gzip,
     #[error("the charset in Content-Type is not known: send the body as UTF-8")]
     Charset,
     #[error("window must be a number of seconds from 0 to 86400")]
@@ -46,6 +48,7 @@ impl From<Unreadable> for Rejection {
         match why {
             Unreadable::NoText => Self::Empty,
             Unreadable::UnknownCharset => Self::Charset,
+            Unreadable::InvalidGzip => Self::Gzip,
         }
     }
 }
@@ -56,7 +59,7 @@ impl Rejection {
             Self::Unknown => StatusCode::NOT_FOUND,
             Self::Refused(_) => StatusCode::FORBIDDEN,
             Self::Method => StatusCode::METHOD_NOT_ALLOWED,
-            Self::Encoding | Self::Charset => StatusCode::UNSUPPORTED_MEDIA_TYPE,
+            Self::Encoding | Self::Gzip | Self::Charset => StatusCode::UNSUPPORTED_MEDIA_TYPE,
             Self::Window | Self::Empty | Self::Incomplete => StatusCode::BAD_REQUEST,
             Self::Busy | Self::NoMajority | Self::DiskFull => StatusCode::SERVICE_UNAVAILABLE,
         }

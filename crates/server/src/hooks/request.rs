@@ -8,32 +8,23 @@ use axum::http::{HeaderMap, Method, Request, header};
 use http_body_util::BodyExt;
 use hyper::body::Incoming;
 use rustchat_gateways::hooks::secret::{self, Credential};
-use rustchat_gateways::hooks::{Key, Post, hash};
+use rustchat_gateways::hooks::{KEPT_BYTES, Key, Post, gzip, hash};
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::{Notify, SemaphorePermit};
+use tokio::sync::{SemaphorePermit, SetOnce};
 
-/// Bytes of a body that are kept: a group of several thousand alerts. The rest is only hashed.
-const BODY_BYTES: usize = 4 * 1024 * 1024;
 const LONGEST_WINDOW: Duration = Duration::from_secs(86_400);
 
-/// Posts the request's message. Notifies `admitted` once its URL is found valid.
+/// Posts the request's message. Sets `admitted` once its URL is found valid.
 pub(super) async fn handle(
     hooks: &Hooks,
     request: Request<Incoming>,
-    admitted: &Notify,
+    admitted: &SetOnce<()>,
 ) -> Result<(), Rejection> {
     let (head, mut body) = request.into_parts();
-    let admission = admit(hooks, &head).await;
-    let result = match &admission {
-        Ok((credential, _)) => {
-            admitted.notify_one();
-            execute(hooks, *credential, &head, &mut body).await
-        }
-        // Reading the body would ask the sender for it.
-        Err(rejection) if head.headers.contains_key(header::EXPECT) => return Err(*rejection),
-        Err(rejection) => Err(*rejection),
-    };
+    let (credential, _permit) = admit(hooks, &head).await?;
+    admitted.set(()).ok();
+    let result = execute(hooks, credential, &head, &mut body).await;
     // Closing with unread input would reset the connection and lose the answer.
     while let Some(Ok(_)) = body.frame().await {}
     result
@@ -57,9 +48,6 @@ async fn execute(
     head: &Parts,
     body: &mut Incoming,
 ) -> Result<(), Rejection> {
-    if is_compressed(&head.headers) {
-        return Err(Rejection::Encoding);
-    }
     let window = window(head.uri.query().unwrap_or_default())?;
     let (mut post, _memory) = read(hooks, head, body).await?;
     if let Some(key) = head.headers.get("idempotency-key").filter(|key| !key.is_empty()) {
@@ -68,25 +56,28 @@ async fn execute(
     publish(hooks, credential, post, window).await
 }
 
-/// Whether the body has any content coding. Some senders put their charset into that header.
-fn is_compressed(headers: &HeaderMap) -> bool {
+/// Whether the body is declared as gzip. Any other compression is refused. Some senders put their
+/// charset into that header.
+fn is_gzip(headers: &HeaderMap) -> Result<bool, Rejection> {
     let values = headers.get_all(header::CONTENT_ENCODING).iter();
-    let mut codings = values.flat_map(|value| value.as_bytes().split(|byte| *byte == b','));
-    codings.any(|coding| {
-        let coding = coding.trim_ascii().to_ascii_lowercase();
-        let is_charset = encoding_rs::Encoding::for_label(&coding).is_some();
-        let is_plain = matches!(
-            &coding[..],
-            b"" | b"identity" | b"none" | b"binary" | b"7bit" | b"8bit" | b"chunked"
-        );
-        !(is_charset || is_plain)
-    })
+    let mut is_gzip = false;
+    for coding in values.flat_map(|value| value.as_bytes().split(|byte| *byte == b',')) {
+        match &coding.trim_ascii().to_ascii_lowercase()[..] {
+            b"gzip" | b"x-gzip" => is_gzip = true,
+            b"" | b"identity" | b"none" | b"binary" | b"7bit" | b"8bit" | b"chunked" => {}
+            charset if encoding_rs::Encoding::for_label(charset).is_some() => {}
+            _ => return Err(Rejection::Encoding),
+        }
+    }
+    Ok(is_gzip)
 }
 
 /// The header that says what happened, such as `X-GitHub-Event`. The bodies of two kinds of events
 /// can be the same.
 fn event(headers: &HeaderMap) -> Option<String> {
-    let names_event = |name: &str| name.ends_with("-event") || name == "x-event-key";
+    let names_event = |name: &str| {
+        name.ends_with("-event") || matches!(name, "x-event-key" | "sentry-hook-resource")
+    };
     let (name, value) = headers.iter().find(|(name, _)| names_event(name.as_str()))?;
     Some(format!("{name}: {}", String::from_utf8_lossy(value.as_bytes())))
 }
@@ -105,6 +96,7 @@ async fn read<'a>(
     head: &Parts,
     body: &mut Incoming,
 ) -> Result<(Post, SemaphorePermit<'a>), Rejection> {
+    let is_gzip = is_gzip(&head.headers)?;
     let reserve = |bytes: usize| {
         let bytes = u32::try_from(bytes).map_err(|_| Rejection::Busy)?;
         hooks.bodies.try_acquire_many(bytes).map_err(|_| Rejection::Busy)
@@ -115,7 +107,7 @@ async fn read<'a>(
     let mut overflow = blake3::Hasher::new();
     while let Some(frame) = body.frame().await {
         let data = frame.map_err(|_| Rejection::Incomplete)?.into_data().unwrap_or_default();
-        let (fits, over) = data.split_at(data.len().min(BODY_BYTES - content.len()));
+        let (fits, over) = data.split_at(data.len().min(KEPT_BYTES - content.len()));
         memory.merge(reserve(fits.len())?);
         content.extend_from_slice(fits);
         overflow.update(over);
@@ -127,6 +119,8 @@ async fn read<'a>(
     let request = rustchat_gateways::hooks::Request {
         body: content,
         dropped,
+        is_partly_unpacked: false,
+        shows_all_fields: query.clone().any(|pair| pair == "fields=all"),
         unshown: hash(query.chain([overflow.finalize().to_hex().as_str()])),
         content_type: String::from_utf8_lossy(content_type.unwrap_or_default()).into_owned(),
         event: event(&head.headers).unwrap_or_default(),
@@ -135,7 +129,11 @@ async fn read<'a>(
     let turn = Arc::clone(&hooks.parser).acquire_owned().await;
     let parsed = rustchat_os::threads::spawn_blocking(move || {
         let _turn = turn;
-        rustchat_gateways::hooks::read(&request)
+        rustchat_gateways::hooks::read(&gzip::unpack(request, is_gzip)?)
     });
-    Ok((parsed.await.map_err(|_| Rejection::Busy)??, memory))
+    let post = parsed.await.map_err(|_| Rejection::Busy)??;
+    // The texts of a compressed body are larger than it.
+    let text_bytes: usize = post.texts.iter().map(String::len).sum();
+    memory.merge(reserve(text_bytes.saturating_sub(memory.num_permits()))?);
+    Ok((post, memory))
 }

@@ -161,8 +161,8 @@ impl Hook {
                 json(json!({ "message": "disk full", "host": mark }), mark)
             }
             Shape::Colour => {
-                let mark = either(["danger", "good"]);
-                json(json!({ "attachments": [{ "text": "disk", "color": mark }] }), mark)
+                let (colour, sign) = pick([("danger", "🔴"), ("good", "🟢")]).unwrap();
+                json(json!({ "attachments": [{ "text": "disk", "color": colour }] }), sign.into())
             }
             Shape::Link => {
                 let mark = either(["shop", "blog"]);

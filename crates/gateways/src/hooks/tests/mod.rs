@@ -1,5 +1,8 @@
 //! Payloads that follow the senders' documented schemas, and seeded property tests.
 
+mod senders;
+mod unknown;
+
 use super::duplicates::{Identity, identify};
 use super::*;
 use base64::Engine;
@@ -11,7 +14,15 @@ use rustchat_chat::write::RecentPost;
 
 use serde_json::{Value as Json, json};
 
-const PAYLOADS: [&str; 4] = ["alertmanager", "grafana", "slack-attachments", "slack-blocks"];
+const PAYLOADS: [&str; 7] = [
+    "alertmanager",
+    "grafana",
+    "slack-attachments",
+    "slack-blocks",
+    "discord",
+    "teams-message",
+    "teams-adaptive",
+];
 const TOKEN: &str = "q3Zk-8Lw_xT0bVn7RfYc2HsJ9mPa4UeGd6Ki1OtWyNA";
 
 fn file(name: &str, kind: &str) -> String {
@@ -48,8 +59,7 @@ fn payloads_read_the_same_as_json_and_as_forms() {
 
 #[test]
 fn anything_with_a_text_is_shown() {
-    let exact = r#"{"z":123456789012345678901234567890,"a":[1.50,null,{}],"a":"\"]\\"}"#;
-    for same in ["disk 95% full & a+b=c", "load=5", "{\"text\": broken", "[1]", "-- x", exact] {
+    for same in ["disk 95% full & a+b=c", "load=5", "{\"text\": broken", "[1]", "-- x"] {
         assert_eq!(post(same).texts, [same]);
     }
     for (body, text) in [
@@ -119,11 +129,11 @@ fn fields_that_are_not_understood_are_shown() {
     shows(json!({ "host": "db1", "message": "disk full", "note": null }), "disk full\nhost: db1");
     shows(
         json!({ "content": "Alert", "embeds": [{ "title": "db1", "url": "" }], "tts": false }),
-        "Alert\nembeds: [{title: db1}]",
+        "Alert\ndb1",
     );
     shows(
         json!({ "text": "Failed", "sections": [{ "facts": [{ "name": "Host", "value": 1 }] }] }),
-        "Failed\nsections: [{facts: [{name: Host, value: 1}]}]",
+        "Failed\nsections[0].facts[0].name: Host\nsections[0].facts[0].value: 1",
     );
     shows(
         json!({ "alerts": [{ "labels": { "__name__": "up" }, "status": "muted" }], "site": "west" }),
@@ -173,6 +183,7 @@ fn a_new_field_is_shown_and_is_news_wherever_it_is() {
 fn rare_parts_of_slack_and_grafana_are_shown() {
     shows(json!({ "text": "<a://b|c>", "mrkdwn": false }), "<a://b|c>");
     shows(json!({ "attachments": r#"[{"text":"a","fallback":"a on db1"}]"# }), "a\na on db1");
+    shows(json!({ "attachments": [{ "ts": 60.5 }] }), "1970-01-01 00:01:00 UTC");
     let header = json!([{ "type": "header", "text": "Deploy failed" }]).to_string();
     shows(json!({ "text": "Deploy failed!", "blocks": header }), "Deploy failed");
     let elements = json!([
@@ -194,7 +205,49 @@ fn rare_parts_of_slack_and_grafana_are_shown() {
 }
 
 #[test]
+fn styles_of_slack_are_rewritten_but_commands_and_addresses_stay() {
+    for (text, shown) in [
+        ("*db1* is *very down*, (*again*)", "**db1** is **very down**, (**again**)"),
+        (":fire::large_green_circle: *:x: down* :own_logo:", "🔥🟢 **❌ down** :own_logo:"),
+        ("*<a://b|Run 1>*: ok", "**Run 1 (a://b)**: ok"),
+    ] {
+        shows(json!({ "text": text }), shown);
+    }
+    for same in [
+        "rm *.tmp build/* && ls *a/* 2 * 3 * 4 **bold** *two\nlines*",
+        "10:100:15 fe80::a: a://b/:x:/ :x:y",
+        "`*a* :x:`\n```\n*a* :x:\n```",
+    ] {
+        shows(json!({ "text": same }), same);
+    }
+    let quoted = json!([{ "type": "plain_text", "text": "Tell @all :x:", "emoji": false }]);
+    shows(json!({ "blocks": quoted }), "Tell ＠all :x:");
+}
+
+#[test]
+fn colours_become_signs() {
+    for (colour, sign) in [
+        ("danger", "🔴"),
+        ("#E01E5A", "🔴"),
+        ("#ff8c00", "🟠"),
+        ("warning", "🟡"),
+        ("good", "🟢"),
+        ("2eb886", "🟢"),
+        ("#439FE0", "🔵"),
+        ("#90c", "🟣"),
+        ("#345", "⚪"),
+    ] {
+        shows(
+            json!({ "attachments": [{ "color": colour, "text": "db1" }] }),
+            &format!("{sign} db1"),
+        );
+    }
+    shows(json!({ "attachments": [{ "color": "salmon", "text": "db1" }] }), "db1\ncolor: salmon");
+}
+
+#[test]
 fn forms_are_decoded() {
+    assert_eq!(post("host=db1&state=down").texts, ["host: db1\nstate: down"]);
     assert_eq!(post("message=db1+%26+db2&type=info").texts, ["db1 & db2\ntype: info"]);
     assert_eq!(post("text=down").texts, ["down"]);
     assert_eq!(post("a=1%2F2&a=3").texts, ["a: 1/2\na: 3"]);
@@ -255,7 +308,7 @@ fn secrets_are_masked_however_they_are_written() {
         let text = post(STANDARD.encode(format!("{before}{TOKEN}"))).texts.concat();
         assert!(text.contains("[secret]") && text.len() < 20, "{text}");
     }
-    shows(json!({ TOKEN: { "url": TOKEN } }), r#"{"[secret]":{"url":"[secret]"}}"#);
+    shows(json!({ TOKEN: { "url": TOKEN } }), "[secret].url: [secret]");
     let (_, other) = secret::Credential::new(rustchat_chat::scripts::device(1), [7; 32]);
     assert!(post(other).texts[0].ends_with("01/[secret]"));
     shows(
@@ -278,6 +331,8 @@ fn a_body_costs_memory_in_proportion_to_the_largest() {
         filled(&long_name, "0,", 149_000, "0]}"),
         filled("{\"alerts\":[", alert, 9_999, "{\"labels\":{}}]}"),
         filled("{\"alerts\":[", alert, 29_000, "{\"labels\":{}}]}"),
+        filled("{\"text\":\"", "`a` :x: ", usize::MAX, "\"}"),
+        filled("{\"blocks\":{\"type\":\"plain_text\",\"text\":\"", "@a ", usize::MAX, "\"}}"),
         filled("text=a", "&b=c", 200_000, ""),
         filled("{\"a\":", "[", 100_000, &("]".repeat(100_000) + "}")),
     ] {
