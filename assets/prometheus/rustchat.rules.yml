@@ -38,7 +38,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.job }}: fewer voters are up than a majority"
-          action: "start the missing servers; if they are lost permanently: docs/backup.md, recover plan"
+          action: "start the missing servers or their databases; if their data is lost permanently: docs/backup.md, recover plan"
 
       - alert: RustchatNoSpareServer
         expr: >

@@ -95,7 +95,9 @@ pub(super) async fn run(args: &ServeArgs) -> Outcome {
     };
     let first_commands = super::setup::invitations::commands(&running.keys.value)?;
     let shards = watch::Sender::new(running.shards());
-    let config = server_config(args, &running, &data, shards.subscribe());
+    let reload_failed = watch::Sender::new(false);
+    let config =
+        server_config(args, &running, &data, shards.subscribe(), reload_failed.subscribe());
     let config = ServerConfig { keys, first_commands, ..config };
     let (ready, listening) = oneshot::channel();
     let (pulse, pulses) = watch::channel(Liveness::default());
@@ -105,6 +107,7 @@ pub(super) async fn run(args: &ServeArgs) -> Outcome {
         args,
         running,
         shards,
+        reload_failed,
         log,
         manager,
         liveness: pulses,
@@ -164,6 +167,7 @@ struct ServerLoop<'a> {
     args: &'a ServeArgs,
     running: Effective,
     shards: watch::Sender<ShardSettings>,
+    reload_failed: watch::Sender<bool>,
     log: Log,
     manager: Manager,
     liveness: watch::Receiver<Liveness>,
@@ -198,6 +202,7 @@ impl ServerLoop<'_> {
                 }
                 read = finished(&mut reading) => {
                     reading = None;
+                    self.reload_failed.send_replace(read.is_err());
                     reload::apply(&mut self.running, read, &self.log);
                     self.shards.send_replace(self.running.shards());
                     self.manager.reloaded();
@@ -263,6 +268,7 @@ fn server_config(
     running: &Effective,
     data: &Data,
     shards: watch::Receiver<ShardSettings>,
+    reload_failed: watch::Receiver<bool>,
 ) -> ServerConfig {
     let node_config = |node: &Node| raft::NodeConfig {
         node_id: node.node_id,
@@ -299,6 +305,7 @@ fn server_config(
         snapshot_log_bytes: running.settings.snapshot_log_bytes.value,
         log_file_bytes: args.log_file_bytes.unwrap_or(limits::LOG_FILE_BYTES),
         shards,
+        reload_failed,
     }
 }
 

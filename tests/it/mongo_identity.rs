@@ -26,11 +26,13 @@ fn node(cluster: &Cluster, node_id: u32) -> NodeStatus {
     })
 }
 
-/// Files on a server's machine that this test has not put there, without the audit trail.
+/// Files on a server's machine that this test has not put there, without those that may be lost.
 fn beside(cluster: &mut Cluster, node_id: u32) -> Vec<String> {
     let mut found = names(cluster.node(node_id).home());
     let data = &cluster.node(node_id).data;
-    assert!(!data.exists() || names(data) == ["audit"], "{:?}", names(data));
+    let local = if data.exists() { names(data) } else { Vec::new() };
+    let dispensable = ["audit", "database.founded", "events", "votes"];
+    assert!(local.iter().all(|name| dispensable.contains(&name.as_str())), "{local:?}");
     found.retain(|name| !["data", "node-1", "node-2", "node-3"].contains(&name.as_str()));
     let outputs = ["out", "log"].map(|kind| format!("node-{node_id}.{kind}"));
     assert!(outputs.iter().all(|name| found.contains(name)), "{found:?}");

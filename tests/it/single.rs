@@ -44,7 +44,7 @@ fn one_server_without_a_file_is_ready_at_once_and_after_a_restart(stores: Stores
     let (mut child, printed) = start(home.path(), store.as_deref());
     let id = printed.split("cluster_id = \"").nth(1).and_then(|rest| rest.split('"').next());
     let id = id.unwrap_or_else(|| panic!("no id in {printed}"));
-    let in_the_users_directory = home.path().join("data/rustchat/single/1").is_dir();
+    let in_the_users_directory = home.path().join("data/rustchat/single/1/identity").exists();
     assert_eq!(in_the_users_directory, store.is_none());
     child.kill().unwrap();
     child.wait().unwrap();

@@ -93,6 +93,7 @@ mod tests {
             dir: None,
             founders: Founders::default(),
             doubted: false,
+            resumes: false,
             format: 1,
         }
     }

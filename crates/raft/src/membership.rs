@@ -77,7 +77,9 @@ impl MembershipTask {
         let configured = self.ctx.config().nodes.iter().any(|other| other.node_id == node_id);
         if !configured && !members.keys().any(|id| node_id_of(*id) == node_id) {
             return AdmitAnswer::NotNow(format!(
-                "server {node_id} is neither in nodes.conf nor a member: run `rustchat member add`"
+                "server {node_id} is neither in nodes.conf nor a member: run `rustchat member add \
+                 {node_id} {} --client {} --peer {}` on a member",
+                member.host, member.client, member.peer
             ));
         }
         let node = Member { raft_id: 0, ..member.clone() };

@@ -105,7 +105,11 @@ impl Node {
         let ctx = Arc::new(NodeContext::new(config, store, stop, machine.applied()));
         let token = token.child_token();
         let term = ctx.store.vote().map_or(0, |vote| vote.term);
-        ctx.events.record(EventBuilder::new(term, EventKind::Started).text("the server starts"));
+        ctx.events.record(if ctx.config().resumes {
+            EventBuilder::new(term, EventKind::Storage).granted(true).text("the database is back")
+        } else {
+            EventBuilder::new(term, EventKind::Started).text("the server starts")
+        });
 
         let (proposals, queue) = batching::queue();
         let (reader, read_rounds) = quorum_read::reader(Arc::clone(&ctx.consensus));
@@ -338,6 +342,12 @@ impl Node {
         self.inner.ctx.events.after(id)
     }
 
+    /// [`Self::events_after`] for the time after the node's end: it does not keep the store open.
+    pub fn event_pages(&self) -> impl Fn(u64) -> Vec<NodeEvent> + Send + Sync + use<> {
+        let events = Arc::clone(&self.inner.ctx.events);
+        move |id| events.after(id)
+    }
+
     /// Records an administrator's action, or a change in a disk's condition, in the events and the
     /// log.
     pub fn record_event(&self, kind: EventKind, succeeded: bool, text: impl Into<String>) {
@@ -408,8 +418,14 @@ impl NodeInner {
         }
         if let Some(reason) = stop.reason() {
             let term = self.ctx.store.vote().map_or(0, |vote| vote.term);
-            let event = EventBuilder::new(term, EventKind::Stopping).text(reason.to_string());
-            self.ctx.events.record(event);
+            let event = match reason {
+                // The process keeps running.
+                StopReason::Unavailable(_) => {
+                    EventBuilder::new(term, EventKind::Storage).granted(false)
+                }
+                _ => EventBuilder::new(term, EventKind::Stopping),
+            };
+            self.ctx.events.record(event.text(reason.to_string()));
         }
         if matches!(stop.reason(), Some(StopReason::Unavailable(_))) {
             self.token.run_until_cancelled(leader_transfer::transfer_leadership(&self.ctx)).await;

@@ -64,6 +64,9 @@ pub struct NodeStatus {
     pub log_bytes: u64,
     /// Log index of the last snapshot.
     pub snapshot: LogIndex,
+    /// When it was built or received, in milliseconds of UNIX time. At a start, the stored state
+    /// becomes the snapshot.
+    pub snapshot_at_ms: Option<u64>,
     /// Milliseconds since the last message from the leader; `None` on the leader.
     pub heartbeat_age_ms: Option<u64>,
     /// Milliseconds since a majority answered; leader only.

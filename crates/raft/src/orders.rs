@@ -331,7 +331,9 @@ impl MembershipView {
         let moved: BTreeMap<u64, Member> =
             self.raft_ids_of(node_id).iter().filter_map(moved).collect();
         if moved.is_empty() {
-            return Err(format!("there is no server {node_id}; add it with `rustchat member add`"));
+            return Err(format!(
+                "there is no server {node_id}; add it with `rustchat member add {node_id} HOST`"
+            ));
         }
         self.is_free(to)?;
         Ok(moved)

@@ -49,6 +49,8 @@ pub(super) async fn run(ctx: Arc<NodeContext>, status: watch::Sender<NodeStatus>
         record_acknowledged(&ctx);
         let has_leader = now.leader.is_some();
         status.send_if_modified(|old| {
+            let is_new = now.snapshot != old.snapshot;
+            now.snapshot_at_ms = if is_new { Some(now_ms()) } else { old.snapshot_at_ms };
             let changed = *old != now;
             *old = now;
             changed

@@ -4,7 +4,8 @@
 use super::judge::Judgement;
 use super::links::LinkState;
 use super::reason::Reason;
-use super::{NodeReport, shards, space, summary};
+use super::standstill::Standstill;
+use super::{NodeReport, shards, space, summary, upgrade};
 use rustchat_chat::ids::{ClusterId, NodeId};
 use rustchat_wire::code::Role;
 use rustchat_wire::status::{Elections, Event, Load, MemberView, PeerView, Status};
@@ -37,12 +38,14 @@ pub fn document(
     let newest = summary::newest(rows);
     json!({
         "at": time(now_ms),
+        "cause": Standstill::of(rows, judgement).map(|standstill| standstill.reason().code()),
         "cluster": {
             "copy": named.map(|s| s.is_copy),
             "generation": named.map(|s| s.generation),
             "id": named.filter(|s| s.cluster != ClusterId::default()).map(|s| s.cluster.to_string()),
             "name": named.map(|s| s.cluster_name.clone()),
         },
+        "copies_after_upgrade": upgrade::fewer_copies(rows).map(|copies| copies.after),
         "elections": history.map(|s| elections(&s.elections, judgement)),
         "from": from.map(node_id),
         "last_backup": summary::last_backup(rows).map(|(at_ms, from)| json!({
@@ -240,10 +243,7 @@ fn storage(status: &Status) -> Value {
         "applied": status.applied,
         "disk_free_ratio": free_ratio(&status.load),
         "kind": status.store,
-        "ok": status.ready.map(|_| {
-            let gone = Reason::StorageUnavailable.code();
-            !status.reasons.iter().any(|code| code == gone)
-        }),
+        "ok": status.ready.map(|_| !Reason::StorageUnavailable.is_reported_by(status)),
     })
 }
 

@@ -73,6 +73,7 @@ pub fn line(TimelineEntry { at_ms, event }: TimelineEntry<'_>) -> EventLine {
     let tone = match event.kind.known() {
         Some(EventKind::Elected) => LineTone::Good,
         Some(EventKind::NewLeader) if is_about_itself(event) => LineTone::Good,
+        Some(EventKind::Storage) if event.granted == Some(true) => LineTone::Plain,
         Some(
             EventKind::LostLeader
             | EventKind::SteppedDown

@@ -12,7 +12,7 @@ use std::time::Duration;
 
 /// Reasons that a node may report about itself. Codes from newer versions are ignored; their
 /// meaning is in the node's `why` text.
-const SELF_REPORTED: [Reason; 13] = [
+const SELF_REPORTED: [Reason; 15] = [
     Reason::Diverged,
     Reason::PoisonEntry,
     Reason::ApplyBacklog,
@@ -23,6 +23,8 @@ const SELF_REPORTED: [Reason; 13] = [
     Reason::Learner,
     Reason::LogAhead,
     Reason::NoLeader,
+    Reason::NotCreated,
+    Reason::ReloadFailed,
     Reason::SlowDisk,
     Reason::StorageUnavailable,
     Reason::TlsCertExpiring,
@@ -240,11 +242,13 @@ fn of_node(
             // For example a member left over from a recovery. A learner whose promotion an
             // administrator has deferred is no fault: it may not have been started yet.
             reasons.insert(Reason::Learner);
+        } else if own.is_empty() && newest.is_some_and(|s| Reason::NotJoined.is_reported_by(s)) {
+            // Not taken from that report alone: a server reads its `nodes.conf` only at its start.
+            reasons.insert(Reason::NotJoined);
         }
         return reasons;
     };
-    let reports = |reason: &Reason| status.reasons.iter().any(|code| code == reason.code());
-    reasons.extend(SELF_REPORTED.into_iter().filter(reports));
+    reasons.extend(SELF_REPORTED.into_iter().filter(|reason| reason.is_reported_by(status)));
     compared(rows, status, &mut reasons);
     if is_skewed(rows, row) {
         reasons.insert(Reason::ClockSkew);

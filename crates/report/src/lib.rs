@@ -22,12 +22,15 @@ pub mod note_text;
 pub mod reason;
 mod row;
 pub mod shards;
+pub mod shell;
 pub mod space;
+pub mod standstill;
 pub mod story;
 mod summary;
 pub mod table;
 pub mod timeline;
 pub mod transcript;
+mod upgrade;
 pub mod verification;
 
 #[cfg(test)]

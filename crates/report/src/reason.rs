@@ -1,6 +1,8 @@
 //! The codes that say why a node or a cluster is not healthy, with a text for people. `status`,
 //! `dash`, the probes and alerts all use this closed list.
 
+use rustchat_wire::status::Status;
+
 /// A reason, sorted by urgency, the most urgent first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Reason {
@@ -10,6 +12,8 @@ pub enum Reason {
     Diverged,
     /// The node has stopped at a committed log entry that it cannot apply.
     PoisonEntry,
+    /// The node waits for the other servers of a new cluster.
+    NotCreated,
     /// Fewer voters answer than a majority.
     NoQuorum,
     /// There is no leader.
@@ -20,6 +24,8 @@ pub enum Reason {
     HistoryBehind,
     /// A voter does not answer.
     VoterDown,
+    /// The node is down, and has not joined the cluster since that was restored.
+    NotJoined,
     /// The node belongs to another cluster than the others.
     ClusterMismatch,
     /// The node belongs to another generation of the cluster.
@@ -61,6 +67,8 @@ pub enum Reason {
     ClockSkew,
     /// The time of the last message is ahead of the nodes' clocks.
     LogAhead,
+    /// The node has refused its changed configuration, and runs with the earlier one.
+    ReloadFailed,
     /// The node runs another version of the program.
     VersionSkew,
     /// The node does not vote yet.
@@ -71,15 +79,17 @@ pub enum Reason {
 
 impl Reason {
     #[cfg(test)]
-    pub const ALL: [Self; 31] = [
+    pub const ALL: [Self; 34] = [
         Self::SplitView,
         Self::Diverged,
         Self::PoisonEntry,
+        Self::NotCreated,
         Self::NoQuorum,
         Self::NoLeader,
         Self::HistoryUnreachable,
         Self::HistoryBehind,
         Self::VoterDown,
+        Self::NotJoined,
         Self::ClusterMismatch,
         Self::GenerationMismatch,
         Self::Stray,
@@ -100,10 +110,16 @@ impl Reason {
         Self::TlsCertExpiring,
         Self::ClockSkew,
         Self::LogAhead,
+        Self::ReloadFailed,
         Self::VersionSkew,
         Self::Learner,
         Self::Draining,
     ];
+
+    #[must_use]
+    pub fn is_reported_by(self, status: &Status) -> bool {
+        status.reasons.iter().any(|code| code == self.code())
+    }
 
     /// The code, which never changes.
     #[must_use]
@@ -112,11 +128,13 @@ impl Reason {
             Self::SplitView => "split_view",
             Self::Diverged => "diverged",
             Self::PoisonEntry => "poison_entry",
+            Self::NotCreated => "not_created",
             Self::NoQuorum => "no_quorum",
             Self::NoLeader => "no_leader",
             Self::HistoryUnreachable => "history_unreachable",
             Self::HistoryBehind => "history_behind",
             Self::VoterDown => "voter_down",
+            Self::NotJoined => "not_joined",
             Self::ClusterMismatch => "cluster_mismatch",
             Self::GenerationMismatch => "generation_mismatch",
             Self::Stray => "stray",
@@ -137,6 +155,7 @@ impl Reason {
             Self::TlsCertExpiring => "tls_cert_expiring",
             Self::ClockSkew => "clock_skew",
             Self::LogAhead => "log_ahead",
+            Self::ReloadFailed => "reload_failed",
             Self::VersionSkew => "version_skew",
             Self::Learner => "learner",
             Self::Draining => "draining",
@@ -150,13 +169,18 @@ impl Reason {
             Self::SplitView => "two servers lead in one term: stop one and report this bug",
             Self::Diverged => "two servers differ at one log index: run `rustchat verify`",
             Self::PoisonEntry => "it cannot apply a log entry: see its log, and docs/operators.md",
-            Self::NoQuorum => "new messages wait: start the missing servers, or see `recover plan`",
+            Self::NotCreated => "start the other servers of the new cluster",
+            Self::NoQuorum => "new messages wait: start the missing servers or their databases",
             Self::NoLeader => "new messages wait until a leader is elected",
             Self::HistoryUnreachable => {
                 "some history cannot be read: start or reconnect its holders"
             }
             Self::HistoryBehind => "some history cannot be read until its holder has caught up",
             Self::VoterDown => "start it, or find out why it cannot be reached",
+            Self::NotJoined => {
+                "the cluster was restored: run `rustchat serve --rejoin` on each server that is \
+                 down, or delete it from nodes.conf"
+            }
             Self::ClusterMismatch => "compare cluster_id in nodes.conf and the data directories",
             Self::GenerationMismatch => "it missed a recovery: start it with --rejoin",
             Self::Stray => "it is not a member: add it with `member add`, or stop it",
@@ -181,6 +205,7 @@ impl Reason {
             Self::LogAhead => {
                 "a clock was ahead: new messages keep its time until other clocks reach it"
             }
+            Self::ReloadFailed => "correct what `rustchat config check` finds there, and reload",
             Self::VersionSkew => "an upgrade is not finished",
             Self::Learner => "it votes once it has caught up and was promoted",
             Self::Draining => "it was drained: `undrain` returns it to service",

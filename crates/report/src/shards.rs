@@ -31,7 +31,10 @@ pub fn sharded(rows: &[NodeReport]) -> Option<&ShardStatus> {
 
 pub fn is_settled(rows: &[NodeReport]) -> bool {
     let running = rows.iter().filter_map(NodeReport::fresh).filter(|s| s.role != Role::Down);
-    placement::is_settled(&running.collect::<Vec<_>>())
+    let running: Vec<_> = running.collect();
+    // The settings that a server has refused may call for another placement.
+    let has_old_settings = running.iter().any(|s| Reason::ReloadFailed.is_reported_by(s));
+    !has_old_settings && placement::is_settled(&running)
 }
 
 /// The reasons of the whole cluster.

@@ -151,7 +151,12 @@ impl Story {
                 let took_ms = won.map(|attempt| event.at_ms.saturating_sub(attempt.began_ms));
                 line.text = event_words::elected(event, took_ms);
             }
-            Some(EventKind::NewLeader | EventKind::Started | EventKind::Stopping) => {
+            Some(
+                EventKind::NewLeader
+                | EventKind::Started
+                | EventKind::Stopping
+                | EventKind::Storage,
+            ) => {
                 self.end_attempt(event.node_id());
             }
             _ => {}

@@ -3,8 +3,10 @@
 use super::NodeReport;
 use super::judge::{Judgement, Verdict};
 use super::reason::Reason;
+use super::standstill::Standstill;
 use crate::columns::{Column, lay_out};
 use rustchat_chat::text::printable;
+use std::collections::BTreeSet;
 
 /// A summary of one or two lines, then one line for each node.
 #[must_use]
@@ -17,12 +19,12 @@ pub fn table(nodes: &[NodeReport], judgement: &Judgement) -> String {
     for line in super::summary::lines(nodes).into_iter().chain(super::shards::lines(nodes)) {
         text += &format!("\n{line}");
     }
-    if waits_for_upgrade(nodes) {
-        text += "\nupgrade: new features such as rooms begin once all servers are up and have the \
-                 newest version";
+    for line in super::upgrade::lines(nodes) {
+        text += &format!("\n{line}");
     }
-    // Problems of the whole cluster, which appear in no node's row.
+    // Problems that no node's row explains.
     let whole = [
+        Reason::NotJoined,
         Reason::HistoryUnreachable,
         Reason::HistoryBehind,
         Reason::CopiesMissing,
@@ -35,14 +37,6 @@ pub fn table(nodes: &[NodeReport], judgement: &Judgement) -> String {
         text += &format!("\n{}: {}", reason.code(), reason.advice());
     }
     text
-}
-
-/// Whether a server that is down or outdated blocks the upgrade to the newest data format.
-fn waits_for_upgrade(nodes: &[NodeReport]) -> bool {
-    let fresh = || nodes.iter().filter_map(NodeReport::fresh);
-    let known = fresh().map(|s| s.known_format).max().unwrap_or(0);
-    let is_missing = nodes.iter().any(|node| node.fresh().is_none_or(|s| s.known_format < known));
-    is_missing && fresh().any(|s| s.format > 0 && s.format < known)
 }
 
 /// A line with all trusted links, and one for each that has turned something down.
@@ -66,6 +60,9 @@ fn headline(nodes: &[NodeReport], judgement: &Judgement) -> String {
     };
     if nodes.iter().filter_map(NodeReport::fresh).any(|s| s.is_copy) {
         text.insert_str(0, "RESTORED COPY of ");
+    }
+    if let Some(standstill) = Standstill::of(nodes, judgement) {
+        return text + &standstill.text(judgement);
     }
     text.push_str(match judgement.verdict {
         Verdict::Healthy => "all is well",
@@ -95,7 +92,12 @@ fn row(nodes: &[NodeReport], index: usize, judgement: &Judgement) -> Option<[Str
         None => {
             let dash = || "–".to_owned();
             let why = node.error.as_ref().map_or("no answer", |(_, text)| text);
-            let why = printable(why).into_owned();
+            let mut why = printable(why).into_owned();
+            if judgement.of_node.get(&index).is_some_and(BTreeSet::is_empty)
+                && node.node_id.is_none()
+            {
+                why += "; not a member, so it does not count";
+            }
             [id, addr, "down".to_owned(), dash(), dash(), dash(), dash(), dash(), why]
         }
         Some(s) => {

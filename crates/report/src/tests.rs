@@ -357,6 +357,66 @@ fn doubtful_settings_are_named_but_do_not_stop_a_rolling_restart() {
     assert_eq!(super::shards::lines(&sharded(&ShardStatus::example(3, &[]))), [""; 0]);
 }
 
+/// The only member of a cluster, and an address of `nodes.conf` at which nothing answers.
+fn restored(reasons: &[&str]) -> Vec<NodeReport> {
+    let only = change(up(2, "leader"), |s| {
+        let server = ServerAddress { seat: 2, ..ServerAddress::default() };
+        s.members = vec![MemberView { raft_id: 0, server, voter: true, held: false }];
+        s.voters = 1;
+        s.reasons = reasons.iter().map(|code| (*code).to_owned()).collect();
+    });
+    vec![only, NodeReport { node_id: None, ..down(3) }]
+}
+
+fn shown(rows: &[NodeReport]) -> String {
+    table(rows, &judge(rows))
+}
+
+#[test]
+fn a_server_that_is_no_member_is_a_fault_only_after_a_restore() {
+    let rows = restored(&["not_joined"]);
+    assert!(shown(&rows).starts_with("west: degraded (not_joined)"));
+    assert!(shown(&rows).contains("`rustchat serve --rejoin`"));
+    assert_eq!(judge(&rows[..1]).verdict, Verdict::Healthy, "it was deleted from nodes.conf");
+    let removed = shown(&restored(&[]));
+    assert!(removed.contains("all is well") && removed.contains("not a member"), "{removed}");
+}
+
+#[test]
+fn the_headline_blames_a_database_only_if_that_costs_the_majority() {
+    let rows = [waiting(1), waiting(2), down(3)];
+    assert!(shown(&rows).starts_with("west: no majority while 2 of 3 servers wait for their data"));
+    let json = document(&rows, &judge(&rows), 0, None);
+    assert_eq!([&json["verdict"], &json["cause"]], ["no_quorum", "storage_unavailable"]);
+    assert!(shown(&[waiting(1), down(2), down(3)]).starts_with("west: no majority; 0 of 3"));
+    assert!(shown(&[up(1, "follower"), up(2, "leader"), waiting(3)]).starts_with("west: degraded"));
+}
+
+#[test]
+fn an_upgrade_that_lowers_the_copies_is_announced() {
+    let old = |node_id, voters| change(up(node_id, "follower"), |s| s.voters = voters);
+    let new = |node_id, format, copies, capacity| {
+        change(old(node_id, 5), |s| {
+            s.format = format;
+            s.known_format = 6;
+            s.shards = Some(ShardStatus { copies, capacity, ..ShardStatus::default() });
+        })
+    };
+    for (rows, after) in [
+        (vec![old(1, 5), old(2, 5)], Some(3)),
+        (vec![old(1, 3), old(2, 3)], None),
+        (vec![old(1, 5), new(2, 1, 2, 1)], Some(3)),
+        (vec![down(1), new(2, 1, 4, 1)], Some(4)),
+        (vec![old(1, 5), new(2, 1, 9, 1)], None),
+        (vec![old(1, 5), new(2, 1, 9, 0)], Some(4)),
+        (vec![down(1), new(2, 5, 3, 1)], None),
+    ] {
+        let json = document(&rows, &judge(&rows), 0, None);
+        assert_eq!(json["copies_after_upgrade"].as_u64(), after, "{}", shown(&rows));
+        assert_eq!(shown(&rows).contains("copies of each message become"), after.is_some());
+    }
+}
+
 /// A cluster in which a reason applies. Every new reason needs a case here.
 fn provoked(reason: Reason) -> Vec<NodeReport> {
     let f = "follower";
@@ -370,6 +430,7 @@ fn provoked(reason: Reason) -> Vec<NodeReport> {
         Reason::NoQuorum => vec![up(2, f), down(1), down(3)],
         Reason::NoLeader => third(&|s| s.leader = None),
         Reason::VoterDown => vec![up(1, f), up(2, l), down(3)],
+        Reason::NotJoined => restored(&["not_joined"]),
         Reason::ClusterMismatch => third(&|s| s.cluster = ClusterId([8; 16])),
         Reason::GenerationMismatch => third(&|s| s.generation = 2),
         Reason::Stray => {
@@ -428,6 +489,8 @@ fn provoked(reason: Reason) -> Vec<NodeReport> {
         | Reason::ApplyBacklog
         | Reason::Learner
         | Reason::LogAhead
+        | Reason::NotCreated
+        | Reason::ReloadFailed
         | Reason::TlsCertExpiring
         | Reason::Draining => reporting(reason.code()),
     }

@@ -7,7 +7,7 @@ use rustchat_raft::{Founders, NodeConfig, StartError, StopReason};
 use rustchat_store::{Store, StoreError};
 use std::io;
 use std::net::SocketAddr;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
@@ -57,7 +57,7 @@ pub struct ServerConfig {
     pub links: Vec<String>,
     /// Trust other clusters when they are first discovered.
     pub trust_new_links: bool,
-    /// Directory of the embedded store.
+    /// Directory of the embedded store, the events and the audit trail.
     pub data: PathBuf,
     pub store: StoreSpec,
     /// Move a rejected data directory aside and join as a new member.
@@ -68,6 +68,19 @@ pub struct ServerConfig {
     pub log_file_bytes: usize,
     /// The sharding settings, which may change while the server runs.
     pub shards: watch::Receiver<ShardSettings>,
+    /// Whether the last attempt to load the configuration again has failed.
+    pub reload_failed: watch::Receiver<bool>,
+}
+
+impl ServerConfig {
+    /// The directory for files that may be lost, such as the events. A server with a database has
+    /// one, too.
+    pub(crate) fn local_dir(&self) -> Option<&Path> {
+        match self.store {
+            StoreSpec::Embedded | StoreSpec::Mongo(_) => Some(&self.data),
+            StoreSpec::Open(_) => None,
+        }
+    }
 }
 
 /// A server's settings for the placement of the history.

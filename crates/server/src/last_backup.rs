@@ -1,6 +1,6 @@
 //! The time of the last backup that was taken from this server and verified.
 
-use super::config::{ServerConfig, StoreSpec};
+use super::config::ServerConfig;
 use std::fs::{self, File};
 use std::io::{self, Write};
 use std::os::unix::fs::OpenOptionsExt;
@@ -11,14 +11,12 @@ use std::sync::atomic::{AtomicU64, Ordering};
 pub(crate) struct LastBackup {
     /// In milliseconds of UNIX time; 0 if none is known.
     at_ms: AtomicU64,
-    /// `None` for a server with a database, which leaves no files on its machine.
     file: Option<PathBuf>,
 }
 
 impl LastBackup {
     pub(super) fn load(config: &ServerConfig) -> Self {
-        let file =
-            matches!(config.store, StoreSpec::Embedded).then(|| config.data.join("last-backup"));
+        let file = config.local_dir().map(|dir| dir.join("last-backup"));
         let at_ms =
             file.as_ref().and_then(|file| fs::read_to_string(file).ok()?.trim().parse().ok());
         Self { at_ms: AtomicU64::new(at_ms.unwrap_or(0)), file }

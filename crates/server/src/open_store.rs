@@ -5,6 +5,7 @@ use super::audit;
 use super::config::{ServeError, ServerConfig, StoreSpec};
 use crate::mongo::{self, DatabaseLocation};
 use rustchat_os::threads::spawn_blocking;
+use rustchat_report::shell;
 use rustchat_store::embedded::{self, Embedded};
 use rustchat_store::{Store, StoreError};
 use std::io::ErrorKind;
@@ -142,7 +143,8 @@ fn explained(dir: &Path, error: StoreError) -> ServeError {
     let text = match error.kind() {
         ErrorKind::PermissionDenied => {
             let uid = rustix::process::getuid().as_raw();
-            format!("user {uid} cannot write to {shown}: run `chown -R {uid} {shown}`")
+            let quoted = shell::word(&dir.to_string_lossy());
+            format!("user {uid} cannot write to {shown}: run `chown -R {uid} {quoted}`")
         }
         _ if error.raw_os_error() == Some(rustix::io::Errno::MFILE.raw_os_error()) => format!(
             "opening the data in {shown}: {error}. Allow at least 1024 open files (`ulimit -n`, \

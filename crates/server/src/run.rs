@@ -5,7 +5,7 @@ use super::admin::{self, AdminServices};
 use super::audit::{self, Audit};
 use super::bind::bind;
 use super::client_port::ClientPort;
-use super::config::{ServeError, ServerConfig, StoreSpec};
+use super::config::{ServeError, ServerConfig};
 use super::federation::discovery::{self, DiscoveryConfig};
 use super::federation::links::{self, Federation};
 use super::federation::relay::Relay;
@@ -46,6 +46,7 @@ use rustchat_os::task_thread::TaskThread;
 use rustchat_raft::{EventKind, Node, RaftConfig, StopReason};
 use rustchat_store::{Store, StoreError};
 use rustchat_wire::message::{CERTIFIES, ServerAddress};
+use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{oneshot, watch};
@@ -353,8 +354,9 @@ impl Supervisor {
         let is_poisoned = reason.is_some() && server.state.integrity.poison().is_some();
         if is_poisoned || matches!(reason, Some(StopReason::Unavailable(_))) {
             server.stop.cancel();
-            self.responder =
-                Some(Responder::open(self.listener.clone(), status::current(&running.reporter)));
+            let last = status::current(&running.reporter);
+            let events = Arc::new(node.event_pages());
+            self.responder = Some(Responder::open(self.listener.clone(), last, events));
         }
         self.phase.send_replace(match &self.responder {
             Some(responder) => admin::ServerPhase::Unavailable(responder.status()),
@@ -391,8 +393,8 @@ impl Supervisor {
             doubted: rejoin && !self.fresh,
             snapshot_log_bytes: config.snapshot_log_bytes,
             draining: self.draining,
-            // A server with a database leaves no files on its machine.
-            dir: matches!(config.store, StoreSpec::Embedded).then(|| config.data.clone()),
+            resumes: self.responder.is_some(),
+            dir: config.local_dir().map(Path::to_path_buf),
             founders: config.founders,
             format: FORMAT,
         }
@@ -439,6 +441,8 @@ impl Supervisor {
             old_data: Arc::clone(&old_data),
             public_certificate: config.public_certificate.clone(),
             started: self.started,
+            founders: config.founders,
+            reload_failed: config.reload_failed.clone(),
         });
         let admin = Arc::new(AdminServices {
             server: server.clone(),

@@ -15,7 +15,7 @@ use rustchat_chat::write::Registration;
 use rustchat_federation::LinkStatuses;
 use rustchat_net::tls::PublicCertificate;
 use rustchat_os::clock::now_ms;
-use rustchat_raft::{ElectionCounts, NodeEvent, TimingSummary};
+use rustchat_raft::{ElectionCounts, Founders, NodeEvent, NodeStatus, TimingSummary};
 use rustchat_report::reason::Reason;
 use rustchat_store::disk::Disk;
 use rustchat_wire::code::{Code, Role};
@@ -25,6 +25,7 @@ use rustchat_wire::status_details::StatusDetails;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
+use tokio::sync::watch;
 use tokio::time::Instant;
 
 /// The parts of a server that its status describes.
@@ -40,7 +41,10 @@ pub(crate) struct StatusReporter {
     pub public_certificate: Option<Arc<PublicCertificate>>,
     /// When this process started.
     pub started: Instant,
+    pub founders: Founders,
+    pub reload_failed: watch::Receiver<bool>,
 }
+
 /// Message counts since the node started.
 #[derive(Debug, Default)]
 pub(crate) struct MessageCounts {
@@ -70,15 +74,23 @@ pub(super) fn current(reporter: &StatusReporter) -> Status {
     let node = reporter.server.node_status();
     let disk = reporter.server.store.disk();
     let syncs = reporter.server.node.syncs();
-    let readiness = Readiness::of(&node, reporter.server.node.stop_reason().as_ref(), disk, syncs)
-        .with(public_certificate(reporter))
-        .with(reporter.server.state.integrity.reason());
+    let mut readiness =
+        Readiness::of(&node, reporter.server.node.stop_reason().as_ref(), disk, syncs)
+            .with(public_certificate(reporter))
+            .with(failed_reload(reporter))
+            .with(not_created(reporter, &node))
+            .with(reporter.server.state.integrity.reason());
+    // Without a text: it is about other servers, and `status` shows it for those that it misses.
+    readiness
+        .reasons
+        .extend(lacks_servers_since_restore(reporter, &node).then_some(Reason::NotJoined));
     let mark = reporter.server.store.checkpoint();
     let (cluster, generation) = reporter.server.state.identity().unwrap_or_default();
     let (format, format_since_ms) = reporter.server.state.read(|r| {
         let meta = r.state.meta();
         (meta.format, meta.format_since_ms)
     });
+    let load = load(reporter, &node, syncs, disk.unwrap_or_default().0);
     let live_peers = node.peers.iter().filter(|peer| peer.live).map(|peer| peer.seat);
     Status {
         seat: reporter.server.node_id.0,
@@ -115,7 +127,7 @@ pub(super) fn current(reporter: &StatusReporter) -> Status {
         uptime_ms: ms(reporter.started.elapsed()),
         draining: node.draining,
         elections: elections(&node.elections),
-        load: load(reporter, node.log_bytes, syncs, disk.unwrap_or_default().0),
+        load,
         peers: node.peers,
         members: node.members,
         events: Vec::new(),
@@ -179,6 +191,37 @@ fn public_certificate(reporter: &StatusReporter) -> Option<(Reason, String)> {
     Some((Reason::TlsCertExpiring, warning))
 }
 
+fn failed_reload(reporter: &StatusReporter) -> Option<(Reason, String)> {
+    let text = "it runs with its earlier settings: see `rustchat config check` there";
+    reporter.reload_failed.borrow().then(|| (Reason::ReloadFailed, text.to_owned()))
+}
+
+fn not_created(reporter: &StatusReporter, node: &NodeStatus) -> Option<(Reason, String)> {
+    // A cluster gets its ID a moment after its first election.
+    let server = &reporter.server;
+    let has_id = server.store.identity().cluster.is_some() || server.state.identity().is_some();
+    if has_id || node.role == rustchat_raft::Role::Learner {
+        return None;
+    }
+    let servers = match reporter.founders {
+        Founders::All => "all servers run",
+        Founders::Majority if !server.node.knows_cluster_id() => "a majority runs",
+        Founders::Majority | Founders::Nobody => return None,
+    };
+    let text = format!("the cluster is created once {servers} with the same nodes.conf");
+    Some((Reason::NotCreated, text))
+}
+
+/// Whether `nodes.conf` lists servers that are no members of this restored cluster.
+fn lacks_servers_since_restore(reporter: &StatusReporter, node: &NodeStatus) -> bool {
+    let is_successor = reporter.server.state.read(|r| {
+        let meta = r.state.meta();
+        !meta.former.is_empty() && !super::backup::succession::is_copy(meta.cluster)
+    });
+    let is_member = |node_id| node.members.iter().any(|member| member.server.node_id() == node_id);
+    is_successor && !reporter.server.configured_servers.iter().all(|one| is_member(one.node_id()))
+}
+
 fn registration(server: &ServerHandle) -> &'static str {
     match server.state.read(|r| r.state.meta().registration) {
         Registration::Open => "open",
@@ -204,7 +247,7 @@ fn elections(e: &ElectionCounts) -> Elections {
     }
 }
 
-fn load(reporter: &StatusReporter, log_bytes: u64, syncs: TimingSummary, disk: Disk) -> Load {
+fn load(reporter: &StatusReporter, node: &NodeStatus, syncs: TimingSummary, disk: Disk) -> Load {
     let us = |time: Duration| u64::try_from(time.as_micros()).unwrap_or(u64::MAX);
     Load {
         cpu_ms: process::cpu_ms().unwrap_or(0),
@@ -213,8 +256,8 @@ fn load(reporter: &StatusReporter, log_bytes: u64, syncs: TimingSummary, disk: D
         fsync_p99_us: syncs.p99.map(us),
         fsync_pending_ms: syncs.pending.map(ms),
         commit_p99_us: reporter.server.node.commits().p99.map(us),
-        log_bytes,
-        snapshot_at_ms: None,
+        log_bytes: node.log_bytes,
+        snapshot_at_ms: node.snapshot_at_ms,
         accepted: reporter.counts.accepted.load(Ordering::Relaxed),
         delivered: reporter.counts.delivered.load(Ordering::Relaxed),
     }

@@ -1,14 +1,16 @@
 //! Answers clients while an unavailable database or a poison entry leaves the server without a
-//! node. It reports the server's status and the last known leader, and sends all other clients to
-//! another server.
+//! node. It reports the server's status, its events and the last known leader, and sends all other
+//! clients to another server.
 
 use super::listener::ClientListener;
 use super::login_limits::PendingLogins;
+use super::status::event;
 use rustchat_chat::ids::{ClusterId, NodeId};
 use rustchat_chat::limits;
 use rustchat_chat::refusal::Refusal;
 use rustchat_net::connection::{ConnError, frames};
 use rustchat_net::socket::TcpStream;
+use rustchat_raft::NodeEvent;
 use rustchat_report::reason::Reason;
 use rustchat_wire as wire;
 use rustchat_wire::client::{decode_client, encode_server};
@@ -22,6 +24,9 @@ use tokio_util::task::TaskTracker;
 /// Clients go to another server at once, and retry this one after this time, in milliseconds.
 const RETRY_AFTER_MS: u32 = 300;
 
+/// Returns a page of the ended node's events after an ID.
+type EventPages = Arc<dyn Fn(u64) -> Vec<NodeEvent> + Send + Sync>;
+
 /// The running responder. Its tasks end with [`Responder::close`], or when it is dropped.
 pub(super) struct Responder {
     status: Arc<watch::Sender<Status>>,
@@ -32,11 +37,11 @@ pub(super) struct Responder {
 impl Responder {
     /// Answers clients that connect through `listener`. `last` is the server's last status.
     #[must_use]
-    pub(super) fn open(listener: ClientListener, last: Status) -> Self {
+    pub(super) fn open(listener: ClientListener, last: Status, events: EventPages) -> Self {
         let status = Arc::new(watch::Sender::new(without_node(last)));
         let stop = CancellationToken::new();
         let tasks = TaskTracker::new();
-        let serve = serve(listener, Arc::clone(&status), stop.clone(), tasks.clone());
+        let serve = serve(listener, Arc::clone(&status), events, stop.clone(), tasks.clone());
         tasks.spawn({
             let stop = stop.clone();
             async move {
@@ -82,7 +87,7 @@ impl Drop for Responder {
 }
 
 fn is_poisoned(status: &Status) -> bool {
-    status.reasons.iter().any(|code| code == Reason::PoisonEntry.code())
+    Reason::PoisonEntry.is_reported_by(status)
 }
 
 /// The status of a server without a node, derived from its last one.
@@ -106,6 +111,7 @@ fn without_node(last: Status) -> Status {
 async fn serve(
     listener: ClientListener,
     known: Arc<watch::Sender<Status>>,
+    events: EventPages,
     stop: CancellationToken,
     tasks: TaskTracker,
 ) {
@@ -115,10 +121,11 @@ async fn serve(
         // Clients over the limit get no answer, and find another server.
         let Some(permit) = pending_logins.acquire(peer.ip()) else { continue };
         let known = known.subscribe();
+        let events = Arc::clone(&events);
         let stop = stop.clone();
         let listener = listener.clone();
         tasks.spawn(async move {
-            let answered = permit.run(receive(listener, stream, known));
+            let answered = permit.run(receive(listener, stream, known, events));
             match stop.run_until_cancelled(answered).await {
                 Some(Ok(Err(error))) => {
                     tracing::debug!(%peer, %error, "a client's connection ended");
@@ -134,11 +141,19 @@ async fn receive(
     listener: ClientListener,
     stream: TcpStream,
     known: watch::Receiver<Status>,
+    events: EventPages,
 ) -> Result<(), ConnError> {
     let stream = listener.handshake(stream).await?;
     let (mut reader, mut writer) = frames(stream, limits::FRAME_BEFORE_LOGIN)?;
     while let Some(frame) = reader.next().await? {
-        let answer = answer(&decode_client(frame)?, &known.borrow());
+        let message = decode_client(frame)?;
+        let mut answer = answer(&message, &known.borrow());
+        if let (ClientMsg::Hello(hello), ServerMsg::Status(status)) = (&message, &mut answer)
+            && let Some(after) = hello.events_after
+        {
+            let node_id = status.node_id();
+            status.events = events(after).iter().map(|one| event(node_id, one)).collect();
+        }
         writer.push(&encode_server(&answer));
         if matches!(answer, ServerMsg::GoAway { .. } | ServerMsg::Refused { .. }) {
             writer.finish().await?;

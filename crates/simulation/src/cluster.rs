@@ -284,6 +284,7 @@ impl Cluster {
             snapshot_log_bytes: self.snapshot_log_bytes,
             log_file_bytes: 0,
             shards: server.settings.subscribe(),
+            reload_failed: watch::channel(false).1,
         }
     }
 

@@ -37,9 +37,20 @@ pub(super) fn classify(error: Error) -> DatabaseError {
         ErrorKind::ServerSelection { message, .. } if message.contains("reports wire version") => {
             DatabaseError::Refused(incompatible(&why))
         }
+        ErrorKind::ServerSelection { message, .. } => DatabaseError::Retry(no_primary(message)),
         ErrorKind::InvalidTlsConfig { .. } => DatabaseError::Refused(wrong_url(&error)),
         ErrorKind::InvalidArgument { .. } => DatabaseError::Final(wrong_url(&error)),
         _ => DatabaseError::Retry(why),
+    }
+}
+
+/// Shortens the driver's description of every member to the first error among them.
+fn no_primary(message: &str) -> String {
+    tracing::debug!(message, "no server of the database was selected");
+    let rest = message.split_once("Error: Kind: ").map(|(_, rest)| rest);
+    match rest.and_then(|rest| rest.split_once(", labels: ")) {
+        Some((error, _)) => format!("it has no primary that answers: {error}"),
+        None => "it has no primary that answers".to_owned(),
     }
 }
 
@@ -106,6 +117,17 @@ fn write_error_text(error: &Document) -> String {
 mod tests {
     use super::*;
     use mongodb::bson::doc;
+
+    #[tokio::test]
+    async fn a_missing_primary_is_one_short_line_with_its_cause() {
+        let closed = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
+        let url = format!("mongodb://{closed}/?replicaSet=rs0&serverSelectionTimeoutMS=2000");
+        let client = mongodb::Client::with_uri_str(url).await.unwrap();
+        let error = client.database("chat").run_command(doc! { "ping": 1 }).await.unwrap_err();
+        let DatabaseError::Retry(why) = classify(error) else { panic!("it is final") };
+        assert!(why.starts_with("it has no primary") && why.contains("refused"), "{why}");
+        assert!(!why.contains('{'), "{why}");
+    }
 
     #[test]
     fn a_write_without_a_majority_is_not_done() {

@@ -1,7 +1,7 @@
 //! A database that is slow, restarted, unreachable, cut off in the middle of a write, or full.
 
 use super::fixture::{Chat, Servers};
-use crate::harness::{wait_until, watch};
+use crate::harness::{texts, wait_until, watch};
 use crate::support::late_proxy::LateProxy;
 use crate::support::long::usual_or_long;
 use crate::support::mongod::{Server, host_of, mongo_uri};
@@ -147,4 +147,36 @@ fn a_leader_whose_mongodb_is_down_for_a_while_comes_back_when_it_is_up() {
     }
     let sent = chat.end();
     servers.hold(&sent);
+}
+
+#[test]
+#[ignore = "needs a MongoDB server: tests/all"]
+fn an_outage_of_all_databases_is_named_and_erases_no_event() {
+    let mut servers = Servers::start();
+    let leader = servers.cluster.leader().node_id;
+    let events =
+        |servers: &Servers, kind| texts(&servers.cluster.rustchat(&["events", "--kind", kind])).0;
+    let elections = events(&servers, "election");
+    let elected = elections.lines().find(|line| line.contains("LEADER")).unwrap();
+    // The time of day is corrected by each call's estimate of the server's clock.
+    let elected = &elected[elected.find("LEADER").unwrap()..];
+    let chat = Chat::start(&servers.cluster);
+    (1..=3).for_each(|node_id| servers.way(node_id).set(Flow::Cut));
+    let status = wait_until(Duration::from_secs(60), "all wait for their database", || {
+        let status = texts(&servers.cluster.rustchat(&["status"])).0;
+        status.contains("3 of 3 servers wait for their database").then_some(status)
+    });
+    assert!(!status.contains("Topology"), "{status}");
+    assert!(events(&servers, "election").contains(elected));
+    assert_eq!(events(&servers, "disk").matches("the database cannot be reached").count(), 3);
+
+    (1..=3).for_each(|node_id| servers.way(node_id).set(Flow::Open));
+    (1..=3).for_each(|node_id| servers.comes_back(node_id));
+    chat.end();
+    assert_eq!(events(&servers, "member").matches("the server starts").count(), 3);
+    servers.cluster.kill(leader);
+    servers.cluster.up(leader);
+    servers.comes_back(leader);
+    assert!(events(&servers, "election").contains(elected));
+    assert!(events(&servers, "disk").matches("the database is back").count() >= 3);
 }

@@ -2,7 +2,7 @@
 
 use super::disks::assert_as_planned;
 use super::{History, SOON, Sharded};
-use crate::harness::{Cluster, PROGRAM};
+use crate::harness::{Cluster, PROGRAM, texts};
 use crate::operators::rolling::Writer;
 use crate::released::{first_release, replace};
 use rustchat::chat::command::Target;
@@ -30,10 +30,14 @@ fn five_released_servers_share_their_history_once_the_last_one_is_upgraded() {
         history.write(&cluster, node_id, 20);
         writer.more(10);
         assert!(node_id == 1 || !cluster.map().is_sharded(), "server {node_id} is not upgraded");
+        let status = texts(&cluster.rustchat(&["status"])).0;
+        assert!(status.contains("the 5 copies of each message become 3"), "{status}");
         replace(&mut cluster, node_id, Path::new(PROGRAM));
     }
     cluster.settled();
     assert_eq!(cluster.copies(), (3, 3));
+    let events = cluster.done(&["events", "--kind", "member"]);
+    assert!(events.contains("each message is kept on 3 of 5 servers"), "{events}");
     writer.more(10);
     let (sent, _) = writer.end();
     let from_alice = history.messages.len() / to.len();

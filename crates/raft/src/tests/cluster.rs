@@ -173,6 +173,7 @@ impl Cluster {
             dir: None,
             founders: Default::default(),
             doubted: false,
+            resumes: false,
             format: 1,
         }
     }

@@ -93,6 +93,7 @@ async fn node(own: u8, n: u32, store: &Arc<Memory>) -> (Node, Holder) {
         dir: None,
         founders: Default::default(),
         doubted: false,
+        resumes: false,
         // The tests' commands raise the format.
         format: 1,
     };

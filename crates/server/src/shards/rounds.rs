@@ -7,7 +7,7 @@ use futures::future::join_all;
 use rustchat_chat::ids::{LogIndex, NodeId};
 use rustchat_chat::shards::{ShardCommand, ShardMap};
 use rustchat_chat::state::{SAFEGUARDS_FORMAT, SHARDS_FORMAT};
-use rustchat_raft::Topic;
+use rustchat_raft::{EventKind, Topic};
 use rustchat_store::StoreError;
 use rustchat_wire::peer::progress::{Progress, ProgressReport};
 use rustchat_wire::raft::Membership;
@@ -60,6 +60,7 @@ pub(super) async fn run(shards: &Shards) {
     let status = shards.server.node.status();
     let mut survey = Survey::default();
     let mut incomplete = shards.map().incomplete;
+    let mut copies = shards.map().copies;
     loop {
         let (map, format, applied) = shards
             .server
@@ -80,11 +81,23 @@ pub(super) async fn run(shards: &Shards) {
         if slots > 0 {
             tracing::error!(event = "shards.lost", slots, "a part of the history has no copy left");
         }
+        if std::mem::replace(&mut copies, map.copies) != map.copies && leads && map.is_sharded() {
+            record_copies(shards, &map);
+        }
         if leads {
             plan(shards, map, survey.clone()).await;
         }
         tokio::time::sleep(POLL_INTERVAL).await;
     }
+}
+
+fn record_copies(shards: &Shards, map: &ShardMap) {
+    let text = format!(
+        "the history is sharded: each message is kept on {} of {} servers",
+        map.needed_copies(),
+        map.servers.len()
+    );
+    shards.server.node.record_event(EventKind::Member, true, text);
 }
 
 /// Runs one round of the survey. Uses the applied membership, which is not older than the map that

@@ -10,6 +10,7 @@ use rustchat_chat::ids::NodeId;
 use rustchat_report::judge::Verdict;
 use rustchat_report::links::{LinkCondition, links};
 use rustchat_report::reason::Reason;
+use rustchat_report::standstill::Standstill;
 use rustchat_report::{NodeReport, event_text, event_words};
 use rustchat_wire::code::{self, EventKind};
 
@@ -165,6 +166,9 @@ impl Newer for Option<(NodeId, u64)> {
 /// What is wrong, and what to do about it.
 fn problem(state: &ClusterView) -> String {
     let judgement = &state.judgement;
+    if let Some(standstill) = Standstill::of(&state.rows, judgement) {
+        return format!("Cause: {}. Missing: {}.", standstill.text(judgement), missing(state));
+    }
     match judgement.verdict {
         Verdict::Healthy => String::new(),
         Verdict::Degraded => degraded(state),
