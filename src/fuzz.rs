@@ -31,8 +31,11 @@ fn nodes_conf() {
             Err(errors) => assert!(!errors.is_empty(), "refused without a reason"),
         }
         let lines = bytes.iter().filter(|byte| **byte == b'\n').count() + 1;
-        let line = config::nodes_line(&file, Some(NodeId(rng.random_range(0..5))), "host");
-        assert!(line.is_none_or(|line| (1..=lines).contains(&line)), "no such line: {line:?}");
+        let node_id = NodeId(rng.random_range(0..5));
+        let origin = config::nodes_origin(Some(&file), Some(node_id), "host");
+        if let config::settings::Origin::Line { line, .. } = origin {
+            assert!((1..=lines).contains(&line), "no such line: {line}");
+        }
     });
 }
 

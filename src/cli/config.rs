@@ -1,6 +1,7 @@
 //! `rustchat config`: checks a server's configuration, or shows the effective settings.
 
 use super::effective_config::{Effective, Row};
+use super::json::print_json;
 use super::outcome::{End, Failure, Outcome};
 use super::output::output;
 use super::setting_args::{AFTER_HELP, SettingArgs};
@@ -21,6 +22,9 @@ pub enum ConfigCommand {
     /// Print all errors in the configuration; the exit code is 0 or 78
     #[command(after_help = AFTER_HELP)]
     Check {
+        /// Print one JSON document
+        #[arg(long)]
+        json: bool,
         #[command(flatten)]
         settings: Box<SettingArgs>,
     },
@@ -39,44 +43,73 @@ pub enum ConfigCommand {
 }
 
 pub(super) fn run(command: &ConfigCommand) -> Outcome {
-    let (ConfigCommand::Check { settings } | ConfigCommand::Show { settings, .. }) = command;
-    let effective = load(settings)?;
-    let mut warnings = effective.settings.warnings.clone();
-    if matches!(command, ConfigCommand::Check { .. }) {
-        warnings.extend(start::keys::check(&effective)?);
-        warnings.extend(start::data::check(&effective)?);
-        let public = effective.public_certificate();
-        let unusable = public.and_then(|public| public.load(std::time::SystemTime::now()).err());
-        warnings.extend(unusable.map(|why| why.to_string()));
-        service::check(&effective)?;
-    }
-    let mut err = std::io::stderr().lock();
-    for warning in warnings {
-        writeln!(err, "rustchat: warning: {}", printable(&warning))?;
-    }
-    let mut out = output();
     match command {
-        ConfigCommand::Check { .. } => {
+        ConfigCommand::Check { json: true, settings } => check_as_json(settings),
+        ConfigCommand::Check { json: false, settings } => {
+            let effective = load(settings)?;
+            print_warnings(&check(&effective)?)?;
             let node_id = effective.own.node_id;
             let cluster = &effective.nodes.cluster;
-            writeln!(out, "nothing is wrong: server {node_id} of cluster {cluster:?}")?;
+            writeln!(output(), "nothing is wrong: server {node_id} of cluster {cluster:?}")?;
+            Ok(End::Done)
         }
-        ConfigCommand::Show { json: true, .. } => {
-            writeln!(out, "{}", printable_json(&format!("{:#}", document(&effective))))?
-        }
-        ConfigCommand::Show { origin, .. } => {
-            for line in table(&effective.rows(), *origin, std::io::stdout().is_terminal()) {
-                writeln!(out, "{}", printable(&line))?;
-            }
-        }
+        ConfigCommand::Show { origin, json, settings } => show(&load(settings)?, *origin, *json),
     }
-    Ok(End::Done)
 }
 
 /// Loads the configuration that `serve` with these options would use. An error lists all mistakes,
 /// one per line.
-pub(super) fn load(settings: &SettingArgs) -> Result<Effective, Failure> {
-    Effective::load(&settings.sources()).map_err(Failure::from)
+fn load(settings: &SettingArgs) -> Result<Effective, Failure> {
+    let mut effective = Effective::load(&settings.sources())?;
+    service::adopt_data(&mut effective)?;
+    Ok(effective)
+}
+
+/// Returns the warnings.
+fn check(effective: &Effective) -> Result<Vec<String>, Failure> {
+    let mut warnings = effective.settings.warnings.clone();
+    warnings.extend(effective.compare_store()?);
+    warnings.extend(start::keys::check(effective)?);
+    warnings.extend(start::data::check(effective)?);
+    let public = effective.public_certificate();
+    let unusable = public.and_then(|public| public.load(std::time::SystemTime::now()).err());
+    warnings.extend(unusable.map(|why| why.to_string()));
+    service::check(effective)?;
+    Ok(warnings)
+}
+
+fn check_as_json(settings: &SettingArgs) -> Outcome {
+    let checked = load(settings).and_then(|effective| Ok((check(&effective)?, effective)));
+    let (warnings, effective) = checked.as_ref().ok().map(|(all, of)| (all.clone(), of)).unzip();
+    let errors = checked.as_ref().err().map(ToString::to_string).unwrap_or_default();
+    print_json(json!({
+        "cluster": effective.map(|effective| &effective.nodes.cluster),
+        "errors": errors.lines().collect::<Vec<_>>(),
+        "node": effective.map(|effective| effective.own.node_id.to_string()),
+        "ok": checked.is_ok(),
+        "warnings": warnings.unwrap_or_default(),
+    }))?;
+    checked.map(|_| End::Done)
+}
+
+fn show(effective: &Effective, origin: bool, as_json: bool) -> Outcome {
+    let mut warnings = effective.settings.warnings.clone();
+    warnings.extend(effective.compare_store().unwrap_or_else(|why| Some(why.to_string())));
+    print_warnings(&warnings)?;
+    let mut out = output();
+    if as_json {
+        writeln!(out, "{}", printable_json(&format!("{:#}", document(effective))))?;
+        return Ok(End::Done);
+    }
+    for line in table(&effective.rows(), origin, std::io::stdout().is_terminal()) {
+        writeln!(out, "{}", printable(&line))?;
+    }
+    Ok(End::Done)
+}
+
+fn print_warnings(warnings: &[String]) -> std::io::Result<()> {
+    let mut err = std::io::stderr().lock();
+    warnings.iter().try_for_each(|text| writeln!(err, "rustchat: warning: {}", printable(text)))
 }
 
 /// Durations are spelled out only `for_people`, because scripts rely on the columns.

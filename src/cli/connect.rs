@@ -38,7 +38,7 @@ pub(super) fn client_config(args: &ConnectArgs) -> Result<ClientConfig, Failure>
     let Some(named) = user_name(args, &settings)? else {
         return Err(Failure::usage("no user name: give one with --user NAME"));
     };
-    let (name, home) = user(&named)?;
+    let (name, home) = user(&named).map_err(|why| Failure::usage(format!("--user {why}")))?;
     let own = if is_own(args, &settings) { settings.path("password_file") } else { None };
     let file = args.password_file.clone().or(own);
     let password = file.as_deref().map(password_from).transpose()?;
@@ -66,7 +66,10 @@ pub(super) fn user_name(
     settings: &ChatSettings,
 ) -> Result<Option<String>, Failure> {
     let state = state_dir(args)?;
-    let named = args.user.clone().or_else(|| settings.text("user"));
+    let named = match &args.user {
+        Some(given) => Some(given.clone()),
+        None => settings.get("user", |text| user(text).map(|_| text.to_owned()))?,
+    };
     if let Some(name) = named.or_else(|| last_user(&state)) {
         return Ok(Some(name));
     }
@@ -82,8 +85,8 @@ fn is_own(args: &ConnectArgs, settings: &ChatSettings) -> bool {
 }
 
 /// Splits `alice`, `@alice` or `alice@west` into name and cluster.
-fn user(text: &str) -> Result<(String, Option<String>), Failure> {
-    let wrong = |why: &str| Failure::usage(format!("--user {text:?}: {why}"));
+fn user(text: &str) -> Result<(String, Option<String>), String> {
+    let wrong = |why: &str| format!("{text:?}: {why}");
     let bare = text.strip_prefix('@').unwrap_or(text);
     let (name, home) = match bare.split_once('@') {
         Some((name, "")) => {
@@ -265,10 +268,16 @@ pub(super) fn password_from(file: &Path) -> Result<String, Failure> {
             line.map_err(|_| wrong("its first line is not UTF-8; save the file as UTF-8"))?.into()
         }
     };
-    match text.lines().next() {
-        Some(line) if !line.trim_matches(['\u{feff}', '\r']).is_empty() => Ok(line.to_owned()),
-        _ => Err(wrong("its first line must be the password")),
+    let line = text.lines().next().unwrap_or_default();
+    let password = line.trim_matches(['\u{feff}', '\r']);
+    if password.is_empty() {
+        return Err(wrong("its first line must be the password"));
     }
+    if password != password.trim() {
+        let hint = "the spaces at the start or the end of its line count as part of the password";
+        warn(&wrong(hint).to_string());
+    }
+    Ok(line.to_owned())
 }
 
 /// Gets the user's password from the `password_command` of their settings, or asks for it on the

@@ -1,26 +1,25 @@
 //! Options that say where a stopped server keeps its data.
 
 use super::connect_args::node_id_parser;
-use super::installed::Machine;
+use super::installed::{self, Machine};
+use super::last_store::Server;
 use super::outcome::{Failure, Kind};
 use super::output::warn;
-use crate::config::StoreUrl;
 use crate::config::founded::absolute;
+use crate::config::settings::{Given, Origin, Sources};
+use crate::config::{Nodes, StoreUrl, secrets};
 use clap::Args;
 use rustchat_chat::ids::{ClusterId, NodeId};
 use rustchat_server::mongo::DatabaseLocation;
 use rustchat_store::check::DataLocation;
 use rustchat_store::{NO_MONGODB, StoreError};
+use std::io::IsTerminal;
 use std::path::{Path, PathBuf};
 
 #[derive(Clone, Debug, Default, Args)]
 pub struct DataLocationArgs {
-    /// Data directory of the server [default: where `serve` keeps it]
-    #[arg(long, value_name = "DIR", conflicts_with = "store")]
-    pub data: Option<PathBuf>,
-    /// `embedded`, or the URL of a database, as given to `serve` [default: from nodes.conf]
-    #[arg(long, value_name = "STORE")]
-    pub store: Option<String>,
+    #[command(flatten)]
+    pub store: StoreLocationArgs,
     /// Node ID of the server in nodes.conf [default: found by this machine's addresses]
     #[arg(long, value_name = "ID", value_parser = node_id_parser())]
     pub node: Option<NodeId>,
@@ -30,25 +29,104 @@ pub struct DataLocationArgs {
     pub nodes: Option<PathBuf>,
 }
 
+/// The options of `serve` that choose a store.
+#[derive(Clone, Debug, Default, Args)]
+pub struct StoreLocationArgs {
+    /// Data directory of the stopped server [default: where `serve` keeps it]
+    #[arg(long, value_name = "DIR", conflicts_with_all = ["store", "store_file"])]
+    pub data: Option<PathBuf>,
+    /// `embedded`, or the URL of its database [default: from its settings]
+    #[arg(long, value_name = "STORE")]
+    pub store: Option<String>,
+    /// File with that URL in its first line, to keep the URL secret
+    #[arg(long, value_name = "FILE", conflicts_with = "store")]
+    pub store_file: Option<PathBuf>,
+    /// Its configuration file [env: RUSTCHAT_CONFIG] [default: /etc/rustchat/rustchat.toml]
+    #[arg(long, value_name = "FILE")]
+    pub config: Option<PathBuf>,
+}
+
+/// The data of a stopped server.
+pub(super) struct Found {
+    pub location: DataLocation,
+    /// Options that name it from any directory of this machine. Passwords are left out.
+    pub options: Vec<String>,
+}
+
 impl DataLocationArgs {
-    /// Returns the directory or database that `serve` would use with the same options.
-    pub fn find(&self) -> Result<DataLocation, Failure> {
-        find(self.data.as_deref(), self.store.as_deref(), self.node, self.nodes.as_deref())
+    pub(super) fn machine(&self) -> Result<Machine, Failure> {
+        Machine::configured_by(self.store.config.as_deref(), self.nodes.as_deref())
     }
 
-    /// Options that name `location` from any directory of this machine. Passwords are left out.
-    pub(super) fn options(&self, location: &DataLocation) -> Vec<String> {
-        let path = |path: &Path| absolute(path).display().to_string();
-        let node_id = match location {
-            DataLocation::Directory(dir) => return vec!["--data".to_owned(), path(dir)],
-            DataLocation::Database(database) => database.node_id,
+    /// Finds the directory or database that `serve` would use with the same options.
+    pub(super) fn find(&self) -> Result<Found, Failure> {
+        if let Some(dir) = &self.store.data {
+            return Ok(Found::directory(dir.clone()));
+        }
+        let machine = self.machine()?;
+        let nodes = machine.nodes()?;
+        let node_id = machine.own(&nodes, self.node)?.node_id;
+        let store = self.store.choose(&machine, &nodes)?;
+        // A database needs no directory, and so no home.
+        if let Ok(data) = machine.data(&nodes, node_id) {
+            let keys = machine.keys();
+            let server =
+                Server { cluster: &nodes.cluster, node_id, data: &data, keys: keys.as_deref() };
+            if let Some(warning) = server.compare(&store)? {
+                warn(&warning);
+            }
+        }
+        match &store.value {
+            StoreUrl::Embedded => self.directory(&machine, &nodes, node_id),
+            StoreUrl::Mongo(_) if cfg!(not(feature = "mongodb")) => {
+                Err(Failure::config(NO_MONGODB))
+            }
+            StoreUrl::Mongo(url) => Ok(Found {
+                location: DataLocation::Database(DatabaseLocation {
+                    url: url.clone(),
+                    cluster_name: nodes.cluster.clone(),
+                    cluster: nodes.cluster_id.map(ClusterId),
+                    node_id,
+                }),
+                options: self.database_options(&machine, node_id, &store),
+            }),
+        }
+    }
+
+    fn directory(
+        &self,
+        machine: &Machine,
+        nodes: &Nodes,
+        node_id: NodeId,
+    ) -> Result<Found, Failure> {
+        machine.check_is_of(node_id)?;
+        let dir = machine.data(nodes, node_id)?;
+        let installed = installed::sources(self.store.config.as_deref()).nodes();
+        if machine.settings.is_none()
+            && installed.is_some_and(|own| Some(own.value) != machine.file)
+        {
+            let text = "this nodes.conf is not the installed server's, so the data directory is";
+            warn(&format!("{text} {}", dir.display()));
+        }
+        Ok(Found::directory(dir))
+    }
+
+    fn database_options(
+        &self,
+        machine: &Machine,
+        node_id: NodeId,
+        store: &Given<StoreUrl>,
+    ) -> Vec<String> {
+        let config = machine.settings.as_ref().and_then(|settings| settings.file.as_deref());
+        let source = match (&self.store.store_file, &store.origin) {
+            (Some(file), _) => ("--store-file", Some(path(file))),
+            (None, Origin::Flag(_) | Origin::Variable(_)) => {
+                ("--store", Some(store.value.to_string()))
+            }
+            (None, _) => ("--config", config.map(path)),
         };
-        let nodes = super::installed::named_file(self.nodes.as_deref());
-        let all = [
-            ("--node", Some(node_id.to_string())),
-            ("--nodes", nodes.as_deref().map(path)),
-            ("--store", self.store.clone().map(|url| StoreUrl::Mongo(url).to_string())),
-        ];
+        let node = ("--node", Some(node_id.to_string()));
+        let all = [node, ("--nodes", machine.file.as_deref().map(path)), source];
         all.into_iter()
             .filter_map(|(flag, value)| Some([flag.to_owned(), value?]))
             .flatten()
@@ -56,48 +134,36 @@ impl DataLocationArgs {
     }
 }
 
-/// Returns `dir`, or the directory or database that `serve` would use with the same options.
-pub(super) fn find(
-    dir: Option<&Path>,
-    store: Option<&str>,
-    node: Option<NodeId>,
-    nodes: Option<&Path>,
-) -> Result<DataLocation, Failure> {
-    if let Some(dir) = dir {
-        return Ok(DataLocation::Directory(dir.to_owned()));
+impl StoreLocationArgs {
+    fn choose(&self, machine: &Machine, nodes: &Nodes) -> Result<Given<StoreUrl>, Failure> {
+        let flag = match (&self.store, &self.store_file) {
+            (Some(url), _) if secrets::is_masked(url) => match machine.store(nodes) {
+                Ok(own) if own.value.to_string() == *url => return Ok(own),
+                _ if std::io::stdin().is_terminal() => {
+                    ("store", rpassword::prompt_password(format!("The whole URL of {url}: "))?)
+                }
+                _ => ("store", url.clone()),
+            },
+            (Some(url), _) => ("store", url.clone()),
+            (None, Some(file)) => ("store_file", file.display().to_string()),
+            (None, None) => return machine.store(nodes),
+        };
+        let flags = vec![flag];
+        let given =
+            Sources { file: Some("/dev/null".into()), flags, ..Sources::default() }.load()?;
+        given.store.ok_or_else(|| Failure::text(Kind::Bug, "the store's option was not read"))
     }
-    let machine = Machine::find(nodes)?;
-    let nodes = machine.nodes()?;
-    let own = machine.own(&nodes, node)?;
-    let store = match store.map(StoreUrl::parse) {
-        Some(store) => store.map_err(|why| Failure::usage(format!("--store: {why}")))?,
-        None => machine.store(&nodes)?,
-    };
-    Ok(match store {
-        StoreUrl::Embedded => {
-            machine.check_is_of(own.node_id)?;
-            let dir = machine.data(&nodes, own.node_id)?;
-            if machine.settings.is_none()
-                && super::installed::sources()
-                    .nodes()
-                    .is_some_and(|own| Some(own.value) != machine.file)
-            {
-                let text =
-                    "this nodes.conf is not the installed server's, so the data directory is";
-                warn(&format!("{text} {}", dir.display()));
-            }
-            DataLocation::Directory(dir)
-        }
-        StoreUrl::Mongo(_) if cfg!(not(feature = "mongodb")) => {
-            return Err(Failure::config(NO_MONGODB));
-        }
-        StoreUrl::Mongo(url) => DataLocation::Database(DatabaseLocation {
-            url,
-            cluster_name: nodes.cluster.clone(),
-            cluster: nodes.cluster_id.map(ClusterId),
-            node_id: own.node_id,
-        }),
-    })
+}
+
+impl Found {
+    fn directory(dir: PathBuf) -> Self {
+        let options = vec!["--data".to_owned(), path(&dir)];
+        Self { location: DataLocation::Directory(dir), options }
+    }
+}
+
+fn path(path: &Path) -> String {
+    absolute(path).display().to_string()
 }
 
 /// Converts an error of a store. A store that is in use, or belongs to another server, is not a

@@ -2,6 +2,7 @@
 //! server can open them afterwards.
 
 use super::installed::STATE_DIR;
+use super::shell;
 use rustchat_store::check::DataLocation;
 use rustix::fs::{CWD, Dir, Mode, OFlags, openat};
 use rustix::io::Errno;
@@ -57,7 +58,7 @@ impl KeepOwner {
 impl Drop for KeepOwner {
     fn drop(&mut self) {
         if let Err(why) = self.give(CWD, &self.top) {
-            let top = self.top.display();
+            let top = shell::path(&self.top);
             let uid = self.uid;
             let text = format!("files in {top} belong to root ({why}): chown -R {uid} {top}");
             drop(writeln!(io::stderr().lock(), "rustchat: warning: {text}"));

@@ -2,10 +2,11 @@
 //! as rows, to show or compare them.
 
 use super::installed::given_or_here;
+use super::last_store::Server;
+use super::outcome::Failure;
 use crate::config::dirs::{keys_beside, keys_of_data};
 use crate::config::settings::{Given, Origin, Settings, Sources};
 use crate::config::{self, ConfigError, Node, Nodes, StoreUrl, own_node};
-use rustchat_chat::ids::NodeId;
 use rustchat_chat::units;
 use rustchat_net::tls;
 use rustchat_server::ShardSettings;
@@ -135,6 +136,17 @@ impl Effective {
         rows
     }
 
+    /// See [`Server::compare`].
+    pub(super) fn compare_store(&self) -> Result<Option<String>, Failure> {
+        let server = Server {
+            cluster: &self.nodes.cluster,
+            node_id: self.own.node_id,
+            data: &self.data.value,
+            keys: Some(&self.keys.value),
+        };
+        server.compare(&self.store)
+    }
+
     #[must_use]
     pub(super) fn irc_name(&self) -> Given<String> {
         let usual = || Given::default_of(format!("{}.rustchat", self.nodes.cluster));
@@ -222,7 +234,7 @@ fn resolve(
     let admin = settings.admin.clone().unwrap_or_else(|| admin(path, &own, client_listen));
     let store = settings.store.clone().unwrap_or_else(|| Given {
         value: nodes.store.clone(),
-        origin: origin_of(path, None, "store"),
+        origin: config::nodes_origin(path, None, "store"),
     });
     let keys =
         settings.keys.clone().unwrap_or_else(|| Given::default_of(keys_dir(path, &data.value)));
@@ -257,22 +269,13 @@ fn or_record<T>(errors: &mut Vec<ConfigError>, read: Result<T, ConfigError>) -> 
     read.map_err(|why| errors.push(why)).ok()
 }
 
-/// The line of `nodes.conf` that sets `key`, as an origin.
-fn origin_of(file: Option<&Path>, node_id: Option<NodeId>, key: &str) -> Origin {
-    let found = file.and_then(|file| Some((file, config::nodes_line(file, node_id, key)?)));
-    found.map_or(Origin::Default, |(file, line)| Origin::Line {
-        file: file.display().to_string(),
-        line,
-    })
-}
-
 /// The default admin address is reachable from this machine only: the server's own address if it is
 /// a loopback one, so that several servers on one machine do not collide, else 127.0.0.1.
 fn admin(file: Option<&Path>, own: &Node, listens: SocketAddr) -> Given<Option<SocketAddr>> {
     let ip = if listens.ip().is_loopback() { listens.ip() } else { IpAddr::from([127, 0, 0, 1]) };
     Given {
         value: own.admin.map(|port| SocketAddr::new(ip, port)),
-        origin: origin_of(file, Some(own.node_id), "admin"),
+        origin: config::nodes_origin(file, Some(own.node_id), "admin"),
     }
 }
 

@@ -5,7 +5,7 @@ use super::outcome::Failure;
 use super::setting_args::SettingArgs;
 use crate::config::dirs::keys_beside;
 use crate::config::founded::{self, Founded, absolute};
-use crate::config::settings::{DEFAULT_FILE, Given, Settings, Sources};
+use crate::config::settings::{DEFAULT_FILE, Given, Origin, Settings, Sources, variable};
 use crate::config::{self, ConfigError, Node, Nodes, StoreUrl, own_node};
 use rustchat_chat::ids::NodeId;
 use rustchat_wire::message::host_port;
@@ -24,18 +24,31 @@ pub(super) struct Machine {
     pub file: Option<PathBuf>,
     /// The valid settings of the installed server, unless `file` is not its `nodes.conf`.
     pub settings: Option<Settings>,
-    /// Errors in these settings. Commands that only query a running server ignore them.
+    /// Without these settings: those of the environment that say where the data is.
+    variables: Option<Settings>,
+    /// Errors in the settings. Commands that only query a running server ignore them.
     errors: Vec<ConfigError>,
 }
 
 impl Machine {
     /// `given` is the value of `--nodes`.
     pub(super) fn find(given: Option<&Path>) -> Result<Self, Failure> {
-        Self::of(named_file(given), &sources())
+        Self::configured_by(None, given)
+    }
+
+    /// The same with the value of `--config`.
+    pub(super) fn configured_by(
+        config: Option<&Path>,
+        given: Option<&Path>,
+    ) -> Result<Self, Failure> {
+        Self::of(named_file(given), &sources(config))
     }
 
     fn of(named: Option<PathBuf>, sources: &Sources) -> Result<Self, Failure> {
-        let plain = |file| Ok(Self { file, settings: None, errors: Vec::new() });
+        let plain = |file| {
+            let (variables, errors) = location_variables(sources).load_valid();
+            Ok(Self { file, settings: None, variables: Some(variables), errors })
+        };
         // `/dev/null` turns the configuration file off.
         if sources.file().is_none_or(|file| file.exists() && !file.is_file()) {
             return plain(named);
@@ -46,13 +59,19 @@ impl Machine {
             (Some(named), own) if own.as_deref().map(absolute) != Some(absolute(&named)) => {
                 plain(Some(named))
             }
-            (None, None) if !errors.is_empty() => Err(errors.into()),
-            (named, own) => Ok(Self { file: named.or(own), settings: Some(settings), errors }),
+            (None, None) if !errors.iter().all(is_of_credential) => Err(errors.into()),
+            (named, own) => {
+                Ok(Self { file: named.or(own), settings: Some(settings), variables: None, errors })
+            }
         }
     }
 
     fn setting<T: Clone>(&self, pick: fn(&Settings) -> &Option<Given<T>>) -> Option<T> {
-        pick(self.settings.as_ref()?).as_ref().map(|given| given.value.clone())
+        self.given(pick).map(|given| given.value)
+    }
+
+    fn given<T: Clone>(&self, pick: fn(&Settings) -> &Option<Given<T>>) -> Option<Given<T>> {
+        pick(self.settings.as_ref().or(self.variables.as_ref())?).clone()
     }
 
     pub(super) fn nodes(&self) -> Result<Nodes, Failure> {
@@ -94,11 +113,14 @@ impl Machine {
     }
 
     /// Fails on any error in the settings, since it may hide where the data is.
-    pub(super) fn store(&self, nodes: &Nodes) -> Result<StoreUrl, Failure> {
+    pub(super) fn store(&self, nodes: &Nodes) -> Result<Given<StoreUrl>, Failure> {
         if !self.errors.is_empty() {
             return Err(self.errors.clone().into());
         }
-        Ok(self.setting(|s| &s.store).unwrap_or_else(|| nodes.store.clone()))
+        Ok(self.given(|s| &s.store).unwrap_or_else(|| Given {
+            value: nodes.store.clone(),
+            origin: config::nodes_origin(self.file.as_deref(), None, "store"),
+        }))
     }
 
     /// Fails if the data directory in the settings belongs to a server other than `node_id`.
@@ -164,10 +186,24 @@ impl Machine {
 
 /// The settings that the installed server reads. `RUSTCHAT_NODES` chooses a cluster for one
 /// command, so it is left out.
-pub(super) fn sources() -> Sources {
-    let mut sources = SettingArgs::default().sources();
+pub(super) fn sources(config: Option<&Path>) -> Sources {
+    let config = config.map(Path::to_path_buf);
+    let mut sources = SettingArgs { config, ..SettingArgs::default() }.sources();
     sources.environment.retain(|(name, _)| name != NODES_VARIABLE);
     sources
+}
+
+/// Only the variables that tell `serve` where its data is.
+fn location_variables(sources: &Sources) -> Sources {
+    let names = ["node", "data", "store", "store_file", "keys"].map(variable);
+    let mut environment = sources.environment.clone();
+    environment.retain(|(name, _)| names.contains(name));
+    Sources { file: Some("/dev/null".into()), environment, ..Sources::default() }
+}
+
+/// Only root reads the credential, and other users do not need it to find the cluster.
+fn is_of_credential(error: &ConfigError) -> bool {
+    matches!(error, ConfigError::Setting { origin: Origin::Credential(_), .. })
 }
 
 /// The `nodes.conf` that was given, else that of the environment, else the one in the current

@@ -26,7 +26,9 @@ mod events;
 mod export;
 mod first_login;
 mod installed;
+mod json;
 mod keys;
+mod last_store;
 mod lines;
 mod manual;
 mod operate;
@@ -51,6 +53,7 @@ mod store;
 mod support_bundle;
 mod systemd;
 mod tail;
+mod unit;
 
 use args::Command;
 use outcome::Outcome;

@@ -2,12 +2,12 @@
 
 use super::effective_config::Effective;
 use super::outcome::{End, Failure, Kind, Outcome};
-use super::reload;
 use super::setting_args::SettingArgs;
 use super::signals::{Hangups, Signals};
 use super::start::data::{self, Data};
 use super::start::{Start, Unready, keys};
 use super::systemd::Manager;
+use super::{reload, setup};
 use crate::config::settings::LogFormat;
 use crate::config::{ConfigError, Node, StoreUrl};
 use crate::telemetry::{self, Log};
@@ -82,7 +82,15 @@ pub(super) async fn run(args: &ServeArgs) -> Outcome {
     }
     let file = running.settings.file.as_ref().map(|file| file.display().to_string());
     tracing::info!(file, settings = running.line(), "settings in force");
+    if !args.new
+        && let Some(warning) = running.compare_store()?
+    {
+        tracing::warn!("{warning}");
+    }
     open_files();
+    let is_added =
+        !args.new && setup::is_added_later(&running.keys.value) && !data::has_record(&running);
+    let args = &ServeArgs { rejoin: args.rejoin || is_added, ..args.clone() };
     let Some((data, keys)) = prepare(&mut start, args, &running).await? else {
         return Ok(End::Done);
     };
@@ -93,7 +101,7 @@ pub(super) async fn run(args: &ServeArgs) -> Outcome {
             Security::PLAIN
         }
     };
-    let first_commands = super::setup::invitations::commands(&running.keys.value)?;
+    let first_commands = setup::invitations::commands(&running.keys.value)?;
     let shards = watch::Sender::new(running.shards());
     let reload_failed = watch::Sender::new(false);
     let config =
@@ -117,7 +125,16 @@ pub(super) async fn run(args: &ServeArgs) -> Outcome {
     };
     let end = attend.run(served, announcement).await;
     drop(pulse);
-    end
+    end.map_err(|failure| with_options(failure, &args.settings))
+}
+
+/// Errors about the data advise `rustchat serve --rejoin`, which needs the same options.
+fn with_options(failure: Failure, settings: &SettingArgs) -> Failure {
+    let options = settings.shell_options();
+    if failure.kind != Kind::Data || options.is_empty() {
+        return failure;
+    }
+    Failure::text(Kind::Data, format!("{failure}. Start it with these options again: {options}"))
 }
 
 /// Waits for the data (unless this is a first start) and then for the keys, before anything on disk

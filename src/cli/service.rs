@@ -4,18 +4,16 @@ use super::effective_config::Effective;
 use super::installed::{CONFIG_DIR, Machine, STATE_DIR};
 use super::outcome::{Failure, Kind};
 use super::setting_args::SettingArgs;
+use super::unit::Unit;
+use crate::config::StoreUrl;
+use crate::config::settings::{Origin, Settings, variable};
+use std::ffi::OsString;
 use std::os::unix::process::CommandExt;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
 /// The user in `assets/rustchat.service`.
 const USER: &str = "rustchat";
-/// Locations of an installed unit file.
-const UNITS: [&str; 3] = [
-    "/etc/systemd/system/rustchat.service",
-    "/usr/lib/systemd/system/rustchat.service",
-    "/lib/systemd/system/rustchat.service",
-];
 /// The variable in which systemd names [`STATE_DIR`].
 const STATE_VARIABLE: &str = "STATE_DIRECTORY";
 
@@ -25,26 +23,45 @@ pub(super) struct User {
     pub gid: u32,
 }
 
-fn unit() -> Option<String> {
-    UNITS.iter().find_map(|unit| std::fs::read_to_string(unit).ok())
-}
-
 /// The service's user, if it exists and is not root.
 pub(super) fn user() -> Option<User> {
-    let unit = unit().unwrap_or_default();
-    let name = unit.lines().find_map(|line| line.strip_prefix("User=")).unwrap_or(USER).trim();
+    let unit = Unit::installed();
+    let name = unit.as_ref().and_then(Unit::user).unwrap_or(USER);
     let (uid, gid) = find(&std::fs::read_to_string("/etc/passwd").ok()?, name)?;
     (uid != 0).then(|| User { name: name.to_owned(), uid, gid })
 }
 
-/// This command, as the service would run it.
-fn again_as(user: &User) -> std::io::Result<Command> {
+/// This command, as the service would run it. Like systemd, root reads the file with the store's
+/// URL for it, unless the configuration file names that: the service must read that one itself.
+fn again_as(user: &User, settings: &Settings) -> std::io::Result<Command> {
     let mut command = Command::new(std::env::current_exe()?);
-    command.args(std::env::args_os().skip(1)).uid(user.uid).gid(user.gid);
+    command.args(without_store_file(std::env::args_os().skip(1))).uid(user.uid).gid(user.gid);
+    if let Some(store) = &settings.store
+        && !matches!(store.origin, Origin::Line { .. })
+    {
+        let url = match &store.value {
+            StoreUrl::Mongo(url) => url.clone(),
+            embedded @ StoreUrl::Embedded => embedded.to_string(),
+        };
+        // Unlike its arguments, the environment of a process is hidden from other users.
+        command.env(variable("store"), url).env_remove(variable("store_file"));
+    }
     if std::env::var_os(STATE_VARIABLE).is_none() && Path::new(STATE_DIR).is_dir() {
         command.env(STATE_VARIABLE, STATE_DIR).env("HOME", STATE_DIR).env_remove("XDG_STATE_HOME");
     }
     Ok(command)
+}
+
+fn without_store_file(mut words: impl Iterator<Item = OsString>) -> Vec<OsString> {
+    let mut kept = Vec::new();
+    while let Some(word) = words.next() {
+        if word == "--store-file" {
+            words.next();
+        } else if !word.as_encoded_bytes().starts_with(b"--store-file=") {
+            kept.push(word);
+        }
+    }
+    kept
 }
 
 /// Replaces root's plain `serve --rejoin` on an installed server by the same command of the
@@ -62,19 +79,32 @@ pub(super) fn rejoin_as_service(settings: &SettingArgs) -> Result<(), Failure> {
         return Ok(());
     }
     let Some(user) = user() else { return Ok(()) };
-    let why = again_as(&user)?.exec();
+    let why = again_as(&user, &sources.load()?)?.exec();
     Err(Failure::config(format!("cannot run this as the service's user {}: {why}", user.name)))
+}
+
+/// Sets the data directory that the service has by default, in place of this user's.
+pub(super) fn adopt_data(effective: &mut Effective) -> Result<(), Failure> {
+    if effective.data.origin != Origin::Default || std::env::var_os(STATE_VARIABLE).is_some() {
+        return Ok(());
+    }
+    let nodes = effective.file.as_ref().map(|file| file.value.as_path());
+    let machine = Machine::configured_by(effective.settings.file.as_deref(), nodes)?;
+    if machine.is_service() {
+        effective.data.value = machine.data(&effective.nodes, effective.own.node_id)?;
+    }
+    Ok(())
 }
 
 /// When root checks an installed server, repeats the command as the service's user and returns that
 /// user's errors. Root can read every file, so it would miss wrong permissions.
 pub(super) fn check(effective: &Effective) -> Result<(), Failure> {
-    let installed = effective.keys.value.starts_with(CONFIG_DIR) || unit().is_some();
+    let installed = effective.keys.value.starts_with(CONFIG_DIR) || Unit::installed().is_some();
     if !installed || !rustix::process::getuid().is_root() {
         return Ok(());
     }
     let Some(user) = user() else { return Ok(()) };
-    let mut command = again_as(&user)?;
+    let mut command = again_as(&user, &effective.settings)?;
     let name = &user.name;
     command.stdin(Stdio::null());
     let output = match command.output() {

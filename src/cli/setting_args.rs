@@ -1,8 +1,12 @@
 //! Command line options that are also server settings, and their conversion to [`Sources`].
 
-use crate::config::settings::{Sources, check};
+use super::shell;
+use super::unit::Unit;
+use crate::config::founded::absolute;
+use crate::config::secrets::hidden_in;
+use crate::config::settings::{DEFAULT_FILE, Sources, check, flag};
 use clap::Args;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 /// Printed after the help of every command that takes settings.
 pub(super) const AFTER_HELP: &str = "\
@@ -112,7 +116,7 @@ fn checked(
 }
 
 impl SettingArgs {
-    /// These flags, together with the environment of this process.
+    /// These flags, the environment of this process, and the credential of the installed server.
     #[must_use]
     pub fn sources(&self) -> Sources {
         let plain = self.insecure_plain.then(|| "true".to_owned());
@@ -149,11 +153,27 @@ impl SettingArgs {
         // Lossy: text that is not UTF-8 is reported where the setting is parsed.
         let text = |name: std::ffi::OsString| name.to_string_lossy().into_owned();
         let environment = std::env::vars_os().map(|(name, value)| (text(name), text(value)));
-        Sources {
+        let mut sources = Sources {
             file: self.config.clone(),
             flags: given.collect(),
             environment: environment.collect(),
+            unit_credential: None,
+        };
+        if sources.file().is_some_and(|file| absolute(&file) == absolute(DEFAULT_FILE.as_ref())) {
+            sources.unit_credential = Unit::installed().and_then(|unit| unit.store_credential());
         }
+        sources
+    }
+
+    /// These flags for a command line, without secrets and without the default file.
+    pub(super) fn shell_options(&self) -> String {
+        let config = self.config.as_deref().filter(|file| *file != Path::new(DEFAULT_FILE));
+        let config = config.map(|file| format!("--config {}", shell::path(file)));
+        let flags = self.sources().flags.into_iter().map(|(key, value)| match key {
+            "insecure_plain" | "trust_new_links" => flag(key),
+            _ => format!("{} {}", flag(key), shell::word(&hidden_in(&value))),
+        });
+        config.into_iter().chain(flags).collect::<Vec<_>>().join(" ")
     }
 }
 

@@ -1,20 +1,17 @@
 //! Quoting for commands that are printed to be pasted into a shell.
 
 use crate::config::founded::absolute;
+pub(super) use rustchat_report::shell::word;
 use std::path::Path;
-
-/// The word, in quotes if a shell would change it.
-pub(super) fn word(text: &str) -> String {
-    let is_plain = |c: char| c.is_ascii_alphanumeric() || "/._-:=,@+".contains(c);
-    if !text.is_empty() && text.chars().all(is_plain) {
-        return text.to_owned();
-    }
-    format!("'{}'", text.replace('\'', r"'\''"))
-}
 
 /// The absolute path, quoted if necessary.
 pub(super) fn path(path: &Path) -> String {
     word(&absolute(path).to_string_lossy())
+}
+
+/// The words, each quoted if necessary and followed by a space.
+pub(super) fn words(words: &[String]) -> String {
+    words.iter().map(|text| word(text) + " ").collect()
 }
 
 #[cfg(test)]

@@ -1,18 +1,19 @@
 //! `rustchat store check`: inspects the data directory or database of a stopped server. Decodes the
 //! log entries here, since the store does not know their format.
 
-use super::connect_args::node_id_parser;
-use super::data_location;
+use super::data_location::DataLocationArgs;
 use super::data_owner::KeepOwner;
+use super::json::print_json;
 use super::outcome::{End, Failure, Kind, Outcome};
 use super::output::output;
 use clap::{Args, Subcommand};
 use rustchat_chat::command::Command;
-use rustchat_chat::ids::{LogIndex, NodeId};
-use rustchat_store::check::{self, Replay, Report};
+use rustchat_chat::ids::LogIndex;
+use rustchat_store::check::{self, DataLocation, Replay, Report};
 use rustchat_store::record::LogEntry;
 use rustchat_store::{StoreError, format};
 use rustchat_wire::raft::{Batch, Payload};
+use serde_json::{Value, json};
 use std::io::{self, BufWriter, Write};
 use std::path::PathBuf;
 
@@ -29,40 +30,37 @@ pub enum StoreCommand {
         /// Also print the contents, one line per user, conversation and message
         #[arg(long)]
         dump: bool,
-        /// Data directory of a stopped server [default: where `serve` keeps it]
-        #[arg(conflicts_with_all = ["store", "node", "nodes"])]
+        /// Print one JSON document
+        #[arg(long, conflicts_with = "dump")]
+        json: bool,
+        /// The same as --data
+        #[arg(conflicts_with_all = ["data", "store", "store_file", "node", "nodes"])]
         dir: Option<PathBuf>,
-        /// `embedded`, or the URL of a database, as given to `serve` [default: from nodes.conf]
-        #[arg(long, value_name = "STORE")]
-        store: Option<String>,
-        /// Node ID of the server in nodes.conf [default: found by this machine's addresses]
-        #[arg(long, value_name = "ID", value_parser = node_id_parser())]
-        node: Option<NodeId>,
-        /// File that lists the servers of the cluster [env: RUSTCHAT_NODES] [default: ./nodes.conf,
-        /// else that of the installed server]
-        #[arg(long, value_name = "FILE")]
-        nodes: Option<PathBuf>,
+        #[command(flatten)]
+        location: DataLocationArgs,
     },
 }
 
 /// Checks the data, and prints it with `--dump`.
 pub(super) fn run(command: &StoreCommand) -> Outcome {
-    let StoreCommand::Check { dump, dir, store, node, nodes } = command;
-    let location = data_location::find(dir.as_deref(), store.as_deref(), *node, nodes.as_deref())?;
+    let StoreCommand::Check { dump, json, dir, location } = command;
+    let location = match dir {
+        Some(dir) => DataLocation::Directory(dir.clone()),
+        None => location.find()?.location,
+    };
     let _owner = KeepOwner::of_data(&location);
+    let store = rustchat_server::stopped_store::open(&location)?;
     let mut out = BufWriter::new(output());
     let report = if *dump {
-        check::check(&*rustchat_server::stopped_store::open(&location)?, &mut out, &commands, true)?
+        check::check(&*store, &mut out, &commands, true)?
     } else {
-        let report = check::check(
-            &*rustchat_server::stopped_store::open(&location)?,
-            &mut io::sink(),
-            &commands,
-            true,
-        )?;
-        summary(&mut out, &report)?;
-        report
+        check::check(&*store, &mut io::sink(), &commands, true)?
     };
+    if *json {
+        print_json(document(&report))?;
+    } else if !dump {
+        summary(&mut out, &report)?;
+    }
     out.flush()?;
     match report.broken {
         None => Ok(End::Done),
@@ -84,15 +82,37 @@ pub(super) fn commands(entry: &LogEntry) -> Result<(u64, Vec<Command>), StoreErr
     Ok((batch.at_ms, commands))
 }
 
+/// The indexes of the first and the last entry.
+fn log_range(Report { bounds, .. }: &Report) -> (LogIndex, LogIndex) {
+    let first = bounds.purged.map_or(LogIndex(1), |id| id.index + 1);
+    (first, bounds.last.map_or(LogIndex::ZERO, |id| id.index))
+}
+
+fn document(report: &Report) -> Value {
+    let (first, last) = log_range(report);
+    json!({
+        "applied": report.checkpoint.applied.map_or(LogIndex::ZERO, |id| id.index),
+        "cluster": report.identity.cluster.map(|cluster| cluster.to_string()),
+        "conversations": report.conversations,
+        "damage": report.broken,
+        "held_slots": report.shards.held_by(report.identity.raft_id).len(),
+        "log": { "first": first, "last": last },
+        "messages": report.messages,
+        "node": report.identity.node_id.to_string(),
+        "pending": report.pending,
+        "rooms": report.rooms,
+        "users": report.users,
+    })
+}
+
 fn summary(out: &mut impl Write, report: &Report) -> io::Result<()> {
-    let Report { identity, bounds, checkpoint, .. } = report;
+    let Report { identity, checkpoint, .. } = report;
     match identity.cluster {
         Some(cluster) => writeln!(out, "cluster        {cluster}")?,
         None => writeln!(out, "cluster        none yet")?,
     }
     writeln!(out, "server         {}", identity.node_id)?;
-    let first = bounds.purged.map_or(LogIndex(1), |id| id.index + 1);
-    let last = bounds.last.map_or(LogIndex::ZERO, |id| id.index);
+    let (first, last) = log_range(report);
     writeln!(out, "log            entries {first} to {last}")?;
     writeln!(out, "applied        {}", checkpoint.applied.map_or(LogIndex::ZERO, |id| id.index))?;
     writeln!(out, "pending        {}", report.pending)?;

@@ -92,14 +92,14 @@ impl ChatSettings {
         let root = Table { source, title, entries: root.get_ref(), at: 0 };
         let mut known = names(&KEYS, "");
         known.extend(["notify", "presence", "keys"]);
-        self.warnings.extend(root.unknown(&known));
+        self.warnings.extend(root.unknown(&known, &[]));
         self.values.extend(values(&root, "", &KEYS, errors));
         if let Some(notify) = below(&root, "notify", "[notify]", errors) {
-            self.warnings.extend(notify.unknown(&names(&KEYS, "notify.")));
+            self.warnings.extend(notify.unknown(&names(&KEYS, "notify."), &known));
             self.values.extend(values(&notify, "notify.", &KEYS, errors));
         }
         if let Some(presence) = below(&root, "presence", "[presence]", errors) {
-            self.warnings.extend(presence.unknown(&names(&KEYS, "presence.")));
+            self.warnings.extend(presence.unknown(&names(&KEYS, "presence."), &known));
             self.values.extend(values(&presence, "presence.", &KEYS, errors));
         }
         if let Some(keys) = below(&root, "keys", "[keys]", errors) {

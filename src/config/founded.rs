@@ -26,6 +26,12 @@ pub(crate) fn beside_keys(dir: &Path, node_id: NodeId) -> PathBuf {
     dir.join(format!("node-{node_id}.founded"))
 }
 
+/// The path of the record in the data directory of a server that keeps its data in a database.
+#[must_use]
+pub(crate) fn of_database(data: &Path) -> PathBuf {
+    data.join("database.founded")
+}
+
 /// The path of the record among the user's files, for the server with its data in `data`; `None` if
 /// the user has no home directory.
 #[must_use]

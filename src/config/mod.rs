@@ -11,12 +11,13 @@ pub mod settings;
 mod error;
 mod nodes;
 mod store_url;
+mod toml_mistakes;
 mod toml_table;
 mod values;
 
 pub use error::ConfigError;
 pub(crate) use nodes::{
-    DISCOVERY_PORT, SINGLE_ADMIN_PORT, SINGLE_CLIENT_PORT, SINGLE_PEER_PORT, nodes_line, parse,
+    DISCOVERY_PORT, SINGLE_ADMIN_PORT, SINGLE_CLIENT_PORT, SINGLE_PEER_PORT, nodes_origin, parse,
     read_with_all_errors,
 };
 pub use nodes::{Node, Nodes, read, single};

@@ -1,6 +1,6 @@
 //! Parses and checks `nodes.conf`.
 
-use super::error::ConfigError;
+use super::error::{ConfigError, Origin};
 use super::store_url::StoreUrl;
 use super::toml_table::{At, Source, Table};
 use rustchat_chat::ids::NodeId;
@@ -8,7 +8,7 @@ use rustchat_chat::limits;
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::path::Path;
-use toml::de::DeValue;
+use toml::de::{DeTable, DeValue};
 
 /// Default TCP port for clients.
 pub(crate) const SINGLE_CLIENT_PORT: u16 = 7101;
@@ -73,10 +73,14 @@ pub(crate) fn read_with_all_errors(file: &Path) -> Result<Nodes, Vec<ConfigError
 }
 
 /// The line of a `nodes.conf` with `key` of the server with node ID `node_id`, or of the whole
-/// cluster; `None` if there is no such line or the file cannot be read.
+/// cluster; the default if there is no such line or the file cannot be read.
 #[must_use]
-pub(crate) fn nodes_line(file: &Path, node_id: Option<NodeId>, key: &str) -> Option<usize> {
-    line(&decode("", &std::fs::read(file).ok()?).ok()?, node_id, key)
+pub(crate) fn nodes_origin(file: Option<&Path>, node_id: Option<NodeId>, key: &str) -> Origin {
+    let find = |file: &Path| {
+        let line = line(&decode("", &std::fs::read(file).ok()?).ok()?, node_id, key)?;
+        Some(Origin::Line { file: file.display().to_string(), line })
+    };
+    file.and_then(find).unwrap_or(Origin::Default)
 }
 
 /// The configuration of `serve` without `nodes.conf`: a single-server cluster on this machine.
@@ -103,9 +107,10 @@ pub fn single() -> Nodes {
 /// Parses the text of a `nodes.conf`. Errors name the file as `file`, and all of them are returned.
 pub(crate) fn parse(file: &str, text: &str) -> Result<Nodes, Vec<ConfigError>> {
     let source = Source { file, text };
-    let root = source.parse().map_err(|why| vec![why])?;
+    let mut root = source.parse().map_err(|why| vec![why])?;
+    let mut errors = lift_appended(source, root.get_mut());
     let root = Table { source, title: "nodes.conf", entries: root.get_ref(), at: 0 };
-    let mut errors = root.unknown(&KEYS);
+    errors.extend(root.unknown(&KEYS, &[]));
     let cluster = or_record(&mut errors, cluster_name(&root));
     let cluster_id = or_record(&mut errors, cluster_id(&root));
     let discovery = or_record(&mut errors, discovery(&root));
@@ -118,6 +123,25 @@ pub(crate) fn parse(file: &str, text: &str) -> Result<Nodes, Vec<ConfigError>> {
         }
         _ => Err(errors),
     }
+}
+
+/// Accepts the cluster's settings at the end of the file.
+fn lift_appended<'a>(source: Source<'a>, root: &mut DeTable<'a>) -> Vec<ConfigError> {
+    let mut keys = vec!["cluster_id", "discovery"];
+    // Among the keys of a server, it may be meant for that server alone.
+    if is_store_apart(source, root) == Some(true) {
+        keys.push("store");
+    }
+    source.lift(root, "node", &keys)
+}
+
+/// Whether an empty line separates `store` from the keys of the last server.
+fn is_store_apart(source: Source<'_>, root: &DeTable<'_>) -> Option<bool> {
+    let last = root.get("node")?.get_ref().as_array()?.last()?.get_ref().as_table()?;
+    let line_of = |key: &str| Some(source.line(last.get(key)?.span().start));
+    let own_end = NODE_KEYS.into_iter().filter_map(line_of).max()?;
+    let mut between = source.text.lines().take(line_of("store")?).skip(own_end);
+    Some(between.any(|line| line.trim().is_empty()))
 }
 
 /// Decodes the contents of a file, which must be UTF-8. Removes a byte order mark.
@@ -145,7 +169,8 @@ pub(super) fn decode(file: &str, bytes: &[u8]) -> Result<String, ConfigError> {
 /// The line with `key` of the server with node ID `node_id`, or of the whole cluster.
 fn line(text: &str, node_id: Option<NodeId>, key: &str) -> Option<usize> {
     let source = Source { file: "", text };
-    let root = source.parse().ok()?;
+    let mut root = source.parse().ok()?;
+    lift_appended(source, root.get_mut());
     let entries = root.get_ref();
     let root = Table { source, title: "", entries, at: 0 };
     let Some(node_id) = node_id else {
@@ -248,7 +273,7 @@ fn nodes(root: &Table<'_>, errors: &mut Vec<ConfigError>) -> Vec<Node> {
             break;
         }
         let table = Table { source: root.source, title: "[[node]]", entries, at };
-        let unknown = table.unknown(&NODE_KEYS);
+        let unknown = table.unknown(&NODE_KEYS, &KEYS);
         let known = unknown.is_empty();
         errors.extend(unknown);
         match node(&table, &mut seen) {
@@ -450,6 +475,21 @@ mod tests {
         assert!(found(Some(NodeId(2)), "admin").contains("7302"));
         assert_eq!(line(text, None, "store"), None);
         assert_eq!(line(text, Some(NodeId(4)), "admin"), None);
+    }
+
+    #[test]
+    fn appended_settings_apply_to_the_cluster_unless_that_is_in_doubt() {
+        let head = "cluster = \"west\"\ndiscovery = 0\n\
+                    [[node]]\nid = 1\nhost = \"a\"\nclient = 1\npeer = 2\n";
+        let with =
+            |end: &str| parse("f", &format!("{head}{end}")).map_err(|all| all[0].to_string());
+        let id = format!("cluster_id = \"{}\"", "01".repeat(16));
+        assert_eq!(with(&id).unwrap().cluster_id, Some([1; 16]));
+        let store = with("\r\n# all\nstore = \"mongodb://db\"\n").unwrap().store;
+        assert_eq!(store, StoreUrl::Mongo("mongodb://db".into()));
+        let why = with("store = \"mongodb://db\"\n\n").unwrap_err();
+        assert!(why.starts_with("f:8: ") && why.contains("move this line above"), "{why}");
+        assert!(with("discovery = 1").unwrap_err().contains("set in line 2 already"));
     }
 
     #[test]

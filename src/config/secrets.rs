@@ -39,6 +39,11 @@ pub(crate) fn masked(url: &str) -> Option<String> {
     Some(format!("{scheme}://{login}{address}{options}"))
 }
 
+/// Whether this is a URL as it is printed, with a secret left out.
+pub(crate) fn is_masked(url: &str) -> bool {
+    url.contains(HIDDEN) && masked(url).as_deref() == Some(url)
+}
+
 fn split_scheme(url: &str) -> Option<(&str, &str)> {
     let is_of_scheme = |c: char| c.is_ascii_alphanumeric() || c == '+';
     url.split_once("://").filter(|(scheme, _)| scheme.chars().all(is_of_scheme))

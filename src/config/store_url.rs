@@ -23,6 +23,10 @@ impl StoreUrl {
         match rest {
             _ if text == "embedded" => Ok(Self::Embedded),
             Some(_) if secrets::masked(text).is_none() => Err(UNCLEAR_URL.to_owned()),
+            Some(_) if secrets::is_masked(text) => Err(format!(
+                "{text:?} was printed without its secrets: put the whole URL into a file, and name \
+                 that with --store-file"
+            )),
             Some(rest) if !rest.trim_start_matches('/').is_empty() => Ok(Self::Mongo(text.into())),
             _ => Err(format!(
                 "{:?} is not a store; write \"embedded\" or \"mongodb://HOST:PORT/DATABASE\"",

@@ -1,6 +1,7 @@
 //! A TOML table that knows the line of every value, so that errors can name it.
 
 use super::error::ConfigError;
+use super::toml_mistakes::explain;
 use std::ops::Range;
 use strsim::levenshtein;
 use toml::Spanned;
@@ -12,7 +13,7 @@ pub(super) struct Source<'a> {
     pub text: &'a str,
 }
 
-impl Source<'_> {
+impl<'a> Source<'a> {
     /// The line at a byte offset, from 1.
     pub(super) fn line(&self, at: usize) -> usize {
         1 + self.text.as_bytes().iter().take(at).filter(|b| **b == b'\n').count()
@@ -24,11 +25,41 @@ impl Source<'_> {
     }
 
     /// Parses the whole file as a table.
-    pub(super) fn parse(&self) -> Result<Spanned<DeTable<'_>>, ConfigError> {
+    pub(super) fn parse(&self) -> Result<Spanned<DeTable<'a>>, ConfigError> {
         DeTable::parse(self.text).map_err(|why| {
             let at = why.span().map_or(0, |span| span.start);
-            self.error(at, format!("this is not valid TOML: {}", why.message().replace('\n', ", ")))
+            let cause = self.text.lines().nth(self.line(at) - 1).and_then(explain);
+            let cause = cause.unwrap_or_else(|| why.message().replace('\n', ", "));
+            self.error(at, format!("this is not valid TOML: {cause}"))
         })
+    }
+
+    /// Moves these keys from the table `name`, or the last one of that name, to the top level. TOML
+    /// puts a line that was appended to a file into the file's last table.
+    pub(super) fn lift(
+        &self,
+        root: &mut DeTable<'a>,
+        name: &str,
+        keys: &[&str],
+    ) -> Vec<ConfigError> {
+        let table = match root.get_mut(name).map(Spanned::get_mut) {
+            Some(DeValue::Array(tables)) => tables.last_mut().map(Spanned::get_mut),
+            table => table,
+        };
+        let Some(DeValue::Table(table)) = table else { return Vec::new() };
+        let lifted: Vec<_> = keys.iter().filter_map(|key| table.remove_entry(*key)).collect();
+        let mut errors = Vec::new();
+        for (key, value) in lifted {
+            match root.get(&key).map(|above| self.line(above.span().start)) {
+                None => drop(root.insert(key, value)),
+                Some(line) => {
+                    let name = key.get_ref();
+                    let text = format!("{name:?} is set in line {line} already; keep only one");
+                    errors.push(self.error(key.span().start, text));
+                }
+            }
+        }
+        errors
     }
 }
 
@@ -49,13 +80,18 @@ pub(super) struct Table<'a> {
 
 impl<'a> Table<'a> {
     /// One error for each key that is not in `keys`, in the order of the file.
-    pub(super) fn unknown(&self, keys: &[&str]) -> Vec<ConfigError> {
+    /// `top_level` has the keys that belong above all tables.
+    pub(super) fn unknown(&self, keys: &[&str], top_level: &[&str]) -> Vec<ConfigError> {
         let unknown = |key: &str| !keys.contains(&key);
         let mut found: Vec<_> = self.entries.keys().filter(|key| unknown(key.get_ref())).collect();
         found.sort_by_key(|key| key.span().start);
         let errors = found.into_iter().map(|key| {
             let name = key.get_ref();
-            let text = format!("unknown key {name:?} in {}; {}", self.title, advice(name, keys));
+            let advice = match top_level.contains(&&**name) {
+                true => "move this line above the first line in square brackets".to_owned(),
+                false => advice(name, keys),
+            };
+            let text = format!("unknown key {name:?} in {}; {advice}", self.title);
             self.source.error(key.span().start, text)
         });
         errors.collect()
@@ -111,7 +147,8 @@ impl<'a> Table<'a> {
             None => {
                 let low = range.start();
                 let high = range.end();
-                let text = format!("{key:?} must be a whole number from {low} to {high}");
+                let quotes = if value.is_str() { ", without quotes" } else { "" };
+                let text = format!("{key:?} must be a whole number from {low} to {high}{quotes}");
                 Err(self.source.error(span.start, text))
             }
         }

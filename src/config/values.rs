@@ -22,6 +22,11 @@ pub fn variable(key: &str) -> String {
     format!("RUSTCHAT_{}", key.replace('.', "__").to_uppercase())
 }
 
+/// The flag for a key, such as `--log-level` for `log.level`.
+pub(crate) fn flag(key: &str) -> String {
+    format!("--{}", key.replace(['.', '_'], "-"))
+}
+
 /// The keys that a table may have. `prefix` is its name with a dot, or empty for the top level.
 pub(super) fn names(keys: &[(&'static str, Kind)], prefix: &str) -> Vec<&'static str> {
     let below = keys.iter().filter_map(|(key, _)| key.strip_prefix(prefix));

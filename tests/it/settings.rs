@@ -1,6 +1,6 @@
 //! The configuration of a server: the output of `config`, and SIGHUP to a real process.
 
-use crate::harness::{Cluster, program, signal, texts, wait_until};
+use crate::harness::{Cluster, ends, program, signal, texts, wait_until};
 use rustchat::config::settings::{KEYS, Sources, variable};
 use serde_json::Value;
 use std::path::Path;
@@ -81,9 +81,8 @@ fn the_documentation_and_the_example_have_every_key() {
     let example = include_str!("../../assets/rustchat.toml");
     let docs = include_str!("../../docs/configuration.md");
     for key in KEYS {
-        let name = key.rsplit('.').next().unwrap();
         let lines = || example.lines().map(|line| line.trim_start_matches("# "));
-        assert!(lines().any(|line| line.starts_with(&format!("{name} = "))), "{key}");
+        assert!(lines().any(|line| line.starts_with(&format!("{key} = "))), "{key}");
         assert!(docs.contains(&format!("`{key}`")), "{key} is not in docs/configuration.md");
         assert!(docs.contains(&variable(key)), "{} is not in docs", variable(key));
     }
@@ -100,6 +99,26 @@ fn the_documentation_and_the_example_have_every_key() {
     let settings = Sources { file: Some(file), ..Sources::default() }.load();
     let settings = settings.unwrap_or_else(|wrong| panic!("{wrong:?}"));
     assert!(settings.node.is_some() && settings.log.dir.is_some(), "{settings:?}");
+}
+
+#[test]
+fn mistakes_in_a_users_files_are_blamed_on_those_files() {
+    let home = home();
+    let write = |name: &str, text: &str| std::fs::write(home.path().join(name), text).unwrap();
+    let send = |more: &[&str], code| {
+        let mut chat = program(home.path());
+        chat.args(["chat", "--config", "chat.toml", "--server", "no port", "--send", "bob"]);
+        ends(&chat.args(more).output().unwrap(), code)
+    };
+    write("chat.toml", "mouse = true\nuser = \"Alice Smith\"\n");
+    let printed = send(&[], 78);
+    assert!(printed.contains("chat.toml:2: user: ") && !printed.contains("--user"), "{printed}");
+    assert!(send(&["--user", "a b"], 64).contains("--user \"a b\""));
+    for (password, has_hint) in [("two words \r\n", true), ("\u{feff}two words\r\n", false)] {
+        write("password", password);
+        let printed = send(&["--user", "alice", "--password-file", "password"], 64);
+        assert_eq!(printed.contains("count as part of the password"), has_hint, "{printed}");
+    }
 }
 
 /// The lines of a server's log on standard error.

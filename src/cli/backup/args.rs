@@ -1,7 +1,7 @@
 //! Arguments of `rustchat backup`.
 
-use crate::cli::data_location::DataLocationArgs;
-use crate::cli::operate::args::OperatorArgs;
+use crate::cli::data_location::{DataLocationArgs, StoreLocationArgs};
+use crate::cli::operate::args::AdminArgs;
 use clap::{Args, Subcommand};
 use std::path::PathBuf;
 
@@ -14,43 +14,23 @@ pub struct BackupArgs {
 #[derive(Clone, Debug, Subcommand)]
 pub enum BackupCommand {
     /// Back up users, conversations and all messages of a running cluster, or of a stopped server
-    /// with --data or --store
-    Create(CreateArgs),
+    Create(Box<CreateArgs>),
     /// Print where and when a backup was made, and how much it contains
     Inspect {
         /// Backup file
         file: PathBuf,
-        /// Print one JSON document
-        #[arg(long)]
-        json: bool,
+        #[command(flatten)]
+        read: ReadArgs,
     },
     /// Read a whole backup and check it for damage
     Verify {
         /// Backup file
         file: PathBuf,
+        #[command(flatten)]
+        read: ReadArgs,
     },
     /// Start a new cluster from a backup, with one server; others join with `serve --rejoin`
-    Restore {
-        /// Backup file
-        file: PathBuf,
-        #[command(flatten)]
-        location: DataLocationArgs,
-        /// Replace the old cluster: its clients switch to the new one by themselves. Without this
-        /// option the new cluster is a copy for inspection, which clients do not use
-        #[arg(long)]
-        successor: bool,
-        /// Move existing data aside first
-        #[arg(long)]
-        move_aside: bool,
-        /// Restore a backup that has only a part of the history; `backup merge` adds other parts
-        #[arg(long)]
-        partial_ok: bool,
-        /// Skip this many user and conversation numbers, since the old cluster may have assigned
-        /// them after the backup
-        #[arg(long, value_name = "N", default_value_t = 1_000_000,
-            value_parser = clap::value_parser!(u64).range(..=1 << 40))]
-        bump: u64,
-    },
+    Restore(RestoreArgs),
     /// Add the messages of backups to a stopped server that lacks them after `recover quorum` or
     /// `backup restore`, before other servers join it
     Merge {
@@ -58,25 +38,50 @@ pub enum BackupCommand {
         #[arg(required = true, value_name = "FILE")]
         files: Vec<PathBuf>,
         #[command(flatten)]
+        read: ReadArgs,
+        #[command(flatten)]
         location: DataLocationArgs,
     },
 }
 
+/// Options of all commands that read backups.
+#[derive(Clone, Debug, Args)]
+pub struct ReadArgs {
+    /// File with the private key for an encrypted backup, from `age-keygen` (may be repeated)
+    #[arg(long, value_name = "FILE")]
+    pub identity: Vec<PathBuf>,
+    /// Print one JSON document
+    #[arg(long)]
+    pub json: bool,
+}
+
+#[derive(Clone, Debug, Args)]
+pub struct RestoreArgs {
+    /// Backup file
+    pub file: PathBuf,
+    /// Replace the old cluster: its clients switch to the new one by themselves. Without this
+    /// option the new cluster is a copy for inspection, which clients do not use
+    #[arg(long)]
+    pub successor: bool,
+    /// Move existing data aside first
+    #[arg(long)]
+    pub move_aside: bool,
+    /// Restore a backup that has only a part of the history; `backup merge` adds other parts
+    #[arg(long)]
+    pub partial_ok: bool,
+    /// Skip this many user and conversation numbers, since the old cluster may have assigned them
+    /// after the backup
+    #[arg(long, value_name = "N", default_value_t = 1_000_000,
+        value_parser = clap::value_parser!(u64).range(..=1 << 40))]
+    pub bump: u64,
+    #[command(flatten)]
+    pub read: ReadArgs,
+    #[command(flatten)]
+    pub location: DataLocationArgs,
+}
+
 #[derive(Clone, Debug, Args)]
 pub struct CreateArgs {
-    /// Running server to ask, by its admin port; with --store, the node ID of the stopped server
-    #[arg(long, value_name = "HOST:PORT")]
-    pub node: Vec<String>,
-    /// File that lists the servers; the first that answers is asked [env: RUSTCHAT_NODES] [default:
-    /// ./nodes.conf, else that of the installed server]
-    #[arg(long, value_name = "FILE")]
-    pub nodes: Option<PathBuf>,
-    /// Data directory of a stopped server
-    #[arg(long, value_name = "DIR", conflicts_with_all = ["node", "store"])]
-    pub data: Option<PathBuf>,
-    /// Database of a stopped server, as given to `serve`: mongodb://…
-    #[arg(long, value_name = "STORE")]
-    pub store: Option<String>,
     /// File to write, which must not exist
     #[arg(long, value_name = "FILE", required_unless_present = "dir")]
     pub out: Option<PathBuf>,
@@ -86,10 +91,33 @@ pub struct CreateArgs {
     /// After a verified backup, delete all but this many of the cluster's backups in --dir
     #[arg(long, value_name = "N", conflicts_with = "out")]
     pub keep: Option<std::num::NonZeroUsize>,
+    /// Encrypt the backup to this public key from `age-keygen` (may be repeated) [env:
+    /// RUSTCHAT_BACKUP_RECIPIENTS]
+    #[arg(long, value_name = "age1…")]
+    pub recipient: Vec<String>,
     /// Back up what the server has even if no majority can confirm that it is up to date, if all
     /// holders of some history are down, or if a stopped server cannot apply the rest of its log
     #[arg(long)]
     pub stale_ok: bool,
+    /// Print one JSON document
+    #[arg(long)]
+    pub json: bool,
+    /// Back up this machine's stopped server; implied by --data, --store and --store-file
+    #[arg(long)]
+    pub stopped: bool,
+    /// Node ID of the stopped server [default: found by this machine's addresses]
+    // For a running server, the earlier spelling of `--admin`.
+    #[arg(long, value_name = "ID", conflicts_with = "data")]
+    pub node: Vec<String>,
     #[command(flatten)]
-    pub operator: OperatorArgs,
+    pub location: StoreLocationArgs,
+    #[command(flatten)]
+    pub admin: AdminArgs,
+}
+
+impl CreateArgs {
+    pub(super) const fn is_of_stopped(&self) -> bool {
+        let StoreLocationArgs { data, store, store_file, .. } = &self.location;
+        self.stopped || data.is_some() || store.is_some() || store_file.is_some()
+    }
 }

@@ -3,14 +3,14 @@
 
 use super::args::CreateArgs;
 use super::read::verify;
-use super::report::{print_line, print_verdict};
+use super::report::{document, print_line, print_verdict};
 use super::target::BackupFile;
 use super::{fetch, rotation};
 use crate::cli::archive::failed;
-use crate::cli::data_location::{self, refused};
+use crate::cli::data_location::{DataLocationArgs, refused};
 use crate::cli::data_owner::KeepOwner;
+use crate::cli::json::print_json;
 use crate::cli::operate::api::{endpoints, read};
-use crate::cli::operate::args::AdminArgs;
 use crate::cli::operate::error::Error;
 use crate::cli::operate::http::{self, Endpoint};
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
@@ -28,12 +28,17 @@ use std::os::unix::fs::DirBuilderExt;
 use std::sync::Arc;
 use tokio::task::spawn_blocking;
 
+/// Recipients separated by commas or spaces, for the nightly timer.
+const RECIPIENTS_VARIABLE: &str = "RUSTCHAT_BACKUP_RECIPIENTS";
+
 pub(super) fn run(args: &CreateArgs) -> Outcome {
     let dir = args.dir.clone().unwrap_or_default();
     DirBuilder::new().recursive(true).mode(0o700).create(&dir).map_err(|why| failed(&dir, &why))?;
-    let mut target = BackupFile::new(args.out.as_ref().unwrap_or(&dir.join(rotation::UNNAMED)))?;
+    let recipients = recipients(args);
+    let unnamed = dir.join(rotation::UNNAMED);
+    let mut target = BackupFile::new(args.out.as_ref().unwrap_or(&unnamed), &recipients)?;
     let mut server = None;
-    let end = if args.data.is_some() || args.store.is_some() {
+    let end = if args.is_of_stopped() {
         let (location, node_id) = stopped(args)?;
         let _owner = KeepOwner::of_data(&location);
         wait_for(from_stopped(&location, node_id, args.stale_ok, &mut target))?
@@ -48,32 +53,55 @@ pub(super) fn run(args: &CreateArgs) -> Outcome {
     if end != End::Done {
         return Ok(end);
     }
-    target.sync()?;
-    let checked = verify(target.part()).map_err(|why| {
-        let sent = args.data.is_none() && args.store.is_none() && why.kind == Kind::Data;
+    let own_key = target.finish()?;
+    let checked = verify(target.part(), &own_key).map_err(|why| {
         // The server stopped or the connection broke during the transfer. The server's data is not
         // damaged.
-        if sent { Failure { kind: Kind::Again, ..why } } else { why }
+        let is_cut = server.is_some() && why.kind == Kind::Data;
+        if is_cut { Failure { kind: Kind::Again, ..why } } else { why }
     })?;
+    let is_encrypted = !recipients.is_empty();
     let prefix = rotation::prefix(&checked.head.cluster_name, &checked.head.cluster);
-    let named = || dir.join(rotation::name(&prefix, jiff::Timestamp::now()));
+    let named = || dir.join(rotation::name(&prefix, jiff::Timestamp::now(), is_encrypted));
     let file = args.out.clone().unwrap_or_else(named);
     target.persist(&file)?;
-    print_verdict(&file, "ok", &checked)?;
+    if !args.json {
+        print_verdict(&file, if is_encrypted { "ok, encrypted" } else { "ok" }, &checked)?;
+    }
     // A stale backup may lack any number of messages, so it does not silence the alert.
     if !checked.head.stale
         && let Some(server) = server
     {
         wait_for(confirm(&server))?;
     }
-    if args.keep.is_some() && checked.head.stale {
-        warn("this backup may lack messages that earlier ones have, so none is deleted");
-    } else if let Some(keep) = args.keep {
-        for old in rotation::prune(&dir, &prefix, &file, keep.get())? {
-            print_line(&format!("{}: deleted", old.display()))?;
+    let deleted = match args.keep {
+        Some(_) if checked.head.stale => {
+            warn("this backup may lack messages that earlier ones have, so none is deleted");
+            Vec::new()
         }
+        Some(keep) => rotation::prune(&dir, &prefix, &file, keep.get())?,
+        None => Vec::new(),
+    };
+    let deleted = deleted.iter().map(|old| old.display().to_string());
+    if args.json {
+        let mut document = document(&file, &checked);
+        document["deleted"] = deleted.collect();
+        document["encrypted"] = is_encrypted.into();
+        return print_json(document);
+    }
+    for old in deleted {
+        print_line(&format!("{old}: deleted"))?;
     }
     Ok(End::Done)
+}
+
+/// Not read by clap: an empty variable counts as not set, but an empty argument is a mistake.
+fn recipients(args: &CreateArgs) -> Vec<String> {
+    if !args.recipient.is_empty() {
+        return args.recipient.clone();
+    }
+    let text = std::env::var_os(RECIPIENTS_VARIABLE).unwrap_or_default();
+    text.to_string_lossy().replace(',', " ").split_whitespace().map(str::to_owned).collect()
 }
 
 /// Tells the server that its backup is verified and stored. The backup is good even if this fails.
@@ -92,16 +120,16 @@ async fn confirm(server: &Endpoint) -> Outcome {
 
 /// Finds a stopped server's data and node ID.
 fn stopped(args: &CreateArgs) -> Result<(DataLocation, NodeId), Failure> {
-    let node_id = match args.node.as_slice() {
+    let node = match args.node.as_slice() {
         [] => None,
         [node_id] => Some(node_id.parse().map_err(|_| {
-            Failure::usage(format!("with --store, --node is a node ID, not {node_id:?}"))
+            Failure::usage(format!("for a stopped server, --node is a node ID, not {node_id:?}"))
         })?),
-        _ => return Err(Failure::usage("--store is the database of one server: give one --node")),
+        _ => return Err(Failure::usage("a backup is made of one stopped server: give one --node")),
     };
-    let store = args.store.as_deref();
+    let store = args.location.clone();
     let location =
-        data_location::find(args.data.as_deref(), store, node_id, args.nodes.as_deref())?;
+        DataLocationArgs { store, node, nodes: args.admin.nodes.clone() }.find()?.location;
     let node_id = node_id_at(&location)?;
     Ok((location, node_id))
 }
@@ -164,9 +192,18 @@ async fn from_running(
     args: &CreateArgs,
     target: &mut BackupFile,
 ) -> Result<Option<Endpoint>, Failure> {
-    let admin = args.node.clone();
-    let nodes = args.nodes.clone();
-    let addresses = endpoints(&AdminArgs { admin, nodes, operator: args.operator.clone() }).await?;
+    if args.location.config.is_some() || args.node.iter().any(|text| text.parse::<NodeId>().is_ok())
+    {
+        return Err(Failure::usage(
+            "--node ID and --config name a stopped server: add --stopped. A running one is chosen \
+             with --admin HOST:PORT, or by an operator with --server HOST:PORT",
+        ));
+    }
+    let mut admin = args.admin.clone();
+    if !args.node.is_empty() {
+        admin.admin.clone_from(&args.node);
+    }
+    let addresses = endpoints(&admin).await?;
     let mut unavailable = None;
     for address in &addresses {
         match fetch::fetch(address, args.stale_ok, target).await {

@@ -1,31 +1,40 @@
 //! `rustchat backup merge`: adds the messages of backups to a stopped server that lacks them.
 
+use super::args::ReadArgs;
 use super::create::{node_id_at, open_stopped};
+use super::encryption::Identities;
 use super::read::{about, open, verify};
 use super::report::print_line;
 use crate::cli::data_location::DataLocationArgs;
 use crate::cli::data_owner::KeepOwner;
+use crate::cli::json::print_json;
 use crate::cli::outcome::{Failure, Outcome};
 use crate::cli::runtime::wait_for;
 use rustchat_server::backup::{Checked, Merge, Merged};
 use rustchat_store::Store;
+use serde_json::json;
 use std::path::PathBuf;
 use std::sync::Arc;
 use tokio::task::spawn_blocking;
 
-pub(super) fn run(files: &[PathBuf], args: &DataLocationArgs) -> Outcome {
-    let location = args.find()?;
+pub(super) fn run(files: &[PathBuf], read: &ReadArgs, args: &DataLocationArgs) -> Outcome {
+    let identities = Identities::read(&read.identity)?;
+    let location = args.find()?.location;
     let _owner = KeepOwner::of_data(&location);
     let node_id = node_id_at(&location)?;
-    let backups = files.iter().map(|file| Ok((file.clone(), verify(file)?)));
+    let backups = files.iter().map(|file| Ok((file.clone(), verify(file, &identities)?)));
     let backups = backups.collect::<Result<Vec<_>, Failure>>()?;
     wait_for(async {
         let store = open_stopped(&location, node_id).await?;
         let into = Arc::clone(&store);
-        let merged = spawn_blocking(move || merge(into, &backups)).await;
+        let merged = spawn_blocking(move || merge(into, &backups, &identities)).await;
         let closed = store.close().await;
         let Merged { added, missing } = merged.map_err(std::io::Error::other)??;
         closed?;
+        if read.json {
+            let node = node_id.to_string();
+            return print_json(json!({ "added": added, "missing": missing, "node": node }));
+        }
         print_line(&format!("added {added} messages to server {node_id}"))?;
         if missing == 0 {
             return print_line("the history is whole");
@@ -36,13 +45,17 @@ pub(super) fn run(files: &[PathBuf], args: &DataLocationArgs) -> Outcome {
     })
 }
 
-fn merge(store: Arc<dyn Store>, backups: &[(PathBuf, Checked)]) -> Result<Merged, Failure> {
+fn merge(
+    store: Arc<dyn Store>,
+    backups: &[(PathBuf, Checked)],
+    identities: &Identities,
+) -> Result<Merged, Failure> {
     let mut merge = Merge::begin(store)?;
     for (file, checked) in backups {
         merge.accepts(&checked.head).map_err(|why| about(file, why))?;
     }
     for (file, _) in backups {
-        merge.add(open(file)?).map_err(|why| about(file, why))?;
+        merge.add(open(file, identities)?).map_err(|why| about(file, why))?;
     }
     Ok(merge.finish()?)
 }

@@ -4,6 +4,8 @@ pub(super) mod args;
 pub(super) mod rollback;
 
 mod create;
+#[cfg_attr(not(feature = "age"), path = "without_age.rs")]
+mod encryption;
 mod fetch;
 mod merge;
 mod read;
@@ -12,29 +14,30 @@ mod restore;
 mod rotation;
 mod target;
 
+use super::json::print_json;
 use super::outcome::Outcome;
 use args::BackupCommand;
+use encryption::Identities;
 use read::{about, open, verify};
-use report::{print, print_verdict};
+use report::{document, print, print_verdict};
 use rustchat_server::backup::inspect;
 
 pub(super) fn run(command: &BackupCommand) -> Outcome {
     match command {
         BackupCommand::Create(args) => create::run(args),
-        BackupCommand::Inspect { file, json } => {
-            let checked = inspect(open(file)?, |_, _| Ok(())).map_err(|why| about(file, why))?;
-            print(&checked, *json)
+        BackupCommand::Inspect { file, read } => {
+            let opened = open(file, &Identities::read(&read.identity)?)?;
+            let checked = inspect(opened, |_, _| Ok(())).map_err(|why| about(file, why))?;
+            if read.json { print_json(document(file, &checked)) } else { print(&checked) }
         }
-        BackupCommand::Verify { file } => print_verdict(file, "whole", &verify(file)?),
-        BackupCommand::Merge { files, location } => merge::run(files, location),
-        BackupCommand::Restore { file, location, successor, move_aside, partial_ok, bump } => {
-            let options = restore::RestoreOptions {
-                successor: *successor,
-                move_aside: *move_aside,
-                partial_ok: *partial_ok,
-                bump: *bump,
-            };
-            restore::run(file, location, &options)
+        BackupCommand::Verify { file, read } => {
+            let checked = verify(file, &Identities::read(&read.identity)?)?;
+            match read.json {
+                true => print_json(document(file, &checked)),
+                false => print_verdict(file, "whole", &checked),
+            }
         }
+        BackupCommand::Merge { files, read, location } => merge::run(files, read, location),
+        BackupCommand::Restore(args) => restore::run(args),
     }
 }

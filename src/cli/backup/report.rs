@@ -3,10 +3,10 @@
 use crate::cli::outcome::{End, Outcome};
 use crate::cli::output::{output, warn};
 use rustchat_chat::shards::SLOTS;
-use rustchat_chat::text::{printable, printable_json};
+use rustchat_chat::text::printable;
 use rustchat_chat::time::rfc3339;
 use rustchat_server::backup::Checked;
-use serde_json::json;
+use serde_json::{Value, json};
 use std::io::Write;
 use std::path::Path;
 
@@ -44,22 +44,21 @@ pub(super) fn summary(checked: &Checked) -> String {
     )
 }
 
-pub(super) fn print(checked: &Checked, as_json: bool) -> Outcome {
+pub(super) fn document(file: &Path, Checked { head, counts }: &Checked) -> Value {
+    json!({
+        "applied": head.applied, "at": rfc3339(head.at_ms),
+        "cluster": { "generation": head.generation, "id": head.cluster, "name": head.cluster_name },
+        "counts": counts, "file": file.display().to_string(), "format": head.format,
+        "hash": head.hash, "members": head.members, "offline": head.offline,
+        "seat": head.node_id.to_string(), "stale": head.stale, "store": head.store,
+        "version": head.version, "partial": head.is_partial(),
+        "missing_slots": head.missing_slots, "incomplete_slots": head.incomplete_slots,
+    })
+}
+
+pub(super) fn print(checked: &Checked) -> Outcome {
     let Checked { head, counts } = checked;
     let at = rfc3339(head.at_ms);
-    if as_json {
-        let document = json!({
-            "applied": head.applied, "at": at,
-            "cluster": { "generation": head.generation, "id": head.cluster,
-                "name": head.cluster_name },
-            "counts": counts, "format": head.format, "hash": head.hash,
-            "members": head.members, "offline": head.offline, "schema": 1,
-            "seat": head.node_id.to_string(), "stale": head.stale, "store": head.store,
-            "version": head.version, "partial": head.is_partial(),
-            "missing_slots": head.missing_slots, "incomplete_slots": head.incomplete_slots,
-        });
-        return print_line(&printable_json(&document.to_string()));
-    }
     let mut out = output();
     let yes = |yes: bool, text: &'static str| if yes { text } else { "no" };
     writeln!(

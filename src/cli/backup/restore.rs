@@ -1,16 +1,18 @@
 //! `rustchat backup restore`: verifies a backup and starts a new cluster from it, without
 //! overwriting any data.
 
+use super::args::RestoreArgs;
+use super::encryption::Identities;
 use super::read::{open, verify};
-use super::report::{print_line, summary};
+use super::report::{document, print_line, summary};
 use super::rollback;
-use crate::cli::data_location::{DataLocationArgs, refused};
+use crate::cli::data_location::{Found, refused};
 use crate::cli::data_owner::KeepOwner;
-use crate::cli::installed::Machine;
+use crate::cli::json::print_json;
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
 use crate::cli::output::warn;
 use crate::cli::runtime::wait_for;
-use crate::config::StoreUrl;
+use crate::cli::shell;
 use rustchat_chat::ids::NodeId;
 use rustchat_chat::link::Link;
 use rustchat_chat::shards::SLOTS;
@@ -22,24 +24,18 @@ use rustchat_server::backup::{self, Checked, NewCluster, succession};
 use rustchat_server::{audit, mongo};
 use rustchat_store::check::DataLocation;
 use rustchat_store::{Store, StoreError, embedded};
-use rustchat_wire::message::ServerAddress;
+use rustchat_wire::message::host_port;
+use serde_json::json;
+use std::io::Read;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tokio::task::spawn_blocking;
 
-pub(super) struct RestoreOptions {
-    /// The new cluster replaces the old one; otherwise it is a copy for inspection.
-    pub successor: bool,
-    pub move_aside: bool,
-    /// Accept a backup with only a part of the history.
-    pub partial_ok: bool,
-    /// Number of user and conversation numbers to skip.
-    pub bump: u64,
-}
-
-pub(super) fn run(file: &Path, args: &DataLocationArgs, options: &RestoreOptions) -> Outcome {
-    let checked = verify(file)?;
-    if checked.head.is_partial() && !options.partial_ok {
+pub(super) fn run(args: &RestoreArgs) -> Outcome {
+    let file = &args.file;
+    let identities = Identities::read(&args.read.identity)?;
+    let checked = verify(file, &identities)?;
+    if checked.head.is_partial() && !args.partial_ok {
         let text = format!(
             "{} has only {} of {SLOTS} slots of the history: restore a whole backup, or this one \
              with --partial-ok and then add those of the other servers with `rustchat backup merge`",
@@ -48,19 +44,33 @@ pub(super) fn run(file: &Path, args: &DataLocationArgs, options: &RestoreOptions
         );
         return Err(Failure::text(Kind::Refused, text));
     }
-    let RestoreTarget { location, new, names_another, lists_others, keys } = target(args, options)?;
-    let _owner = KeepOwner::of_data(&location);
-    let old = if options.move_aside { later_state(&location, &checked) } else { None };
+    let target = target(args)?;
+    let location = &target.found.location;
+    let new = &target.new;
+    let _owner = KeepOwner::of_data(location);
+    let old = if args.move_aside { later_state(location, &checked) } else { None };
+    let from = open(file, &identities)?;
     let mut moved = None;
     let mut state = State::default();
     wait_for(async {
-        let store = empty(&location, new.own.node_id, options.move_aside, &mut moved).await?;
-        let restored = fill(file, Arc::clone(&store), new.clone()).await;
+        let store = empty(location, new.own.node_id, args.move_aside, &mut moved).await?;
+        let restored = fill(from, Arc::clone(&store), new.clone()).await;
         let closed = store.close().await;
         state = restored?;
         closed?;
         Ok(End::Done)
     })?;
+    let undone = old.map(|old| rollback::regained(&old, &state)).unwrap_or_default();
+    let notes = notes(args, &target, &checked, &state, &undone);
+    let warnings = warnings(args, &target);
+    if args.read.json {
+        return print_json(json!({
+            "backup": document(file, &checked),
+            "cluster": { "copy": !args.successor, "id": new.id.to_string(), "name": new.name },
+            "moved_aside": moved, "node": new.own.node_id.to_string(), "notes": notes,
+            "undone": undone, "warnings": warnings,
+        }));
+    }
     if let Some(moved) = moved {
         print_line(&format!("the old data was moved to {moved}"))?;
         print_line("no deletion reaches it: delete it once the cluster has a new backup")?;
@@ -68,45 +78,73 @@ pub(super) fn run(file: &Path, args: &DataLocationArgs, options: &RestoreOptions
     print_line(&format!("restored {}", summary(&checked)))?;
     print_line(&format!("this is a new cluster; server {} is its only member", new.own.node_id))?;
     print_line(&format!("for nodes.conf: cluster_id = \"{}\"", new.id))?;
-    if names_another {
-        warn("nodes.conf has the ID of the old cluster: no server starts until you change it");
-    }
-    if let Some(missing) = keys {
-        let missing = missing.display();
-        warn(&format!(
-            "{missing} is missing: a backup has no keys. Copy the old cluster's keys there before \
-             the first start: clients refuse a cluster of this name with other keys"
-        ));
-    }
-    if checked.head.is_partial() {
-        print_line("first: add the rest of the history with `rustchat backup merge FILE...`")?;
-    }
-    let regained = old.map(|old| rollback::regained(&old, &state)).unwrap_or_default();
-    let regained = regained.into_iter().map(|line| format!("undone: {line}"));
-    for line in rollback::access(&state, &rfc3339(checked.head.at_ms)).into_iter().chain(regained) {
+    warnings.iter().for_each(|text| warn(text));
+    for line in notes {
         print_line(&line)?;
     }
-    if options.successor {
-        if state.links().any(Link::is_open) {
-            print_line(
-                "the administrators of linked clusters must run `rustchat link trust` again",
-            )?;
-        }
-        print_line("next: start it; then, on every other server: rustchat serve --rejoin")?;
-        return print_line("clients of the old cluster switch to this one by themselves");
+    Ok(End::Done)
+}
+
+/// The problems on this machine that the first start would run into.
+fn warnings(args: &RestoreArgs, target: &RestoreTarget) -> Vec<String> {
+    let mut all = Vec::new();
+    if target.names_another {
+        let text = "nodes.conf has the ID of the old cluster: no server starts until you change it";
+        all.push(text.to_owned());
     }
-    let own = ServerAddress { host: new.own.host, client: new.own.client, ..Default::default() };
-    if lists_others {
-        warn("nodes.conf lists other servers, which the copy would dial: remove the original's");
+    if let Some(missing) = &target.keys {
+        all.push(format!(
+            "{} is missing: a backup has no keys. Copy the old cluster's keys there before the \
+             first start: clients refuse a cluster of this name with other keys",
+            missing.display()
+        ));
     }
-    print_line("next: start it")?;
-    print_line("it is a copy for inspection: clients neither find it nor switch to it")?;
-    print_line(&format!(
-        "to inspect it: rustchat chat --user NAME --server {} --cluster {}",
-        own.for_clients(),
-        new.id
-    ))?;
-    print_line("to replace the old cluster with it: restore again with --successor")
+    if target.lists_others && !args.successor {
+        let text =
+            "nodes.conf lists other servers, which the copy would dial: remove the original's";
+        all.push(text.to_owned());
+    }
+    all
+}
+
+/// The access that has come back, and the next steps.
+fn notes(
+    args: &RestoreArgs,
+    target: &RestoreTarget,
+    checked: &Checked,
+    state: &State,
+    undone: &[String],
+) -> Vec<String> {
+    let mut lines = Vec::new();
+    if checked.head.is_partial() {
+        let options = shell::words(&target.found.options);
+        lines.push(format!(
+            "first: add the rest of the history with `rustchat backup merge {options}FILE...`"
+        ));
+    }
+    lines.extend(rollback::access(state, &rfc3339(checked.head.at_ms)));
+    lines.extend(undone.iter().map(|line| format!("undone: {line}")));
+    let own = &target.new.own;
+    let address = shell::word(&host_port(&own.host, own.client));
+    if !args.successor {
+        let id = target.new.id;
+        lines.extend([
+            "next: start it".to_owned(),
+            "it is a copy for inspection: clients neither find it nor switch to it".to_owned(),
+            format!("to inspect it: rustchat chat --server {address} --cluster {id}"),
+            "to replace the old cluster with it: restore again with --successor".to_owned(),
+        ]);
+        return lines;
+    }
+    if state.links().any(Link::is_open) {
+        lines.push(format!(
+            "the administrators of linked clusters must run `rustchat link trust {address}` again"
+        ));
+    }
+    let others = "; then, on every other server: rustchat serve --rejoin";
+    lines.push(format!("next: start it{}", if target.lists_others { others } else { "" }));
+    lines.push("clients of the old cluster switch to this one by themselves".to_owned());
+    lines
 }
 
 /// The state in the data that the restore replaces, if it is readable and later than the backup.
@@ -124,7 +162,7 @@ fn later_state(location: &DataLocation, backup: &Checked) -> Option<State> {
 
 /// Where to restore to, and the identity of the new cluster.
 struct RestoreTarget {
-    location: DataLocation,
+    found: Found,
     new: NewCluster,
     /// Whether `nodes.conf` has a `cluster_id`, which is that of the old cluster.
     names_another: bool,
@@ -134,17 +172,13 @@ struct RestoreTarget {
     keys: Option<PathBuf>,
 }
 
-fn target(args: &DataLocationArgs, options: &RestoreOptions) -> Result<RestoreTarget, Failure> {
-    let machine = Machine::find(args.nodes.as_deref())?;
+fn target(args: &RestoreArgs) -> Result<RestoreTarget, Failure> {
+    let machine = args.location.machine()?;
     let nodes = machine.nodes()?;
-    let own = machine.own(&nodes, args.node)?;
-    let location = match (&args.data, args.store.as_deref().map(StoreUrl::parse)) {
-        (Some(dir), _) => DataLocation::Directory(dir.clone()),
-        (None, None | Some(Ok(_))) => args.find()?,
-        (None, Some(Err(why))) => return Err(Failure::usage(format!("--store: {why}"))),
-    };
+    let own = machine.own(&nodes, args.location.node)?;
+    let mut found = args.location.find()?;
     let new = NewCluster {
-        id: if options.successor { succession::successor() } else { succession::copy() },
+        id: if args.successor { succession::successor() } else { succession::copy() },
         name: nodes.cluster.clone(),
         own: NodeConfig {
             node_id: own.node_id,
@@ -152,21 +186,18 @@ fn target(args: &DataLocationArgs, options: &RestoreOptions) -> Result<RestoreTa
             peer: own.peer,
             client: own.client,
         },
-        skip: options.bump,
+        skip: args.bump,
     };
-    let location = match location {
+    if let DataLocation::Database(database) = &mut found.location {
         // The new cluster gets another ID, so none is expected in the database.
-        DataLocation::Database(database) => {
-            DataLocation::Database(mongo::DatabaseLocation { cluster: None, ..database })
-        }
-        dir => dir,
-    };
+        database.cluster = None;
+    }
     // Without a nodes.conf, the server creates its own keys.
     let keys = machine.keys();
     let keys = keys.filter(|dir| matches!(authority_of(dir), Err(KeysError::Missing(_))));
     let names_another = nodes.cluster_id.is_some();
     let lists_others = nodes.nodes.len() > 1;
-    Ok(RestoreTarget { location, new, names_another, lists_others, keys })
+    Ok(RestoreTarget { found, new, names_another, lists_others, keys })
 }
 
 /// Opens the store at `location`, which must be empty or moved aside.
@@ -221,8 +252,11 @@ fn is_empty(dir: &Path) -> Result<bool, StoreError> {
 }
 
 /// Returns the restored state.
-async fn fill(file: &Path, store: Arc<dyn Store>, new: NewCluster) -> Result<State, Failure> {
-    let from = open(file)?;
+async fn fill(
+    from: Box<dyn Read + Send>,
+    store: Arc<dyn Store>,
+    new: NewCluster,
+) -> Result<State, Failure> {
     let to = Arc::clone(&store);
     let restored = spawn_blocking(move || backup::restore(from, to.as_ref(), &new)).await;
     restored.map_err(std::io::Error::other)??;

@@ -10,6 +10,8 @@ use std::time::Duration;
 
 /// Sorts by time, and is safe in file names and shells.
 const TIME: &str = "%Y%m%dT%H%M%S%.3fZ";
+/// Follows the name of an encrypted backup.
+const ENCRYPTED: &str = ".age";
 /// The base of a temporary file's name while the cluster is unknown.
 pub(super) const UNNAMED: &str = ".rustchat-backup";
 /// A temporary file that was not written for this long belongs to a process that was killed.
@@ -22,8 +24,9 @@ pub(super) fn prefix(name: &str, id: &str) -> String {
     text.replace(|c: char| !c.is_ascii_alphanumeric() && !"._-".contains(c), "_")
 }
 
-pub(super) fn name(prefix: &str, now: Timestamp) -> String {
-    format!("{prefix}{}.backup", now.strftime(TIME))
+pub(super) fn name(prefix: &str, now: Timestamp, is_encrypted: bool) -> String {
+    let end = if is_encrypted { ENCRYPTED } else { "" };
+    format!("{prefix}{}.backup{end}", now.strftime(TIME))
 }
 
 /// Deletes the oldest backups until `keep` are left. `new` stays even if the clock went back.
@@ -38,7 +41,8 @@ pub(super) fn prune(
     for entry in fs::read_dir(dir).map_err(|why| failed(dir, &why))? {
         let entry = entry.map_err(|why| failed(dir, &why))?;
         let name = entry.file_name().display().to_string();
-        let time = name.strip_prefix(prefix).and_then(|rest| rest.strip_suffix(".backup"));
+        let plain = name.strip_suffix(ENCRYPTED).unwrap_or(&name);
+        let time = plain.strip_prefix(prefix).and_then(|rest| rest.strip_suffix(".backup"));
         let age = || entry.metadata().ok()?.modified().ok()?.elapsed().ok();
         if time.is_some_and(|time| DateTime::strptime(TIME, time).is_ok()) && entry.path() != new {
             backups.push(entry.path());
@@ -67,8 +71,9 @@ mod tests {
             fs::write(&path, "").unwrap();
             path
         };
-        let at =
-            |prefix: &str, second| create(&name(prefix, Timestamp::from_second(second).unwrap()));
+        let at = |prefix: &str, second| {
+            create(&name(prefix, Timestamp::from_second(second).unwrap(), second % 2 == 0))
+        };
         let own = prefix("west", "0123456789abcdef");
         let [new, oldest, _, _] = [1, 2, 3, 4].map(|second| at(&own, second));
         at(&prefix("west", "fedcba9876543210"), 0);

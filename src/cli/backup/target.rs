@@ -1,5 +1,6 @@
 //! The output file of a backup, which appears under its name only when it is complete.
 
+use super::encryption::{Encrypter, Identities};
 use crate::cli::outcome::{Failure, Kind};
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Write};
@@ -14,13 +15,15 @@ const SYNC_BYTES: usize = 1024 * 1024;
 pub(super) struct BackupFile {
     part: PathBuf,
     file: File,
+    /// Writes to `file`, if the backup has recipients.
+    encrypter: Option<Encrypter>,
     unsynced: usize,
     is_renamed: bool,
 }
 
 impl BackupFile {
     /// Creates the temporary file, readable by this user only. Fails if the final file exists.
-    pub(super) fn new(to: &Path) -> Result<Self, Failure> {
+    pub(super) fn new(to: &Path, recipients: &[String]) -> Result<Self, Failure> {
         refuse_to_overwrite(to)?;
         let mut part = to.as_os_str().to_owned();
         part.push(format!(".{:016x}.part", rand::random::<u64>()));
@@ -29,7 +32,11 @@ impl BackupFile {
         // `create_new` never opens a file that somebody else has put there.
         options.create_new(true).write(true).mode(0o600);
         let file = options.open(&part).map_err(|why| failed(&part, why))?;
-        Ok(Self { part, file, unsynced: 0, is_renamed: false })
+        let mut target = Self { part, file, encrypter: None, unsynced: 0, is_renamed: false };
+        if !recipients.is_empty() {
+            target.encrypter = Some(Encrypter::new(recipients, target.file.try_clone()?)?);
+        }
+        Ok(target)
     }
 
     /// Path of the temporary file.
@@ -38,12 +45,24 @@ impl BackupFile {
     }
 
     pub(super) fn write(&mut self, bytes: &[u8]) -> Result<(), Failure> {
-        self.file.write_all(bytes).map_err(|why| failed(&self.part, why))?;
+        let written = match &mut self.encrypter {
+            Some(encrypter) => encrypter.write_all(bytes),
+            None => self.file.write_all(bytes),
+        };
+        written.map_err(|why| failed(&self.part, why))?;
         self.unsynced += bytes.len();
         if self.unsynced >= SYNC_BYTES { self.sync() } else { Ok(()) }
     }
 
-    pub(super) fn sync(&mut self) -> Result<(), Failure> {
+    /// Completes the temporary file. Returns the key with which it can be read.
+    pub(super) fn finish(&mut self) -> Result<Identities, Failure> {
+        let own = self.encrypter.take().map(Encrypter::finish).transpose();
+        let own = own.map_err(|why| failed(&self.part, why))?;
+        self.sync()?;
+        Ok(own.unwrap_or_default())
+    }
+
+    fn sync(&mut self) -> Result<(), Failure> {
         self.unsynced = 0;
         self.file.sync_all().map_err(|why| failed(&self.part, why))
     }

@@ -24,7 +24,7 @@ pub enum RecoverCommand {
             long,
             value_name = "PLAN",
             num_args = 1..,
-            conflicts_with_all = ["data", "store", "node"]
+            conflicts_with_all = ["data", "store", "store_file", "node"]
         )]
         merge: Vec<PathBuf>,
         /// Print one JSON document
@@ -40,12 +40,15 @@ pub enum RecoverCommand {
         plan: PathBuf,
         /// ID of the cluster, as in the plan: confirms that messages only the lost servers had are
         /// gone
-        #[arg(long, value_name = "CLUSTER-ID")]
-        accept_data_loss: String,
+        #[arg(long, alias = "accept-data-loss", value_name = "CLUSTER-ID")]
+        accept_loss: String,
         /// Skip this many user and conversation numbers, since the lost servers may have assigned
         /// them
         #[arg(long, value_name = "N", default_value_t = 1_000_000,
             value_parser = clap::value_parser!(u64).range(..=1 << 40))]
         bump: u64,
+        /// Print one JSON document
+        #[arg(long)]
+        json: bool,
     },
 }

@@ -67,17 +67,17 @@ pub(super) fn steps(plans: &[Plan], best: &Plan) -> Vec<String> {
     let mut files = Vec::new();
     for plan in donors(plans, best) {
         let file = shell::word(&format!("n{}.backup", plan.id));
-        let mut options = plan.shell_options();
-        // Without either option, `backup create` would ask a running server.
+        let mut options = shell::words(&plan.options);
         if !plan.options.iter().any(|word| word == "--data" || word == "--store") {
-            options += if plan.store == "embedded" { "--data DIR " } else { "--store URL " };
+            options += "--stopped ";
         }
         let command = format!("rustchat backup create {options}--out {file}");
         steps.push(format!("then on server {}: {command}", plan.id));
         files.push(file);
     }
     if !files.is_empty() {
-        let command = format!("rustchat backup merge {}{}", best.shell_options(), files.join(" "));
+        let command =
+            format!("rustchat backup merge {}{}", shell::words(&best.options), files.join(" "));
         steps.push(format!("then on server {}, with these files there: {command}", best.id));
     }
     steps

@@ -30,8 +30,8 @@ pub(super) fn run(command: &RecoverCommand) -> Outcome {
         RecoverCommand::Plan { out: file, merge, json, .. } => {
             compare(&mut out, merge, file.as_deref(), *json)?;
         }
-        RecoverCommand::Quorum { location, plan, accept_data_loss, bump } => {
-            quorum::run(&mut out, location, plan, accept_data_loss, *bump)?;
+        RecoverCommand::Quorum { location, plan, accept_loss, bump, json } => {
+            quorum::run(&mut out, location, plan, accept_loss, *bump, *json)?;
         }
     }
     out.flush()?;
@@ -44,7 +44,7 @@ fn make(
     file: Option<&Path>,
     json: bool,
 ) -> Result<(), Failure> {
-    let (plan, _) = make_plan(location)?;
+    let (plan, _) = make_plan(&location.find()?)?;
     if let Some(file) = file {
         plan::write(file, &plan)?;
     }
@@ -107,6 +107,7 @@ fn compare(
                 "majority": choice.majority, "may_lose": choice.may_lose, "missing": missing,
                 "outdated": choice.outdated, "plans": merged.plans, "schema": merged.schema,
                 "uncommitted": best.uncommitted(), "lost_slots": lost, "merge_from": donors,
+                "command": file.map(|file| quorum_command(&best, file)),
             }),
         );
     }
@@ -125,17 +126,20 @@ fn compare(
         writeln!(out, "warning: {}", printable(&warning))?;
     }
     if let Some(file) = file {
-        let options = best.shell_options();
-        let plan = shell::path(file);
-        let cluster = shell::word(&best.cluster);
-        let command =
-            format!("rustchat recover quorum {options}--plan {plan} --accept-data-loss {cluster}");
+        let command = quorum_command(&best, file);
         writeln!(out, "on server {id}, with the merged plan there: {}", printable(&command))?;
         for step in history::steps(&merged.plans, &best) {
             writeln!(out, "{}", printable(&step))?;
         }
     }
     Ok(())
+}
+
+fn quorum_command(best: &plan::Plan, merged: &Path) -> String {
+    let options = shell::words(&best.options);
+    let plan = shell::path(merged);
+    let cluster = shell::word(&best.cluster);
+    format!("rustchat recover quorum {options}--plan {plan} --accept-loss {cluster}")
 }
 
 fn print_json(out: &mut impl Write, document: &impl serde::Serialize) -> Result<(), Failure> {

@@ -1,10 +1,10 @@
 //! The plan file: what one stopped server has. The files of all remaining servers are merged and
 //! compared.
 
-use crate::cli::data_location::{DataLocationArgs, refused};
+use crate::cli::data_location::{Found, refused};
 use crate::cli::data_owner::KeepOwner;
 use crate::cli::outcome::{Failure, Kind};
-use crate::cli::{shell, store};
+use crate::cli::store;
 use rustchat_chat::command::Command;
 use rustchat_chat::ids::{LogIndex, NodeId, SeqRange};
 use rustchat_chat::shards::{SLOTS, Slot, Slots, ranges, slot_of};
@@ -197,11 +197,6 @@ impl Plan {
         })
     }
 
-    /// The options for a command line, each followed by a space.
-    pub(super) fn shell_options(&self) -> String {
-        self.options.iter().map(|word| shell::word(word) + " ").collect()
-    }
-
     /// The node ID as a number.
     pub(super) fn node_id(&self) -> Result<NodeId, Failure> {
         let wrong =
@@ -279,10 +274,9 @@ impl From<recovery::RecoveryError> for Failure {
 }
 
 /// Makes the plan of a stopped server.
-pub(super) fn make_plan(args: &DataLocationArgs) -> Result<(Plan, Survey), Failure> {
-    let location = args.find()?;
-    let _owner = KeepOwner::of_data(&location);
-    let survey = rustchat_server::stopped_store::survey(&location).map_err(refused)?;
-    let plan = Plan::of(&location, &survey, rfc3339(now_ms()))?;
-    Ok((Plan { options: args.options(&location), ..plan }, survey))
+pub(super) fn make_plan(Found { location, options }: &Found) -> Result<(Plan, Survey), Failure> {
+    let _owner = KeepOwner::of_data(location);
+    let survey = rustchat_server::stopped_store::survey(location).map_err(refused)?;
+    let plan = Plan::of(location, &survey, rfc3339(now_ms()))?;
+    Ok((Plan { options: options.clone(), ..plan }, survey))
 }

@@ -7,6 +7,7 @@ use super::plan::{self, Plan, make_plan};
 use crate::cli::backup::rollback;
 use crate::cli::data_location::{DataLocationArgs, refused};
 use crate::cli::data_owner::KeepOwner;
+use crate::cli::json::print_json;
 use crate::cli::outcome::{End, Failure, Kind};
 use crate::cli::runtime::wait_for;
 use rustchat_chat::command::Command;
@@ -20,6 +21,7 @@ use rustchat_server::mongo;
 use rustchat_store::check::DataLocation;
 use rustchat_store::{Store, StoreError, embedded};
 use rustchat_wire::log::encode_command;
+use serde_json::json;
 use std::io::Write;
 use std::path::Path;
 use std::sync::Arc;
@@ -31,6 +33,7 @@ pub(super) fn run(
     file: &Path,
     accepted: &str,
     bump: u64,
+    as_json: bool,
 ) -> Result<(), Failure> {
     let plans = plan::read(file)?;
     let choice = choose(&plans)?;
@@ -38,17 +41,19 @@ pub(super) fn run(
     let refuse = |text: String| Failure::text(Kind::Refused, text);
     if accepted != best.cluster {
         return Err(refuse(format!(
-            "--accept-data-loss names another cluster than the plan: that is {}",
+            "--accept-loss names another cluster than the plan: that is {}",
             best.cluster
         )));
     }
-    let (now, survey) = make_plan(location)?;
+    let found = location.find()?;
+    let (now, survey) = make_plan(&found)?;
     check(&now, &plans, best)?;
-    for warning in warnings(&plans, best, &choice) {
-        writeln!(out, "warning: {}", printable(&warning))?;
+    let warnings = warnings(&plans, best, &choice);
+    if !as_json {
+        warnings.iter().try_for_each(|text| writeln!(out, "warning: {}", printable(text)))?;
+        out.flush()?;
     }
-    out.flush()?;
-    let location = location.find()?;
+    let location = found.location;
     let _owner = KeepOwner::of_data(&location);
     let mut done = None;
     wait_for(async {
@@ -64,7 +69,15 @@ pub(super) fn run(
         steps = rollback::access(&state, &rfc3339(state.meta().last_at_ms));
     }
     steps.extend(history::steps(&plans, &now));
-    report(out, &now, &copy, &recovered, &steps)
+    if !as_json {
+        return report(out, &now, &copy, &recovered, &steps);
+    }
+    print_json(json!({
+        "cluster": now.cluster, "copy": copy, "generation": now.generation + 1,
+        "last": plan::LogPosition::from(recovered.last), "node": now.id, "notes": steps,
+        "uncommitted": recovered.uncommitted, "warnings": warnings,
+    }))
+    .map(drop)
 }
 
 /// Checks that the plan describes this server's current data, and chooses this server.

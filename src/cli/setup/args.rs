@@ -1,9 +1,11 @@
 //! Arguments of `rustchat setup`.
 
 use super::invitations::parse_count;
+use crate::cli::connect_args::node_id_parser;
 use crate::cli::installed::{CONFIG_DIR, STATE_DIR};
 use crate::config::DISCOVERY_PORT;
 use clap::{Args, Subcommand};
+use rustchat_chat::ids::NodeId;
 use std::path::PathBuf;
 
 #[derive(Clone, Debug, Args)]
@@ -29,10 +31,15 @@ pub struct SetupArgs {
     /// UDP port on which clients find the cluster; 0 turns that off
     #[arg(long, value_name = "PORT", default_value_t = DISCOVERY_PORT)]
     pub discovery: u16,
+    /// Print one JSON document
+    #[arg(long)]
+    pub json: bool,
 }
 
 #[derive(Clone, Debug, Subcommand)]
 pub enum SetupCommand {
+    /// Make the archive for a further server of a cluster
+    Add(AddArgs),
     /// Install a server's archive on this machine; overwrites nothing
     Install {
         /// Archive that `rustchat setup` made for this server, or - for standard input
@@ -41,4 +48,23 @@ pub enum SetupCommand {
         #[arg(long, value_name = "DIR", default_value = CONFIG_DIR)]
         into: PathBuf,
     },
+}
+
+#[derive(Clone, Debug, Args)]
+pub struct AddArgs {
+    /// Address or host name of the server
+    #[arg(long, value_name = "HOST")]
+    pub host: String,
+    /// Its node ID [default: the next one]
+    #[arg(long, value_name = "ID", value_parser = node_id_parser())]
+    pub node: Option<NodeId>,
+    /// Directory with the cluster's nodes.conf and keys [default: this one, or ./rustchat-NAME]
+    #[arg(long, value_name = "DIR")]
+    pub dir: Option<PathBuf>,
+    /// Directory on the server under which it keeps its data
+    #[arg(long, value_name = "DIR", default_value = STATE_DIR)]
+    pub data: PathBuf,
+    /// Print one JSON document
+    #[arg(long)]
+    pub json: bool,
 }

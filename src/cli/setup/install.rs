@@ -1,7 +1,7 @@
 //! `rustchat setup install`: unpacks a server's archive, with the owners and modes that the service
 //! needs.
 
-use super::files::{AUTHORITY, NODES, PUBLIC, SETTINGS};
+use super::files::{ADDED_LATER, AUTHORITY, NODES, PUBLIC, SETTINGS};
 use super::invitations;
 use crate::cli::archive::{self, Files, PRIVATE, failed, write_new};
 use crate::cli::installed::CONFIG_DIR;
@@ -53,8 +53,8 @@ fn describe(files: &Files) -> Result<String, String> {
     let key = |node: &config::Node| format!("keys/node-{}.pem", node.node_id);
     let own = nodes.nodes.iter().find(|node| files.contains_key(&key(node)));
     let own = own.ok_or("it has no server key")?;
-    let secrets = [key(own), format!("keys/{}", invitations::FILE)];
-    match files.keys().find(|name| !needed.contains(&name.as_str()) && !secrets.contains(name)) {
+    let private = [key(own), format!("keys/{}", invitations::FILE), format!("keys/{ADDED_LATER}")];
+    match files.keys().find(|name| !needed.contains(&name.as_str()) && !private.contains(name)) {
         Some(other) => Err(format!("it has the file {other:?}")),
         None => Ok(format!("Server {} ({}) of cluster {:?}", own.node_id, own.host, nodes.cluster)),
     }

@@ -1,19 +1,23 @@
 //! `rustchat setup`: creates everything that a new cluster needs, as one archive for each server,
-//! and installs such an archive.
+//! makes the archive of a further server, and installs an archive.
 
+mod add;
 pub(super) mod args;
 mod create;
 mod files;
 mod install;
 pub(super) mod invitations;
 mod plan;
+mod server;
 
 use super::outcome::Outcome;
 use args::{SetupArgs, SetupCommand};
+pub(super) use files::is_added_later;
 
 pub(super) fn run(args: &SetupArgs) -> Outcome {
     match &args.command {
         Some(SetupCommand::Install { archive, into }) => install::run(archive, into),
-        None => create::run(&plan::Plan::of(args)?),
+        Some(SetupCommand::Add(args)) => add::run(args),
+        None => create::run(&plan::Plan::of(args)?, args.json),
     }
 }

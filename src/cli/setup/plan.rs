@@ -3,12 +3,12 @@
 use super::args::SetupArgs;
 use super::files::NODES;
 use super::invitations::parse_count;
+use super::server::{self, NODES_END, quoted};
 use crate::cli::outcome::Failure;
-use crate::config::{self, ConfigError, SINGLE_ADMIN_PORT, SINGLE_CLIENT_PORT, SINGLE_PEER_PORT};
+use crate::config::{self, ConfigError};
 use rustchat_chat::ids::{ClusterId, NodeId};
 use rustchat_chat::text::printable;
 use std::io::{self, IsTerminal, Write};
-use std::net::IpAddr;
 use std::path::PathBuf;
 
 const DEFAULT_NAME: &str = "chat";
@@ -20,7 +20,7 @@ pub(super) struct Plan {
     pub hosts: Vec<String>,
     pub invitations: usize,
     pub out: PathBuf,
-    data: PathBuf,
+    pub data: PathBuf,
     discovery: u16,
 }
 
@@ -33,9 +33,7 @@ impl Plan {
                 "there is no terminal to ask on: add --cluster NAME --hosts HOST,HOST,HOST",
             ));
         }
-        if !args.data.is_absolute() {
-            return Err(Failure::usage("--data is a directory on the servers: begin it with /"));
-        }
+        server::check_data(&args.data)?;
         let wrong = |flag: &str, why: String| Failure::usage(format!("{flag}: {why}"));
         let cluster = match &args.cluster {
             Some(given) => name(given).map_err(|why| wrong("--cluster", why))?,
@@ -59,48 +57,17 @@ impl Plan {
     pub(super) fn nodes_conf(&self, id: ClusterId) -> String {
         format!(
             "# The servers of the cluster: the same file on every one of them.\n\
-             cluster = {}\ncluster_id = \"{id}\"\ndiscovery = {}\n{}",
+             cluster = {}\ncluster_id = \"{id}\"\ndiscovery = {}\n{}{NODES_END}",
             quoted(&self.cluster),
             self.discovery,
             node_tables(&self.hosts)
         )
     }
-
-    /// The commented example, with this server's values.
-    pub(super) fn settings(&self, node_id: NodeId) -> String {
-        let data = self.data.join(&self.cluster).join(node_id.to_string());
-        let line = |line: &str| match line.split_once(" = ") {
-            Some(("# node", _)) => format!("node = {node_id}\n"),
-            Some(("# data", _)) => format!("data = {}\n", quoted(&data.to_string_lossy())),
-            _ => format!("{line}\n"),
-        };
-        include_str!("../../../assets/rustchat.toml").lines().map(line).collect()
-    }
-}
-
-fn quoted(text: &str) -> toml::Value {
-    toml::Value::String(text.to_owned())
-}
-
-fn is_loopback(host: &str) -> bool {
-    host == "localhost" || host.parse::<IpAddr>().is_ok_and(|ip| ip.is_loopback())
 }
 
 fn node_tables(hosts: &[String]) -> String {
-    let mut text = String::new();
-    for (at, host) in hosts.iter().enumerate() {
-        text += &format!("\n[[node]]\nid = {}\nhost = {}\n", at + 1, quoted(host));
-        // On its own machine, a host name often resolves to a loopback address.
-        if host.parse::<IpAddr>().is_err() && !is_loopback(host) {
-            text += "listen = \"0.0.0.0\"\n";
-        }
-        // Servers that share a host get the next ports.
-        let before = hosts.iter().take(at).filter(|other| *other == host).count();
-        let [client, peer, admin] = [SINGLE_CLIENT_PORT, SINGLE_PEER_PORT, SINGLE_ADMIN_PORT]
-            .map(|port| usize::from(port) + before);
-        text += &format!("client = {client}\npeer = {peer}\nadmin = {admin}\n");
-    }
-    text
+    let tables = (1..).map(NodeId).zip(hosts.iter().enumerate());
+    tables.map(|(node_id, (at, host))| server::node_table(node_id, host, &hosts[..at])).collect()
 }
 
 /// Checks the values with the parser that the servers use.
@@ -124,12 +91,8 @@ fn hosts(text: &str) -> Result<Vec<String>, String> {
         return Err("name at least one server, such as 10.0.0.1, 10.0.0.2, 10.0.0.3".to_owned());
     }
     check(DEFAULT_NAME, &all)?;
-    match all.iter().find(|host| is_loopback(host)) {
-        Some(local) if !all.iter().all(|host| is_loopback(host)) => {
-            Err(format!("the other servers cannot reach {local}: write its address on the network"))
-        }
-        _ => Ok(all),
-    }
+    server::check_reachable(&all)?;
+    Ok(all)
 }
 
 /// Repeats the question until the answer is valid.

@@ -4,6 +4,7 @@
 use super::Unready;
 use crate::cli::effective_config::Effective;
 use crate::cli::outcome::Failure;
+use crate::cli::shell;
 use crate::config::StoreUrl;
 use crate::config::founded::{self, Founded};
 use rustchat_chat::ids::ClusterId;
@@ -147,7 +148,7 @@ pub(crate) fn check(running: &Effective) -> Result<Vec<String>, Failure> {
     let access = Access::READ_OK | Access::WRITE_OK | Access::EXEC_OK;
     if is_embedded(running) && dir.is_dir() && rustix::fs::access(dir, access).is_err() {
         let uid = rustix::process::getuid().as_raw();
-        let dir = dir.display();
+        let dir = shell::path(dir);
         let text = format!("user {uid} may not write the data in {dir}: chown -R {uid} {dir}");
         return Err(Failure::config(text));
     }
@@ -180,6 +181,11 @@ fn read_record(running: &Effective) -> Option<(Founded, PathBuf)> {
     record_files(running).into_iter().find_map(found)
 }
 
+/// Whether this server has ever been a member of its cluster, as far as it has recorded that.
+pub(crate) fn has_record(running: &Effective) -> bool {
+    read_record(running).is_some()
+}
+
 /// Records that the cluster exists, and where its data is.
 pub(crate) fn write_record(running: &Effective, cluster: ClusterId) {
     let key = tls::authority_of(&running.keys.value).map(|key| key.to_string());
@@ -190,7 +196,15 @@ pub(crate) fn write_record(running: &Effective, cluster: ClusterId) {
         data: location(running),
         mount: if is_embedded(running) { founded::mount_of(&running.data.value) } else { None },
     };
-    for file in record_files(running) {
+    let mut files = record_files(running);
+    // Other commands find this one also if the directory of the keys is read-only.
+    let of_database = founded::of_database(&running.data.value);
+    if is_embedded(running) {
+        drop(fs::remove_file(of_database));
+    } else {
+        files.push(of_database);
+    }
+    for file in files {
         if let Err(why) = record.write(&file) {
             // Not a warning: the directory of the keys may be read-only on purpose.
             tracing::debug!(file = %file.display(), %why, "cannot record that the cluster exists");

@@ -4,6 +4,7 @@
 use super::Unready;
 use crate::cli::effective_config::Effective;
 use crate::cli::outcome::{Failure, Kind};
+use crate::cli::shell;
 use rustchat_chat::ids::NodeId;
 use rustchat_net::tls::{self, Identity, KeysError, Validity};
 use std::fs;
@@ -108,7 +109,7 @@ pub(crate) fn check(running: &Effective) -> Result<Vec<String>, Failure> {
 fn open_to_others(file: &Path) -> Option<String> {
     let mode = fs::metadata(file).ok()?.mode();
     (mode & 0o004 != 0).then(|| {
-        let file = file.display();
+        let file = shell::path(file);
         format!("every user of this machine can read the private key in {file}: chmod 600 {file}")
     })
 }
@@ -136,7 +137,7 @@ fn failure(why: KeysError, node_id: NodeId) -> Failure {
         ),
         KeysError::Io { file, error } if error.kind() == ErrorKind::PermissionDenied => {
             let uid = rustix::process::getuid().as_raw();
-            let file = file.display();
+            let file = shell::path(&file);
             let text = format!("user {uid} may not read {file}: chown {uid} {file}");
             Failure::text(Kind::Config, text)
         }

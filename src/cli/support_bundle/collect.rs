@@ -6,6 +6,7 @@ use crate::cli::connect::targets;
 use crate::cli::connect_args::TargetArgs;
 use crate::cli::effective_config::Effective;
 use crate::cli::installed::{self, Machine};
+use crate::cli::json::print_json;
 use crate::cli::operate::http::{self, Endpoint};
 use crate::cli::outcome::{End, Failure, Outcome};
 use crate::cli::output::output;
@@ -18,6 +19,7 @@ use rustchat_os::clock::now_ms;
 use rustchat_report::timeline::Timeline;
 use rustchat_report::{document, judge, table};
 use rustchat_server::admin::api::METRICS;
+use serde_json::json;
 use std::io::Write;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -49,7 +51,11 @@ pub struct SupportBundleArgs {
     pub log: Vec<PathBuf>,
     /// How long to wait for the answer of a server
     #[arg(long, value_name = "TIME", default_value = "5s", value_parser = duration)]
-    pub timeout: Duration,
+    #[arg(alias = "timeout")]
+    pub within: Duration,
+    /// Print one JSON document
+    #[arg(long)]
+    pub json: bool,
 }
 
 pub(in crate::cli) async fn run(args: &SupportBundleArgs) -> Outcome {
@@ -62,13 +68,20 @@ pub(in crate::cli) async fn run(args: &SupportBundleArgs) -> Outcome {
     let mut bundle = Bundle::default();
     cluster(&mut bundle, args, from_ms).await?;
     settings(&mut bundle, &machine)?;
-    metrics(&mut bundle, &machine, args.timeout).await;
+    metrics(&mut bundle, &machine, args.within).await;
     logs::collect(&mut bundle, &machine, &args.log, from_ms).await;
     bundle.add("system.txt", system(now));
     if !bundle.missing.is_empty() {
         bundle.add("missing.txt", bundle.missing.join("\n"));
     }
     archive::write(&file, &bundle.files)?;
+    let end = if bundle.missing.is_empty() { End::Done } else { End::Degraded };
+    if args.json {
+        let files: Vec<_> = bundle.files.keys().collect();
+        let file = file.display().to_string();
+        print_json(json!({ "file": file, "files": files, "missing": bundle.missing }))?;
+        return Ok(end);
+    }
     let mut out = output();
     writeln!(out, "{}: {} files", file.display(), bundle.files.len())?;
     for line in &bundle.missing {
@@ -78,7 +91,7 @@ pub(in crate::cli) async fn run(args: &SupportBundleArgs) -> Outcome {
         out,
         "It has names and addresses, but no messages, passwords, tokens or private keys."
     )?;
-    Ok(if bundle.missing.is_empty() { End::Done } else { End::Degraded })
+    Ok(end)
 }
 
 /// Status and events of all servers.
@@ -88,7 +101,7 @@ async fn cluster(
     from_ms: u64,
 ) -> Result<(), Failure> {
     let security = args.target.security()?;
-    let rows = ask_all(targets(&args.target)?, args.timeout, Some(0), security).await;
+    let rows = ask_all(targets(&args.target)?, args.within, Some(0), security).await;
     let judgement = judge::judge(&rows);
     bundle.add("status.txt", table::table(&rows, &judgement));
     let status = document::document(&rows, &judgement, now_ms(), None);
@@ -100,7 +113,7 @@ async fn cluster(
             bundle.lacks(format!("status and events of {}", row.addr), why);
         }
     }
-    read_back(&rows, &mut timeline, from_ms, args.timeout, security).await;
+    read_back(&rows, &mut timeline, from_ms, args.within, security).await;
     let recent = timeline.entries().into_iter().filter(|entry| entry.at_ms >= from_ms);
     let lines: Vec<_> = recent.map(|entry| document::event(entry.event).to_string()).collect();
     bundle.add("events.jsonl", printable_json(&lines.join("\n")));
@@ -109,9 +122,10 @@ async fn cluster(
 
 /// The settings as `config show` prints them. The files stay out: comments may hold secrets.
 fn settings(bundle: &mut Bundle, machine: &Machine) -> Result<(), Failure> {
-    let mut sources = installed::sources();
+    let mut sources = installed::sources(None);
     if machine.settings.is_none() {
         sources.file = Some("/dev/null".into());
+        sources.unit_credential = None;
         sources.flags.extend(machine.file.iter().map(|file| ("nodes", file.display().to_string())));
     }
     match Effective::load(&sources) {

@@ -5,7 +5,7 @@ use super::sources::{FILE_VARIABLE, Sources};
 use crate::config::chat_settings;
 use crate::config::error::{ConfigError, Given, Origin};
 use crate::config::toml_table::{Source, Table, nearest};
-use crate::config::values::{Kind, names, values, variable};
+use crate::config::values::{Kind, flag, names, values, variable};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use toml::de::DeValue;
@@ -51,8 +51,9 @@ pub const KEYS: [&str; TABLE.len()] = {
 /// Another variable for `log.level`, which all commands read.
 const LOG_VARIABLE: &str = "RUSTCHAT_LOG";
 /// Variables that other commands read, and that must not cause a warning.
-const OTHER_VARIABLES: [&str; 8] = [
+const OTHER_VARIABLES: [&str; 9] = [
     FILE_VARIABLE,
+    "RUSTCHAT_BACKUP_RECIPIENTS",
     "RUSTCHAT_CHAT_CONFIG",
     "RUSTCHAT_DISCOVERY",
     "RUSTCHAT_STATE",
@@ -103,8 +104,7 @@ impl Layers {
             }
         }
         for (key, text) in &sources.flags {
-            let flag = format!("--{}", key.replace(['.', '_'], "-"));
-            layers.set(key, text.clone(), Origin::Flag(flag), 3);
+            layers.set(key, text.clone(), Origin::Flag(flag(key)), 3);
         }
         layers
     }
@@ -130,10 +130,12 @@ impl Layers {
 
     fn text(&mut self, file: &str, text: &str) {
         let source = Source { file, text };
-        let root = match source.parse() {
+        let mut root = match source.parse() {
             Ok(root) => root,
             Err(why) => return self.errors.push(why),
         };
+        // The files that earlier releases have generated end with this table.
+        self.errors.extend(source.lift(root.get_mut(), "log", &names(&TABLE, "")));
         let root = Table { source, title: "the configuration", entries: root.get_ref(), at: 0 };
         self.table(&root, "");
         match root.get("log") {
@@ -154,7 +156,7 @@ impl Layers {
         if prefix.is_empty() {
             known.push("log");
         }
-        self.errors.extend(table.unknown(&known));
+        self.errors.extend(table.unknown(&known, &["log"]));
         for (key, given) in values(table, prefix, &TABLE, &mut self.errors) {
             self.set(key, given.value, given.origin, 1);
         }

@@ -8,6 +8,7 @@ mod sources;
 use super::error::ConfigError;
 pub use super::error::{Given, Origin};
 use super::store_url::StoreUrl;
+pub(crate) use super::values::flag;
 use super::values::switch;
 pub use super::values::variable;
 pub use layers::KEYS;
@@ -216,16 +217,18 @@ fn store(layers: &mut Layers, sources: &Sources) -> Option<Given<StoreUrl>> {
     if let Some(Given { value, origin }) = layers.path("store_file") {
         return secret(layers, &value, origin);
     }
-    let dir = sources.variable("CREDENTIALS_DIRECTORY")?;
-    let path = Path::new(dir).join(STORE_CREDENTIAL);
-    let origin = Origin::Credential(STORE_CREDENTIAL.to_owned());
-    path.is_file().then(|| secret(layers, &path, origin))?
+    let path = match sources.variable("CREDENTIALS_DIRECTORY") {
+        Some(dir) => Some(Path::new(dir).join(STORE_CREDENTIAL)).filter(|path| path.is_file()),
+        None => sources.unit_credential.clone(),
+    };
+    secret(layers, &path?, Origin::Credential(STORE_CREDENTIAL.to_owned()))
 }
 
 /// Reads the database URL from the first line of a file. Errors never contain its secrets.
 fn secret(layers: &mut Layers, file: &Path, origin: Origin) -> Option<Given<StoreUrl>> {
-    let read = std::fs::read_to_string(file).map_err(|why| why.to_string());
-    let parsed = read.and_then(|text| {
+    let read = std::fs::read(file).map_err(|why| why.to_string());
+    let parsed = read.and_then(|bytes| {
+        let (text, _, _) = encoding_rs::UTF_8.decode(&bytes);
         let url = text.lines().next().unwrap_or("").trim();
         // Another text may be a bare password.
         StoreUrl::parse(url).map_err(|why| {

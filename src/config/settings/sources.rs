@@ -17,6 +17,8 @@ pub struct Sources {
     pub flags: Vec<(&'static str, String)>,
     /// All environment variables; those without our prefix are ignored.
     pub environment: Vec<(String, String)>,
+    /// The file that the service's unit passes as the credential with the store's URL.
+    pub unit_credential: Option<PathBuf>,
 }
 
 impl Sources {

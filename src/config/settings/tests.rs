@@ -14,7 +14,7 @@ fn sources(file: Option<&NamedTempFile>, env: &[(&str, &str)]) -> Sources {
     let none = std::path::PathBuf::from("/dev/null");
     let environment = env.iter().map(|(n, v)| ((*n).to_owned(), (*v).to_owned())).collect();
     let file = file.map_or(none, |file| file.path().to_owned());
-    Sources { file: Some(file), flags: Vec::new(), environment }
+    Sources { file: Some(file), environment, ..Sources::default() }
 }
 
 fn complaints(sources: &Sources) -> Vec<String> {
@@ -175,13 +175,15 @@ fn a_secret_comes_from_a_file_or_a_credential_and_is_never_shown() {
     let dir = tempfile::tempdir().unwrap();
     let url = "mongodb://alice:secret@db.example/";
     let secret_file = dir.path().join(STORE_CREDENTIAL);
-    std::fs::write(&secret_file, format!("{url}\n")).unwrap();
+    std::fs::write(&secret_file, format!("\u{feff}{url} \r\n")).unwrap();
     let given = StoreUrl::Mongo(url.to_owned());
     let secret_file = secret_file.to_str().unwrap();
     let dir = dir.path().to_str().unwrap();
     let store = |env: &[(&str, &str)]| sources(None, env).load().unwrap().store.unwrap();
     let named = store(&[("RUSTCHAT_STORE_FILE", secret_file)]);
     assert_eq!(named.value, given);
+    let of_unit = Sources { unit_credential: Some(secret_file.into()), ..sources(None, &[]) };
+    assert_eq!(of_unit.load().unwrap().store.unwrap().value, given);
     let handed = store(&[("CREDENTIALS_DIRECTORY", dir)]);
     assert_eq!((handed.value, handed.origin.to_string()), (given, "credential store".to_owned()));
     let nearer = store(&[("CREDENTIALS_DIRECTORY", dir), ("RUSTCHAT_STORE", "embedded")]);
@@ -229,4 +231,14 @@ fn settings_of_sharding_have_bounds() {
     ] {
         assert!(super::check(key, text).unwrap_err().contains(advice), "{key} = {text}");
     }
+}
+
+#[test]
+fn a_setting_can_be_appended_to_the_generated_files_of_all_releases() {
+    for generated in [include_str!("../../../assets/rustchat.toml"), "[log]\nkeep = 2\n"] {
+        let file = file(&format!("{generated}copies = 5\n"));
+        assert_eq!(sources(Some(&file), &[]).load().unwrap().copies.value, 5);
+    }
+    let twice = file("copies = 3\n[log]\ncopies = 5\n");
+    assert!(complaints(&sources(Some(&twice), &[]))[0].contains(":3: \"copies\" is set in line 1"));
 }

@@ -2,16 +2,22 @@
 //! `RUSTCHAT_CONFIG` replaces `/etc/rustchat/rustchat.toml`; `tests/packages` uses the real one.
 
 mod backups;
+#[cfg(feature = "age")]
+mod encrypted;
 mod selftest;
 mod setup;
+mod states;
+#[cfg(feature = "mongodb")]
+mod stores;
 mod support_bundle;
 mod upkeep;
 
-use crate::harness::{Person, ends, program, signal, texts, wait_until};
+use crate::harness::{PROGRAM, Person, ends, program, signal, texts, wait_until};
 use crate::support::subnet::Subnet;
+use serde_json::Value;
 use std::collections::BTreeMap;
 use std::fs::{self, File};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 use tempfile::TempDir;
@@ -75,6 +81,31 @@ impl Site {
         ends(&self.on(node_id, words).output().unwrap(), code)
     }
 
+    /// The document that the command prints with `--json`, and nothing else.
+    #[track_caller]
+    fn json(&self, node_id: u32, code: i32, words: &str) -> Value {
+        let output = self.on(node_id, words).arg("--json").output().unwrap();
+        let all = ends(&output, code);
+        serde_json::from_slice(&output.stdout).unwrap_or_else(|why| panic!("{why}: {all}"))
+    }
+
+    /// A shell on the machine of this server, with the line of `printed` from `start` on.
+    #[track_caller]
+    fn pasted(&self, node_id: u32, printed: &str, start: &str) -> Command {
+        let at = printed.find(start).unwrap_or_else(|| panic!("no {start} in {printed}"));
+        let mut shell = Command::new("/bin/sh");
+        shell.args(["-c", printed[at..].lines().next().unwrap()]).current_dir("/");
+        shell.env_clear().env("PATH", Path::new(PROGRAM).parent().unwrap());
+        shell.env("HOME", self.home.path());
+        shell.env("RUSTCHAT_CONFIG", self.path(&format!("etc-{node_id}/rustchat.toml")));
+        shell
+    }
+
+    fn append(&self, name: &str, line: &str) {
+        let text = fs::read_to_string(self.path(name)).unwrap();
+        fs::write(self.path(name), format!("{text}{line}\n")).unwrap();
+    }
+
     /// Repeats the command until it prints `part`.
     #[track_caller]
     fn shows(&self, node_id: u32, words: &str, part: &str) {
@@ -86,15 +117,18 @@ impl Site {
     /// Starts these servers and waits until the cluster has its newest format.
     fn start(&mut self, node_ids: &[u32]) {
         for node_id in node_ids {
-            let log = File::options().create(true).append(true).open(self.path("log")).unwrap();
-            let mut serve = self.on(*node_id, "serve --until-stdin-closes");
-            serve.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(log);
-            self.servers.insert(*node_id, serve.spawn().unwrap());
+            self.spawn(*node_id, self.on(*node_id, "serve"));
         }
         for node_id in node_ids {
             self.shows(*node_id, "health", "[+]leader");
         }
         self.shows(node_ids[0], "status", &format!("format: {}", rustchat::chat::state::FORMAT));
+    }
+
+    fn spawn(&mut self, node_id: u32, mut serve: Command) {
+        let log = File::options().create(true).append(true).open(self.path("log")).unwrap();
+        serve.arg("--until-stdin-closes").stdin(Stdio::piped()).stdout(Stdio::null()).stderr(log);
+        self.servers.insert(node_id, serve.spawn().unwrap());
     }
 
     fn stop(&mut self, node_id: u32) {

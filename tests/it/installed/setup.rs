@@ -1,11 +1,9 @@
 //! From `rustchat setup` to a running cluster, and through an outage.
 
 use super::{SOON, Site};
-use crate::harness::{PROGRAM, Terminal, ends, texts};
+use crate::harness::{Terminal, ends, texts, wait_until};
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
-use std::path::Path;
-use std::process::Command;
 
 #[test]
 fn three_archives_make_a_cluster_that_commands_find_also_in_an_outage() {
@@ -38,10 +36,8 @@ fn three_archives_make_a_cluster_that_commands_find_also_in_an_outage() {
     assert!(site.run(3, 0, "store check --dump").contains("invited"));
     site.run(3, 0, "recover plan --out 3.plan");
     let merged = site.run(1, 0, "recover plan --merge 3.plan --out merged.plan");
-    let printed = &merged[merged.find("rustchat recover quorum").unwrap()..];
-    let mut pasted = Command::new("/bin/sh");
-    pasted.args(["-c", printed]).env_clear().env("PATH", Path::new(PROGRAM).parent().unwrap());
-    ends(&pasted.current_dir("/").output().unwrap(), 0);
+    let mut pasted = site.pasted(3, &merged, "rustchat recover quorum");
+    ends(&pasted.env_remove("RUSTCHAT_CONFIG").output().unwrap(), 0);
     let copy = fs::metadata(site.path("the data/west/3.before-recovery-1")).unwrap();
     assert_eq!(copy.permissions().mode() & 0o77, 0);
     site.start(&[3]);
@@ -94,4 +90,47 @@ fn setup_asks_again_after_a_wrong_answer() {
     assert_eq!(terminal.ended(SOON), 0);
     assert!(out.join("chat-3.tar.gz").is_file());
     assert_eq!(fs::read_to_string(out.join("invitations.txt")).unwrap().lines().count(), 3);
+}
+
+#[test]
+fn a_further_server_joins_by_the_printed_commands() {
+    let mut site = Site::of(1, "0");
+    site.start(&[1]);
+    site.append("rustchat-west/nodes.conf", "store = \"embedded\"");
+    let before = fs::read(site.path("rustchat-west/nodes.conf")).unwrap();
+    let host = site.subnet.host(2);
+    let own = site.subnet.host(1);
+    for (code, words) in [
+        (5, format!("--host {own}")),
+        (5, format!("--host {host} --node 1")),
+        (64, format!("--host {host} --node 1000")),
+        (64, format!("--host {host}:7101")),
+        (64, "--host 192.0.2.1".to_owned()),
+        (64, format!("--host {host} --dir etc-1")),
+    ] {
+        site.run(1, code, &format!("setup add {words}"));
+    }
+    assert_eq!(fs::read(site.path("rustchat-west/nodes.conf")).unwrap(), before);
+
+    let mut add = site.on(1, &format!("setup add --host {host} --data"));
+    let printed = ends(&add.arg(site.path("the data")).output().unwrap(), 0);
+    ends(&site.pasted(1, &printed, "rustchat member add").output().unwrap(), 0);
+    site.run(2, 0, "setup install rustchat-west/west-2.tar.gz --into etc-2");
+    assert_eq!(site.json(2, 0, "config check")["warnings"], serde_json::json!([]));
+    site.start(&[2]);
+    wait_until(SOON, "it is promoted", || {
+        let promote = site.pasted(1, &printed, "rustchat member promote").output().unwrap();
+        promote.status.success().then_some(())
+    });
+    site.shows(2, "status", "all is well; 2 of 2");
+    assert!(site.path("the data/west/2/identity").exists());
+    site.stop(2);
+    site.start(&[2]);
+    site.shows(2, "status", "all is well; 2 of 2");
+
+    let beside = site.json(1, 0, &format!("setup add --host {host} --node 7"));
+    assert_eq!(
+        beside["commands"][0],
+        format!("rustchat member add 7 {host} --client 7102 --peer 7202")
+    );
 }

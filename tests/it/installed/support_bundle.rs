@@ -9,7 +9,7 @@ fn planted_secrets_stay_out_of_the_bundle() {
     let mut site = Site::of(1, "1");
     let settings = "etc-1/rustchat.toml";
     let log = "[log]\ndir = \"logs\"\nlevel = \"debug,rustchat=trace\" # PLANTED comment";
-    site.edit(settings, "[log]", log);
+    site.append(settings, log);
     site.edit(settings, "# hooks =", &format!("hooks = \"{}:7443\" #", site.subnet.host(1)));
     site.start(&[1]);
     let first_line = |words: &str| site.run(1, 0, words).lines().next().unwrap().to_owned();

@@ -3,6 +3,7 @@
 mod architecture;
 mod documents;
 mod planted;
+mod printed;
 
 use crate::support::project;
 

@@ -164,7 +164,7 @@ fn a_recovery_keeps_what_other_survivors_a_backup_and_the_log_have(stores: Store
     has(&printed, &format!("warning: {lost} of 256 slots"));
     has(&printed, "on server 2: rustchat backup create");
     assert!(!printed.contains("nothing is lost"), "{printed}");
-    let id = printed.split_whitespace().skip_while(|word| *word != "--accept-data-loss").nth(1);
+    let id = printed.split_whitespace().skip_while(|word| *word != "--accept-loss").nth(1);
     let recover = ["recover", "quorum", "--plan", &plan, "--accept-data-loss", id.unwrap()];
     has(&ends(&cluster.node(1).tool(&recover), 0), "rustchat backup merge");
 

@@ -1,0 +1,123 @@
+//! Encrypts backups to `age` recipients, and decrypts them. The files are ordinary `age` files.
+
+#![expect(deprecated, reason = "X25519 keys are the ones that Debian's `age-keygen` makes")]
+
+use crate::cli::outcome::{Failure, Kind};
+use age::stream::StreamWriter;
+use age::{DecryptError, Decryptor, Encryptor, Identity, IdentityFile, Recipient, pq, x25519};
+use std::fs::File;
+use std::io::{self, BufReader, Read, Write};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+/// Private keys.
+#[derive(Clone, Default)]
+pub(super) struct Identities(Vec<Arc<dyn Identity + Send + Sync>>);
+
+impl Identities {
+    pub(super) fn read(files: &[PathBuf]) -> Result<Self, Failure> {
+        let mut all = Vec::new();
+        for file in files {
+            all.extend(read_identities(file)?.into_iter().map(Arc::from));
+        }
+        Ok(Self(all))
+    }
+
+    pub(super) fn decrypt(&self, file: BufReader<File>) -> Result<Box<dyn Read + Send>, Failure> {
+        let decryptor = Decryptor::new_buffered(file).map_err(failure)?;
+        if decryptor.is_scrypt() {
+            return Err(Failure::usage(
+                "it is encrypted with a passphrase: use `age --decrypt` first",
+            ));
+        }
+        if self.0.is_empty() {
+            return Err(Failure::usage(
+                "it is encrypted: name the private key with --identity FILE",
+            ));
+        }
+        let identities = self.0.iter().map(|identity| &**identity as &dyn Identity);
+        Ok(Box::new(decryptor.decrypt(identities).map_err(failure)?))
+    }
+}
+
+fn read_identities(file: &Path) -> Result<Vec<Box<dyn Identity + Send + Sync>>, Failure> {
+    let wrong = |why: &dyn std::fmt::Display| {
+        Failure::usage(format!("--identity {}: {why}", file.display()))
+    };
+    if file.to_string_lossy().starts_with("AGE-SECRET-KEY-") {
+        return Err(Failure::usage("--identity takes the file with the key, not the key itself"));
+    }
+    let bytes = std::fs::read(file).map_err(|why| wrong(&why))?;
+    // `age-keygen > FILE` writes UTF-16 in PowerShell.
+    let (text, _, _) = encoding_rs::UTF_8.decode(&bytes);
+    let text: String = text.lines().flat_map(|line| [line.trim(), "\n"]).collect();
+    let advice = "it must be a file from `age-keygen`, with a line AGE-SECRET-KEY-…";
+    let parsed = IdentityFile::from_buffer(text.as_bytes());
+    let parsed = parsed.map_err(|why| wrong(&format!("{why}; {advice}")))?;
+    let identities = parsed.into_identities().map_err(|why| wrong(&why))?;
+    if identities.is_empty() { Err(wrong(&advice)) } else { Ok(identities) }
+}
+
+fn failure(error: DecryptError) -> Failure {
+    use io::ErrorKind::{InvalidData, UnexpectedEof};
+    match error {
+        DecryptError::NoMatchingKeys => {
+            Failure::text(Kind::Auth, "it is encrypted to other keys than those of --identity")
+        }
+        DecryptError::Io(why) if ![InvalidData, UnexpectedEof].contains(&why.kind()) => why.into(),
+        other => Failure::text(Kind::Data, format!("the backup is damaged: {other}")),
+    }
+}
+
+/// Encrypts what is written to a file.
+pub(super) struct Encrypter {
+    writer: StreamWriter<File>,
+    /// A further recipient's key, which exists only in this process: with it, the file is verified
+    /// although the private keys of the others are not on this machine.
+    own: Arc<dyn Identity + Send + Sync>,
+}
+
+impl Encrypter {
+    pub(super) fn new(recipients: &[String], file: File) -> Result<Self, Failure> {
+        let mut all =
+            recipients.iter().map(|text| recipient(text)).collect::<Result<Vec<_>, _>>()?;
+        // A classic key would undo the protection of post-quantum ones, so `age` refuses a mix.
+        let is_post_quantum = recipients.iter().any(|text| text.parse::<pq::Recipient>().is_ok());
+        let own: Arc<dyn Identity + Send + Sync> = if is_post_quantum {
+            let own = pq::Identity::generate();
+            all.push(Box::new(own.to_public()));
+            Arc::new(own)
+        } else {
+            let own = x25519::Identity::generate();
+            all.push(Box::new(own.to_public()));
+            Arc::new(own)
+        };
+        let encryptor = Encryptor::with_recipients(all.iter().map(|recipient| &**recipient));
+        let encryptor = encryptor.map_err(|why| Failure::usage(format!("--recipient: {why}")))?;
+        Ok(Self { writer: encryptor.wrap_output(file)?, own })
+    }
+
+    pub(super) fn write_all(&mut self, bytes: &[u8]) -> io::Result<()> {
+        self.writer.write_all(bytes)
+    }
+
+    /// Returns a key that decrypts the file.
+    pub(super) fn finish(self) -> io::Result<Identities> {
+        self.writer.finish()?;
+        Ok(Identities(vec![self.own]))
+    }
+}
+
+fn recipient(text: &str) -> Result<Box<dyn Recipient>, Failure> {
+    if let Ok(classic) = text.parse::<x25519::Recipient>() {
+        return Ok(Box::new(classic));
+    }
+    if let Ok(post_quantum) = text.parse::<pq::Recipient>() {
+        return Ok(Box::new(post_quantum));
+    }
+    // Any other text may be a private key.
+    let shown = if text.starts_with("age1") { text } else { "one of them" };
+    Err(Failure::usage(format!(
+        "recipients: {shown} is not a public key; write the age1… that `age-keygen -y FILE` prints"
+    )))
+}
