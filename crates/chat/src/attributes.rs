@@ -4,7 +4,7 @@
 use super::account::emit_change_result;
 use super::changes::Changes;
 use super::command::{Attribute, Requester, SetAttribute};
-use super::event::Event;
+use super::event::{Event, ProfileText};
 use super::ids::{ConversationId, DeviceId, Seq, UserId};
 use super::note::Note;
 use super::refusal::Refusal;
@@ -20,6 +20,7 @@ impl Attribute {
         match self {
             Self::FullName(name) | Self::DeviceName { name, .. } => check_label(name),
             Self::Away(text) => check_topic(text),
+            Self::Irc(profile) => profile.check(),
             Self::UnreadMark(_) | Self::Pin { .. } | Self::OpenMentions { .. } => Ok(()),
         }
     }
@@ -87,13 +88,15 @@ impl State {
                 self.set_pin(changes, user, room, pin, on)
             }
             (Attribute::FullName(name), Some(user)) => {
-                self.edit_profile(changes, user, |profile| profile.full_name.clone_from(name));
-                self.announce_person(changes, user);
+                self.set_profile_text(changes, user, ProfileText::FullName, name);
                 Ok(())
             }
             (Attribute::Away(text), Some(user)) => {
-                self.edit_profile(changes, user, |profile| profile.away.clone_from(text));
-                self.announce_person(changes, user);
+                self.set_profile_text(changes, user, ProfileText::Away, text);
+                Ok(())
+            }
+            (Attribute::Irc(irc), Some(user)) => {
+                self.edit_profile(changes, user, |profile| profile.irc.clone_from(irc));
                 Ok(())
             }
             (Attribute::DeviceName { device, name }, Some(user)) => {
@@ -107,6 +110,27 @@ impl State {
         if let Some(user) = self.users.get_mut(&id) {
             edit(&mut user.profile);
             changes.users.insert(id);
+        }
+    }
+
+    fn set_profile_text(
+        &mut self,
+        changes: &mut Changes,
+        user: UserId,
+        text: ProfileText,
+        value: &str,
+    ) {
+        let mut is_new = false;
+        self.edit_profile(changes, user, |profile| {
+            let field = match text {
+                ProfileText::FullName => &mut profile.full_name,
+                ProfileText::Away => &mut profile.away,
+            };
+            is_new = std::mem::replace(field, value.to_owned()) != value;
+        });
+        self.announce_person(changes, user);
+        if is_new {
+            changes.events.push(Event::ProfileChanged { user, text });
         }
     }
 

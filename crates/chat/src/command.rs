@@ -5,6 +5,7 @@ use super::ids::{
     ChangeId, ClusterId, ConversationId, DeviceId, Group, LogIndex, LoginId, MessageId, Seq,
     SeqRange, UserId,
 };
+use super::irc::{IrcProfile, ReplayGap};
 use super::link::{ChainHash, Export, Stop};
 use super::message::Body;
 use super::shards::ShardCommand;
@@ -284,6 +285,7 @@ pub enum Attribute {
     FullName(String),
     Away(String),
     UnreadMark(UnreadMark),
+    Irc(IrcProfile),
     /// The name of one of the requester's devices.
     DeviceName {
         device: DeviceId,
@@ -414,6 +416,18 @@ pub enum AccountCommand {
     HookPost(HookPost),
     /// Moves [`super::write::Device::replayed`] of these devices forward.
     Replayed(Vec<(DeviceId, LogIndex)>),
+    /// The same for a device that lacks some of these messages. This and the next one are proposed
+    /// from [`super::state::SAFEGUARDS_FORMAT`] on.
+    ReplayedExcept {
+        device: DeviceId,
+        index: LogIndex,
+        gaps: Vec<ReplayGap>,
+    },
+    /// The IRC connection that logged in with this epoch has ended.
+    Disconnected {
+        device: DeviceId,
+        epoch: u64,
+    },
     /// Advances the time up to which a member has read.
     ReadTime {
         user: UserId,

@@ -6,6 +6,7 @@ use super::changes::Changes;
 use super::command::{AddDevice, Attach, Register};
 use super::event::Event;
 use super::ids::{DeviceId, LogIndex, LoginId, UserId};
+use super::irc::IrcDevice;
 use super::name::UserName;
 use super::refusal::Refusal;
 use super::state::{Device, State};
@@ -119,6 +120,7 @@ impl State {
             seen_at_ms: 0,
             revoked: false,
             replayed: LogIndex::ZERO,
+            irc: IrcDevice::default(),
             token: None,
             name: String::new(),
         };

@@ -73,6 +73,8 @@ pub enum Event {
     Renamed { user: UserId },
     /// A local user's entry in the directory was added or changed.
     PersonChanged { user: UserId },
+    /// Accompanies [`Self::PersonChanged`] if a text of the user's profile is another one now.
+    ProfileChanged { user: UserId, text: ProfileText },
     /// The mentions, pins or unread mark in a conversation changed: for this user, or for all
     /// members.
     DetailsChanged { conversation: ConversationId, user: Option<UserId> },
@@ -139,4 +141,10 @@ impl Outcome {
             Self::Accepted { .. } | Self::Refused(_) => None,
         }
     }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ProfileText {
+    FullName,
+    Away,
 }

@@ -11,6 +11,7 @@ pub mod command;
 pub mod deleted;
 pub mod event;
 pub mod ids;
+pub mod irc;
 pub mod limits;
 pub mod link;
 pub mod markup;

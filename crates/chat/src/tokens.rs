@@ -3,9 +3,8 @@
 use super::account::emit_change_result;
 use super::changes::Changes;
 use super::command::{AddToken, Requester};
-use super::ids::{DeviceId, LogIndex};
 use super::refusal::Refusal;
-use super::state::{Device, State};
+use super::state::State;
 use super::write::{self, Token};
 
 /// Maximum length of a token's label, which must fit into a table column.
@@ -83,20 +82,6 @@ impl State {
     pub(super) fn insert_device(&mut self, changes: &mut Changes, row: write::Device) {
         changes.devices.insert(row.id);
         self.add_device_row(row);
-    }
-
-    pub(super) fn set_replayed(
-        &mut self,
-        changes: &mut Changes,
-        positions: &[(DeviceId, LogIndex)],
-    ) {
-        for &(id, index) in positions {
-            let moves = |known: &&mut Device| !known.row.revoked && known.row.replayed < index;
-            if let Some(known) = self.devices.get_mut(&id).filter(moves) {
-                known.row.replayed = index;
-                changes.devices.insert(id);
-            }
-        }
     }
 }
 

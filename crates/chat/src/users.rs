@@ -25,7 +25,17 @@ impl State {
             AccountCommand::RevokeInvitation(code_hash) => self.use_up(Some(*code_hash)),
             AccountCommand::AddToken(add) => self.add_token(changes, add),
             AccountCommand::HookPost(post) => self.hook_post(changes, post),
-            AccountCommand::Replayed(positions) => self.set_replayed(changes, positions),
+            AccountCommand::Replayed(positions) => {
+                for &(device, index) in positions {
+                    self.set_replayed(changes, device, index, &[]);
+                }
+            }
+            AccountCommand::ReplayedExcept { device, index, gaps } => {
+                self.set_replayed(changes, *device, *index, gaps);
+            }
+            AccountCommand::Disconnected { device, epoch } => {
+                self.set_disconnected(changes, *device, *epoch);
+            }
             AccountCommand::ReadTime { user, conversation, at_ms } => {
                 self.set_read_time(changes, *user, *conversation, *at_ms);
             }

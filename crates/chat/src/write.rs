@@ -5,6 +5,7 @@ use super::ids::{
     ChangeId, ClusterId, ConversationId, DeviceId, Group, LogIndex, LoginId, MessageId, Seq,
     SeqRange, UserId,
 };
+use super::irc::{IrcDevice, IrcProfile};
 use super::link::{ChainHash, Export, Link, LinkNumber, UnseenRun};
 use super::message::Run;
 use super::name::{RoomName, UserName};
@@ -196,6 +197,7 @@ pub struct Profile {
     pub unread_marks: Vec<UnreadMark>,
     /// The user's last applied [`super::command::SetAttribute`] commands, the newest last.
     pub changes: Vec<ChangeId>,
+    pub irc: IrcProfile,
 }
 
 /// Messages that their reader has marked as unread. Read markers never move back, since others see
@@ -231,6 +233,7 @@ pub struct Device {
     pub revoked: bool,
     /// The log index up to which the device got its messages over IRC; 0 if it never did.
     pub replayed: LogIndex,
+    pub irc: IrcDevice,
     /// Set if the device was created with its token instead of by a login.
     pub token: Option<Box<Token>>,
     /// The name given by its user, with the limits of a token's label; may be empty.
@@ -290,6 +293,7 @@ impl Device {
             seen_at_ms: at_ms,
             revoked: true,
             replayed: LogIndex::ZERO,
+            irc: IrcDevice::default(),
             token: None,
             name: String::new(),
         }

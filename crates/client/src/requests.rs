@@ -8,7 +8,7 @@ use rustchat_chat::ids::{ConversationId, DeviceId, MessageId, Seq, SeqRange, Use
 use rustchat_chat::limits;
 use rustchat_chat::message::Run;
 use rustchat_chat::refusal::Refusal;
-use rustchat_wire::additions::{HAS_ADDITIONS, Request};
+use rustchat_wire::additions::{HAS_ADDITIONS, IrcServer, Request};
 use rustchat_wire::message::{
     ChangePassword, ClientMsg, ConversationInfo, DeviceCertificate, DeviceInfo, Fetch, HAS_EDITS,
     HAS_ROOMS, HAS_SEARCH, HAS_TOKENS, IrcAccess, Matches, Member, NewToken, Search, ServerMsg,
@@ -75,6 +75,7 @@ pub enum Question {
     Search(SearchQuery),
     SetAttribute(Attribute),
     DeviceNames,
+    IrcServers,
 }
 
 /// A user found by [`Client::lookup`](crate::Client::lookup).
@@ -114,6 +115,10 @@ pub enum Answer {
     Devices(Vec<DeviceInfo>),
     DeviceNames(Vec<(DeviceId, String)>),
     IrcAccess(IrcAccess),
+    IrcServers {
+        servers: Vec<IrcServer>,
+        unknown: Vec<String>,
+    },
     Rooms {
         rooms: Vec<ConversationInfo>,
         /// More pages follow.
@@ -259,7 +264,7 @@ impl Requests {
                 Question::Message { .. } => (HAS_EDITS, Refusal::NoEditsYet),
                 Question::NewToken(_) | Question::IrcAccess => (HAS_TOKENS, Refusal::OldServers),
                 Question::Search(_) => (HAS_SEARCH, Refusal::Version),
-                Question::SetAttribute(_) | Question::DeviceNames => {
+                Question::SetAttribute(_) | Question::DeviceNames | Question::IrcServers => {
                     (HAS_ADDITIONS, Refusal::OldServers)
                 }
                 _ => return true,
@@ -416,13 +421,10 @@ impl Requests {
         }
     }
 
-    pub(super) fn device_names(
-        &mut self,
-        request: u32,
-        names: Vec<(DeviceId, String)>,
-    ) -> Option<Reply> {
+    /// Handles an answer that came as a notice.
+    pub(super) fn answered(&mut self, request: u32, answer: Answer) -> Option<Reply> {
         let (_, asked) = self.in_flight.remove(&request)?;
-        reply(asked.asker, Ok(Answer::DeviceNames(names)))
+        reply(asked.asker, Ok(answer))
     }
 
     /// Handles results of a search. After a reconnect it begins again, so earlier results are
@@ -484,6 +486,7 @@ fn frame(request: u32, question: &Question) -> Frame {
             return Frame::Added(Request::SetAttribute { request, attribute: attribute.clone() });
         }
         Question::DeviceNames => return Frame::Added(Request::DeviceNames { request }),
+        Question::IrcServers => return Frame::Added(Request::IrcServers { request }),
         Question::Lookup(name) => ClientMsg::Lookup { request, name: name.clone() },
         Question::NewToken(token) => ClientMsg::NewToken { request, token: token.clone() },
         Question::IrcAccess => ClientMsg::IrcAccess { request },

@@ -425,6 +425,11 @@ impl Mailbox {
         Some(delivery)
     }
 
+    /// Waits until an entry that has reached another session has reached this one, too.
+    pub(crate) fn wait_for_publish(&self) {
+        drop(self.hub.lock());
+    }
+
     /// Returns true, once, if deliveries were dropped and the queue is empty by now. Read the state
     /// after this call: later changes arrive as deliveries.
     #[must_use]

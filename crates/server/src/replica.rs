@@ -332,7 +332,7 @@ fn audiences(state: &State, events: Vec<Event>, notifications: &mut Vec<(Audienc
             Event::ReadTime { user, .. } | Event::DetailsChanged { user: Some(user), .. } => {
                 Audience::Users(Arc::new(vec![*user]))
             }
-            Event::PersonChanged { .. } => Audience::Watchers,
+            Event::PersonChanged { .. } | Event::ProfileChanged { .. } => Audience::Watchers,
             Event::Renamed { user } => {
                 let members = state.conversations_of(*user).flat_map(|direct| &direct.row.members);
                 let mut others: Vec<_> = members.copied().filter(|other| other != user).collect();

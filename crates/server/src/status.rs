@@ -154,6 +154,7 @@ pub(super) fn details(reporter: &StatusReporter) -> StatusDetails {
     StatusDetails {
         links: links::link_details(&reporter.server.state),
         old_data: reporter.old_data.names(),
+        irc: None,
     }
 }
 

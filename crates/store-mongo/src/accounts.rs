@@ -3,6 +3,7 @@
 use super::fields::{FieldReader, date, int};
 use mongodb::bson::{Bson, Document, doc};
 use rustchat_chat::ids::{ChangeId, ConversationId};
+use rustchat_chat::irc::{IrcDevice, IrcProfile, ReplayGap};
 use rustchat_chat::write::{Account, Profile, RecentPost, Token, UnreadMark, UserStatus};
 use rustchat_store::StoreError;
 
@@ -47,6 +48,55 @@ pub(super) fn profile(profile: &Profile) -> Document {
         "changed_at": date(profile.changed_at_ms),
         "unread_marks": profile.unread_marks.iter().map(mark).collect::<Vec<_>>(),
         "changes": profile.changes.iter().map(|change| hex::encode(change.0)).collect::<Vec<_>>(),
+        "irc": (profile.irc != IrcProfile::default()).then(|| irc_profile(&profile.irc)),
+    }
+}
+
+fn irc_profile(irc: &IrcProfile) -> Document {
+    doc! {
+        "nick": &irc.nick,
+        "username": &irc.username,
+        "real_name": &irc.real_name,
+        "bot": irc.is_bot,
+    }
+}
+
+fn read_irc_profile(profile: &FieldReader<'_>) -> Result<IrcProfile, StoreError> {
+    let Some(read) = irc_part(profile)? else { return Ok(IrcProfile::default()) };
+    Ok(IrcProfile {
+        nick: read.text("nick")?.to_owned(),
+        username: read.text("username")?.to_owned(),
+        real_name: read.text("real_name")?.to_owned(),
+        is_bot: read.flag("bot")?,
+    })
+}
+
+pub(super) fn irc_device(irc: &IrcDevice) -> Option<Document> {
+    let gap = |gap: &ReplayGap| {
+        doc! { "conversation": gap.conversation.to_string(), "first": int(gap.first.0) }
+    };
+    let gaps: Vec<_> = irc.gaps.iter().map(gap).collect();
+    let is_used = *irc != IrcDevice::default();
+    is_used.then(|| doc! { "gaps": gaps, "ended_epoch": int(irc.ended_epoch) })
+}
+
+pub(super) fn read_irc_device(device: &FieldReader<'_>) -> Result<IrcDevice, StoreError> {
+    let Some(read) = irc_part(device)? else { return Ok(IrcDevice::default()) };
+    let gap = |gap| {
+        let read = inner(device, "gaps", gap)?;
+        let conversation = read.id("conversation", ConversationId::parse)?;
+        Ok(ReplayGap { conversation, first: read.seq("first")? })
+    };
+    Ok(IrcDevice {
+        gaps: read.list("gaps")?.iter().map(gap).collect::<Result<_, StoreError>>()?,
+        ended_epoch: read.number("ended_epoch")?,
+    })
+}
+
+fn irc_part<'a>(outer: &FieldReader<'a>) -> Result<Option<FieldReader<'a>>, StoreError> {
+    match outer.document.get("irc") {
+        None | Some(Bson::Null) => Ok(None),
+        Some(part) => inner(outer, "irc", part).map(Some),
     }
 }
 
@@ -73,6 +123,7 @@ pub(super) fn read_profile(user: &FieldReader<'_>) -> Result<Profile, StoreError
             .map(mark)
             .collect::<Result<_, StoreError>>()?,
         changes: changes.ok_or_else(|| read.bad("changes"))?,
+        irc: read_irc_profile(&read)?,
     })
 }
 

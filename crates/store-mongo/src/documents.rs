@@ -102,6 +102,7 @@ fn device(device: &Device, names: &Directory) -> Document {
         "seen_at": date(device.seen_at_ms),
         "revoked": device.revoked,
         "replayed": int(device.replayed.0),
+        "irc": accounts::irc_device(&device.irc),
         "token": device.token.as_deref().map(accounts::token),
         "name": (!device.name.is_empty()).then_some(&device.name),
     }
@@ -274,6 +275,7 @@ fn read_device(read: &FieldReader<'_>) -> Result<Write, StoreError> {
         seen_at_ms: if attached { read.date("seen_at")? } else { 0 },
         revoked: fields::flag(read.document, "revoked"),
         replayed: if read.has("replayed") { read.log_index("replayed")? } else { LogIndex::ZERO },
+        irc: accounts::read_irc_device(read)?,
         token: accounts::read_token(read)?,
         name: if read.has("name") { read.text("name")?.to_owned() } else { String::new() },
     }))

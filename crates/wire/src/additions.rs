@@ -46,6 +46,9 @@ pub enum Request {
     },
     /// Names this device, unless it has a name. Has no answer.
     SuggestDeviceName(String),
+    IrcServers {
+        request: u32,
+    },
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -62,6 +65,24 @@ pub enum Notice {
         request: u32,
         devices: Vec<(DeviceId, String)>,
     },
+    /// Answer to [`Request::IrcServers`].
+    IrcServers {
+        request: u32,
+        /// The members that offer IRC, the answering one first.
+        servers: Vec<IrcServer>,
+        /// The hosts of the members that are down, or too old to say.
+        unknown: Vec<String>,
+    },
+}
+
+/// How IRC clients connect to one server.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct IrcServer {
+    pub host: String,
+    pub port: u16,
+    pub tls: bool,
+    /// SHA-256 of the server's certificate if clients must pin it, else empty.
+    pub fingerprint: Vec<u8>,
 }
 
 /// What concerns one user in a conversation.

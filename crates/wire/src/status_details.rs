@@ -1,6 +1,7 @@
 //! The part of a server's report about itself that [`Status`](super::status::Status) cannot
 //! hold, because the client library has frozen that type.
 
+use crate::additions::IrcServer;
 use crate::convert::conversion;
 use crate::pb;
 use rustchat_chat::ids::ClusterId;
@@ -11,6 +12,8 @@ pub struct StatusDetails {
     pub links: Vec<LinkDetails>,
     /// Directories or collections that were moved aside from the server's store.
     pub old_data: Vec<String>,
+    /// `None` if IRC is turned off.
+    pub irc: Option<IrcServer>,
 }
 
 /// Adds to the [`LinkView`](super::status::LinkView) of a cluster. The fields are those of
@@ -22,5 +25,5 @@ pub struct LinkDetails {
     pub undelivered_ms: u64,
 }
 
-conversion!(struct StatusDetails = pb::StatusDetails { links: _, old_data });
+conversion!(struct StatusDetails = pb::StatusDetails { links: _, old_data, irc: _ });
 conversion!(struct LinkDetails = pb::LinkDetails { cluster: _, refused, undelivered_ms });

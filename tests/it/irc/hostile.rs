@@ -36,6 +36,7 @@ fn bad_lines_are_refused_and_no_text_forges_a_line() {
     for bad in [&b"PRIVMSG bob :\xff\xfe\r\n"[..], b"PRIVMSG bob :a\0b\r\n"] {
         eve.write(bad);
         eve.expect("FAIL PRIVMSG INVALID_UTF8");
+        eve.expect(" NOTICE eve :The line was dropped");
     }
     eve.ask(&format!("PRIVMSG bob :{}", "a".repeat(600)), " 417 ");
     eve.ask("NICK alice", "the name of your account");
@@ -47,7 +48,7 @@ fn bad_lines_are_refused_and_no_text_forges_a_line() {
         assert!(!eve.until(":nickserv!").concat().contains("hunter2"));
     }
     eve.send("PRIVMSG bob :\x01DCC SEND x\x01\n:alice!a@b PRIVMSG bob :\x1b[2J");
-    assert_eq!(bob.expect(" PRIVMSG "), ":eve!eve@rustchat PRIVMSG bob :␛[2J");
+    assert_eq!(bob.expect(" PRIVMSG "), ":eve!~u@eve.rustchat PRIVMSG bob :␛[2J");
     alice.send("bob", &["\x01VERSION\x01\rERROR :forged"]);
     assert_eq!(privmsg_texts(&bob.until("forged")), ["␁VERSION␁␍ERROR :forged"]);
 }

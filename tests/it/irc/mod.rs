@@ -1,6 +1,7 @@
 //! The IRC gateway, with raw sockets against real servers.
 
 mod hostile;
+mod presence;
 pub(crate) mod socket;
 
 use crate::harness::{Cluster, LEADER, Person, ends, program, texts, wait_until};
@@ -127,6 +128,83 @@ fn messages_are_the_same_in_irc_and_in_rustchat() {
 }
 
 #[test]
+fn reactions_are_undone_and_a_redaction_has_its_reason() {
+    let (cluster, alice) = start(1);
+    let at = address(&cluster, 1);
+    let [mut bob, mut eve] = ["bob", "eve"].map(|nick| Irc::register(at, nick, MODERN));
+    let mut old = Irc::register(at, "old", "");
+    for irc in [&mut bob, &mut eve, &mut old] {
+        irc.ask("JOIN #ops", " 366 ");
+    }
+    let id = alice.send("#ops", &["deployed"]).remove(0).id;
+    eve.ask(&format!("@+reply={id};+draft/react=👍 TAGMSG #ops"), "+draft/react=👍");
+    let [undone, _] = ["👍", "🎉"].map(|text| {
+        bob.send(&format!("@label={text};+reply={id};+draft/react={text} TAGMSG #ops"));
+        tag(&bob.expect(&format!("label={text}")), "msgid")
+    });
+    // From another connection, which has never seen the reaction.
+    let mut phone = Irc::log_in(at, "bob", "secret", MODERN);
+    phone.ask(&format!("@+reply={id};+draft/unreact=👍 TAGMSG #ops"), "+draft/unreact=👍");
+    assert_eq!(tag(&eve.expect("+draft/unreact=👍"), "+reply"), id);
+    eve.expect(&format!(" REDACT #ops {undone}"));
+    eve.send("CAP REQ draft/event-playback");
+    let (_, lines) = history(&mut eve, "LATEST #ops * 2");
+    let reactions = lines.iter().filter(|line| line.contains("+draft/react="));
+    let reactions: Vec<_> =
+        reactions.map(|line| tag(line, "+draft/react") + &tag(line, "+reply")).collect();
+    assert_eq!(reactions, ["👍", "🎉"].map(|text| format!("{text}{id}")));
+
+    let id = tag(&bob.ask("PRIVMSG #ops :hunter2", ":hunter2"), "msgid");
+    bob.ask(&format!("REDACT #nowhere {id}"), "FAIL REDACT INVALID_TARGET #nowhere ");
+    bob.send(&format!("REDACT #ops {id} :wrong window"));
+    eve.expect(&format!(" REDACT #ops {id} :wrong window"));
+    old.expect("ACTION deleted a message: wrong window");
+}
+
+#[test]
+fn the_longest_line_and_harmless_invisible_characters_arrive() {
+    let (cluster, _) = start(1);
+    let [mut bob, mut eve] =
+        ["bob", "eve"].map(|nick| Irc::register(address(&cluster, 1), nick, ""));
+    let text = format!("<c\u{200b}arol> co\u{ad}op {}end", "a".repeat(476));
+    let line = format!("PRIVMSG eve :{text}");
+    assert_eq!(line.len(), 510);
+    bob.send(&line);
+    assert_eq!(privmsg_texts(&eve.until("end")).concat(), text);
+}
+
+#[test]
+fn join_0_parts_every_channel() {
+    let (cluster, _) = start(1);
+    let mut bob = Irc::register(address(&cluster, 1), "bob", "no-implicit-names");
+    bob.send("JOIN #ops,#hr\nMODE #hr +i\nJOIN 0\nNAMES #ops,#hr");
+    let lines = bob.until(" 366 ").join("\n");
+    for part in [" PART #ops", " PART #hr :hidden", " #ops :@alice\n", " 366 bob #ops,#hr "] {
+        assert!(lines.contains(part), "{lines}");
+    }
+}
+
+#[test]
+fn a_password_login_takes_a_free_device_before_it_disconnects_another() {
+    let (cluster, _) = start(3);
+    Irc::register(address(&cluster, 1), "bob", "");
+    let log_in = |node_id| {
+        let mut irc = Irc::log_in(address(&cluster, node_id), "bob", "secret", "");
+        irc.expect(" 376 ");
+        irc
+    };
+    let mut desktop = log_in(1);
+    for _ in 0..9 {
+        let mut phone = log_in(2);
+        phone.send("QUIT");
+        phone.ends("Goodbye");
+    }
+    desktop.ask("PING alive", ":alive");
+    let _others = [2; 8].map(log_in);
+    desktop.ends("connected again");
+}
+
+#[test]
 fn neither_a_mode_nor_an_old_name_opens_a_private_room() {
     let (cluster, _) = start(1);
     let [mut bob, mut eve] =
@@ -162,8 +240,18 @@ fn paging_by_time_or_id_finds_every_message_and_markers_reach_all_devices() {
     while let (page, lines) = history(&mut bob, &request)
         && !page.is_empty()
     {
+        assert!(page.len() <= 50, "{} messages", page.len());
         found = [page, found].concat();
         request = format!("BEFORE #ops timestamp={} 50", tag(&lines[0], "time"));
+    }
+    assert_eq!(found, all);
+    found.clear();
+    request = "AFTER #ops timestamp=2020-01-01T00:00:00.000Z 70".to_owned();
+    while found.len() < all.len() {
+        let (page, lines) = history(&mut bob, &request);
+        assert_eq!(page.len(), 70);
+        found.extend(page);
+        request = format!("AFTER #ops timestamp={} 70", tag(&lines[69], "time"));
     }
     assert_eq!(found, all);
     for (way, seqs) in [("BEFORE", 97..100), ("AROUND", 99..102), ("AFTER", 101..104)] {
@@ -190,7 +278,7 @@ fn moderators_run_a_private_room() {
         assert!(!answers.contains(leak), "{answers}");
     }
     bob.send("INVITE eve #war");
-    eve.expect(":bob!bob@rustchat INVITE eve #war");
+    eve.expect(":bob!~u@bob.rustchat INVITE eve #war");
     eve.ask("JOIN #war", " 333 eve #war bob ");
     eve.ask("PRIVMSG #war :may I?", " 404 ");
     eve.ask("KICK #war bob", " 482 ");
@@ -198,8 +286,8 @@ fn moderators_run_a_private_room() {
     eve.ask("PART #war\nJOIN #war\nPRIVMSG #war :thanks", " 353 eve @ #war :@bob +eve");
     assert_eq!(privmsg_texts(&bob.until("thanks")), ["thanks"]);
     bob.send("KICK #war eve :too loud");
-    eve.expect(":bob!bob@rustchat KICK #war eve :too loud");
-    bob.ask("MODE #war -i+b *!*eve@rustchat\nMODE #war b", " 367 bob #war eve!*@*");
+    eve.expect(":bob!~u@bob.rustchat KICK #war eve :too loud");
+    bob.ask("MODE #war -i+b *!*@eve.rustchat\nMODE #war b", " 367 bob #war eve!*@*");
     eve.ask("JOIN #war", " 474 ");
 }
 
@@ -230,6 +318,42 @@ fn a_device_gets_what_it_has_not_confirmed() {
 }
 
 #[test]
+fn a_hidden_room_comes_back_with_its_messages_and_repeats_no_others() {
+    let (cluster, alice) = start(1);
+    let at = address(&cluster, 1);
+    let laptop = add_token(&alice, &["laptop"]);
+    let mut bob = Irc::register(at, "bob", "echo-message");
+    bob.ask("JOIN #ops,#board\nMODE #board +i\nINVITE alice #board", " 341 ");
+    let mut irc = Irc::log_in(at, "alice", &laptop, "");
+    irc.ask("JOIN #board\nPART #board", " PART #board");
+    let many: Vec<String> = (0..100).map(|n| format!("skipped {n}.")).collect();
+    many.iter().for_each(|text| bob.send(&format!("PRIVMSG #board :{text}")));
+    bob.send("PRIVMSG #ops :first");
+    assert_eq!(privmsg_texts(&irc.until(":first")), ["first"]);
+    irc.send("JOIN #board");
+    assert_eq!(privmsg_texts(&irc.until(&many[99])), many);
+
+    // Each round ends with a confirmed position after its message.
+    let mut confirm = |irc: &mut Irc, text: &str| {
+        bob.send(&format!("PRIVMSG #board :{text} in #board\nPRIVMSG #ops :{text} in #ops"));
+        let lines = irc.until(&format!("{text} in #ops"));
+        irc.expect("PING ");
+        privmsg_texts(&lines).into_iter().map(str::to_owned).collect::<Vec<_>>()
+    };
+    confirm(&mut irc, "shown");
+    irc.ask("PART #board", " PART #board");
+    assert_eq!(confirm(&mut irc, "hidden"), ["hidden in #ops"]);
+    for expected in [&["hidden in #board"][..], &[]] {
+        irc.send("QUIT");
+        irc.ends("");
+        irc = Irc::log_in(at, "alice", &laptop, "");
+        irc.send("PING replayed");
+        assert_eq!(privmsg_texts(&irc.until(":replayed")), expected);
+        confirm(&mut irc, "later");
+    }
+}
+
+#[test]
 fn without_a_majority_a_message_waits_and_is_not_echoed() {
     let (mut cluster, _) = start(3);
     let own = cluster.leader().node_id;
@@ -243,9 +367,13 @@ fn without_a_majority_a_message_waits_and_is_not_echoed() {
     bob.send("PING alive");
     lines.extend(bob.until(":alive"));
     assert!(!lines.concat().contains("label=1"), "{lines:#?}");
+    for change in ["JOIN #incident", "AWAY :on call"] {
+        let refusal = bob.ask(change, "Try again later");
+        assert!(refusal.contains("No majority (1 of 3 servers up)"), "{refusal}");
+    }
 
     up(&mut cluster, own % 3 + 1);
-    let both = [bob.expect(" PRIVMSG "), bob.expect(" PRIVMSG ")].concat();
+    let both = [bob.until(" PRIVMSG "), bob.until(" PRIVMSG ")].concat().concat();
     assert!(both.contains("label=1") && both.contains(":last words"), "{both}");
     assert_eq!(history(&mut bob, "LATEST alice * 9").0, ["waits"]);
     cluster.signal(own, "TERM");

@@ -5,7 +5,8 @@ use super::values::{CLUSTER, conversation, device, mostly};
 use crate::command::{
     AccountCommand, AddToken, ChangeUser, Erase, HookPost, Requester, UserAction,
 };
-use crate::ids::{ChangeId, DeviceId, LogIndex, MessageId};
+use crate::ids::{ChangeId, DeviceId, LogIndex, MessageId, Seq};
+use crate::irc::ReplayGap;
 use crate::message::Body;
 use crate::state::State;
 use rand::Rng;
@@ -47,7 +48,15 @@ pub(crate) fn command(rng: &mut StdRng, state: &State) -> AccountCommand {
             window_ms: rng.random_range(0..5000),
             bodies: vec![Body::text("disk full"); rng.random_range(0..3)],
         }),
-        7 => AccountCommand::Replayed(vec![(own, LogIndex(rng.random_range(0..99)))]),
+        7 => {
+            let index = LogIndex(rng.random_range(0..99));
+            let gaps = vec![ReplayGap { conversation, first: Seq::FIRST }];
+            match index.0 % 3 {
+                0 => AccountCommand::Replayed(vec![(own, index)]),
+                1 => AccountCommand::ReplayedExcept { device: own, index, gaps },
+                _ => AccountCommand::Disconnected { device: own, epoch: index.0 % 4 },
+            }
+        }
         8 => AccountCommand::ReadTime { user, conversation, at_ms: rng.random_range(0..99) },
         9 => AccountCommand::RevokeInvitation([rng.random_range(0..3); 32]),
         10 => {

@@ -4,6 +4,7 @@ use super::rooms::{requester, room};
 use super::values::{CLUSTER, conversation, device};
 use crate::command::{Attribute, Command, ResolveDeletions, SetAttribute};
 use crate::ids::{ChangeId, MessageId, Seq, SeqRange};
+use crate::irc::IrcProfile;
 use crate::state::State;
 use crate::write::{Pin, UnreadMark};
 use rand::Rng;
@@ -19,7 +20,8 @@ pub fn command(rng: &mut StdRng, state: &State) -> Command {
     let device = device(rng.random_range(0..9));
     let on = rng.random_bool(0.7);
     let attribute = match rng.random_range(0..8) {
-        0 => Attribute::FullName(text),
+        0 if on => Attribute::FullName(text),
+        0 => Attribute::Irc(IrcProfile { real_name: text, ..IrcProfile::default() }),
         1 => Attribute::Away(text),
         2 => Attribute::DeviceName { device, name: text },
         3 => Attribute::UnreadMark(UnreadMark {

@@ -4,6 +4,7 @@
 mod account;
 mod edits;
 mod invitations;
+mod irc;
 mod links;
 mod logins;
 mod matrix;

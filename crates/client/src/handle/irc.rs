@@ -4,6 +4,7 @@ use super::Client;
 use crate::ClientError;
 use crate::requests::{Answer, Question};
 use rustchat_chat::refusal::Refusal;
+use rustchat_wire::additions::IrcServer;
 use rustchat_wire::message::{IrcAccess, NewToken};
 
 impl Client {
@@ -16,6 +17,15 @@ impl Client {
     pub async fn irc_access(&self) -> Result<IrcAccess, ClientError> {
         match self.ask(Question::IrcAccess).await? {
             Answer::IrcAccess(access) => Ok(access),
+            _ => Err(ClientError::Refused(Refusal::Protocol)),
+        }
+    }
+
+    /// The servers that offer IRC, and the hosts of those that did not say.
+    #[doc(hidden)]
+    pub async fn irc_servers(&self) -> Result<(Vec<IrcServer>, Vec<String>), ClientError> {
+        match self.ask(Question::IrcServers).await? {
+            Answer::IrcServers { servers, unknown } => Ok((servers, unknown)),
             _ => Err(ClientError::Refused(Refusal::Protocol)),
         }
     }

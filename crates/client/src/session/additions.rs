@@ -2,7 +2,7 @@
 
 use super::{Output, Session};
 use crate::feeds::{FeedTracker, Feeds};
-use crate::requests::Reply;
+use crate::requests::{Answer, Reply};
 use rustchat_wire::additions::Notice;
 
 impl Session {
@@ -20,12 +20,17 @@ impl Session {
             Notice::Details(details) => feeds.on_details(details),
             Notice::People { people, complete_ms } => feeds.on_people(people, complete_ms),
             Notice::DeviceNames { request, devices } => {
-                if let Some(Reply::To(handle, result)) =
-                    self.requests.device_names(request, devices)
-                {
-                    self.out.push_back(Output::Reply(handle, result));
-                }
+                self.on_added_answer(request, Answer::DeviceNames(devices));
             }
+            Notice::IrcServers { request, servers, unknown } => {
+                self.on_added_answer(request, Answer::IrcServers { servers, unknown });
+            }
+        }
+    }
+
+    fn on_added_answer(&mut self, request: u32, answer: Answer) {
+        if let Some(Reply::To(handle, result)) = self.requests.answered(request, answer) {
+            self.out.push_back(Output::Reply(handle, result));
         }
     }
 

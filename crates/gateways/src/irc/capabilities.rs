@@ -8,6 +8,7 @@ pub(super) const MULTILINE_LINES: usize = 100;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Cap {
     AccountTag,
+    AwayNotify,
     Batch,
     Notify,
     Registration,
@@ -15,21 +16,26 @@ pub(super) enum Cap {
     EventPlayback,
     Redaction,
     Multiline,
-    NoImplicitNames,
+    DraftNoImplicitNames,
     ReadMarker,
     Echo,
+    ExtendedJoin,
+    ExtendedMonitor,
     InviteNotify,
     Labels,
     Tags,
     MultiPrefix,
+    NoImplicitNames,
     Sasl,
     Time,
+    SetName,
     StandardReplies,
     HostsInNames,
 }
 
-const ALL: [(Cap, &str); 19] = [
+const ALL: [(Cap, &str); 24] = [
     (Cap::AccountTag, "account-tag"),
+    (Cap::AwayNotify, "away-notify"),
     (Cap::Batch, "batch"),
     (Cap::Notify, "cap-notify"),
     (Cap::Registration, "draft/account-registration"),
@@ -37,15 +43,19 @@ const ALL: [(Cap, &str); 19] = [
     (Cap::EventPlayback, "draft/event-playback"),
     (Cap::Redaction, "draft/message-redaction"),
     (Cap::Multiline, "draft/multiline"),
-    (Cap::NoImplicitNames, "draft/no-implicit-names"),
+    (Cap::DraftNoImplicitNames, "draft/no-implicit-names"),
     (Cap::ReadMarker, "draft/read-marker"),
     (Cap::Echo, "echo-message"),
+    (Cap::ExtendedJoin, "extended-join"),
+    (Cap::ExtendedMonitor, "extended-monitor"),
     (Cap::InviteNotify, "invite-notify"),
     (Cap::Labels, "labeled-response"),
     (Cap::Tags, "message-tags"),
     (Cap::MultiPrefix, "multi-prefix"),
+    (Cap::NoImplicitNames, "no-implicit-names"),
     (Cap::Sasl, "sasl"),
     (Cap::Time, "server-time"),
+    (Cap::SetName, "setname"),
     (Cap::StandardReplies, "standard-replies"),
     (Cap::HostsInNames, "userhost-in-names"),
 ];
@@ -72,7 +82,7 @@ impl Capabilities {
         names.collect::<Vec<_>>().join(" ")
     }
 
-    /// The list for `CAP LS`. It fits into one line, which clients before version 302 require.
+    /// The list for `CAP LS`. Without values it fits into one line, as version 301 requires.
     pub(super) fn offered(with_values: bool) -> String {
         let words = ALL.map(|(cap, name)| match cap {
             Cap::Sasl if with_values => format!("{name}=PLAIN"),

@@ -1,12 +1,13 @@
 //! Builds a line for a client. No text can end it early, add parameters or make it too long.
 
+use super::text::relayed;
 use bytes::BytesMut;
 use rustchat_chat::text::printable;
 
 /// Maximum bytes of a line, without its tags and line ending.
 pub(super) const LINE_BYTES: usize = 510;
 /// Longer than any source or message ID, and short enough that its text still fits into a line.
-const PARAM_BYTES: usize = 144;
+const PARAM_BYTES: usize = 208;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Line {
@@ -38,7 +39,7 @@ impl Line {
 
     /// Adds the last parameter.
     pub(super) fn text(mut self, text: &str) -> Self {
-        self.rest.extend([" :", &*printable(text)]);
+        self.rest.extend([" :", &*relayed(text)]);
         self
     }
 
@@ -54,11 +55,15 @@ impl Line {
     }
 
     /// As many copies as are needed to list these words in the last parameter.
-    pub(super) fn listing(&self, words: impl Iterator<Item = String>) -> Vec<Self> {
+    pub(super) fn listing(
+        &self,
+        separator: &str,
+        words: impl Iterator<Item = String>,
+    ) -> Vec<Self> {
         let mut lists: Vec<String> = Vec::new();
         for word in words {
             match lists.last_mut().filter(|list| list.len() + word.len() < self.capacity()) {
-                Some(list) => list.extend([" ", word.as_str()]),
+                Some(list) => list.extend([separator, word.as_str()]),
                 None => lists.push(word),
             }
         }

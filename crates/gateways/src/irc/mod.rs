@@ -6,6 +6,7 @@
 //! ```
 
 mod capabilities;
+mod identity;
 pub mod input;
 mod line;
 mod model;
@@ -18,4 +19,4 @@ mod text;
 pub mod token;
 mod translator;
 
-pub use translator::{Action, Translator, View};
+pub use translator::{Action, OnlineCounts, Translator, View};

@@ -5,8 +5,10 @@ use rustchat_chat::name::{FullName, RoomName, SERVICES, UserName};
 use rustchat_chat::rooms::RoomState;
 use rustchat_chat::state::State;
 
-/// The host shown for every user: addresses are not disclosed.
-pub(super) const HOST: &str = "rustchat";
+/// Maximum length of a nick, which may include the name of another cluster.
+pub(super) const NICK_BYTES: usize = 2 * UserName::MAX + 1;
+/// The end of every host.
+const DOMAIN: &str = ".rustchat";
 
 pub(super) fn nick(name: &str) -> String {
     name.replace('@', "/")
@@ -16,14 +18,14 @@ pub(super) fn full_name(nick: &str) -> Option<FullName> {
     FullName::fold(&nick.replace('/', "@")).ok()
 }
 
-/// The part of a source between `!` and `@`. It is unique, because bans and bots match on it.
-pub(super) fn ident(nick: &str) -> String {
-    nick.to_ascii_lowercase()
+/// Addresses are not disclosed. Each account has its own host, because bots and clients ignore and
+/// trust by it.
+pub(super) fn host(account: &str) -> String {
+    [account, DOMAIN].concat()
 }
 
-/// `nick!user@host`. Without the last two parts, clients mistake a nick with a dot for a server.
-pub(super) fn source(nick: &str) -> String {
-    format!("{nick}!{}@{HOST}", ident(nick))
+pub(super) fn account_of_host(host: &str) -> Option<&str> {
+    host.strip_suffix(DOMAIN)
 }
 
 pub(super) fn find_user(state: &State, nick: &str) -> Option<UserId> {

@@ -1,6 +1,6 @@
 //! The translator's queries for stored history.
 
-use rustchat_chat::ids::{ConversationId, LogIndex, MessageId, Seq};
+use rustchat_chat::ids::{ConversationId, LogIndex, MessageId, Seq, SeqRange};
 use rustchat_chat::message::{Body, KIND_DELETED, KIND_DELETION, KIND_NOTE, KIND_REACTION, Run};
 use rustchat_chat::note::Note;
 
@@ -11,8 +11,9 @@ pub enum Query {
     SeqsAt(LogIndex),
     /// The last seq that the conversation had at this time.
     SeqAtTime(ConversationId, u64),
-    /// The message with this seq.
-    Message(ConversationId, Seq),
+    Messages(ConversationId, SeqRange),
+    /// The user's reactions to a message.
+    OwnReactions(ConversationId, MessageId),
     /// The note about the user's invitation to a room, or about the end of their membership.
     OwnNote(ConversationId),
     History(Selection),
@@ -34,6 +35,7 @@ pub enum Anchor {
     Start,
     End,
     Message(MessageId),
+    Seq(Seq),
     /// Milliseconds of UNIX time.
     Time(u64),
 }
@@ -52,7 +54,7 @@ pub struct Selection {
 }
 
 impl Selection {
-    /// Whether the client is shown this body. Only shown messages count towards the limit, because
+    /// Whether the client is shown this body. Others must not count towards the limit, because
     /// clients treat a short page as the end of the history.
     pub fn includes(&self, body: &Body) -> bool {
         match body.kind {
@@ -63,4 +65,9 @@ impl Selection {
             _ => true,
         }
     }
+}
+
+/// Whether a message in a page counts towards the limit. The specification exempts redactions.
+pub fn is_counted(message: &Run) -> bool {
+    message.bodies.iter().all(|body| body.kind != KIND_DELETION)
 }

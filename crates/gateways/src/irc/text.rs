@@ -2,6 +2,8 @@
 //! with a prefix, so that every client shows them and searches find them.
 
 use rustchat_chat::markup::ACTION;
+use rustchat_chat::text::printable;
+use std::borrow::Cow;
 
 const NOTICE: &str = "[notice] ";
 
@@ -49,6 +51,53 @@ pub(super) fn unformatted(text: &str) -> String {
     plain
 }
 
+/// A text as clients get it: on one line, with symbols for control characters. The invisible
+/// characters that ordinary texts need are passed on. Those that reorder or hide text are dropped.
+pub(super) fn relayed(text: &str) -> Cow<'_, str> {
+    let shown = printable(text);
+    if !shown.contains(char::REPLACEMENT_CHARACTER) {
+        return shown;
+    }
+    let mut out = String::with_capacity(text.len());
+    for piece in text.split_inclusive(|c| is_harmless(c) || is_tag(c)) {
+        let plain = piece.trim_end_matches(|c| is_harmless(c) || is_tag(c));
+        out.extend(printable(plain).chars().filter(|c| *c != char::REPLACEMENT_CHARACTER));
+        let last = &piece[plain.len()..];
+        if !last.starts_with(is_tag) || is_open_flag(&out) {
+            out.push_str(last);
+        }
+    }
+    Cow::Owned(out)
+}
+
+/// The soft hyphen, direction marks, the zero-width space, the word joiner, and U+FFFD itself.
+const fn is_harmless(c: char) -> bool {
+    matches!(
+        c,
+        '\u{ad}' | '\u{61c}' | '\u{200b}' | '\u{200e}' | '\u{200f}' | '\u{2060}' | '\u{fffd}'
+    )
+}
+
+const fn is_tag(c: char) -> bool {
+    matches!(c, '\u{e0020}'..='\u{e007f}')
+}
+
+/// Whether the text ends within the flag of a region: a black flag and at most eight tags.
+fn is_open_flag(text: &str) -> bool {
+    text.chars().rev().take(8).find(|c| !is_tag(*c)) == Some('🏴')
+}
+
+pub(super) fn relayed_lines(text: &str) -> impl Iterator<Item = Cow<'_, str>> {
+    text.split('\n').map(|line| relayed(line.strip_suffix('\r').unwrap_or(line)))
+}
+
+/// A topic, reason or name as it can be stored. IRC servers cut long ones.
+pub(super) fn one_line(text: &str, max_bytes: usize) -> String {
+    let mut line = relayed(&unformatted(text)).into_owned();
+    line.truncate(line.floor_char_boundary(max_bytes));
+    line
+}
+
 /// Skips `foreground` or `foreground,background`, each of at most `width` digits.
 fn after_colors(text: &str, radix: u32, width: usize) -> &str {
     let digits = |text: &str| text.chars().take(width).take_while(|c| c.is_digit(radix)).count();
@@ -89,7 +138,23 @@ mod tests {
         assert_eq!(stored("\x01VERSION\x01", false), None);
     }
 
+    #[test]
+    fn harmless_invisible_characters_pass_and_others_are_dropped() {
+        let scotland = "🏴\u{e0067}\u{e0062}\u{e0073}\u{e0063}\u{e0074}\u{e007f}";
+        for text in ["<a\u{200b}lice>", "\u{200f}שלום", "co\u{ad}op", "\u{fffd}", scotland] {
+            assert_eq!(relayed(text), text);
+        }
+        assert_eq!(relayed("a\u{202e}b\u{e0067}\u{200d}c\u{9b}\u{200b}\x1b"), "abc\u{200b}␛");
+        let smuggled = format!("🏴{}", "\u{e0067}".repeat(100));
+        assert_eq!(relayed(&smuggled).chars().count(), 9);
+    }
+
     proptest! {
+        #[test]
+        fn no_relayed_text_has_a_control_character(text in "(?s).{0,40}") {
+            prop_assert!(!relayed(&text).contains(char::is_control));
+        }
+
         #[test]
         fn pieces_fit_and_lose_nothing(line in "[ab é😃]{0,200}", max_bytes in 4..50_usize) {
             prop_assert!(pieces(&line, max_bytes).all(|piece| piece.len() <= max_bytes));

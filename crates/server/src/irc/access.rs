@@ -2,8 +2,16 @@
 
 use crate::gateway::{GatewayAddress, GatewayTls};
 use crate::handle::ServerHandle;
+use futures::future::join_all;
 use rustchat_chat::ids::UserId;
-use rustchat_wire::message::IrcAccess;
+use rustchat_chat::state::SAFEGUARDS_FORMAT;
+use rustchat_net::survey;
+use rustchat_wire::additions::{IrcServer, Notice};
+use rustchat_wire::message::{IrcAccess, ServerAddress};
+use std::time::Duration;
+
+/// Time limit for another server's settings.
+const ASK_TIME: Duration = Duration::from_secs(2);
 
 /// Where IRC clients connect, according to this server's settings, and a user's tokens.
 pub(crate) fn irc_access(
@@ -19,21 +27,53 @@ pub(crate) fn irc_access(
     let Some(address) = gateway else {
         return IrcAccess { tokens, ..IrcAccess::default() };
     };
-    let mut hosts = vec![address.listen.ip().to_string()];
-    if address.listen.ip().is_unspecified() {
-        let mut servers = server.servers();
-        servers.sort_by_key(|member| member.node_id() != server.node_id);
-        hosts = servers.into_iter().map(|member| member.host).collect();
+    let IrcServer { host, port, tls, fingerprint } = irc_server(server, address);
+    let mut hosts = vec![host];
+    // With its own certificate, this server's settings would not fit the others.
+    if address.listen.ip().is_unspecified() && fingerprint.is_empty() {
+        hosts.extend(others(server).map(|member| member.host));
         hosts.dedup();
     }
-    let mut fingerprint = Vec::new();
-    if let Some(keys) = &server.keys
-        && address.tls == GatewayTls::Node
-    {
-        // The other servers have other certificates.
-        hosts.truncate(1);
-        fingerprint = keys.keys().certificate_hash();
+    IrcAccess { hosts, port, tls, fingerprint, tokens }
+}
+
+/// How IRC clients connect to this server.
+pub(crate) fn irc_server(server: &ServerHandle, address: GatewayAddress) -> IrcServer {
+    let ip = address.listen.ip();
+    let member = if ip.is_unspecified() { server.address(server.node_id) } else { None };
+    let fingerprint = match (&server.keys, address.tls) {
+        (Some(keys), GatewayTls::Node) => keys.keys().certificate_hash(),
+        _ => Vec::new(),
+    };
+    IrcServer {
+        host: member.map_or_else(|| ip.to_string(), |member| member.host),
+        port: address.listen.port(),
+        tls: address.tls != GatewayTls::Plain,
+        fingerprint,
     }
-    let tls = address.tls != GatewayTls::Plain;
-    IrcAccess { hosts, port: address.listen.port(), tls, fingerprint, tokens }
+}
+
+/// Asks the other members, because each has its own settings and certificate.
+pub(crate) async fn irc_servers(
+    server: &ServerHandle,
+    gateway: Option<GatewayAddress>,
+    request: u32,
+) -> Notice {
+    let ask = async |member: ServerAddress| {
+        (survey::ask(member.for_clients(), ASK_TIME, None, server.security()).await, member.host)
+    };
+    let mut servers = Vec::from_iter(gateway.map(|address| irc_server(server, address)));
+    let mut unknown = Vec::new();
+    for (report, host) in join_all(others(server).map(ask)).await {
+        if report.status.is_some_and(|status| status.known_format >= SAFEGUARDS_FORMAT) {
+            servers.extend(report.details.irc);
+        } else {
+            unknown.push(host);
+        }
+    }
+    Notice::IrcServers { request, servers, unknown }
+}
+
+fn others(server: &ServerHandle) -> impl Iterator<Item = ServerAddress> {
+    server.servers().into_iter().filter(|member| member.node_id() != server.node_id)
 }

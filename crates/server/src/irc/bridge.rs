@@ -2,12 +2,15 @@
 //! capacity, so a slow IRC client falls behind and is served from the store like any other.
 
 use crate::hub::{Mailbox, SessionEvent};
+use crate::presence::Presence;
 use crate::session::{Output, Session, SessionContext};
 use rustchat_chat::event::Event;
 use rustchat_chat::ids::{LogIndex, UserId};
-use rustchat_gateways::irc::{Action, Translator, View};
+use rustchat_chat::state::State;
+use rustchat_gateways::irc::{Action, OnlineCounts, Translator, View};
 use rustchat_wire::client::decode_server;
 use rustchat_wire::message::ClientMsg;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use tokio::time::Instant;
 
@@ -17,6 +20,8 @@ pub(crate) struct Bridge {
     context: Arc<SessionContext>,
     /// The session knows of all its messages up to this log index.
     known: LogIndex,
+    /// The mailbox gets the changes of all users.
+    watches_people: bool,
 }
 
 impl Bridge {
@@ -25,7 +30,7 @@ impl Bridge {
         session: Session,
         context: Arc<SessionContext>,
     ) -> Self {
-        Self { translator, session, context, known: LogIndex::ZERO }
+        Self { translator, session, context, known: LogIndex::ZERO, watches_people: false }
     }
 
     /// Does one piece of work, after which the translator's actions and the session's outputs must
@@ -40,13 +45,18 @@ impl Bridge {
         if self.session.next_tick().is_some_and(|at| now >= at) {
             self.session.on_tick(now);
         }
+        if self.translator.watches_people() && !std::mem::replace(&mut self.watches_people, true) {
+            mailbox.watch_people();
+        }
         let presence = &self.context.presence;
         let is_online =
             &|user: UserId| presence.look_up([user].into_iter()).get(&user) == Some(&true);
         let translated = self.context.state.read(|r| {
             let state = &r.state;
             let applied = r.applied;
-            self.translator.advance(View { state, applied, is_online, now: now.into_std(), now_ms })
+            let count_online = &|| count_online(presence, state);
+            let now = now.into_std();
+            self.translator.advance(View { state, applied, is_online, count_online, now, now_ms })
         });
         translated || (self.translator.has_capacity() && self.advance_session(mailbox, now))
     }
@@ -64,9 +74,14 @@ impl Bridge {
     }
 
     fn advance_session(&mut self, mailbox: &mut Mailbox, now: Instant) -> bool {
+        // A `PONG` follows every message whose sender has got its echo from this server.
+        if self.translator.is_settling() {
+            mailbox.wait_for_publish();
+        }
         // Check the flag first: an empty mailbox then means that nothing up to `known` was dropped.
         if mailbox.take_behind() {
             self.record_scan();
+            self.translator.on_behind();
             self.session.on_behind(now);
         } else if let Some(delivery) = mailbox.try_next() {
             // Events after the end of this session are not for it.
@@ -75,12 +90,23 @@ impl Bridge {
             }
             self.known = self.known.max(delivery.index);
             for event in &delivery.events {
-                if let SessionEvent::Event(Event::ReadTime { conversation, .. }) = event {
-                    self.translator.on_marker(*conversation);
+                match *event {
+                    SessionEvent::Event(Event::ReadTime { conversation, .. }) => {
+                        self.translator.on_marker(conversation);
+                    }
+                    SessionEvent::Event(Event::ProfileChanged { user, text }) => {
+                        self.translator.on_profile(user, text);
+                    }
+                    SessionEvent::Event(Event::PersonChanged { .. }) => {
+                        self.translator.check_monitored();
+                    }
+                    _ => {}
                 }
             }
             self.session.on_events(delivery, now);
-        } else if let Some(updates) = mailbox.take_presence() {
+        } else if let Some(mut updates) = mailbox.take_presence() {
+            // Not through the session, which would hold them back for up to a second.
+            self.translator.on_presence(std::mem::take(&mut updates.users).into_keys().collect());
             self.session.on_presence(updates, now);
         } else if !self.session.advance(now) {
             if self.session.is_caught_up() {
@@ -98,11 +124,16 @@ impl Bridge {
 
     /// Executes an action that is for the session, and returns any other.
     pub(crate) fn on_action(&mut self, action: Action, now: Instant) -> Option<Action> {
-        let Action::Send(message) = action else { return Some(action) };
-        if matches!(message, ClientMsg::Resume { .. }) {
-            self.record_scan();
+        match action {
+            Action::Send(message) => {
+                if matches!(message, ClientMsg::Resume { .. }) {
+                    self.record_scan();
+                }
+                self.session.on_frame(message, now);
+            }
+            Action::Request(request) => self.session.on_request(request, now),
+            other => return Some(other),
         }
-        self.session.on_frame(message, now);
         None
     }
 
@@ -121,4 +152,11 @@ impl Bridge {
             _ => {}
         }
     }
+}
+
+/// Leaves out the users of linked clusters, whom only their contacts may see.
+fn count_online(presence: &Presence, state: &State) -> OnlineCounts {
+    let (here, everywhere) = presence.online_users();
+    let count = |users: BTreeSet<UserId>| users.iter().filter(|id| state.is_local(**id)).count();
+    OnlineCounts { here: count(here), everywhere: count(everywhere) }
 }

@@ -3,13 +3,13 @@
 
 use crate::history::{History, HistoryError};
 use crate::state_reader::StateReader;
-use rustchat_chat::ids::{ConversationId, LogIndex, Seq, SeqRange, UserId};
+use rustchat_chat::ids::{ConversationId, LogIndex, MessageId, Seq, SeqRange, UserId};
 use rustchat_chat::limits;
-use rustchat_chat::message::Run;
+use rustchat_chat::message::{KIND_REACTION, Run};
 use rustchat_chat::note::Note;
 use rustchat_chat::state::Listed;
 use rustchat_chat::visibility::Visibility;
-use rustchat_gateways::irc::query::{Anchor, Query, QueryResult, Selection};
+use rustchat_gateways::irc::query::{Anchor, Query, QueryResult, Selection, is_counted};
 use rustchat_store::StoreError;
 use rustchat_wire::{client, stored};
 use std::ops::Bound;
@@ -18,6 +18,8 @@ use std::ops::Bound;
 const STEP: u64 = 64;
 /// Maximum number of seqs read for one page, however few of them the client is shown.
 const PAGE_SEQS: u64 = 65_536;
+/// Maximum number of deletions in one page. Further ones are left out, as their messages are.
+const PAGE_DELETIONS: usize = 1024;
 /// How far back the note about an invitation or removal is looked for.
 const NOTE_SEQS: u64 = 256;
 
@@ -72,7 +74,13 @@ async fn read(
         Query::SeqAtTime(id, time) => {
             answer.seqs.push((id, readable(id).last_where(|at_ms, _| at_ms <= time).await?));
         }
-        Query::Message(id, seq) => answer.runs = readable(id).messages(seq, seq).await?,
+        Query::Messages(id, seqs) => {
+            answer.runs = readable(id).messages(seqs.from, seqs.to).await?
+        }
+        Query::OwnReactions(id, message) => {
+            answer.runs = readable(id).reactions(message).await?;
+            answer.runs.retain(|run| run.sender == user);
+        }
         Query::OwnNote(id) => answer.runs.extend(own_note(history, state, user, id).await?),
         Query::History(selection) => {
             answer.runs = readable(selection.conversation).select(&selection).await?
@@ -167,6 +175,18 @@ impl Readable<'_> {
         Ok(messages)
     }
 
+    /// The reactions to a message, each as a run of its own.
+    async fn reactions(&self, message: MessageId) -> Result<Vec<Run>, HistoryError> {
+        let Some(seq) = self.history.seq_of(self.id, self.first, message).await? else {
+            return Ok(Vec::new());
+        };
+        let mut runs = self.messages(seq, seq).await?;
+        self.history.add_later_changes(self.visibility, &mut runs, self.last).await?;
+        let is_reaction = |run: &Run| run.bodies.iter().all(|body| body.kind == KIND_REACTION);
+        runs.retain(|run| run.first() > seq && is_reaction(run));
+        Ok(runs)
+    }
+
     /// The last seq whose time and log index are early enough, or the one before `first`.
     async fn last_where(
         &self,
@@ -198,6 +218,7 @@ impl Readable<'_> {
                 let before = self.last_where(|at_ms, _| at_ms < time).await?;
                 Some((before, self.last_where(|at_ms, _| at_ms <= time).await? + 1))
             }
+            Anchor::Seq(seq) => Some((seq.saturating_sub(1), seq + 1)),
             Anchor::Message(id) => {
                 let seq = self.history.seq_of(self.id, Seq::FIRST, id).await?;
                 seq.map(|seq| (seq.saturating_sub(1), seq + 1))
@@ -218,7 +239,7 @@ impl Readable<'_> {
                     selection.limit / 2,
                 )
                 .await?;
-            let rest = selection.limit.saturating_sub(page.len()).max(1);
+            let rest = selection.limit - page.iter().filter(|run| is_counted(run)).count();
             page.extend(
                 self.page(selection, SeqRange::new(before + 1, self.last), Direction::Newer, rest)
                     .await?,
@@ -233,8 +254,8 @@ impl Readable<'_> {
         self.page(selection, seqs, direction, selection.limit).await
     }
 
-    /// The first `limit` messages of a range in this direction, in order of seq. Unless the client
-    /// pages by ID, those of the last one's millisecond are added: its next page would skip them.
+    /// The first `limit` messages of a range in this direction and the deletions among them, in
+    /// order of seq.
     async fn page(
         &self,
         selection: &Selection,
@@ -244,9 +265,8 @@ impl Readable<'_> {
     ) -> Result<Vec<Run>, HistoryError> {
         let from = from.max(self.first);
         let to = to.min(self.last);
-        let is_by_id = matches!(selection.from, Anchor::Message(_));
-        let most = limit + if is_by_id { 0 } else { 2 * limits::ENTRY_MESSAGES };
-        let mut page = Vec::<Run>::new();
+        let mut page = Vec::new();
+        let mut counted = 0;
         let mut passed = 0;
         'read: while from <= to && passed <= to.since(from).min(PAGE_SEQS) {
             let near = passed;
@@ -260,9 +280,13 @@ impl Readable<'_> {
                 messages.reverse();
             }
             for run in messages {
-                let is_simultaneous = page.last().is_some_and(|last| last.at_ms == run.at_ms);
-                if page.len() >= if is_simultaneous { most } else { limit } {
+                if counted >= limit {
                     break 'read;
+                }
+                if is_counted(&run) {
+                    counted += 1;
+                } else if page.len() - counted >= PAGE_DELETIONS {
+                    continue;
                 }
                 page.push(run);
             }

@@ -4,7 +4,7 @@
 pub(super) mod access;
 pub(super) mod bridge;
 pub(super) mod history;
-mod positions;
+pub(super) mod positions;
 mod socket;
 mod task;
 

@@ -1,12 +1,13 @@
-//! Replicates the replay positions of IRC devices and the read times of their users. Both only move
-//! forward, so submitting them again is safe.
+//! Replicates the replay positions of IRC devices, the ends of their connections and the read times
+//! of their users. All only move forward, so submitting them again is safe.
 
 use crate::handle::ServerHandle;
 use parking_lot::Mutex;
 use rustchat_chat::command::{AccountCommand, Command};
 use rustchat_chat::ids::{ConversationId, DeviceId, LogIndex, UserId};
+use rustchat_chat::irc::{REPLAY_GAPS, ReplayGap};
 use rustchat_chat::limits;
-use rustchat_chat::state::State;
+use rustchat_chat::state::{SAFEGUARDS_FORMAT, State};
 use rustchat_wire::log;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -23,13 +24,37 @@ pub(super) struct Positions(Arc<Mutex<Unapplied>>);
 
 #[derive(Default)]
 struct Unapplied {
-    replayed: BTreeMap<DeviceId, LogIndex>,
+    replayed: BTreeMap<DeviceId, Position>,
+    /// The epochs of connections that have ended.
+    disconnected: BTreeMap<DeviceId, u64>,
     read_times: BTreeMap<(UserId, ConversationId), u64>,
 }
 
+#[derive(Clone)]
+pub(crate) struct Position {
+    pub index: LogIndex,
+    pub gaps: Vec<ReplayGap>,
+}
+
+impl Position {
+    pub(crate) fn command(self, device: DeviceId) -> AccountCommand {
+        let Self { index, gaps } = self;
+        if gaps.is_empty() {
+            AccountCommand::Replayed(vec![(device, index)])
+        } else {
+            AccountCommand::ReplayedExcept { device, index, gaps }
+        }
+    }
+}
+
 impl Positions {
-    pub(super) fn set_replayed(&self, server: &ServerHandle, device: DeviceId, index: LogIndex) {
-        let is_new = raise(&mut self.0.lock().replayed, device, index);
+    pub(super) fn set_replayed(&self, server: &ServerHandle, device: DeviceId, position: Position) {
+        // The position stays if its gaps cannot be stored, and the next login repeats messages.
+        let most = if has_irc_rows(server) { REPLAY_GAPS } else { 0 };
+        if position.gaps.len() > most {
+            return;
+        }
+        let is_new = raise(&mut self.0.lock().replayed, device, position, |it| it.index.0);
         let has_none =
             |state: &State| state.device(device).is_some_and(|d| d.row.replayed == LogIndex::ZERO);
         // Without any position, a device would miss what its user reads elsewhere.
@@ -38,11 +63,22 @@ impl Positions {
         }
     }
 
-    /// Submits one device's position at once.
-    pub(super) fn submit_of(&self, server: &ServerHandle, device: DeviceId) {
-        let index = self.0.lock().replayed.get(&device).copied();
-        if let Some(index) = index {
-            submit(server, AccountCommand::Replayed(vec![(device, index)]));
+    fn submit_of(&self, server: &ServerHandle, device: DeviceId) {
+        let position = self.0.lock().replayed.get(&device).cloned();
+        if let Some(position) = position {
+            submit(server, position.command(device));
+        }
+    }
+
+    /// Submits the device's position at once, because the client may reconnect to another server.
+    /// A device without a token is free for the next password login.
+    pub(super) fn on_disconnected(&self, server: &ServerHandle, device: DeviceId, epoch: u64) {
+        self.submit_of(server, device);
+        let has_token =
+            server.state.read(|r| r.state.device(device).is_none_or(|it| it.row.token.is_some()));
+        if !has_token && has_irc_rows(server) {
+            raise(&mut self.0.lock().disconnected, device, epoch, |epoch| *epoch);
+            submit(server, AccountCommand::Disconnected { device, epoch });
         }
     }
 
@@ -54,7 +90,7 @@ impl Positions {
         at_ms: u64,
     ) {
         if server.state.read(|r| r.state.read_time(user, conversation)) < Some(at_ms) {
-            raise(&mut self.0.lock().read_times, (user, conversation), at_ms);
+            raise(&mut self.0.lock().read_times, (user, conversation), at_ms, |at_ms| *at_ms);
             submit(server, AccountCommand::ReadTime { user, conversation, at_ms });
         }
     }
@@ -70,13 +106,24 @@ impl Positions {
 
 impl Unapplied {
     fn commands(&mut self, state: &State) -> Vec<AccountCommand> {
-        self.replayed.retain(|id, index| {
-            state.device(*id).is_some_and(|known| !known.row.revoked && known.row.replayed < *index)
+        let row = |id: &DeviceId| state.device(*id).map(|it| &it.row).filter(|row| !row.revoked);
+        self.replayed.retain(|id, position| row(id).is_some_and(|it| it.replayed < position.index));
+        self.disconnected.retain(|id, epoch| {
+            state.may_be_connected(*id) && row(id).is_some_and(|it| it.epoch == *epoch)
         });
-        let positions: Vec<_> = self.replayed.iter().map(|(id, index)| (*id, *index)).collect();
-        let parts = positions.chunks(limits::MARKS_PER_COMMAND);
-        let mut commands: Vec<_> =
-            parts.map(|part| AccountCommand::Replayed(part.to_vec())).collect();
+        let mut commands = Vec::new();
+        let mut plain = Vec::new();
+        for (&device, position) in &self.replayed {
+            match position.clone().command(device) {
+                AccountCommand::Replayed(one) => plain.extend(one),
+                with_gaps => commands.push(with_gaps),
+            }
+        }
+        let parts = plain.chunks(limits::MARKS_PER_COMMAND);
+        commands.extend(parts.map(|part| AccountCommand::Replayed(part.to_vec())));
+        for (&device, &epoch) in &self.disconnected {
+            commands.push(AccountCommand::Disconnected { device, epoch });
+        }
         // Read times are resubmitted only once: the state may drop them, and the read marker has
         // moved as well.
         for ((user, conversation), at_ms) in std::mem::take(&mut self.read_times) {
@@ -88,10 +135,18 @@ impl Unapplied {
     }
 }
 
-/// Returns whether the key is new. Beyond the limit, new ones are dropped.
-fn raise<K: Ord, V: Ord + Copy>(map: &mut BTreeMap<K, V>, key: K, value: V) -> bool {
+/// Whether all servers know gaps and disconnections.
+fn has_irc_rows(server: &ServerHandle) -> bool {
+    server.state.read(|r| r.state.meta().format) >= SAFEGUARDS_FORMAT
+}
+
+/// Keeps the value with the higher rank. Returns whether the key is new. Beyond the limit, new ones
+/// are dropped.
+fn raise<K: Ord, V>(map: &mut BTreeMap<K, V>, key: K, value: V, rank: fn(&V) -> u64) -> bool {
     if let Some(known) = map.get_mut(&key) {
-        *known = value.max(*known);
+        if rank(&value) > rank(known) {
+            *known = value;
+        }
         return false;
     }
     map.len() < limits::MARKS && map.insert(key, value).is_none()

@@ -1,11 +1,12 @@
 //! Drives one IRC connection: its socket, queries and timers.
 
 use super::bridge::Bridge;
-use super::positions::Positions;
+use super::positions::{Position, Positions};
 use super::{history, socket};
 use crate::history::History;
 use crate::listener::Permits;
 use crate::login_limits::Eviction;
+use crate::session::Output;
 use crate::session::services::SessionServices;
 use crate::session::task::{CLOSE_TIMEOUT, Driver, evicted};
 use futures::StreamExt;
@@ -41,6 +42,8 @@ struct IrcTask {
     writer: WriteHalf,
     /// The translator's query.
     reading: Option<BoxFuture<'static, Result<QueryResult, StoreError>>>,
+    /// The epoch of the login.
+    epoch: u64,
     /// The TLS layer may have buffered bytes that need a flush.
     unflushed: bool,
     /// When the client last accepted bytes, and when the output was last empty.
@@ -58,8 +61,7 @@ pub(super) async fn serve(
     let ended = task.run().await;
     drop(task.driver.permits.before_login.take());
     if let Some(device) = task.driver.device {
-        // Submitted now, because the client may reconnect to another server at once.
-        task.gateway.positions.submit_of(&task.gateway.sessions.server, device);
+        task.gateway.positions.on_disconnected(&task.gateway.sessions.server, device, task.epoch);
     }
     ended?;
     let close = socket::close(&mut task.reader, &mut task.writer, task.bridge.translator.output());
@@ -88,6 +90,7 @@ impl IrcTask {
             reader,
             writer,
             reading: None,
+            epoch: 0,
             unflushed: false,
             written_at: now,
             drained: now,
@@ -205,12 +208,9 @@ impl IrcTask {
                     let answer = async move { history::answer(&all, &state, user, query).await };
                     self.reading = Some(Box::pin(answer));
                 }
-                Some(Action::Replayed(device, index)) => {
-                    self.gateway.positions.set_replayed(
-                        &self.gateway.sessions.server,
-                        device,
-                        index,
-                    );
+                Some(Action::Replayed(device, index, gaps)) => {
+                    let server = &self.gateway.sessions.server;
+                    self.gateway.positions.set_replayed(server, device, Position { index, gaps });
                 }
                 Some(Action::ReadTime(user, conversation, at_ms)) => {
                     self.gateway.positions.set_read_time(
@@ -220,12 +220,17 @@ impl IrcTask {
                         at_ms,
                     );
                 }
-                Some(Action::Send(_)) | None => {}
+                Some(Action::Send(_) | Action::Request(_)) | None => {}
             }
         }
         let outputs = self.driver.execute(&mut self.bridge.session);
         let has_outputs = !outputs.is_empty();
-        outputs.into_iter().for_each(|output| self.bridge.on_output(output));
+        for output in outputs {
+            match output {
+                Output::FinishLogin { epoch, .. } => self.epoch = epoch,
+                other => self.bridge.on_output(other),
+            }
+        }
         has_outputs
     }
 }

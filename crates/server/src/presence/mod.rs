@@ -24,7 +24,7 @@ use rustchat_chat::ids::{ConversationId, UserId};
 use rustchat_chat::limits;
 use rustchat_chat::link::LinkNumber;
 use rustchat_wire::presence::{LinkPresence, Writer};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use tokio::sync::Notify;
@@ -91,6 +91,12 @@ impl Presence {
     pub(crate) fn look_up(&self, users: impl Iterator<Item = UserId>) -> BTreeMap<UserId, bool> {
         let roster = self.roster();
         users.map(|user| (user, roster.is_online(user))).collect()
+    }
+
+    /// The users who are online at this server, and those who are at any.
+    #[must_use]
+    pub(crate) fn online_users(&self) -> (BTreeSet<UserId>, BTreeSet<UserId>) {
+        self.roster().online_users()
     }
 
     /// How many members of a larger room are online; `None` if they are yet to be counted. The

@@ -165,6 +165,12 @@ impl Roster {
         self.list.users.contains(&user) || lists.any(|list| list.users.contains(&user))
     }
 
+    /// See [`super::Presence::online_users`].
+    pub(super) fn online_users(&self) -> (BTreeSet<UserId>, BTreeSet<UserId>) {
+        let elsewhere = self.servers.values().flat_map(|server| &server.list.users);
+        (self.list.users.clone(), elsewhere.chain(&self.list.users).copied().collect())
+    }
+
     /// Whether the user is online at any server other than `than`.
     fn is_elsewhere(&self, user: UserId, than: NodeId) -> bool {
         let mut others = self.servers.iter().filter(|(node_id, _)| **node_id != than);

@@ -2,7 +2,7 @@
 //! conversations, and the directory.
 
 use super::phase::{Account, Phase};
-use super::{Output, Session};
+use super::{Output, Query, Session};
 use rustchat_chat::command::{Attribute, Command, Requester, SessionRef, SetAttribute};
 use rustchat_chat::ids::{ChangeId, ConversationId, UserId};
 use rustchat_chat::limits;
@@ -51,6 +51,7 @@ impl Session {
             }
             Request::SuggestDeviceName(name) => self.on_suggested_name(own, name),
             Request::DeviceNames { request } => self.on_device_names(own, request),
+            Request::IrcServers { request } => self.request(request, Query::IrcServers { request }),
             Request::WatchPeople { since_ms } => {
                 self.feeds.directory = Some(DirectoryFeed { since_ms, scan: None });
                 self.out.push(Output::WatchPeople);
@@ -125,6 +126,10 @@ impl Session {
     }
 
     pub(super) fn on_person_changed(&mut self, user: UserId) {
+        // An IRC connection gets these events without the directory.
+        if self.feeds.directory.is_none() {
+            return;
+        }
         let people = self.context.state.read(|r| r.state.user(user).map(Person::of));
         self.notify(&Notice::People { people: people.into_iter().collect(), complete_ms: None });
     }

@@ -323,8 +323,8 @@ impl Session {
             Event::DetailsChanged { conversation, .. } => self.send_details(conversation),
             Event::PersonChanged { user } => self.on_person_changed(user),
             Event::AllIgnored { .. } => self.warn_of_ignored_all(),
-            // Only IRC clients mark what they have read by time.
-            Event::ReadTime { .. } => {}
+            // Only IRC clients are told of these.
+            Event::ReadTime { .. } | Event::ProfileChanged { .. } => {}
             // The hub has handled it already.
             Event::Revoked { .. }
             | Event::Founded

@@ -123,6 +123,8 @@ pub(crate) enum Query {
     },
     /// How the user's IRC clients connect. Answered with [`QueryResult::Request`].
     IrcAccess { request: u32, user: UserId },
+    /// The servers that offer IRC. Answered with [`QueryResult::Request`].
+    IrcServers { request: u32 },
     /// List rooms after a quorum read. Answered with [`QueryResult::Request`].
     Rooms(RoomListRequest),
     /// Find a user by name. Answered with [`QueryResult::Request`].
@@ -220,7 +222,7 @@ pub(crate) enum QueryResult {
     Outcomes(Result<Outcomes, Failure>),
     /// To `Futile`: those changes, in order.
     Futile(Result<Vec<Change>, Failure>),
-    /// To `History`, `Message`, `Certify`, `IrcAccess` and `Lookup`: the encoded message to send.
+    /// To `History`, `Message`, `Certify`, `Lookup` and those about IRC: the encoded message.
     Request(Bytes),
     /// To `History` and `Message`: no server that holds the messages answers.
     NoHolder { request: u32 },

@@ -8,7 +8,7 @@ use crate::federation::links::{self, Federation, LookupError};
 use crate::gateway::GatewayAddress;
 use crate::handle::ServerHandle;
 use crate::history::{History, HistoryError};
-use crate::irc::access::irc_access;
+use crate::irc::access::{irc_access, irc_server, irc_servers};
 use crate::placement::{Destination, Placement};
 use crate::state_reader::StateReader;
 use crate::status::{self, StatusReporter};
@@ -59,10 +59,9 @@ pub(crate) async fn answer(
         }
         Query::Status(events_after) => {
             let statement = status::answer(&queries.reporter, events_after);
-            QueryResult::Message(client::encode_status(
-                &statement,
-                &status::details(&queries.reporter),
-            ))
+            let mut details = status::details(&queries.reporter);
+            details.irc = queries.irc_gateway.map(|address| irc_server(&queries.server, address));
+            QueryResult::Message(client::encode_status(&statement, &details))
         }
         Query::Hash(password) => QueryResult::Hashed(hash(&queries, peer, password).await),
         Query::Verify { name, password } => {
@@ -116,6 +115,10 @@ pub(crate) async fn answer(
         Query::IrcAccess { request, user } => {
             let access = irc_access(&queries.server, queries.irc_gateway, user);
             QueryResult::Request(client::encode_server(&ServerMsg::IrcAccess { request, access }))
+        }
+        Query::IrcServers { request } => {
+            let servers = Box::pin(irc_servers(&queries.server, queries.irc_gateway, request));
+            QueryResult::Request(client::encode_notice(&servers.await))
         }
         Query::Certify { request, user, device } => QueryResult::Request(client::encode_server(
             &certify(&queries.server, request, user, device),

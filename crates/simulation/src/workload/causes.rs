@@ -56,6 +56,7 @@ pub(crate) const fn cause_of(command: &Command) -> Cause {
         }
         Command::ChangeRoom(change) => of_room(&change.action),
         Command::SetAttribute(request) => Cause::User(match request.attribute {
+            Attribute::Irc(_) => return Cause::Routine("Irc"),
             Attribute::FullName(_) | Attribute::Away(_) | Attribute::DeviceName { .. } => {
                 UserOp::Profile
             }
@@ -110,7 +111,10 @@ const fn of_account(command: &AccountCommand) -> Cause {
         }
         AccountCommand::Erase(_) => Cause::Admin(AdminOp::Erase),
         AccountCommand::RevokeInvitation(_) => Cause::Admin(AdminOp::RevokeInvitation),
-        AccountCommand::AddToken(_) | AccountCommand::Replayed(_) => Cause::Routine("Irc"),
+        AccountCommand::AddToken(_)
+        | AccountCommand::Replayed(_)
+        | AccountCommand::ReplayedExcept { .. }
+        | AccountCommand::Disconnected { .. } => Cause::Routine("Irc"),
         AccountCommand::ReadTime { .. } => Cause::Irc(IrcOp::MarkRead),
         AccountCommand::ChangeUser(change) => Cause::Admin(match change.action {
             UserAction::Disable | UserAction::Enable => AdminOp::Disable,

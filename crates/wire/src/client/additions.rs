@@ -1,7 +1,7 @@
 //! The frames of [`crate::additions`].
 
-use crate::additions::{ClientFrame, Details, Notice, Person, Request, ServerFrame};
-use crate::convert::with::required;
+use crate::additions::{ClientFrame, Details, IrcServer, Notice, Person, Request, ServerFrame};
+use crate::convert::with::{narrow, required};
 use crate::convert::{self, Convert, conversion};
 use crate::message::{ClientMsg, ServerMsg};
 use crate::pb::{client_frame, server_frame};
@@ -17,6 +17,7 @@ pub fn decode_client_frame(payload: Bytes) -> Result<ClientFrame, WireError> {
             added @ (client_frame::Frame::SetAttribute(_)
             | client_frame::Frame::WatchPeople(_)
             | client_frame::Frame::AskDeviceNames(_)
+            | client_frame::Frame::AskIrcServers(_)
             | client_frame::Frame::SuggestDeviceName(_)),
         ) => ClientFrame::Added(Request::from_pb(added)?),
         _ => ClientFrame::Released { message: ClientMsg::from_pb(frame)?, with_changes },
@@ -30,6 +31,7 @@ pub fn decode_server_frame(payload: Bytes) -> Result<ServerFrame, WireError> {
         Some(
             added @ (server_frame::Frame::Details(_)
             | server_frame::Frame::People(_)
+            | server_frame::Frame::IrcServers(_)
             | server_frame::Frame::DeviceNames(_)),
         ) => ServerFrame::Added(Notice::from_pb(added)?),
         _ => ServerFrame::Released(ServerMsg::from_pb(frame)?),
@@ -51,6 +53,7 @@ conversion!(enum Request = client_frame::Frame {
     WatchPeople { since_ms } = WatchPeople(pb::WatchPeople),
     DeviceNames { request } = AskDeviceNames(pb::AskDeviceNames),
     SuggestDeviceName(name) = SuggestDeviceName(pb::SuggestDeviceName),
+    IrcServers { request } = AskIrcServers(pb::AskIrcServers),
 } from_pb {
     _ => return Err(WireError::Unknown("client message")),
 });
@@ -58,6 +61,7 @@ conversion!(enum Notice = server_frame::Frame {
     Details(details: _) = Details,
     People { people: _, complete_ms } = People(pb::People),
     DeviceNames { request, devices: _ } = DeviceNames(pb::DeviceNames),
+    IrcServers { request, servers: _, unknown } = IrcServers(pb::IrcServers),
 } from_pb {
     _ => return Err(WireError::Unknown("server message")),
 });
@@ -68,6 +72,7 @@ conversion!(struct Details = pb::Details {
     unread_mark: _,
     open_mentions,
 });
+conversion!(struct IrcServer = pb::IrcServer { host, port: narrow("port"), tls, fingerprint: _ });
 conversion!(struct Person = pb::Person {
     user: _,
     name,

@@ -58,6 +58,7 @@ conversion!(enum ClientMsg = Frame {
     Frame::SetAttribute(_)
     | Frame::WatchPeople(_)
     | Frame::AskDeviceNames(_)
+    | Frame::AskIrcServers(_)
     | Frame::SuggestDeviceName(_) => return Err(WireError::Unknown("client message")),
 });
 

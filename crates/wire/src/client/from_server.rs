@@ -50,7 +50,7 @@ conversion!(enum ServerMsg = Frame {
     }
 } from_pb {
     Frame::IrcAccess(a) => Self::IrcAccess { request: a.request, access: IrcAccess::from_pb(a)? },
-    Frame::Details(_) | Frame::People(_) | Frame::DeviceNames(_) => {
+    Frame::Details(_) | Frame::People(_) | Frame::DeviceNames(_) | Frame::IrcServers(_) => {
         return Err(WireError::Unknown("server message"));
     }
 });

@@ -87,6 +87,8 @@ const SERVER_BOUNDS: &[Bound] = &[
     Bound::new(&[32, 3], limits::STATUS_ITEMS, "number of pins"),
     Bound::new(&[33, 1], limits::RUNS_PER_FRAME, "number of people"),
     Bound::new(&[34, 2], limits::DEVICES_LISTED, "number of devices"),
+    Bound::new(&[40, 2], limits::STATUS_ITEMS, "number of servers"),
+    Bound::new(&[40, 3], limits::STATUS_ITEMS, "number of servers"),
 ];
 
 /// Decodes a message from a client; bodies share `payload`. A message of a newer protocol is

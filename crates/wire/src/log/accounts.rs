@@ -6,6 +6,7 @@ use crate::pb;
 use crate::pb::change_user::Action;
 use rustchat_chat::command::{AccountCommand, AddToken, ChangeUser, Erase, HookPost, UserAction};
 use rustchat_chat::ids::{ConversationId, DeviceId, LogIndex};
+use rustchat_chat::irc::{IrcDevice, ReplayGap};
 use rustchat_chat::write::{Account, RecentPost, Token, UserStatus};
 
 conversion!(struct AccountCommand = pb::AccountCommand (command: known("command")));
@@ -17,6 +18,8 @@ conversion!(enum AccountCommand = pb::account_command::Command {
     AddToken(add: _) = AddToken,
     HookPost(post: _) = HookPost,
     Replayed(positions: _) = Replayed(pb::ReplayPositions),
+    ReplayedExcept { device: _, index: _, gaps: _ } = ReplayedExcept(pb::ReplayedExcept),
+    Disconnected { device: _, epoch } = Disconnected(pb::Disconnected),
     ReadTime { user: _, conversation: _, at_ms } = ReadTime(pb::AdvanceReadTime),
 });
 
@@ -67,6 +70,8 @@ conversion!(struct HookPost = pb::HookPost {
     bodies: _,
 });
 conversion!(struct (DeviceId, LogIndex) = pb::ReplayPosition (device: _, index: _));
+conversion!(struct ReplayGap = pb::ReplayGap { conversation: _, first: _ });
+conversion!(struct IrcDevice = pb::IrcDeviceRow { gaps: _, ended_epoch });
 
 conversion!(struct Account = pb::AccountRow { status: _, bot, operator, version, read_times: _ });
 conversion!(numbers UserStatus, "status of a user" {

@@ -46,6 +46,7 @@ conversion!(struct Device = pb::DeviceRow {
     seen_at_ms,
     revoked,
     replayed: _,
+    irc: unless_default,
     token: _,
     name,
 });

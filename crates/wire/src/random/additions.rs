@@ -1,11 +1,12 @@
 //! Random attributes, with their frames, commands and rows.
 
 use super::{conversation, device, list, rooms, seq, small, some, text, user};
-use crate::additions::{Details, Notice, Person, Request};
+use crate::additions::{Details, IrcServer, Notice, Person, Request};
 use rand::Rng;
 use rand::rngs::StdRng;
 use rustchat_chat::command::{Attribute, Command, ResolveDeletions, SetAttribute};
 use rustchat_chat::ids::{ChangeId, ClusterId, MessageId, SeqRange};
+use rustchat_chat::irc::{IrcDevice, IrcProfile, ReplayGap};
 use rustchat_chat::write::{Pin, Profile, UnreadMark};
 
 pub(super) fn pin(rng: &mut StdRng) -> Pin {
@@ -29,12 +30,31 @@ pub(super) fn profile(rng: &mut StdRng) -> Profile {
         changed_at_ms: rng.random(),
         unread_marks: list(rng, 0, unread_mark),
         changes: list(rng, 0, |rng| ChangeId(rng.random())),
+        irc: some(rng, irc_profile).unwrap_or_default(),
     }
+}
+
+fn irc_profile(rng: &mut StdRng) -> IrcProfile {
+    IrcProfile { nick: text(rng), username: text(rng), real_name: text(rng), is_bot: rng.random() }
+}
+
+pub(super) fn gap(rng: &mut StdRng) -> ReplayGap {
+    ReplayGap { conversation: conversation(rng), first: seq(rng) }
+}
+
+pub(super) fn irc_device(rng: &mut StdRng) -> IrcDevice {
+    IrcDevice { gaps: list(rng, 0, gap), ended_epoch: rng.random() }
+}
+
+fn irc_server(rng: &mut StdRng) -> IrcServer {
+    let fingerprint = text(rng).into_bytes();
+    IrcServer { host: text(rng), port: rng.random(), tls: rng.random(), fingerprint }
 }
 
 fn attribute(rng: &mut StdRng) -> Attribute {
     let room = conversation(rng);
-    match rng.random_range(0..6) {
+    match rng.random_range(0..7) {
+        6 => Attribute::Irc(irc_profile(rng)),
         0 => Attribute::FullName(text(rng)),
         1 => Attribute::Away(text(rng)),
         2 => Attribute::UnreadMark(unread_mark(rng)),
@@ -60,6 +80,7 @@ pub fn request(rng: &mut StdRng) -> Request {
         2 => Request::SuggestDeviceName(text(rng)),
         0 => Request::WatchPeople { since_ms: rng.random() },
         1 => Request::DeviceNames { request: small(rng) },
+        3 => Request::IrcServers { request: small(rng) },
         _ => Request::SetAttribute { request: small(rng), attribute: attribute(rng) },
     }
 }
@@ -73,7 +94,11 @@ pub fn notice(rng: &mut StdRng) -> Notice {
         is_bot: rng.random(),
         is_disabled: rng.random(),
     };
-    match rng.random_range(0..3) {
+    match rng.random_range(0..4) {
+        3 => {
+            let servers = list(rng, 0, irc_server);
+            Notice::IrcServers { request: small(rng), servers, unknown: list(rng, 0, text) }
+        }
         0 => Notice::People { people: list(rng, 0, person), complete_ms: some(rng, Rng::random) },
         1 => {
             let devices = list(rng, 0, |rng| (device(rng), text(rng)));

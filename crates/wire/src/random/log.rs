@@ -3,8 +3,8 @@
 use super::parts::target;
 use super::rooms::{self, session_ref};
 use super::{
-    blob, body, cluster, conversation, device, export, list, number, refusal, runs, seq, some,
-    space, text, user,
+    additions, blob, body, cluster, conversation, device, export, list, number, refusal, runs, seq,
+    some, space, text, user,
 };
 use crate::record::{Checkpoint, LogId};
 use rand::Rng;
@@ -95,7 +95,7 @@ pub fn command(rng: &mut StdRng) -> Command {
         13 => Command::Account(account_command(rng)),
         14 => Command::Space(space::command(rng)),
         15 => Command::Shards(space::shard_command(rng)),
-        16 => super::additions::command(rng),
+        16 => additions::command(rng),
         _ => Command::Recover { generation: rng.random(), skip: rng.random() },
     }
 }
@@ -104,7 +104,7 @@ fn account_command(rng: &mut StdRng) -> AccountCommand {
     let user = user(rng);
     let device = device(rng);
     let conversation = conversation(rng);
-    let version = rng.random();
+    let version: u64 = rng.random();
     let change = ChangeId(rng.random());
     let token_hash = rng.random();
     match rng.random_range(0..10) {
@@ -129,6 +129,13 @@ fn account_command(rng: &mut StdRng) -> AccountCommand {
             let bodies = list(rng, 0, body);
             let post = HookPost { device, token_hash, id, subject, key, window_ms, bodies };
             AccountCommand::HookPost(post)
+        }
+        5 if version.is_multiple_of(3) => {
+            AccountCommand::Disconnected { device, epoch: rng.random() }
+        }
+        5 if version % 3 == 1 => {
+            let gaps = list(rng, 0, additions::gap);
+            AccountCommand::ReplayedExcept { device, index: LogIndex(rng.random()), gaps }
         }
         5 => AccountCommand::Replayed(list(rng, 0, |rng| (device, LogIndex(rng.random())))),
         6 => AccountCommand::ReadTime { user, conversation, at_ms: rng.random() },
@@ -262,7 +269,7 @@ fn user_row(rng: &mut StdRng) -> write::User {
         registered_at_ms: rng.random(),
         passwords: rng.random(),
         account: some(rng, account).unwrap_or_default(),
-        profile: some(rng, super::additions::profile).unwrap_or_default(),
+        profile: some(rng, additions::profile).unwrap_or_default(),
         space: space::of_user(rng),
     }
 }
@@ -289,6 +296,7 @@ fn device_row(rng: &mut StdRng) -> write::Device {
         seen_at_ms: rng.random(),
         revoked: rng.random(),
         replayed: LogIndex(rng.random()),
+        irc: some(rng, additions::irc_device).unwrap_or_default(),
         token: some(rng, token).map(Box::new),
         name: text(rng),
     }

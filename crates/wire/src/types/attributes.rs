@@ -1,10 +1,11 @@
 //! Attributes, and what they add to commands and rows.
 
 use crate::convert::conversion;
-use crate::convert::with::{known, required};
+use crate::convert::with::{known, required, unless_default};
 use crate::pb;
 use rustchat_chat::command::{Attribute, ResolveDeletions, SetAttribute};
 use rustchat_chat::ids::{DeviceId, SeqRange};
+use rustchat_chat::irc::IrcProfile;
 use rustchat_chat::write::{Pin, Profile, UnreadMark};
 
 conversion!(struct Attribute = pb::Attribute (attribute: known("attribute")));
@@ -12,6 +13,7 @@ conversion!(enum Attribute = pb::attribute::Attribute {
     FullName(name) = FullName,
     Away(text) = Away,
     UnreadMark(mark: _) = UnreadMark,
+    Irc(profile: _) = Irc,
     DeviceName { device: _, name } = DeviceName(pb::DeviceName),
     Pin { room: _, pin: required("pin"), on } = Pin(pb::PinChange),
     OpenMentions { room: _, on, version } = OpenMentions(pb::OpenMentions),
@@ -33,4 +35,6 @@ conversion!(struct Profile = pb::ProfileRow {
     changed_at_ms,
     unread_marks: _,
     changes: _,
+    irc: unless_default,
 });
+conversion!(struct IrcProfile = pb::IrcProfile { nick, username, real_name, is_bot as bot });

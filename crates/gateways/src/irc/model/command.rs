@@ -1,5 +1,6 @@
 //! The steps of a client's command, and what a step waits for.
 
+use super::login::UserLine;
 use crate::irc::input::Message;
 use rustchat_chat::command::RoomSetting;
 use rustchat_chat::ids::ConversationId;
@@ -20,6 +21,7 @@ pub(crate) enum Step {
     Lookup(String),
     Post(Draft),
     Change(RoomRequest),
+    Profile(ProfileChange),
     Quit,
 }
 
@@ -28,6 +30,7 @@ pub(crate) enum Waiting {
     Session,
     Lookup(String),
     Change(RoomRequest),
+    Profile(ProfileChange),
     /// See [`Step::Settle`].
     Outcomes(Instant),
     /// Until the state has this read time.
@@ -38,7 +41,7 @@ impl Waiting {
     pub(crate) const fn deadline(&self) -> Option<Instant> {
         match self {
             Self::Outcomes(until) | Self::ReadTime(.., until) => Some(*until),
-            Self::Session | Self::Lookup(_) | Self::Change(_) => None,
+            Self::Session | Self::Lookup(_) | Self::Change(_) | Self::Profile(_) => None,
         }
     }
 }
@@ -72,4 +75,14 @@ pub(crate) enum MemberChange {
     Moderator(bool),
     Voice(bool),
     Ban(bool),
+}
+
+/// A change of the user's own profile.
+pub(crate) enum ProfileChange {
+    /// What the client gave with `NICK` and `USER`.
+    Login(UserLine),
+    /// Empty if the user is back.
+    Away(String),
+    FullName(String),
+    Bot(bool),
 }

@@ -1,7 +1,9 @@
 //! When a client is pinged, and which log index its answer confirms.
 
-use rustchat_chat::ids::LogIndex;
+use rustchat_chat::ids::{ConversationId, LogIndex, Seq};
+use rustchat_chat::irc::ReplayGap;
 use rustchat_chat::limits;
+use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 /// Delay between a message and the `PING` that confirms it, so that one confirms many.
@@ -18,9 +20,17 @@ pub(crate) struct Keepalive {
     pub heard: Instant,
     /// A `PING` was sent after the client's last command.
     pub pinged: bool,
-    /// All messages up to this log index are written.
+    /// All messages up to this log index are written, except those in `gaps`.
     pub written: LogIndex,
     pub confirm_at: Option<Instant>,
+    gaps: BTreeMap<ConversationId, Gap>,
+}
+
+/// The messages of a room that were left out while it was hidden.
+struct Gap {
+    first: Seq,
+    /// They were written after all, later than every `PING` with at most this index.
+    filled_after: Option<LogIndex>,
 }
 
 impl Keepalive {
@@ -32,6 +42,7 @@ impl Keepalive {
             pinged: false,
             written: LogIndex::ZERO,
             confirm_at: None,
+            gaps: BTreeMap::new(),
         }
     }
 
@@ -49,8 +60,45 @@ impl Keepalive {
         }
     }
 
+    pub(crate) fn on_skipped(&mut self, room: ConversationId, first: Seq) {
+        self.gaps.entry(room).or_insert(Gap { first, filled_after: None }).filled_after = None;
+    }
+
+    pub(crate) fn on_filled(&mut self, room: ConversationId) {
+        if let Some(gap) = self.gaps.get_mut(&room) {
+            gap.filled_after = Some(self.written);
+        }
+    }
+
+    /// Handles the answer to the `PING` with this index. Returns what the client lacks up to it.
+    pub(crate) fn on_confirmed(&mut self, index: LogIndex) -> Vec<ReplayGap> {
+        self.gaps.retain(|_, gap| gap.filled_after.is_none_or(|after| index <= after));
+        let gaps = self.gaps.iter();
+        gaps.map(|(id, gap)| ReplayGap { conversation: *id, first: gap.first }).collect()
+    }
+
     pub(crate) fn next_tick(&self) -> Instant {
         let silence = self.heard + if self.pinged { TIMEOUT } else { limits::CLIENT_SILENCE };
         self.confirm_at.map_or(silence, |at| at.min(silence))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    #[expect(clippy::disallowed_methods, reason = "the time plays no part")]
+    fn a_gap_stays_until_a_ping_after_its_messages_is_answered() {
+        let room = ConversationId(1);
+        let gaps = [ReplayGap { conversation: room, first: Seq(3) }];
+        let mut keepalive = Keepalive::new(Instant::now());
+        keepalive.on_skipped(room, Seq(3));
+        keepalive.on_skipped(room, Seq(4));
+        keepalive.written = LogIndex(10);
+        assert_eq!(keepalive.on_confirmed(LogIndex(10)), gaps);
+        keepalive.on_filled(room);
+        assert_eq!(keepalive.on_confirmed(LogIndex(10)), gaps);
+        assert_eq!(keepalive.on_confirmed(LogIndex(11)), []);
     }
 }

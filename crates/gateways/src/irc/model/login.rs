@@ -9,8 +9,7 @@ pub(crate) struct Login {
     pub new_device: DeviceId,
     /// The client has begun with `CAP`, and not sent `CAP END`.
     pub negotiating: bool,
-    /// The first parameter of `USER`.
-    pub username: Option<String>,
+    pub user: Option<UserLine>,
     pub pass: Option<String>,
     /// The SASL response so far.
     pub sasl: Option<String>,
@@ -24,6 +23,13 @@ impl Login {
     pub(crate) fn new(new_device: DeviceId) -> Self {
         Self { new_device, ..Self::default() }
     }
+}
+
+/// The parameters of `USER`.
+#[derive(Clone)]
+pub(crate) struct UserLine {
+    pub username: String,
+    pub real_name: String,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]

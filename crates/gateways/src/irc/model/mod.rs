@@ -4,5 +4,8 @@ pub(super) mod command;
 pub(super) mod keepalive;
 pub(super) mod login;
 pub(super) mod multiline;
+pub(super) mod page;
+pub(super) mod people;
+pub(super) mod reactions;
 pub(super) mod send_window;
 pub(super) mod update;

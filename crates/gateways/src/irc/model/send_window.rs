@@ -68,6 +68,13 @@ impl SendWindow {
         self.pending.front().is_none_or(|oldest| now >= oldest.since + SETTLE_TIME)
     }
 
+    /// The sentence that names an outage, if there is one.
+    pub(crate) fn outage(&self) -> Option<String> {
+        let ClusterState { live, voters, .. } = self.cluster;
+        let is_down = voters > 0 && live <= voters / 2;
+        is_down.then(|| format!("No majority ({live} of {voters} servers up)."))
+    }
+
     pub(crate) const fn resend_at(&mut self, at: Instant) {
         self.resend = Some(at);
     }

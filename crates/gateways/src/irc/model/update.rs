@@ -2,7 +2,8 @@
 
 use crate::irc::line::Line;
 use crate::irc::query::Selection;
-use rustchat_chat::ids::{ConversationId, Seq, UserId};
+use rustchat_chat::event::ProfileText;
+use rustchat_chat::ids::{ConversationId, MessageId, Seq, SeqRange, UserId};
 use rustchat_chat::message::Run;
 use rustchat_chat::name::RoomName;
 use rustchat_wire::message::ServerMsg;
@@ -15,6 +16,10 @@ pub(crate) enum Update {
     Room(ConversationId),
     /// New or missed messages, and how many of them are written.
     Messages(Run, usize),
+    /// Messages that were left out while their room was hidden.
+    Skipped(ConversationId, SeqRange),
+    /// Deletes the user's reactions with this text to a message of a target.
+    Unreact(String, MessageId, String),
     /// The user's read marker may have moved.
     Marker(ConversationId),
     /// The answer to `MARKREAD` for a target, with the time to set.
@@ -26,6 +31,17 @@ pub(crate) enum Update {
     Line(Line),
     Rooms(RoomListing),
     Who(WhoListing),
+    /// The answer to `NAMES` for a list of channels, and how many of them are written.
+    Names(String, usize),
+    /// These users came online or went offline.
+    Presence(BTreeSet<UserId>),
+    Profile(UserId, ProfileText),
+    /// Changes of profiles may have been dropped.
+    MissedProfiles,
+    /// Monitored users may have come or gone.
+    Monitored {
+        is_reply: bool,
+    },
 }
 
 /// What the client knows of a room.
@@ -35,8 +51,8 @@ pub(crate) enum Channel {
         name: String,
         seq: Seq,
     },
-    /// A private room that the client has parted.
-    Hidden,
+    /// A private room that the client has parted, and its messages since then.
+    Hidden(Option<SeqRange>),
     Invited,
 }
 

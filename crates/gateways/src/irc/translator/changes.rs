@@ -5,7 +5,6 @@ use super::{Refusable, Translator, View};
 use crate::irc::input::Message;
 use crate::irc::line::Line;
 use crate::irc::model::command::{Change, MemberChange, REQUEST, RoomRequest, Step, Waiting};
-use crate::irc::model::update::{Channel, Update};
 use crate::irc::numeric::*;
 use crate::irc::{names, text};
 use rustchat_chat::command::{RoomAction, RoomSetting};
@@ -15,17 +14,13 @@ use rustchat_chat::name::RoomName;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::rooms::RoomState;
 use rustchat_chat::state::State;
-use rustchat_chat::text::printable;
 use rustchat_chat::write::RoomRole;
 use rustchat_wire::message::ClientMsg;
 
 const NO_INVITATION: &str = "you need an invitation to this room";
 
-/// A topic or reason as it can be stored. IRC servers cut long ones.
 fn one_line(text: &str) -> String {
-    let mut line = printable(&text::unformatted(text)).into_owned();
-    line.truncate(line.floor_char_boundary(limits::TOPIC_BYTES));
-    line
+    text::one_line(text, limits::TOPIC_BYTES)
 }
 
 fn removal(state: &State, user: UserId, reason: &str) -> RoomAction {
@@ -47,7 +42,13 @@ impl Translator {
     }
 
     pub(super) fn on_join(&mut self, channels: &str) {
-        channels.split(',').for_each(|channel| self.request(channel, Change::Join));
+        if channels != "0" {
+            return channels.split(',').for_each(|channel| self.request(channel, Change::Join));
+        }
+        let shown = self.rooms.keys().filter_map(|id| Some(self.shown(*id)?.0.to_owned()));
+        for channel in shown.collect::<Vec<_>>() {
+            self.request(&channel, Change::Part(String::new()));
+        }
     }
 
     pub(super) fn on_part(&mut self, message: &Message) {
@@ -99,6 +100,9 @@ impl Translator {
             Change::Member(nick, change) => self.change_member(state, channel, nick, change)?,
         };
         if let Some(action) = action {
+            if let Some(why) = self.refusal_in_outage() {
+                return Err(self.not_changed(channel, &why));
+            }
             let room = names::find_room(state, channel);
             let room = room.map_or_else(ConversationId::default, |room| room.row.id);
             self.send(ClientMsg::ChangeRoom { request: REQUEST, room, action });
@@ -134,8 +138,7 @@ impl Translator {
             return Ok(Some(RoomAction::SetRole { user: self.user, role: RoomRole::Member }));
         }
         if self.shown(room.row.id).is_none() {
-            self.rooms.remove(&room.row.id);
-            self.updates.push_back(Update::Room(room.row.id));
+            self.show(room.row.id);
         }
         Ok(None)
     }
@@ -149,15 +152,11 @@ impl Translator {
         self.numeric(ERR_LINKCHANNEL, &[channel, &name], &format!("this room is now {name}"))
     }
 
-    /// Clients send `PART` when a window is closed, so a private room is only hidden: the user
-    /// would need a new invitation after leaving it.
     fn part(&mut self, state: &State, room: &RoomState, reason: &str) -> Option<RoomAction> {
         if !room.row.private {
             return Some(removal(state, self.user, reason));
         }
-        self.rooms.insert(room.row.id, Channel::Hidden);
-        let part = Line::new(&names::source(&self.nick), "PART").param(&names::channel(room));
-        self.out.reply(part.text("hidden until you reconnect; KICK yourself to leave the room"));
+        self.hide(state, room);
         None
     }
 
@@ -224,11 +223,12 @@ impl Translator {
                 (ERR_CHANOPRIVSNEEDED, "this needs a higher role: moderator (@), or owner")
             }
             (Refusal::LocalOnly, _) => (ERR_CHANOPRIVSNEEDED, why.as_str()),
-            _ => {
-                let text = format!("{channel}: {why}");
-                return self.out.reply(self.fail_or_notice(&["*", "REFUSED", channel], &text));
-            }
+            _ => return self.out.reply(self.not_changed(channel, &why)),
         };
         self.reply(code, &[channel], why);
+    }
+
+    fn not_changed(&self, channel: &str, why: &str) -> Line {
+        self.fail_or_notice(&["*", "REFUSED", channel], &format!("{channel}: {why}"))
     }
 }

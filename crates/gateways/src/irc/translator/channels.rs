@@ -25,7 +25,7 @@ impl Translator {
     pub(super) fn shown(&self, id: ConversationId) -> Option<(&str, Seq)> {
         match self.rooms.get(&id)? {
             Channel::Shown { name, seq } => Some((name, *seq)),
-            Channel::Hidden | Channel::Invited => None,
+            Channel::Hidden(_) | Channel::Invited => None,
         }
     }
 
@@ -48,13 +48,13 @@ impl Translator {
         let id = room.row.id;
         let role = room.role(self.user);
         let channel = names::channel(room);
-        let part = |name: &str| Line::new(&names::source(&self.nick), "PART").param(name);
+        let part = |name: &str| self.line_of(state, self.user, "PART").param(name);
         match (self.rooms.get(&id), role.is_present()) {
             (Some(Channel::Shown { name, .. }), true) if *name != channel => {
                 let part = part(name).text(&format!("the room is now {channel}"));
                 Some([vec![part], self.enter(state, room)?].concat())
             }
-            (Some(Channel::Shown { .. } | Channel::Hidden), true) => None,
+            (Some(Channel::Shown { .. } | Channel::Hidden(_)), true) => None,
             (_, true) => self.enter(state, room),
             (Some(Channel::Shown { name, .. }), false) => {
                 let plain = part(name);
@@ -101,15 +101,17 @@ impl Translator {
     fn enter(&mut self, state: &State, room: &RoomState) -> Option<Vec<Line>> {
         let id = room.row.id;
         let name = names::channel(room);
-        let mut lines = vec![Line::new(&names::source(&self.nick), "JOIN").param(&name)];
+        let mut lines = vec![self.join_line(&self.identity(state, self.user), &name)];
         lines.extend(self.topic(state, room));
         if self.caps.has(Cap::ReadMarker) {
             let time = self.read_time(state, id)?;
             lines.push(self.marker_line(&name, time));
         }
-        if !self.caps.has(Cap::NoImplicitNames) {
+        if !self.caps.has(Cap::NoImplicitNames) && !self.caps.has(Cap::DraftNoImplicitNames) {
             let is_login = matches!(self.waiting, Some(Waiting::Session));
-            lines.extend(self.names(state, &name, if is_login { LOGIN_NAMES } else { usize::MAX }));
+            let most = if is_login { LOGIN_NAMES } else { usize::MAX };
+            lines.extend(self.names(state, &name, most));
+            lines.push(self.end_of_names(&name));
         }
         self.rooms.insert(id, Channel::Shown { name, seq: room.row.last_seq });
         Some(lines)
@@ -129,25 +131,35 @@ impl Translator {
         lines
     }
 
+    /// Lists the members of the next channel. Returns whether it was the last.
+    pub(super) fn list_names(&mut self, state: &State, channels: &str, listed: &mut usize) -> bool {
+        let Some(channel) = channels.split(',').nth(*listed) else {
+            self.out.reply(self.end_of_names(channels));
+            return true;
+        };
+        self.reply_all(self.names(state, channel, usize::MAX));
+        *listed += 1;
+        false
+    }
+
+    fn end_of_names(&self, channels: &str) -> Line {
+        self.numeric(RPL_ENDOFNAMES, &[channels], "End of NAMES")
+    }
+
     /// Lists the first `most` members, and always the moderators and the user.
-    pub(super) fn names(&self, state: &State, channel: &str, most: usize) -> Vec<Line> {
-        let mut lines = Vec::new();
-        if let Ok(room) = self.visible_room(state, channel) {
-            let members = room.members().iter().filter(|member| member.role.is_present());
-            let listed = members.enumerate().filter(|(at, member)| {
-                *at < most || member.role >= RoomRole::Moderator || member.user == self.user
-            });
-            let words = listed.map(|(_, member)| {
-                let nick = self.nick_of(state, member.user);
-                let name =
-                    if self.caps.has(Cap::HostsInNames) { names::source(&nick) } else { nick };
-                [self.prefix(member), &name].concat()
-            });
-            let kind = if room.row.private { "@" } else { "=" };
-            lines = self.addressed(RPL_NAMREPLY).params(&[kind, channel]).listing(words);
-        }
-        lines.push(self.numeric(RPL_ENDOFNAMES, &[channel], "End of NAMES"));
-        lines
+    fn names(&self, state: &State, channel: &str, most: usize) -> Vec<Line> {
+        let Ok(room) = self.visible_room(state, channel) else { return Vec::new() };
+        let members = room.members().iter().filter(|member| member.role.is_present());
+        let listed = members.enumerate().filter(|(at, member)| {
+            *at < most || member.role >= RoomRole::Moderator || member.user == self.user
+        });
+        let words = listed.map(|(_, member)| {
+            let who = self.identity(state, member.user);
+            let name = if self.caps.has(Cap::HostsInNames) { who.source() } else { who.nick };
+            [self.prefix(member), &name].concat()
+        });
+        let kind = if room.row.private { "@" } else { "=" };
+        self.addressed(RPL_NAMREPLY).params(&[kind, channel]).listing(" ", words)
     }
 
     pub(super) fn list_invitations(&mut self, state: &State) {
@@ -163,6 +175,10 @@ impl Translator {
             .push_back(Update::Rooms(RoomListing { filter: filter.to_owned(), after: None }));
     }
 
+    pub(super) fn is_listed(&self, room: &RoomState) -> bool {
+        room.is_visible_to(self.user) && !room.row.archived
+    }
+
     /// Lists the next rooms. Returns whether they were the last.
     pub(super) fn list_rooms(&mut self, state: &State, listing: &mut RoomListing) -> bool {
         let after = listing.after.take();
@@ -171,8 +187,7 @@ impl Translator {
             listing.after.clone_from(&room.row.name);
             let name = names::channel(room);
             let size = room.size();
-            let is_open = room.is_visible_to(self.user) && !room.row.archived;
-            if is_open && passes(&listing.filter, &name, size) {
+            if self.is_listed(room) && passes(&listing.filter, &name, size) {
                 self.reply(RPL_LIST, &[&name, &size.to_string()], &room.row.topic);
             }
         }

@@ -1,34 +1,40 @@
 //! The commands, their help, and the checks that apply to all of them.
 
 use super::{Refusable, Translator, View};
+use crate::irc::capabilities::Cap;
 use crate::irc::input::{Flaw, Message};
 use crate::irc::line::Line;
 use crate::irc::model::command::Step;
+use crate::irc::model::update::Update;
 use crate::irc::names;
 use crate::irc::numeric::*;
 use rustchat_chat::time::rfc3339;
 
 /// The syntax of each command, and what it does. `HELP` shows the syntax, and requests are checked
 /// against it: `<` marks a required parameter.
-const COMMANDS: [(&str, &str); 33] = [
+const COMMANDS: [(&str, &str); 39] = [
+    ("ADMIN", "Names the cluster."),
     ("AUTHENTICATE <data>", "Logs in by SASL PLAIN, with a token or your password."),
-    ("AWAY [text]", "Shows this client as offline; without a text, as online."),
+    ("AWAY [text]", "Tells others why you are away; `*` hides this client. No text ends both."),
     ("BATCH <reference> [type] [target]", "Sends several lines as one message."),
     ("CAP <subcommand> [capabilities]", "Lists and requests capabilities."),
     ("CHATHISTORY subcommand target reference [reference] limit", "Fetches earlier messages."),
     ("HELP [command]", "Explains a command."),
+    ("INFO", "Describes the server."),
     ("INVITE [nick channel]", "Invites somebody to a room, or lists your invitations."),
-    ("ISON <nicks>", "Shows which are online, if they share a conversation with you."),
-    ("JOIN <channels>", "Joins or creates rooms. You stay a member when you disconnect."),
+    ("ISON <nicks>", "Shows which are online."),
+    ("JOIN <channels>", "Joins or creates rooms, also for later logins. `JOIN 0` parts all."),
     ("KICK <channel> <nicks> [reason]", "Removes members from a room."),
     ("LIST [masks]", "Lists the public rooms, and your private ones."),
+    ("LUSERS", "Counts the users who are online, the rooms and the servers."),
     ("MARKREAD target [timestamp]", "Gets or sets your read marker."),
     (
         "MODE <target> [modes] [nicks]",
-        "i private, m moderated, t topic, o moderator, v voice, b ban.",
+        "i private, m moderated, t topic, o moderator, v voice, b ban; for your nick, B bot.",
     ),
+    ("MONITOR <+|-|C|L|S> [nicks]", "Tells you when these users come online or go offline."),
     ("MOTD", "Shows the greeting."),
-    ("NAMES [channel]", "Lists the members of a room."),
+    ("NAMES [channels]", "Lists the members of rooms."),
     ("NICK <nick>", "Your nick is the name of your account."),
     ("NOTICE <target> text", "Sends a message that bots must not answer."),
     ("PART <channels> [reason]", "Leaves public rooms; hides private ones until you reconnect."),
@@ -37,16 +43,18 @@ const COMMANDS: [(&str, &str); 33] = [
     ("PONG [token]", "Answers a PING, and so confirms the messages before it."),
     ("PRIVMSG <target> text", "Sends a message to a room or a user, who may be offline."),
     ("QUIT", "Disconnects. You stay in your rooms."),
-    ("REDACT <target> <msgid>", "Deletes a message."),
+    ("REDACT <target> <msgid> [reason]", "Deletes a message."),
     ("REGISTER <name> <email> <password>", "Creates an account. The email address is not kept."),
-    ("TAGMSG <target>", "Sends a reaction, or shows that you are writing."),
+    ("SETNAME <name>", "Sets your full name."),
+    ("TAGMSG <target>", "Sends or undoes a reaction, or shows that you are writing."),
     ("TIME", "Shows the server's time."),
     ("TOPIC <channel> [topic]", "Gets or sets the topic of a room."),
-    ("USER <name> <mode> <unused> <realname>", "Completes the login. The real name is not kept."),
+    ("USER <name> <mode> <unused> <realname>", "Completes the login."),
     ("USERHOST <nicks>", "Shows the sources of users."),
     ("VERSION", "Shows the server's version."),
     ("WHO <mask> [%fields]", "Lists the members of a room, or users who share one with you."),
     ("WHOIS <nick>", "Describes a user."),
+    ("WHOWAS <nick>", "Describes a user who is offline."),
 ];
 
 fn name_of(usage: &str) -> &str {
@@ -71,11 +79,11 @@ impl Translator {
                 self.out.reply(pong.text(message.param(0)));
             }
             "PONG" => self.on_pong(message),
-            "QUIT" => self.then(Step::Quit),
+            "QUIT" => self.on_quit(),
             "CAP" => self.on_cap(message)?,
             "AUTHENTICATE" => self.on_authenticate(view, message.param(0))?,
             "REGISTER" => self.on_register(message)?,
-            "NICK" => self.on_nick(message.param(0))?,
+            "NICK" => self.on_nick(view.state, message.param(0))?,
             "PASS" | "USER" => self.on_pass_or_user(message)?,
             _ if self.login.is_some() => self.reply(ERR_NOTREGISTERED, &[], "Log in first"),
             _ => self.execute_logged_in(view, message)?,
@@ -84,15 +92,31 @@ impl Translator {
         Ok(())
     }
 
-    fn check(&self, message: &Message) -> Refusable {
+    /// The user goes offline at once. After a lost connection they would stay online for a while.
+    fn on_quit(&mut self) {
+        if self.login.is_none() {
+            self.people.is_hidden = true;
+            self.subscribe();
+        }
+        self.then(Step::Quit);
+    }
+
+    fn check(&mut self, message: &Message) -> Refusable {
         let command = message.command.as_str();
         let usage = help_for(command).map_or("", |(usage, _)| usage);
         let is_short = (0..usage.matches('<').count()).any(|at| message.param(at).is_empty());
         match message.flaw {
-            Some(Flaw::TooLong) => Err(self.too_long()),
+            Some(Flaw::TooLong) => {
+                Err(self.numeric(ERR_INPUTTOOLONG, &[], "The line is too long: send it in parts"))
+            }
             Some(Flaw::Encoding) => {
                 let text = "The line was dropped: set your client to UTF-8";
-                Err(self.fail(&[command, "INVALID_UTF8"], text))
+                let params = [command, "INVALID_UTF8"];
+                // `UTF8ONLY` promises the `FAIL`, also to clients that would not show it.
+                if !self.caps.has(Cap::StandardReplies) {
+                    self.out.reply(self.fail(&params, text));
+                }
+                Err(self.fail_or_notice(&params, text))
             }
             None if is_short => {
                 Err(self.numeric(ERR_NEEDMOREPARAMS, &[command], &format!("Usage: {usage}")))
@@ -101,17 +125,13 @@ impl Translator {
         }
     }
 
-    pub(super) fn too_long(&self) -> Line {
-        self.numeric(ERR_INPUTTOOLONG, &[], "The line is too long: send it in parts")
-    }
-
     fn execute_logged_in(&mut self, view: View<'_>, message: &Message) -> Refusable {
         let state = view.state;
         let first = message.param(0);
         match message.command.as_str() {
             "PRIVMSG" | "NOTICE" => self.on_text(message)?,
             "TAGMSG" => self.on_tagmsg(state, message),
-            "REDACT" => self.on_redact(message)?,
+            "REDACT" => self.on_redact(state, message)?,
             "BATCH" => self.on_batch(message)?,
             "JOIN" => self.on_join(first),
             "PART" => self.on_part(message),
@@ -119,20 +139,22 @@ impl Translator {
             "INVITE" => self.on_invite(state, message),
             "TOPIC" => self.on_topic(state, message)?,
             "MODE" => self.on_mode(state, message)?,
-            "NAMES" => self.reply_all(self.names(state, first, usize::MAX)),
+            "NAMES" => self.updates.push_back(Update::Names(first.to_owned(), 0)),
             "LIST" => self.on_list(first),
             "WHO" => self.on_who(state, message),
             "WHOIS" => self.on_whois(view, message.param(message.params.len().min(2) - 1)),
-            "WHOWAS" => {
-                self.reply(ERR_WASNOSUCHNICK, &[first], "WHOIS knows offline users, too");
-                self.reply(RPL_ENDOFWHOWAS, &[first], "End of WHOWAS");
-            }
+            "WHOWAS" => self.on_whowas(view, first),
             "ISON" => self.on_ison(view, message),
-            "USERHOST" => self.on_userhost(state, message),
-            "AWAY" => self.on_away(!first.is_empty()),
+            "USERHOST" => self.on_userhost(view, message),
+            "AWAY" => self.on_away(state, first),
+            "SETNAME" => self.on_setname(first)?,
+            "MONITOR" => self.on_monitor(message)?,
             "CHATHISTORY" => self.on_chathistory(state, message)?,
             "MARKREAD" => self.on_markread(view, message)?,
             "MOTD" => self.motd(),
+            "INFO" => self.info(),
+            "ADMIN" => self.admin(state),
+            "LUSERS" => self.lusers(view),
             "VERSION" => self.version(state),
             "TIME" => {
                 self.out.reply(self.numeric(RPL_TIME, &[&self.server], &rfc3339(view.now_ms)))

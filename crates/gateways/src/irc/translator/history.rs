@@ -4,9 +4,10 @@ use super::{Refusable, Translator};
 use crate::irc::capabilities::Cap;
 use crate::irc::input::Message;
 use crate::irc::line::Line;
+use crate::irc::model::page::PageEnds;
 use crate::irc::model::update::Update;
 use crate::irc::names;
-use crate::irc::query::{Anchor, Query, Selection};
+use crate::irc::query::{Anchor, Query, Selection, is_counted};
 use rustchat_chat::ids::MessageId;
 use rustchat_chat::message::Run;
 use rustchat_chat::state::{Listed, State};
@@ -64,6 +65,8 @@ impl Translator {
         if let Some(conversation) = self.conversation(state, target) {
             let events = self.caps.has(Cap::EventPlayback);
             let deletions = self.caps.has(Cap::Redaction);
+            let last_page = self.pages.get(&conversation).zip(towards);
+            let from = last_page.and_then(|(page, to)| page.continued(from, to)).unwrap_or(from);
             let selection = Selection { conversation, from, towards, limit, events, deletions };
             self.updates.push_back(Update::History(Box::new(selection), target.clone()));
         } else if names::find_user(state, target).is_some() || names::service(target).is_some() {
@@ -92,6 +95,13 @@ impl Translator {
         if answer.is_unavailable {
             let params = ["CHATHISTORY", "MESSAGE_ERROR", "*", target];
             return self.out.reply(self.unavailable(&params));
+        }
+        let counted: Vec<&Run> = answer.runs.iter().filter(|run| is_counted(run)).collect();
+        self.pages.remove(&selection.conversation);
+        if counted.len() >= selection.limit
+            && let Some((oldest, newest)) = counted.first().zip(counted.last())
+        {
+            self.pages.insert(selection.conversation, PageEnds::new(oldest, newest));
         }
         let batch = self.begin_batch(&["chathistory", target]);
         for run in answer.runs.into_iter().rev() {

@@ -34,7 +34,8 @@ impl Translator {
         if let Some(index) =
             index.filter(|index| (LogIndex(1)..=self.keepalive.written).contains(index))
         {
-            self.actions.push(Action::Replayed(self.device, index));
+            let gaps = self.keepalive.on_confirmed(index);
+            self.actions.push(Action::Replayed(self.device, index, gaps));
         }
     }
 }

@@ -2,13 +2,15 @@
 
 use super::{Action, Refusable, Translator, View};
 use crate::irc::capabilities::Capabilities;
+use crate::irc::identity::Identity;
 use crate::irc::input::Message;
 use crate::irc::line::Line;
-use crate::irc::model::command::Waiting;
-use crate::irc::model::login::{Attempt, Method};
+use crate::irc::model::command::{ProfileChange, Step, Waiting};
+use crate::irc::model::login::{Attempt, Method, UserLine};
 use crate::irc::model::update::Update;
 use crate::irc::names;
 use crate::irc::numeric::*;
+use crate::irc::text::pieces;
 use crate::irc::token::DeviceToken;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -40,13 +42,16 @@ impl Translator {
         match subcommand.as_str() {
             "LS" => {
                 let with_values = list.parse::<u32>().is_ok_and(|version| version >= 302);
-                self.reply("CAP", &["LS"], &Capabilities::offered(with_values));
+                self.list_capabilities(&Capabilities::offered(with_values));
             }
             "LIST" => self.reply("CAP", &["LIST"], &self.caps.names()),
             "REQ" => {
                 let granted = self.caps.requested(list);
                 self.caps = granted.unwrap_or(self.caps);
                 self.reply("CAP", &[if granted.is_some() { "ACK" } else { "NAK" }], list);
+                if self.login.is_none() {
+                    self.subscribe();
+                }
             }
             "END" => {}
             other => return Err(self.numeric(ERR_INVALIDCAPCMD, &[other], "Unknown CAP command")),
@@ -59,12 +64,25 @@ impl Translator {
         Ok(())
     }
 
+    /// The list needs several lines only with a very long name of the server.
+    fn list_capabilities(&mut self, list: &str) {
+        let max_bytes = self.addressed("CAP").params(&["LS", "*"]).capacity();
+        let mut parts = pieces(list, max_bytes).peekable();
+        while let Some(part) = parts.next() {
+            let params: &[&str] = if parts.peek().is_some() { &["LS", "*"] } else { &["LS"] };
+            self.reply("CAP", params, part.trim_end());
+        }
+    }
+
     /// Before the welcome any valid nick is accepted. The welcome gives the client its real one.
-    pub(super) fn on_nick(&mut self, nick: &str) -> Refusable {
+    pub(super) fn on_nick(&mut self, state: &State, nick: &str) -> Refusable {
         if self.login.is_none() {
             let text = "Your nick is the name of your account: an administrator can rename it";
-            let refusal = self.fail_or_notice(&["NICK", "NICK_IS_ACCOUNT", nick], text);
-            return if nick.eq_ignore_ascii_case(&self.nick) { Ok(()) } else { Err(refusal) };
+            return match names::find_user(state, nick) {
+                Some(user) if user == self.user => Ok(()),
+                Some(_) => Err(self.numeric(ERR_NICKNAMEINUSE, &[nick], text)),
+                None => Err(self.fail_or_notice(&["NICK", "NICK_IS_ACCOUNT", nick], text)),
+            };
         }
         let is_allowed = |c: char| c.is_alphanumeric() || "._-[]{}\\|^`".contains(c);
         if nick.len() > UserName::MAX || !nick.chars().all(is_allowed) {
@@ -82,7 +100,10 @@ impl Translator {
         match &mut self.login {
             // Some clients send a password with spaces without the colon.
             Some(login) if message.command == "PASS" => login.pass = Some(message.params.join(" ")),
-            Some(login) => login.username = Some(message.param(0).to_owned()),
+            Some(login) => {
+                let username = message.param(0).to_owned();
+                login.user = Some(UserLine { username, real_name: message.param(3).to_owned() });
+            }
             None => return Err(self.numeric(ERR_ALREADYREGISTERED, &[], "You are logged in")),
         }
         Ok(())
@@ -140,7 +161,7 @@ impl Translator {
         let is_ready = self.nick != "*" && self.waiting.is_none();
         let login = self.login.as_mut().filter(|login| is_ready && !login.negotiating);
         let Some(login) = login else { return };
-        let Some(username) = login.username.clone() else { return };
+        let Some(user) = login.user.clone() else { return };
         let account = login.account.take();
         let pass = login.pass.take();
         if login.sasl.take().is_some() {
@@ -153,7 +174,9 @@ impl Translator {
             self.login = None;
             self.waiting = Some(Waiting::Session);
             self.updates.push_back(Update::Welcome);
+            self.then(Step::Profile(ProfileChange::Login(user)));
         } else if let Some(pass) = pass {
+            let username = user.username;
             let exists = |name: &str| names::find_user(view.state, name).is_some();
             let own =
                 if !exists(&self.nick) && exists(&username) { username } else { self.nick.clone() };
@@ -175,11 +198,12 @@ impl Translator {
         self.begin_attempt(device, Attempt { method, name, secret: secret.to_owned(), token });
     }
 
-    /// The user's password device with the oldest last login.
+    /// The user's password device with the oldest last login, and a free one if there is any.
     fn password_device(&self, state: &State, name: &str) -> DeviceId {
         let user = UserName::fold(name).ok().and_then(|name| state.user_named(&name));
         let devices = user.into_iter().flat_map(password_devices);
-        let oldest = devices.min_by_key(|id| state.device(*id).map(|known| known.row.seen_at_ms));
+        let seen_at_ms = |id| state.device(id).map(|known| known.row.seen_at_ms);
+        let oldest = devices.min_by_key(|id| (state.may_be_connected(*id), seen_at_ms(*id)));
         oldest.or(self.login.as_ref().map(|login| login.new_device)).unwrap_or_default()
     }
 
@@ -229,7 +253,7 @@ impl Translator {
         }
         if method != Method::Pass {
             let text = format!("You are logged in as {name}");
-            self.reply(RPL_LOGGEDIN, &[&names::source(name), name], &text);
+            self.reply(RPL_LOGGEDIN, &[&Identity::of(view.state, user).source(), name], &text);
         }
         if method == Method::Sasl {
             self.reply(RPL_SASLSUCCESS, &[], "SASL authentication succeeded");

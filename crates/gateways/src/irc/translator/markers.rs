@@ -8,7 +8,7 @@ use crate::irc::line::Line;
 use crate::irc::model::command::{SETTLE_TIME, Waiting};
 use crate::irc::model::update::Update;
 use crate::irc::query::Query;
-use rustchat_chat::ids::{ConversationId, Seq};
+use rustchat_chat::ids::{ConversationId, Seq, SeqRange};
 use rustchat_chat::state::State;
 use rustchat_chat::time::rfc3339;
 use rustchat_wire::message::{ClientMsg, MarkEntry};
@@ -85,7 +85,8 @@ impl Translator {
         if let Some(markers) =
             state.markers(self.user, id).filter(|m| m.read > Seq::ZERO && !has_only_notes)
         {
-            let answer = self.read(Query::Message(id, markers.read))?;
+            let answer =
+                self.read(Query::Messages(id, SeqRange::new(markers.read, markers.read)))?;
             time = time.max(answer.runs.first().map(|run| run.at_ms));
         }
         Some(self.raise_read_time(id, time.unwrap_or(0)))

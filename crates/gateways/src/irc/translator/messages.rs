@@ -1,14 +1,19 @@
 //! Turns the client's texts, reactions and deletions into bodies, and finds their targets.
 
 use super::{Refusable, Translator, View};
+use crate::irc::identity::Identity;
 use crate::irc::input::Message;
 use crate::irc::line::Line;
 use crate::irc::model::command::{Draft, Step};
+use crate::irc::model::reactions::Reaction;
+use crate::irc::model::update::Update;
 use crate::irc::numeric::*;
+use crate::irc::query::Query;
 use crate::irc::{names, text};
 use rustchat_chat::command::Target;
 use rustchat_chat::ids::{ConversationId, MessageId};
-use rustchat_chat::message::{Body, KIND_DELETION};
+use rustchat_chat::limits;
+use rustchat_chat::message::{Body, KIND_DELETION, Run};
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::state::{EDITS_FORMAT, State};
 use rustchat_wire::message::ClientMsg;
@@ -20,13 +25,8 @@ pub(super) fn refers_to(message: &Message) -> Option<MessageId> {
 
 impl Translator {
     pub(super) fn on_text(&mut self, message: &Message) -> Refusable {
-        let target = message.param(0);
-        let text = message.param(1);
-        let relayed = Line::new(&names::source(&self.nick), &message.command).param(target);
-        if text.len() > relayed.capacity() {
-            return Err(self.too_long());
-        }
-        self.draft_text(target, text, message.command == "NOTICE", refers_to(message))
+        let is_notice = message.command == "NOTICE";
+        self.draft_text(message.param(0), message.param(1), is_notice, refers_to(message))
     }
 
     pub(super) fn draft_text(
@@ -53,6 +53,8 @@ impl Translator {
             // Without a valid ID, apply refuses it like any reaction to an unknown message.
             let to = refers_to(message).unwrap_or_default();
             self.draft(target, Body::reaction(text, to), false);
+        } else if let Some((text, to)) = message.tag("+draft/unreact").zip(refers_to(message)) {
+            self.updates.push_back(Update::Unreact(target.to_owned(), to, text));
         } else if message.tag("+typing").is_some_and(|typing| typing == "active")
             && let Some(id) = self.conversation(state, target)
         {
@@ -60,12 +62,34 @@ impl Translator {
         }
     }
 
-    pub(super) fn on_redact(&mut self, message: &Message) -> Refusable {
+    /// The chat undoes a reaction by deleting it.
+    pub(super) fn unreact(&mut self, state: &State, target: &str, subject: MessageId, text: &str) {
+        let Some(conversation) = self.conversation(state, target) else { return };
+        let Some(answer) = self.read(Query::OwnReactions(conversation, subject)) else { return };
+        if answer.is_unavailable {
+            return self.out.reply(self.unavailable(&["TAGMSG", "MESSAGE_ERROR", target]));
+        }
+        let is_meant = |run: &&Run| run.bodies.iter().all(|body| body.data == text.as_bytes());
+        for id in answer.runs.iter().filter(is_meant).map(|run| run.id(0)) {
+            self.reactions.add(Reaction { id, sender: self.user, subject, text: text.to_owned() });
+            self.draft(target, Body::deletion(id), false);
+        }
+    }
+
+    pub(super) fn on_redact(&mut self, state: &State, message: &Message) -> Refusable {
         let target = message.param(0);
         let id = message.param(1);
+        if self.conversation(state, target).is_none() {
+            let text = "You are not in this conversation";
+            return Err(self.fail(&["REDACT", "INVALID_TARGET", target], text));
+        }
         let unknown = || self.fail(&["REDACT", "UNKNOWN_MSGID", target, id], "No such message");
-        let id = MessageId::parse(id).ok_or_else(unknown)?;
-        self.draft(target, Body::deletion(id), false);
+        let mut body = Body::deletion(MessageId::parse(id).ok_or_else(unknown)?);
+        let reason = text::one_line(message.param(2), limits::TOPIC_BYTES);
+        if !reason.is_empty() {
+            body.data = reason.into();
+        }
+        self.draft(target, body, false);
         Ok(())
     }
 
@@ -86,7 +110,8 @@ impl Translator {
     pub(super) fn answer_as_service(&mut self, service: &str) {
         let text =
             "You are logged in, and this server needs no services. Your text was not stored.";
-        self.out.reply(Line::new(&names::source(service), "NOTICE").param(&self.nick).text(text));
+        let notice = Line::new(&Identity::unknown(service).source(), "NOTICE").param(&self.nick);
+        self.out.reply(notice.text(text));
     }
 
     /// The user's conversation in a channel or with a nick.

@@ -5,13 +5,18 @@
 mod changes;
 mod channels;
 mod commands;
+mod hidden;
 mod history;
+mod info;
 mod keepalive;
 mod login;
 mod markers;
 mod messages;
 mod modes;
+mod monitor;
 mod multiline;
+mod presence;
+mod profile;
 mod render;
 mod sends;
 mod steps;
@@ -20,21 +25,27 @@ mod users;
 mod welcome;
 
 use super::capabilities::{Cap, Capabilities};
+use super::identity::Identity;
 use super::input::Input;
 use super::line::Line;
 use super::model::command::{Step, Waiting};
 use super::model::keepalive::Keepalive;
 use super::model::login::Login;
 use super::model::multiline::Multiline;
+use super::model::page::PageEnds;
+use super::model::people::People;
+use super::model::reactions::RecentReactions;
 use super::model::send_window::SendWindow;
 use super::model::update::{Channel, Update};
 use super::names;
 use super::output::Output;
 use super::query::{Query, QueryResult};
 use rustchat_chat::ids::{ConversationId, DeviceId, LogIndex, UserId};
+use rustchat_chat::irc::ReplayGap;
 use rustchat_chat::limits;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::state::State;
+use rustchat_wire::additions::Request;
 use rustchat_wire::message::{ClientMsg, ServerMsg};
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -47,9 +58,17 @@ pub struct View<'a> {
     /// The log index of the state.
     pub applied: LogIndex,
     pub is_online: &'a dyn Fn(UserId) -> bool,
+    pub count_online: &'a dyn Fn() -> OnlineCounts,
     pub now: Instant,
     /// Milliseconds of UNIX time.
     pub now_ms: u64,
+}
+
+/// How many of the cluster's own users are online.
+#[derive(Clone, Copy, Debug)]
+pub struct OnlineCounts {
+    pub here: usize,
+    pub everywhere: usize,
 }
 
 /// An action for the driver. Actions must be executed in order.
@@ -60,10 +79,12 @@ pub enum Action {
     NewSession,
     /// Pass this message to the session.
     Send(ClientMsg),
+    /// Pass this request to the session.
+    Request(Request),
     /// Answer this query with [`Translator::on_answer`].
     Read(UserId, Query),
-    /// Replicate that the device has all messages up to this log index.
-    Replayed(DeviceId, LogIndex),
+    /// Replicate that the device has all messages up to this log index, apart from the gaps.
+    Replayed(DeviceId, LogIndex, Vec<ReplayGap>),
     /// Replicate that the user has read up to this time.
     ReadTime(UserId, ConversationId, u64),
 }
@@ -98,6 +119,10 @@ pub struct Translator {
     rooms: BTreeMap<ConversationId, Channel>,
     /// The read times that the client knows.
     read_times: BTreeMap<ConversationId, u64>,
+    /// The last page of each conversation, if it was full.
+    pages: BTreeMap<ConversationId, PageEnds>,
+    people: People,
+    reactions: RecentReactions,
     sends: SendWindow,
     multiline: Option<Box<Multiline>>,
     keepalive: Keepalive,
@@ -126,6 +151,9 @@ impl Translator {
             reading: QueryState::Idle,
             rooms: BTreeMap::new(),
             read_times: BTreeMap::new(),
+            pages: BTreeMap::new(),
+            people: People::default(),
+            reactions: RecentReactions::default(),
             sends: SendWindow::default(),
             multiline: None,
             keepalive: Keepalive::new(now),
@@ -174,7 +202,10 @@ impl Translator {
     /// Handles a message from the session.
     pub fn on_message(&mut self, message: ServerMsg) {
         match message {
-            ServerMsg::GoAway { text, .. } => self.close(&text),
+            ServerMsg::GoAway { text, .. } => match self.sends.outage() {
+                Some(outage) if self.login.is_some() => self.close(&format!("{text}. {outage}")),
+                _ => self.close(&text),
+            },
             ServerMsg::Redirect(_) => self.close("this server is drained: use another one"),
             ServerMsg::Refused { request: 0, refusal, text } if self.login.is_none() => {
                 self.close(&explained(refusal, text));
@@ -212,9 +243,16 @@ impl Translator {
     /// Notes that the session has sent all that it can for now. Returns whether that lets a command
     /// continue.
     pub fn on_idle(&mut self, now: Instant) -> bool {
-        let is_settled = self.sends.is_settled(now);
-        let ends = |waiting: &mut Waiting| matches!(waiting, Waiting::Outcomes(_));
-        is_settled && self.waiting.take_if(ends).is_some()
+        let continues = self.is_settling() && self.sends.is_settled(now);
+        if continues {
+            self.waiting = None;
+        }
+        continues
+    }
+
+    /// Whether a command waits until the session has sent all that it can.
+    pub const fn is_settling(&self) -> bool {
+        matches!(self.waiting, Some(Waiting::Outcomes(_)))
     }
 
     /// When [`Translator::advance`] has work again if nothing else happens.
@@ -287,8 +325,29 @@ impl Translator {
         }
     }
 
+    /// The client's own user has the nick that the client knows.
+    fn identity<'a>(&self, state: &'a State, user: UserId) -> Identity<'a> {
+        let mut identity = Identity::of(state, user);
+        if user == self.user {
+            identity.nick.clone_from(&self.nick);
+        }
+        identity
+    }
+
+    fn identity_named<'a>(&self, state: &'a State, name: &str) -> Identity<'a> {
+        let user = names::find_user(state, name);
+        user.map_or_else(|| Identity::unknown(name), |user| self.identity(state, user))
+    }
+
     fn nick_of(&self, state: &State, user: UserId) -> String {
-        if user == self.user { self.nick.clone() } else { names::nick(&state.name_of(user)) }
+        self.identity(state, user).nick
+    }
+
+    /// The beginning of a line from a user.
+    fn line_of(&self, state: &State, user: UserId, command: &str) -> Line {
+        let who = self.identity(state, user);
+        let line = Line::new(&who.source(), command);
+        if self.caps.has(Cap::Tags) && who.is_bot() { line.tag("bot", "") } else { line }
     }
 }
 

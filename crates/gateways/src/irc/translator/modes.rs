@@ -3,14 +3,14 @@
 use super::{Refusable, Translator};
 use crate::irc::capabilities::Cap;
 use crate::irc::input::Message;
-use crate::irc::model::command::{Change, MemberChange};
+use crate::irc::model::command::{Change, MemberChange, ProfileChange, Step};
 use crate::irc::names;
 use crate::irc::numeric::*;
 use rustchat_chat::command::RoomSetting;
 use rustchat_chat::limits;
 use rustchat_chat::rooms::RoomState;
 use rustchat_chat::state::State;
-use rustchat_chat::write::{RoomMember, RoomRole};
+use rustchat_chat::write::{RoomMember, RoomRole, User};
 
 /// Maximum number of mode letters processed per command: each can cause a log entry.
 const LETTERS: usize = 16;
@@ -55,24 +55,39 @@ pub(super) fn ban_mask(name: &str) -> String {
     format!("{}!*@*", names::nick(name))
 }
 
-/// The user that a ban mask names: the nick of `bob!*@*`, or the ident of `*!*bob@host`.
-fn banned_nick(mask: &str) -> &str {
-    let parts = mask.split(['!', '@']).take(2);
-    parts.map(|part| part.trim_start_matches('*')).find(|part| !part.is_empty()).unwrap_or(mask)
+/// The name in a ban mask: the nick of `bob!*@*`, the account of `*!*@bob.rustchat`, or else the
+/// username of `*!*bob@*`.
+fn banned_name(mask: &str) -> &str {
+    let (rest, host) = mask.split_once('@').unwrap_or((mask, ""));
+    let (nick, username) = rest.split_once('!').unwrap_or((rest, ""));
+    let parts = [nick, names::account_of_host(host).unwrap_or_default(), username];
+    let mut parts = parts.into_iter().map(|part| part.trim_start_matches('*'));
+    parts.find(|part| !part.is_empty()).unwrap_or(mask)
+}
+
+/// A username that is no account stands for the member who has it, if there is only one.
+fn banned_nick(state: &State, room: &RoomState, mask: &str) -> String {
+    let name = banned_name(mask);
+    let has_it = |user: &&User| user.profile.irc.username == name.trim_start_matches('~');
+    let mut members = room.present().iter().filter_map(|id| state.user(*id)).filter(has_it);
+    match (names::find_user(state, name), members.next(), members.next()) {
+        (None, Some(only), None) => only.name.to_string(),
+        _ => name.to_owned(),
+    }
 }
 
 impl Translator {
     pub(super) fn on_mode(&mut self, state: &State, message: &Message) -> Refusable {
         let target = message.param(0);
         let letters = message.param(1);
+        let modes = modes(message.params.get(1..).unwrap_or_default());
         if !target.starts_with('#') {
-            return self.user_mode(state, target);
+            return self.user_mode(state, target, &modes);
         }
         let room = self.visible_room(state, target)?;
         if letters.is_empty() {
             self.list_modes(room, target);
         }
-        let modes = modes(message.params.get(1..).unwrap_or_default());
         // One change for all letters, so that the room is not open between two of them.
         let private = privacy(&modes);
         if let Some(on) = private {
@@ -91,7 +106,7 @@ impl Translator {
                 ('o', Some(nick)) => request(Change::Member(nick, MemberChange::Moderator(on))),
                 ('v', Some(nick)) => request(Change::Member(nick, MemberChange::Voice(on))),
                 ('b', Some(mask)) => {
-                    request(Change::Member(banned_nick(&mask).to_owned(), MemberChange::Ban(on)));
+                    request(Change::Member(banned_nick(state, room, &mask), MemberChange::Ban(on)));
                 }
                 ('b', None) => self.list_bans(state, room, target),
                 ('o' | 'v', None) => self.reply(ERR_NEEDMOREPARAMS, &["MODE"], "Name a member"),
@@ -109,12 +124,16 @@ impl Translator {
         Ok(())
     }
 
-    /// A user's modes cannot be changed. Many clients try it at each login, so it is not an error.
-    fn user_mode(&mut self, state: &State, nick: &str) -> Refusable {
+    /// Only `B` can be changed. Many clients try others at each login, so that is not an error.
+    fn user_mode(&mut self, state: &State, nick: &str, modes: &[Mode]) -> Refusable {
         if !nick.eq_ignore_ascii_case(&self.nick) {
             return Err(self.numeric(ERR_USERSDONTMATCH, &[], "These are not your modes"));
         }
-        let modes = if state.is_bot(self.user) { "+Bi" } else { "+i" };
+        if let Some(bot) = modes.iter().rfind(|mode| mode.letter == 'B') {
+            self.then(Step::Profile(ProfileChange::Bot(bot.on)));
+            return Ok(());
+        }
+        let modes = if self.identity(state, self.user).is_bot() { "+Bi" } else { "+i" };
         self.out.reply(self.addressed(RPL_UMODEIS).param(modes));
         Ok(())
     }
@@ -161,6 +180,14 @@ impl Translator {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_ban_mask_names_a_user_by_nick_host_or_username() {
+        for mask in ["bob", "bob!*@*", "*!*@bob.rustchat", "*!~u@bob.rustchat", "*!*bob@*.rustchat"]
+        {
+            assert_eq!(banned_name(mask), "bob", "{mask}");
+        }
+    }
 
     #[test]
     fn only_a_final_minus_i_opens_a_room() {

@@ -5,11 +5,11 @@ use super::{Translator, View};
 use crate::irc::capabilities::Cap;
 use crate::irc::model::command::Draft;
 use crate::irc::model::send_window::Unconfirmed;
+use crate::irc::numeric::RPL_AWAY;
 use rustchat_chat::command::Target;
 use rustchat_chat::event::Outcome;
-use rustchat_chat::message::Run;
-use rustchat_chat::state::State;
-use rustchat_wire::message::{Ack, ClientMsg, ClusterState, MarkEntry};
+use rustchat_chat::message::{KIND_TEXT, Run};
+use rustchat_wire::message::{Ack, ClientMsg, MarkEntry};
 
 use std::time::Instant;
 
@@ -34,12 +34,8 @@ impl Translator {
             return false;
         }
         self.sends.warned = true;
-        let ClusterState { live, voters, .. } = self.sends.cluster;
-        let why = if live <= voters / 2 {
-            format!("No majority ({live} of {voters} servers up).")
-        } else {
-            "The cluster is busy, or its disks are full.".to_owned()
-        };
+        let why = self.sends.outage();
+        let why = why.as_deref().unwrap_or("The cluster is busy, or its disks are full.");
         self.notice(&format!("{why} Your messages wait here: stay connected."));
         true
     }
@@ -64,7 +60,7 @@ impl Translator {
             let is_meant = |sent: &mut Unconfirmed| numbers.contains(&sent.number);
             while let Some(sent) = self.sends.pending.pop_front_if(is_meant) {
                 let offset = sent.number - numbers.start;
-                self.on_outcome(view.state, sent, run.outcome, offset);
+                self.on_outcome(view, sent, run.outcome, offset);
             }
         }
         // The session gives no outcome for a message that it has dropped, until it gets it again.
@@ -80,7 +76,8 @@ impl Translator {
         }
     }
 
-    fn on_outcome(&mut self, state: &State, sent: Unconfirmed, outcome: Outcome, offset: u64) {
+    fn on_outcome(&mut self, view: View<'_>, sent: Unconfirmed, outcome: Outcome, offset: u64) {
+        let state = view.state;
         let Unconfirmed { number, to, draft, label, .. } = sent;
         let (conversation, seq, at_ms) = match outcome {
             Outcome::Committed { conversation, first_seq, at_ms } => {
@@ -96,6 +93,13 @@ impl Translator {
         // Most clients report no read markers, so sending a message marks the conversation as read.
         let mark = MarkEntry { conversation, user: None, delivered: seq, read: seq };
         self.send(ClientMsg::Mark(vec![mark]));
+        let mut away = match to {
+            Target::User(user) if user != self.user && draft.body.kind == KIND_TEXT => {
+                let why = if draft.is_notice { None } else { self.absence(view, user) };
+                why.map(|why| self.numeric(RPL_AWAY, &[&draft.target], why))
+            }
+            _ => None,
+        };
         let run = Run {
             conversation,
             first_seq: seq,
@@ -116,6 +120,7 @@ impl Translator {
             if is_shown {
                 self.render(&envelope, number, &run.bodies[0], &mut lines);
             }
+            lines.extend(away.take());
             self.out.respond(label, lines);
         }
     }

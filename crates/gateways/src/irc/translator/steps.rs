@@ -6,6 +6,7 @@ use crate::irc::model::command::{REQUEST, SETTLE_TIME, Step, Waiting};
 use crate::irc::names;
 use crate::irc::numeric::ERR_NOSUCHNICK;
 use rustchat_chat::refusal::Refusal;
+use rustchat_chat::state::State;
 use rustchat_wire::message::ClientMsg;
 use std::collections::VecDeque;
 use std::time::Instant;
@@ -69,7 +70,8 @@ impl Translator {
         let is_valid = |label: &String| has_labels && (1..=LABEL_BYTES).contains(&label.len());
         self.out.begin_response(message.tag("label").filter(is_valid));
         let waits = match message.command.as_str() {
-            "PRIVMSG" | "NOTICE" | "TAGMSG" | "BATCH" | "PONG" => false,
+            "PRIVMSG" | "NOTICE" | "BATCH" | "PONG" => false,
+            "TAGMSG" if message.tag("+draft/unreact").is_none() => false,
             "PING" => self.login.is_none(),
             _ => !self.sends.is_settled(now),
         };
@@ -93,14 +95,32 @@ impl Translator {
             }
             Step::Post(draft) => self.post(view, draft)?,
             Step::Change(request) => self.change_room(view, request)?,
+            Step::Profile(change) => self.change_profile(view.state, change),
             Step::Quit => self.close("Goodbye"),
         }
         Ok(())
     }
 
+    /// Why a change is not even tried. It would hold up all later commands until its time is over.
+    pub(super) fn refusal_in_outage(&self) -> Option<String> {
+        if self.sends.cluster.leader.is_some() {
+            return None;
+        }
+        self.sends.outage().map(|outage| format!("{outage} Try again later."))
+    }
+
     /// Handles the session's answer to the open request.
-    pub(super) fn on_result(&mut self, result: Result<(), (Refusal, String)>) {
+    pub(super) fn on_result(&mut self, state: &State, mut result: Result<(), (Refusal, String)>) {
+        // A request whose time is over gets the refusal for "try again", whatever the cause.
+        if let Err((Refusal::Overloaded, why)) = &mut result
+            && let Some(outage) = self.sends.outage()
+        {
+            *why = format!("{outage} Try again later.");
+        }
         match (self.waiting.take(), result) {
+            (Some(Waiting::Profile(change)), result) => {
+                self.on_profile_changed(state, &change, result.map_err(|(_, why)| why));
+            }
             (Some(Waiting::Change(request)), result) => self.on_changed(request, result),
             // The next step reports an unknown user in its own way.
             (Some(Waiting::Lookup(nick)), Err((refusal, why)))

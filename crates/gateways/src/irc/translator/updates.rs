@@ -44,12 +44,21 @@ impl Translator {
             Update::Messages(ref run, ref mut written) => {
                 is_done = self.write_messages(view, run, written)
             }
+            Update::Skipped(id, seqs) => self.write_skipped(id, seqs),
+            Update::Unreact(ref target, to, ref text) => self.unreact(state, target, to, text),
             Update::Marker(id) => self.write_marker(state, id),
             Update::MarkRead(id, ref target, time) => self.mark_read(view, id, target, time),
             Update::History(ref selection, ref target) => self.write_history(**selection, target),
             Update::Fetched(ref run, batch) => self.write_fetched(state, run, batch),
             Update::Rooms(ref mut listing) => is_done = self.list_rooms(state, listing),
             Update::Who(ref mut listing) => is_done = self.list_users(view, listing),
+            Update::Names(ref channels, ref mut listed) => {
+                is_done = self.list_names(state, channels, listed)
+            }
+            Update::Presence(ref mut users) => is_done = self.write_presence(view, users),
+            Update::Profile(user, text) => self.write_profile(view, user, text),
+            Update::MissedProfiles => self.find_missed_profiles(state),
+            Update::Monitored { is_reply } => self.write_monitored(view, is_reply),
         }
         match self.reading {
             QueryState::Asked => is_done = false,
@@ -73,9 +82,9 @@ impl Translator {
             }
             ServerMsg::Refused { request: WARNING, text, .. } => self.notice(&text),
             ServerMsg::Refused { refusal, text, .. } => {
-                self.on_result(Err((refusal, explained(refusal, text))));
+                self.on_result(view.state, Err((refusal, explained(refusal, text))));
             }
-            ServerMsg::Done { .. } | ServerMsg::Found { .. } => self.on_result(Ok(())),
+            ServerMsg::Done { .. } | ServerMsg::Found { .. } => self.on_result(view.state, Ok(())),
             ServerMsg::Ready(ready) => {
                 self.sends.begin_after(ready.sends.first().map_or(0, |(_, last)| *last));
                 self.waiting = None;
@@ -101,7 +110,10 @@ impl Translator {
     /// Writes messages while the output has capacity. Returns whether all are written.
     fn write_messages(&mut self, view: View<'_>, run: &Run, written: &mut usize) -> bool {
         let conversation = run.conversation;
-        let Some(envelope) = self.envelope(view.state, run) else { return true };
+        let Some(envelope) = self.envelope(view.state, run) else {
+            self.skip(run);
+            return true;
+        };
         // The client has the room's state as of this seq. Earlier notes would revert it.
         let known = self.shown(conversation).map_or(Seq::ZERO, |(_, seq)| seq);
         let mut lines = Vec::new();
@@ -121,6 +133,9 @@ impl Translator {
             self.render(&envelope, number, body, &mut lines);
             let is_reply = is_note && run.sender == self.user && self.is_changing();
             lines.drain(..).for_each(|line| self.write(line, is_reply));
+            if is_note && let Some(user) = envelope.joined(body) {
+                self.write_absence(view, user);
+            }
         }
         if !self.input_ended {
             let mark = MarkEntry { conversation, user: None, delivered: run.last_seq(), read: 0 };

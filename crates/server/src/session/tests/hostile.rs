@@ -52,6 +52,7 @@ fn answer(rng: &mut StdRng, server: &Server, query: Query) -> QueryResult {
         | Query::Lookup { .. }
         | Query::Rooms(_)
         | Query::IrcAccess { .. }
+        | Query::IrcServers { .. }
         | Query::Certify { .. } => QueryResult::Request(Bytes::new()),
     }
 }

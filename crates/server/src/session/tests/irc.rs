@@ -5,13 +5,14 @@ use super::fixture::{Server, block_on};
 use crate::hub::Mailbox;
 use crate::irc::bridge::Bridge;
 use crate::irc::history;
+use crate::irc::positions::Position;
 use crate::placement::Destination;
 use crate::session::futile::futile;
 use crate::session::{Output, Query, QueryResult, Session, queries};
 use rand::Rng;
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
-use rustchat_chat::command::{AccountCommand, Command, Register};
+use rustchat_chat::command::{Command, Register};
 use rustchat_chat::ids::{ClusterId, LoginId, Seq, SeqRange};
 use rustchat_chat::message::KIND_TEXT;
 use rustchat_chat::scripts::seeds;
@@ -30,11 +31,13 @@ use tokio::time::Instant;
 
 const NAMES: [&str; 3] = ["alice", "bob", "mallory"];
 const MALLORY: usize = 2;
-const CAPS: &str = "batch labeled-response echo-message message-tags draft/read-marker";
+const CAPS: &str = "batch labeled-response echo-message message-tags draft/read-marker \
+    away-notify extended-join extended-monitor setname";
 const COMMANDS: &str = "JOIN PART KICK MODE TOPIC INVITE NAMES LIST WHO WHOIS WHOWAS NICK AWAY \
-    PRIVMSG NOTICE TAGMSG REDACT BATCH MARKREAD CHATHISTORY HELP ISON USERHOST REGISTER PASS ü";
+    PRIVMSG NOTICE TAGMSG REDACT BATCH MARKREAD CHATHISTORY HELP ISON USERHOST REGISTER PASS ü \
+    MONITOR SETNAME LUSERS";
 const WORDS: &str = "#ops #ops #x #x,#y # alice mallory nobody bob/east * +b -o +imt-v LATEST 9 \
-    timestamp=1970-01-01T00:00:09.000Z msgid=1 %tnr,1 :a\x1b : \x01 \0 é, nickserv";
+    timestamp=1970-01-01T00:00:09.000Z msgid=1 %tnr,1 :a\x1b : \x01 \0 é, nickserv + S +B 0";
 
 fn token(who: usize) -> DeviceToken {
     DeviceToken::new([who as u8 + 1; 16], [7; 32])
@@ -179,8 +182,8 @@ impl<'a> World<'a> {
                     let answer = block_on(history::answer(history, state, user, query));
                     bridge.translator.on_answer(answer.unwrap());
                 }
-                Some(Action::Replayed(device, index)) => {
-                    let command = AccountCommand::Replayed(vec![(device, index)]);
+                Some(Action::Replayed(device, index, gaps)) => {
+                    let command = Position { index, gaps }.command(device);
                     self.submitted.push_back(Command::Account(command));
                 }
                 _ => {}
