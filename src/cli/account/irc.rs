@@ -2,16 +2,18 @@
 
 use super::args::IrcCommand;
 use super::devices::{row, table};
-use super::irc_settings::Settings;
+use super::irc_settings::{Settings, fingerprint};
 use super::log_in;
 use crate::cli::connect::client_config;
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
 use crate::cli::output::print_lines;
 use rustchat_chat::refusal::Refusal;
+use rustchat_chat::text::printable_lines;
 use rustchat_chat::tokens::LABEL_BYTES;
-use rustchat_client::Client;
+use rustchat_client::{Client, ClientError};
 use rustchat_gateways::irc::token::DeviceToken;
-use rustchat_wire::message::NewToken;
+use rustchat_wire::additions::IrcServer;
+use rustchat_wire::message::{IrcAccess, NewToken};
 use serde_json::{Value, json};
 
 /// The result of a subcommand, as text and as JSON.
@@ -20,7 +22,7 @@ struct Report {
     document: Value,
 }
 
-/// Exits with 64 for a name that is taken or unknown, and with 69 if the server has no IRC.
+/// Exits with 64 for a name that is taken or unknown, and with 69 if no server has IRC.
 pub(in crate::cli) async fn run(command: &IrcCommand) -> Outcome {
     let (IrcCommand::Add { args, .. } | IrcCommand::List(args) | IrcCommand::Revoke { args, .. }) =
         command;
@@ -46,11 +48,12 @@ async fn add(client: &Client, user: &str, name: &str, no_replay: bool) -> Result
         )));
     }
     let access = client.irc_access().await?;
-    if access.hosts.is_empty() {
+    let (servers, unknown) = servers(client, &access).await?;
+    let Some(first) = servers.first() else {
         let why = "this server has IRC turned off: an administrator can set irc = \"0.0.0.0:6697\" \
                    in the settings of each server";
         return Err(Failure::text(Kind::Unavailable, why));
-    }
+    };
     if access.tokens.iter().any(|(_, label)| label == name) {
         let why = format!("you have a token {name:?}: choose another name, or revoke it first");
         return Err(Failure::usage(why));
@@ -59,20 +62,51 @@ async fn add(client: &Client, user: &str, name: &str, no_replay: bool) -> Result
     let device = token.device;
     let token_hash = *blake3::hash(&token.secret).as_bytes();
     client.add_token(NewToken { device, token_hash, label: name.to_owned(), no_replay }).await?;
-    let settings = Settings { access: &access, user, token: &token.text() };
+    let settings = Settings { first, servers: &servers, user, token: &token.text() };
+    let hosts = if access.hosts.is_empty() { vec![first.host.clone()] } else { access.hosts };
+    let entry = |server: &IrcServer| {
+        let IrcServer { host, port, tls, .. } = server;
+        json!({ "fingerprint": fingerprint(server, ""), "host": host, "port": port, "tls": tls })
+    };
     let document = json!({
         "device": device.to_string(),
-        "fingerprint": settings.fingerprint(""),
-        "hosts": access.hosts,
+        "fingerprint": fingerprint(first, ""),
+        "hosts": hosts,
         "name": name,
-        "port": access.port,
+        "port": first.port,
         "schema": 1,
-        "tls": access.tls,
+        "servers": servers.iter().map(entry).collect::<Vec<_>>(),
+        "tls": first.tls,
         "token": settings.token,
+        "unknown_hosts": unknown,
         "user": user,
     });
     let title = format!("The token for {name} is shown only now. Use it in one client only.");
-    Ok(Report { text: format!("{title}\n\n{}", settings.text()), document })
+    let mut parts = vec![title];
+    if !unknown.is_empty() {
+        let hosts = unknown.join(", ");
+        parts.push(format!("Not listed, because they are down or of an older version: {hosts}"));
+    }
+    parts.push(settings.text());
+    let lines: Vec<_> = printable_lines(&parts.join("\n\n")).map(String::from).collect();
+    Ok(Report { text: lines.join("\n"), document })
+}
+
+/// The servers that offer IRC, and the hosts of which that is not known. A member that does not say
+/// is taken to have the settings of the answering one, if those can fit it.
+async fn servers(
+    client: &Client,
+    access: &IrcAccess,
+) -> Result<(Vec<IrcServer>, Vec<String>), ClientError> {
+    let (mut servers, mut unknown) = match client.irc_servers().await {
+        Err(ClientError::Refused(Refusal::OldServers)) => (Vec::new(), access.hosts.clone()),
+        answer => answer?,
+    };
+    let IrcAccess { hosts, port, tls, fingerprint, .. } = access;
+    let alike = |host| IrcServer { host, port: *port, tls: *tls, fingerprint: fingerprint.clone() };
+    servers.extend(unknown.extract_if(.., |host| hosts.contains(host)).map(alike));
+    servers.dedup();
+    Ok((servers, unknown))
 }
 
 async fn list(client: &Client) -> Result<Report, Failure> {

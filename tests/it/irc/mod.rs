@@ -185,6 +185,31 @@ fn join_0_parts_every_channel() {
 }
 
 #[test]
+fn irc_add_prints_every_server_that_offers_irc() {
+    let mut cluster = Cluster::of(3);
+    cluster.node(1).start(&[]);
+    up(&mut cluster, 2);
+    let other = format!("{}:7000", cluster.host(3));
+    cluster.node(3).start(&["--irc", &other]);
+    create_ops(&cluster);
+    let alice = cluster.person("alice");
+    alice.register();
+    let alice = alice.known();
+    let (settings, err) = texts(&irc_command(&alice, &["add", "phone"]));
+    assert_eq!(settings.matches("irc+insecure://").count(), 2, "{settings}{err}");
+    for server in [address(&cluster, 2).to_string(), other] {
+        assert!(settings.contains(&format!("irc+insecure://{server}\n")), "{settings}");
+    }
+
+    cluster.kill(3);
+    let (out, err) = texts(&irc_command(&alice, &["add", "laptop", "--json"]));
+    let added: Value = serde_json::from_str(&out).expect(&err);
+    assert_eq!(added["servers"].as_array().unwrap().len(), 1, "{added}");
+    assert_eq!(added["servers"][0]["host"], cluster.host(2).to_string());
+    assert_eq!(added["unknown_hosts"][0], cluster.host(3).to_string());
+}
+
+#[test]
 fn a_password_login_takes_a_free_device_before_it_disconnects_another() {
     let (cluster, _) = start(3);
     Irc::register(address(&cluster, 1), "bob", "");
