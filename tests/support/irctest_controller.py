@@ -23,9 +23,11 @@ from irctest.specifications import Capabilities, OptionalBehaviors
 PROJECT = Path(__file__).resolve().parents[2]
 PROGRAM = os.environ.get("IRCTEST_RUSTCHAT", PROJECT / "target/debug/rustchat")
 PASSWORD = "no-secret"
-CAPABILITIES = """account-tag batch echo-message labeled-response message-tags multi-prefix
-    server-time draft/message-redaction draft/multiline draft/read-marker"""
-BEHAVIORS = "CAP_REQ_MINUS INVITE_LIST MULTI_JOIN MULTI_KICK ELIST_M ELIST_N ELIST_U"
+CAPABILITIES = """account-tag away-notify batch echo-message extended-join extended-monitor
+    labeled-response message-tags multi-prefix server-time setname draft/message-redaction
+    draft/multiline draft/read-marker"""
+BEHAVIORS = """CAP_REQ_MINUS INVITE_LIST MULTI_JOIN MULTI_KICK MULTI_NAMES_COMMAND ELIST_M ELIST_N
+    ELIST_U"""
 
 
 class RustchatController(BaseServerController, DirectoryBasedController):
