@@ -230,6 +230,20 @@ fn a_password_login_takes_a_free_device_before_it_disconnects_another() {
 }
 
 #[test]
+fn simultaneous_password_logins_do_not_disconnect_each_other() {
+    let (cluster, _) = start(1);
+    let at = address(&cluster, 1);
+    Irc::register(at, "bob", "");
+    let mut clients = Vec::from([(); 3].map(|()| Irc::log_in(at, "bob", "secret", "")));
+    // Of two that reach the log together, the second is refused, and a real client would retry.
+    clients.retain_mut(Irc::is_welcomed);
+    assert!(!clients.is_empty());
+    for irc in &mut clients {
+        irc.ask("PING alive", ":alive");
+    }
+}
+
+#[test]
 fn neither_a_mode_nor_an_old_name_opens_a_private_room() {
     let (cluster, _) = start(1);
     let [mut bob, mut eve] =

@@ -75,6 +75,12 @@ impl Irc {
         self.expect(answer)
     }
 
+    /// Reads the answer to a login. False if it was refused.
+    pub(crate) fn is_welcomed(&mut self) -> bool {
+        let first = self.expect(" :");
+        first.contains(" 001 ") || (first.contains(" CAP ") && self.is_welcomed())
+    }
+
     /// Expects `ERROR` with this text, and then the end.
     #[track_caller]
     pub(crate) fn ends(mut self, why: &str) {

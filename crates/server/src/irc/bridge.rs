@@ -3,7 +3,7 @@
 
 use crate::hub::{Mailbox, SessionEvent};
 use crate::presence::Presence;
-use crate::session::{Output, Session, SessionContext};
+use crate::session::{Output, QueryResult, Session, SessionContext};
 use rustchat_chat::event::Event;
 use rustchat_chat::ids::{LogIndex, UserId};
 use rustchat_chat::state::State;
@@ -120,6 +120,16 @@ impl Bridge {
     /// Notes that the session is about to look up all its conversations in the state.
     fn record_scan(&mut self) {
         self.known = self.context.state.read(|r| r.applied);
+    }
+
+    /// Handles the answer to a query of the session.
+    pub(crate) fn on_answer(&mut self, answer: QueryResult, now: Instant) {
+        // The check of a password includes a quorum read, so the state has all earlier logins now.
+        let is_repeated = matches!(answer, QueryResult::Verified(Ok(Some(_))))
+            && self.context.state.read(|r| self.translator.avoid_taken_device(&r.state));
+        if !is_repeated {
+            self.session.on_answer(answer, now);
+        }
     }
 
     /// Executes an action that is for the session, and returns any other.

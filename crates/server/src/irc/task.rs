@@ -129,7 +129,7 @@ impl IrcTask {
                     self.on_written(written.ok());
                 }
                 Some(answer) = self.driver.queries.next(), if translator.has_capacity() => {
-                    self.bridge.session.on_answer(answer, Instant::now());
+                    self.bridge.on_answer(answer, Instant::now());
                 }
                 Some(answer) = OptionFuture::from(self.reading.as_mut()) => self.on_answer(answer),
                 _ = self.driver.mailbox.next(false) => {}

@@ -207,6 +207,23 @@ impl Translator {
         oldest.or(self.login.as_ref().map(|login| login.new_device)).unwrap_or_default()
     }
 
+    /// Begins a password login again if another one has taken its device meanwhile, and a free one
+    /// is left. Returns whether it did.
+    pub fn avoid_taken_device(&mut self, state: &State) -> bool {
+        let attempt = self.login.as_ref().and_then(|login| login.attempt.as_ref());
+        let Some(Attempt { method: Method::Sasl | Method::Pass, token: None, name, .. }) = attempt
+        else {
+            return false;
+        };
+        let device = self.password_device(state, name);
+        if !state.may_be_connected(self.device) || state.may_be_connected(device) {
+            return false;
+        }
+        let attempt = self.login.as_mut().and_then(|login| login.attempt.take());
+        attempt.into_iter().for_each(|attempt| self.begin_attempt(device, attempt));
+        true
+    }
+
     fn begin_attempt(&mut self, device: DeviceId, attempt: Attempt) {
         let Some(login) = &mut self.login else { return };
         login.attempt = Some(attempt);

@@ -237,7 +237,7 @@ impl<'a> World<'a> {
             }
             other => panic!("{other:?} was not asked for by any client"),
         };
-        connection.bridge.session.on_answer(answer, self.now);
+        connection.bridge.on_answer(answer, self.now);
         true
     }
 
