@@ -28,15 +28,16 @@ CAPABILITIES = """account-tag away-notify batch echo-message extended-join exten
     draft/multiline draft/read-marker"""
 BEHAVIORS = """CAP_REQ_MINUS INVITE_LIST MULTI_JOIN MULTI_KICK MULTI_NAMES_COMMAND ELIST_M ELIST_N
     ELIST_U"""
+ISUPPORT = {"CASEMAPPING": "ascii", "PREFIX": "(ov)@+", "UTF8ONLY": None, "WHOX": None}
 
 
 class RustchatController(BaseServerController, DirectoryBasedController):
     software_name = "rustchat"
     supports_sts = False
-    supported_sasl_mechanisms = {"PLAIN"}
+    supported_sasl_mechanisms = frozenset({"PLAIN"})
     capabilities = frozenset(Capabilities(name) for name in CAPABILITIES.split())
     optional_behaviors = frozenset(OptionalBehaviors[name] for name in BEHAVIORS.split())
-    isupport = {"CASEMAPPING": "ascii", "PREFIX": "(ov)@+", "UTF8ONLY": None, "WHOX": None}
+    isupport = ISUPPORT
 
     def run(self, hostname, port, *, password, ssl, websocket_port, **_):
         if password or ssl or websocket_port:
@@ -57,8 +58,8 @@ class RustchatController(BaseServerController, DirectoryBasedController):
         ClientMock.controller = self
 
     def rustchat(self, *words, check=True):
-        options = dict(self.place, input=b"", stdout=subprocess.PIPE, check=check)
-        return subprocess.run([PROGRAM, *words], **options).stdout
+        options = dict(self.place, input=b"", stdout=subprocess.PIPE)
+        return subprocess.run([PROGRAM, *words], check=check, **options).stdout
 
     def wait_for_port(self):
         """Waits until the new cluster has its newest format, and with it rooms."""
@@ -108,9 +109,9 @@ def send_line_with_account(client, line):
     sent = vars(client).setdefault("sent", {})
     is_first = command.upper() in {"NICK", "USER"} - sent.keys()
     sent[command.upper()] = rest
-    if is_first and {"NICK", "USER"} <= sent.keys():
-        if client.controller.add_stand_in(sent["NICK"]):
-            send_line(client, f"PASS {PASSWORD}")
+    is_complete = is_first and {"NICK", "USER"} <= sent.keys()
+    if is_complete and client.controller.add_stand_in(sent["NICK"]):
+        send_line(client, f"PASS {PASSWORD}")
     send_line(client, line)
 
 
