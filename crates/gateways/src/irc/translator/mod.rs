@@ -236,7 +236,10 @@ impl Translator {
     /// Notes that the session has sent everything up to this log index, and has nothing pending.
     /// Returns whether that lets a command continue.
     pub fn on_caught_up(&mut self, index: LogIndex, now: Instant) -> bool {
-        self.keepalive.on_caught_up(index, now);
+        // The client's own messages are not pushed, so their echoes may still be missing.
+        if self.sends.is_empty() {
+            self.keepalive.on_caught_up(index, now);
+        }
         self.on_idle(now)
     }
 
