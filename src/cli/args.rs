@@ -5,19 +5,20 @@ use super::backup::args::BackupArgs;
 use super::bench::args::BenchArgs;
 pub use super::chat_args::ChatArgs;
 use super::config::ConfigArgs;
-pub use super::connect_args::{ConnectArgs, SeekArgs, TargetArgs, TrustArgs};
+pub use super::connect_args::{AdminArgs, ConnectArgs, SeekArgs, TargetArgs, TrustArgs};
 pub use super::dash::DashArgs;
 pub use super::demo::DemoArgs;
 pub use super::events::{EventsArgs, KindName};
 use super::export::ExportArgs;
 use super::keys::KeysArgs;
 use super::operate::args::{
-    DrainArgs, HealthArgs, LeaderArgs, LinkArgs, MemberArgs, RegistrationArgs, VerifyArgs,
+    CallArgs, DrainArgs, HealthArgs, LeaderArgs, LinkArgs, MemberArgs, RegistrationArgs,
 };
 use super::operate::hooks::{BotCommand, HookCommand};
+use super::operate::invitations::InviteArgs;
 use super::operate::room_args::RoomsArgs;
 use super::operate::space::{QuotaArgs, RetentionArgs};
-use super::operate::user_args::{InviteArgs, UserArgs};
+use super::operate::user_args::UserArgs;
 use super::recover::args::RecoverArgs;
 use super::search::SearchArgs;
 use super::selftest::args::SelftestArgs;
@@ -50,9 +51,10 @@ pub enum Command {
     Search(SearchArgs),
     /// Write a conversation to a file, with the cluster's events between its messages
     Export(ExportArgs),
-    /// List your devices, or revoke one
+    /// List your devices, or rename or revoke one
+    #[command(alias = "device")]
     Devices(DevicesArgs),
-    /// Connect your IRC clients: create, list and revoke their tokens
+    /// Connect your IRC clients: add, list and revoke their tokens
     #[command(subcommand)]
     Irc(IrcCommand),
     /// Revoke this device and delete its data on this machine
@@ -63,17 +65,18 @@ pub enum Command {
     Dash(DashArgs),
     /// Print the status of every server
     Status(StatusArgs),
-    /// Check the health of one server, one line per check
+    /// Check the health of this machine's server or of the first one named, one line per check
     Health(HealthArgs),
     /// List the members of the cluster; add, promote and remove servers
+    #[command(alias = "members")]
     Member(MemberArgs),
     /// Show the leader, or transfer leadership to another server
     Leader(LeaderArgs),
     /// Move a server's clients and its leadership to other servers before you stop it
     Drain {
         /// Even if it has the last live copy of some history, which nobody can read once it stops
-        #[arg(long)]
-        force: bool,
+        #[arg(long, alias = "force")]
+        yes: bool,
         #[command(flatten)]
         args: DrainArgs,
     },
@@ -81,28 +84,32 @@ pub enum Command {
     Undrain(DrainArgs),
     /// Show or set who may register: anybody, users with an invitation, or nobody
     Registration(RegistrationArgs),
-    /// Print an invitation code, with which one new user may register
+    /// Add, list and revoke invitation codes, each of which lets one new user register
+    #[command(alias = "invites")]
     Invite(InviteArgs),
-    /// List, disable, rename, export and delete users; reset passwords; name operators
+    /// Add, import, list, disable and delete users; reset passwords; name operators
+    #[command(alias = "users")]
     User(UserArgs),
-    /// List, create, change and archive rooms, and manage their members
+    /// Add, list, change, archive and delete rooms, and manage their members
+    #[command(alias = "room")]
     Rooms(RoomsArgs),
     /// Show or set how long messages are kept, in the cluster or in a room
     Retention(RetentionArgs),
     /// Show or set how much space the messages of a user may take
     Quota(QuotaArgs),
-    /// Create, list and revoke webhooks, by which monitoring and other programs post into a room
-    #[command(subcommand)]
+    /// Add, list and revoke webhooks, by which monitoring and other programs post into a room
+    #[command(subcommand, alias = "hooks")]
     Hook(HookCommand),
-    /// Create a user for a program, with a token instead of a password
-    #[command(subcommand)]
+    /// Add a user for a program, with a token instead of a password
+    #[command(subcommand, alias = "bots")]
     Bot(BotCommand),
     /// List other clusters, and choose which ones to trust
+    #[command(alias = "links")]
     Link(LinkArgs),
     /// Print the history of elections, members, disks and links, and the audit trail
     Events(EventsArgs),
     /// Check that all servers have the same data
-    Verify(VerifyArgs),
+    Verify(CallArgs),
     /// Try it out: three servers on this machine and a chat; removed on exit unless --keep
     Demo(DemoArgs),
     /// Run benchmarks, on temporary servers or on a running cluster
@@ -114,6 +121,7 @@ pub enum Command {
     /// Collect status, events, settings, metrics and logs for a bug report, without secrets
     SupportBundle(SupportBundleArgs),
     /// Create the keys of a cluster and its servers; show which clusters this machine trusts
+    #[command(alias = "key")]
     Keys(KeysArgs),
     /// Print the protocol's descriptors (a protobuf FileDescriptorSet) for other languages
     Proto,

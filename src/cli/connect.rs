@@ -1,8 +1,7 @@
 //! Turns command line options into what the client library needs: names, addresses, passwords and
 //! cluster keys.
 
-use super::connect_args::{ConnectArgs, SeekArgs, TargetArgs, TrustArgs};
-use super::installed::{Machine, named_file};
+use super::connect_args::{ConnectArgs, TrustArgs};
 use super::outcome::{Failure, Kind};
 use super::output::warn;
 use crate::config::chat_settings::ChatSettings;
@@ -11,13 +10,11 @@ use rustchat_chat::ids::ClusterId;
 use rustchat_chat::name::UserName;
 use rustchat_chat::text::printable;
 use rustchat_client::device::Device;
-use rustchat_client::security::Pins;
-use rustchat_client::{Account, ClientConfig, ClientError, Finding, stand_in, status};
+use rustchat_client::{Account, ClientConfig, ClientError, Finding, stand_in};
 use rustchat_net::dns as names;
 use rustchat_net::dns::NoAddress;
 use rustchat_net::security::Security;
-use rustchat_net::tls::{self, Fingerprint, KeysError};
-use rustchat_wire::message::host_port;
+use rustchat_net::tls::Fingerprint;
 use std::io::{self, BufRead, IsTerminal, Write};
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
@@ -155,23 +152,6 @@ impl TrustArgs {
     #[must_use]
     pub const fn security(&self) -> Security {
         Security { plain: self.insecure_plain, expected: self.fingerprint, trust_new: false }
-    }
-
-    /// Like [`Self::security`], for administrators: if no key is given, expects the cluster whose
-    /// keys are stored beside `nodes.conf`.
-    pub(crate) fn of_operator(&self, nodes: Option<&Path>) -> Result<Security, Failure> {
-        let machine = Machine::find(nodes)?;
-        let plain = self.insecure_plain || (machine.is_plain() && self.fingerprint.is_none());
-        let given = Security { plain, ..self.security() };
-        if given.plain || given.expected.is_some() {
-            return Ok(given);
-        }
-        let Some(keys) = machine.keys() else { return Ok(given) };
-        match tls::authority_of(&keys) {
-            Ok(key) => Ok(given.expecting(Some(key))),
-            Err(KeysError::Missing(_)) => Ok(given),
-            Err(why) => Err(why.into()),
-        }
     }
 }
 
@@ -337,70 +317,6 @@ pub(super) async fn ask(question: String, again: Option<&'static str>) -> Result
         _ => why.into(),
     })?;
     password.ok_or_else(|| Failure::usage("the two passwords differ"))
-}
-
-impl TargetArgs {
-    pub fn security(&self) -> Result<Security, Failure> {
-        // A server that is named by its address need not belong to the installed cluster.
-        if !self.node.is_empty() && named_file(self.nodes.as_deref()).is_none() {
-            return Ok(self.trust.security());
-        }
-        self.trust.of_operator(self.nodes.as_deref())
-    }
-}
-
-/// Client addresses of the servers that `status` and `dash` ask, as `host:port`: from `--node`,
-/// else those that this [`Machine`] knows.
-pub(super) fn targets(args: &TargetArgs) -> Result<Vec<String>, Failure> {
-    if !args.node.is_empty() {
-        return Ok(args.node.clone());
-    }
-    let nodes = Machine::find(args.nodes.as_deref())?.nodes()?;
-    Ok(nodes.nodes.iter().map(|n| host_port(&n.host, n.client)).collect())
-}
-
-/// Like [`targets`]. If neither an option nor a file names a server, finds a cluster on the
-/// network.
-///
-/// # Errors
-///
-/// Several clusters answer, or the named one does not.
-pub(super) async fn find_targets(
-    args: &TargetArgs,
-    seek: &SeekArgs,
-) -> Result<(Vec<String>, Security), Failure> {
-    let is_installed = || -> Result<bool, Failure> {
-        let machine = Machine::find(None)?;
-        let nodes = machine.nodes()?;
-        let is_meant = seek.cluster.as_ref().is_none_or(|name| *name == nodes.cluster);
-        Ok(machine.settings.is_some() && is_meant)
-    };
-    if !args.node.is_empty() || named_file(args.nodes.as_deref()).is_some() || is_installed()? {
-        return Ok((targets(args)?, args.security()?));
-    }
-    let security = args.trust.security().expecting(known_key(seek.cluster.as_deref()));
-    let found = status::discover(seek.discovery, seek.cluster.as_deref(), security).await?;
-    if !found.is_empty() {
-        return Ok((found, security));
-    }
-    match &seek.cluster {
-        None => Ok((targets(args)?, security)),
-        Some(name) => {
-            let text = format!(
-                "no leader of cluster {name} answers on this network: name a server with --node, or \
-                 a file with --nodes"
-            );
-            Err(Failure::text(Kind::Unavailable, text))
-        }
-    }
-}
-
-/// The key under which this user's clients know the cluster of this name, if any.
-fn known_key(cluster: Option<&str>) -> Option<Fingerprint> {
-    let state = std::env::var_os("RUSTCHAT_STATE").map(PathBuf::from);
-    let state = state.or_else(|| config::dirs::state().ok())?;
-    let pins = Pins::load(Some(&state)).ok()?;
-    pins.named(cluster?).next()
 }
 
 /// The user who chatted last on this machine.

@@ -1,15 +1,14 @@
 //! `rustchat dash`: the administrator's dashboard, or one plain frame of it if there is no
 //! terminal.
 
-use super::connect::find_targets;
-use super::connect_args::{SeekArgs, TargetArgs};
+use super::connect_args::{AdminArgs, SeekArgs, TargetArgs};
 use super::operate::api::{log_in, send_order};
-use super::operate::args::{AdminArgs, OperatorArgs};
 use super::outcome::{End, Failure, Kind, Outcome};
 use super::output::output;
 use super::status::end;
+use super::targets::find_targets;
 use crate::{config, telemetry};
-use clap::Args;
+use clap::{Arg, Args};
 use rustchat_server::admin::api::cluster::{OrderKind, OrderRequest};
 use rustchat_tui::dash::admin::{Action, ActionRunner};
 use rustchat_tui::dash::record::{Round, read_all};
@@ -26,6 +25,7 @@ const ANSWER_TIMEOUT: Duration = Duration::from_secs(2);
 const COLUMNS: usize = 120;
 
 #[derive(Clone, Debug, Args)]
+#[command(mut_arg("admin", allows_changes))]
 pub struct DashArgs {
     #[command(flatten)]
     pub target: TargetArgs,
@@ -34,21 +34,24 @@ pub struct DashArgs {
     /// Print one plain frame and exit with the same codes as `status`
     #[arg(long)]
     pub once: bool,
-    /// Allow changes: T transfer, D drain, M promote, X remove; each asks for confirmation. Changes
-    /// go to this admin address of a server on this machine [default: from nodes.conf]
-    #[arg(long, value_name = "HOST:PORT", num_args = 0..=1, conflicts_with_all = ["once", "replay"])]
-    pub admin: Option<Option<String>>,
     /// Record all answers in this new file, one JSON object per line
     #[arg(long, value_name = "FILE", conflicts_with_all = ["once", "replay"])]
     pub record: Option<PathBuf>,
     /// Replay a recorded file instead of asking servers; with --once, print its last frame
-    #[arg(long, value_name = "FILE", conflicts_with_all = ["node", "nodes"])]
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["node", "nodes", "server"])]
     pub replay: Option<PathBuf>,
     /// Colour theme: auto, dark, light, mono or plain [default: what suits the terminal]
     #[arg(long, value_name = "THEME", env = "RUSTCHAT_THEME")]
     pub theme: Option<String>,
-    #[command(flatten)]
-    pub operator: OperatorArgs,
+}
+
+/// Here `--admin` is also a switch. Without an address, its value is empty.
+fn allows_changes(admin: Arg) -> Arg {
+    let help = "Allow changes: T transfer, D drain, M promote, X remove; each asks for \
+                confirmation. Without --operator, they go to this admin port [default: from \
+                nodes.conf]";
+    let admin = admin.help(help).help_heading(None::<&str>).conflicts_with_all(["once", "replay"]);
+    admin.num_args(0..=1).default_missing_value("")
 }
 
 /// Shows the dashboard until the user quits, or prints it once.
@@ -59,16 +62,14 @@ pub(super) async fn run(args: &DashArgs) -> Outcome {
         return print(&dash::replayed(rounds));
     }
     let (addresses, security) = match replay {
-        Some(_) => (Vec::new(), args.target.security()?),
-        None => find_targets(&args.operator.target(&args.target), &args.seek).await?,
+        Some(_) => (Vec::new(), args.target.target()?.security()?),
+        None => find_targets(&args.target, &args.seek).await?,
     };
     if once {
         return print(&dash::ask(addresses, ANSWER_TIMEOUT, security).await);
     }
-    let act = match &args.admin {
-        Some(address) => Some(admin(args, address.as_deref()).await?),
-        None => None,
-    };
+    let to = &args.target.admin;
+    let act = if to.admin.is_empty() { None } else { Some(admin(to.clone()).await?) };
     let setup = Setup {
         addresses,
         security,
@@ -85,9 +86,11 @@ pub(super) async fn run(args: &DashArgs) -> Outcome {
 }
 
 /// Sends changes to a server. An operator logs in now, while the terminal can still ask.
-async fn admin(args: &DashArgs, address: Option<&str>) -> Result<ActionRunner, Failure> {
-    let admin = address.into_iter().map(str::to_owned).collect();
-    let to = AdminArgs { admin, nodes: args.target.nodes.clone(), operator: args.operator.clone() };
+async fn admin(mut to: AdminArgs) -> Result<ActionRunner, Failure> {
+    to.admin.retain(|address| !address.is_empty());
+    if to.operator.is_none() {
+        to.server.clear();
+    }
     log_in(&to).await?;
     Ok(Arc::new(move |action| {
         let to = to.clone();

@@ -1,14 +1,13 @@
 //! `rustchat events`: merges the events of all servers into one history. Administrators also get
 //! the audit trail. Works without a leader.
 
-use super::connect::find_targets;
 use super::connect_args::{SeekArgs, TargetArgs};
 use super::installed::Machine;
-use super::operate::args::{AdminArgs, OperatorArgs};
 use super::operate::audit::AuditReader;
 use super::outcome::{End, Failure, Kind, Outcome};
 use super::output::reader_closed;
 use super::signals::Signals;
+use super::targets::find_targets;
 use crate::config::SINGLE_CLIENT_PORT;
 use clap::Args;
 use futures::future::join_all;
@@ -55,14 +54,9 @@ pub struct EventsArgs {
     /// Only events of these kinds [default: all]
     #[arg(long, value_name = "KIND", value_enum, value_delimiter = ',')]
     pub kind: Vec<KindName>,
-    /// Admin address of a server on this machine, for the audit trail [default: from nodes.conf]
-    #[arg(long, value_name = "HOST:PORT")]
-    pub admin: Vec<String>,
-    #[command(flatten)]
-    pub operator: OperatorArgs,
-    /// How long to wait for the answer of a server
-    #[arg(long, value_name = "TIME", default_value = "2s", value_parser = duration)]
-    pub timeout: Duration,
+    /// Time limit for the answer of a server
+    #[arg(long, alias = "timeout", value_name = "TIME", default_value = "2s", value_parser = duration)]
+    pub within: Duration,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
@@ -89,9 +83,9 @@ pub enum KindName {
 /// events that only they know are missing.
 pub(super) async fn run(args: &EventsArgs) -> Outcome {
     let mut signals = Signals::new()?;
-    let (targets, security) = find_targets(&args.operator.target(&args.target), &args.seek).await?;
+    let (targets, security) = find_targets(&args.target, &args.seek).await?;
     let rows = tokio::select! {
-        rows = ask_all(targets, args.timeout, Some(0), security) => rows,
+        rows = ask_all(targets, args.within, Some(0), security) => rows,
         () = signals.next() => return Ok(End::Done),
     };
     let mut timeline = Timeline::of_whole_past();
@@ -100,7 +94,7 @@ pub(super) async fn run(args: &EventsArgs) -> Outcome {
     }
     if let Some(since) = args.since {
         tokio::select! {
-            () = read_back(&rows, &mut timeline, ago(since), args.timeout, security) => {}
+            () = read_back(&rows, &mut timeline, ago(since), args.within, security) => {}
             () = signals.next() => return Ok(End::Done),
         }
     }
@@ -151,7 +145,7 @@ async fn follow(
         }
         let questions = node_ids.iter().map(|(addr, node_id)| {
             let after = node_id.and_then(|node_id| timeline.last_id(node_id)).unwrap_or(0);
-            ask(addr.clone(), args.timeout, Some(after), security)
+            ask(addr.clone(), args.within, Some(after), security)
         });
         let rows = tokio::select! {
             rows = join_all(questions) => rows,
@@ -199,19 +193,18 @@ impl AuditTrail {
     async fn open(args: &EventsArgs, rows: &[NodeReport]) -> Result<Self, Failure> {
         let kinds = [EventKind::Admin, EventKind::Login, EventKind::Refused];
         let is_selected = kinds.into_iter().any(|kind| selects(&args.kind, Some(kind)));
-        let is_named = args.operator.operator.is_some() || !args.admin.is_empty();
+        let is_named = args.target.admin.operator.is_some() || !args.target.admin.admin.is_empty();
         let is_required = is_selected && (is_named || !args.kind.is_empty());
         let mut trail = Self { reader: None, is_required, missing: BTreeSet::new() };
         if is_required || (is_selected && may_run_here(args, rows)) {
-            let mut operator = args.operator.clone();
-            if operator.server.is_empty() {
+            let mut admin = args.target.admin.clone();
+            if admin.operator.is_none() {
+                admin.server.clear();
+            } else if admin.target()?.servers.is_empty() {
                 let up = rows.iter().filter(|row| row.fresh().is_some());
-                operator.server = up.map(|row| row.addr.clone()).collect();
+                admin.server = up.map(|row| row.addr.clone()).collect();
             }
-            operator.server_fingerprint = operator.target(&args.target).trust.fingerprint;
-            let admin =
-                AdminArgs { admin: args.admin.clone(), nodes: args.target.nodes.clone(), operator };
-            let timeout = if is_required { args.timeout.max(AUDIT_TIMEOUT) } else { args.timeout };
+            let timeout = if is_required { args.within.max(AUDIT_TIMEOUT) } else { args.within };
             let reader =
                 AuditReader::new(admin, ago(args.since.unwrap_or(AUDIT_SINCE)), timeout).await;
             trail.reader = if is_required { Some(reader?) } else { reader.ok() };
@@ -251,9 +244,10 @@ impl AuditTrail {
 
 /// Whether this machine may have a server of the cluster.
 fn may_run_here(args: &EventsArgs, rows: &[NodeReport]) -> bool {
-    let has_file = Machine::find(args.target.nodes.as_deref()).is_ok_and(|own| own.file.is_some());
+    let has_file =
+        Machine::find(args.target.admin.nodes.as_deref()).is_ok_and(|own| own.file.is_some());
     let single = format!("127.0.0.1:{SINGLE_CLIENT_PORT}");
-    args.target.node.is_empty() && (has_file || rows.iter().any(|row| row.addr == single))
+    !args.target.names_a_server() && (has_file || rows.iter().any(|row| row.addr == single))
 }
 
 /// The current time minus `time`, in milliseconds of UNIX time.

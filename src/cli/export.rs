@@ -35,8 +35,11 @@ pub struct ExportArgs {
     /// How to write the timeline
     #[arg(long, value_enum, default_value_t = FormatName::Markdown)]
     pub format: FormatName,
+    /// The same as --format json
+    #[arg(long, conflicts_with = "format")]
+    pub json: bool,
     /// Write to this new file [default: standard output]
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, alias = "out", value_name = "FILE")]
     pub output: Option<PathBuf>,
 }
 
@@ -59,6 +62,7 @@ pub(super) async fn run(args: &ExportArgs) -> Outcome {
         return Err(Failure::usage("--since must be earlier than --until"));
     }
     let format = match args.format {
+        _ if args.json => Format::Json,
         FormatName::Markdown => Format::Markdown,
         FormatName::Json => Format::Json,
         FormatName::Text => Format::Text,

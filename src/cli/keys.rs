@@ -3,6 +3,7 @@
 
 use super::connect_args::node_id_parser;
 use super::installed::{Machine, named_file};
+use super::operate::print;
 use super::outcome::{End, Failure, Kind, Outcome};
 use super::output::output;
 use crate::config;
@@ -12,9 +13,11 @@ use rustchat_chat::ids::{ClusterId, NodeId};
 use rustchat_chat::text::printable;
 use rustchat_client::security::Pins;
 use rustchat_net::tls::{self, Identity, KeysError, NodeKeys, Validity};
+use serde_json::json;
 use std::io::{ErrorKind, Write};
 use std::os::unix::fs::{MetadataExt, lchown};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::time::SystemTime;
 
 #[derive(Clone, Debug, Args)]
@@ -44,8 +47,9 @@ pub enum KeysCommand {
         #[arg(long, value_name = "NAME")]
         cluster: Option<String>,
     },
-    /// Create the key of one more server
-    Node {
+    /// Add the key of one more server, or renew one
+    #[command(aliases = ["node", "create"])]
+    Add {
         /// Node ID of the server
         #[arg(value_name = "ID", value_parser = node_id_parser())]
         node_id: NodeId,
@@ -57,7 +61,11 @@ pub enum KeysCommand {
     },
     /// Print the cluster's fingerprint, when its servers' keys expire, and the clusters that
     /// clients on this machine trust
+    #[command(alias = "list")]
     Show {
+        /// Print one JSON document
+        #[arg(long)]
+        json: bool,
         #[command(flatten)]
         key_dir: KeyDirArgs,
         /// Directory with the clients' data [default: the user's state directory]
@@ -77,8 +85,8 @@ pub enum KeysCommand {
 pub(super) fn run(command: &KeysCommand) -> Outcome {
     match command {
         KeysCommand::Init { key_dir, cluster } => init(key_dir, cluster.as_deref()),
-        KeysCommand::Node { node_id, renew, key_dir } => node(*node_id, *renew, key_dir),
-        KeysCommand::Show { key_dir, state } => show(key_dir, state.as_deref()),
+        KeysCommand::Add { node_id, renew, key_dir } => node(*node_id, *renew, key_dir),
+        KeysCommand::Show { json, key_dir, state } => show(key_dir, state.as_deref(), *json),
         KeysCommand::Forget { which, state } => forget(which, state.as_deref()),
     }
 }
@@ -132,7 +140,7 @@ fn init(key_dir: &KeyDirArgs, cluster: Option<&str>) -> Outcome {
     }
     if !new && created == 0 {
         return Err(Failure::usage(format!(
-            "{} exists already, and no key is missing. `rustchat keys node ID` makes the key of \
+            "{} exists already, and no key is missing. `rustchat keys add ID` makes the key of \
              one more server",
             dir.join("cluster.key").display()
         )));
@@ -214,44 +222,51 @@ fn node(node_id: NodeId, renew: bool, key_dir: &KeyDirArgs) -> Outcome {
     print(&[format!("{}: for server {node_id}", created.display())])
 }
 
-fn show(key_dir: &KeyDirArgs, state: Option<&Path>) -> Outcome {
+fn show(key_dir: &KeyDirArgs, state: Option<&Path>, as_json: bool) -> Outcome {
     let dir = key_dir.dir()?;
-    let mut out = output();
-    let mut found = false;
-    match tls::authority_of(&dir) {
-        Ok(key) => {
-            found = true;
-            writeln!(out, "{}: key {key}", dir.display())?;
-            for node_id in (1..=rustchat_chat::limits::MAX_NODE_ID).map(NodeId) {
-                let file = tls::node_file(&dir, node_id);
-                if file.is_file() {
-                    let state = match Identity::load(&file, node_id) {
-                        Err(KeysError::Io { error, .. })
-                            if error.kind() == ErrorKind::PermissionDenied =>
-                        {
-                            "only its owner can read the key".to_owned()
-                        }
-                        loaded => validity(&loaded?.keys(), node_id),
-                    };
-                    writeln!(out, "  server {node_id}: {state}")?;
-                }
-            }
-        }
-        Err(KeysError::Missing(_)) => {}
+    let key = match tls::authority_of(&dir) {
+        Ok(key) => Some(key.to_string()),
+        Err(KeysError::Missing(_)) => None,
         Err(why) => return Err(why.into()),
+    };
+    let mut lines = Vec::from_iter(key.iter().map(|key| format!("{}: key {key}", dir.display())));
+    let mut servers = Vec::new();
+    let node_ids = (1..=rustchat_chat::limits::MAX_NODE_ID).map(NodeId);
+    for node_id in node_ids.filter(|id| key.is_some() && tls::node_file(&dir, *id).is_file()) {
+        let keys = server_keys(&dir, node_id)?;
+        let unreadable = || "only its owner can read the key".to_owned();
+        let text = keys.as_ref().map_or_else(unreadable, |keys| validity(keys, node_id));
+        lines.push(format!("  server {node_id}: {text}"));
+        servers.push(json!({
+            "id": node_id.to_string(),
+            "valid": keys.as_ref().map(|keys| keys.validity(SystemTime::now()) == Validity::Valid),
+            "valid_until": keys.as_ref().map(|keys| keys.last_valid_day().to_string()),
+        }));
     }
+    let mut trusted = Vec::new();
     for pin in pins(state)?.all() {
-        found = true;
-        writeln!(out, "trusted: {} ({}) key {}", printable(&pin.name), pin.cluster, pin.key)?;
+        lines.push(format!("trusted: {} ({}) key {}", printable(&pin.name), pin.cluster, pin.key));
+        let id = pin.cluster.to_string();
+        trusted.push(json!({ "name": pin.name, "cluster": id, "key": pin.key.to_string() }));
     }
-    if !found {
-        writeln!(
-            out,
-            "no keys in {}, and clients on this machine trust no cluster yet",
+    if lines.is_empty() {
+        lines.push(format!(
+            "no keys in {}, and clients on this machine trust no cluster yet. Run this on a \
+             server, or name the directory with --keys",
             dir.display()
-        )?;
+        ));
     }
-    Ok(End::Done)
+    let dir = dir.to_string_lossy();
+    let document = json!({ "dir": dir, "key": key, "servers": servers, "trusted": trusted });
+    print::print(as_json, &document, &lines.join("\n"))
+}
+
+/// `None` if this user may not read them.
+fn server_keys(dir: &Path, node_id: NodeId) -> Result<Option<Arc<NodeKeys>>, Failure> {
+    match Identity::load(&tls::node_file(dir, node_id), node_id) {
+        Err(KeysError::Io { error, .. }) if error.kind() == ErrorKind::PermissionDenied => Ok(None),
+        loaded => Ok(Some(loaded?.keys())),
+    }
 }
 
 fn forget(which: &str, state: Option<&Path>) -> Outcome {
@@ -281,7 +296,7 @@ fn validity(keys: &NodeKeys, node_id: NodeId) -> String {
         Validity::Valid => format!("valid until {until}"),
         Validity::NotYet => format!("NOT VALID YET: valid from {from}, until {until}"),
         Validity::Expired => {
-            format!("EXPIRED: valid until {until}; renew it with `keys node {node_id} --renew`")
+            format!("EXPIRED: valid until {until}; renew it with `keys add {node_id} --renew`")
         }
     }
 }

@@ -2,6 +2,7 @@
 //! line, so that they are never out of date.
 
 use super::args::{Cli, CompletionsArgs, ManArgs};
+use super::help;
 use super::outcome::{End, Failure, Kind, Outcome};
 use super::output::output;
 use clap::{Command, CommandFactory};
@@ -18,7 +19,7 @@ pub(super) fn completions(args: &CompletionsArgs) -> Outcome {
 }
 
 pub(super) fn pages(args: &ManArgs) -> Outcome {
-    let mut command = Cli::command();
+    let mut command = help::with_examples(Cli::command());
     command.build();
     match &args.dir {
         None => clap_mangen::Man::new(command).render(&mut output())?,
@@ -57,7 +58,7 @@ mod tests {
     /// All commands and subcommands, such as `store-check`.
     fn commands(command: &Command, above: &str) -> Vec<String> {
         let mut found = Vec::new();
-        for sub in command.get_subcommands().filter(|sub| sub.get_name() != "help") {
+        for sub in command.get_subcommands().filter(|sub| !sub.is_hide_set()) {
             let name = format!("{above}{}", sub.get_name());
             found.extend(commands(sub, &format!("{name}-")));
             found.push(name);

@@ -2,6 +2,7 @@
 //! command.
 
 pub mod args;
+pub mod help;
 pub mod outcome;
 pub(crate) mod proto;
 pub mod usage;
@@ -53,6 +54,7 @@ mod store;
 mod support_bundle;
 mod systemd;
 mod tail;
+mod targets;
 mod unit;
 
 use args::Command;
@@ -89,7 +91,7 @@ fn execute(command: Command) -> Outcome {
         Command::Health(args) => wait_for(operate::show::health(&args)),
         Command::Member(args) => wait_for(operate::members::member(&args.command)),
         Command::Leader(args) => wait_for(operate::members::leader(&args.command)),
-        Command::Drain { args, force } => wait_for(operate::members::drain(&args, force)),
+        Command::Drain { args, yes } => wait_for(operate::members::drain(&args, yes)),
         Command::Undrain(args) => wait_for(operate::members::undrain(&args)),
         Command::Keys(args) => keys::run(&args.command),
         Command::Registration(args) => wait_for(operate::registration::registration(&args)),
@@ -100,7 +102,7 @@ fn execute(command: Command) -> Outcome {
         Command::Quota(args) => wait_for(operate::space::quota(&args)),
         Command::Link(args) => wait_for(operate::links::link(&args.command)),
         Command::User(args) => wait_for(operate::users::user(&args.command)),
-        Command::Invite(args) => wait_for(operate::registration::invite(&args)),
+        Command::Invite(args) => wait_for(operate::invitations::invite(&args)),
         Command::Setup(args) => setup::run(&args),
         Command::Selftest(args) => selftest::run(&args),
         Command::SupportBundle(args) => wait_for(support_bundle::collect::run(&args)),

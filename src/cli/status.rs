@@ -1,11 +1,11 @@
 //! `rustchat status`: asks every server and prints the state of the cluster: once, repeatedly, or
 //! when a condition is met. Works without a leader.
 
-use super::connect::find_targets;
 use super::connect_args::{SeekArgs, TargetArgs};
 use super::outcome::{End, Failure, Kind, Outcome};
 use super::output::reader_closed;
 use super::signals::Signals;
+use super::targets::find_targets;
 use clap::Args;
 use rustchat_chat::ids::LogIndex;
 use rustchat_chat::text::printable_json;
@@ -24,6 +24,8 @@ use std::pin::pin;
 use std::time::Duration;
 use tokio::time::Instant;
 
+const ANSWER_TIME: Duration = Duration::from_secs(2);
+const WAIT_TIME: Duration = Duration::from_secs(60);
 /// Interval of `--watch`.
 const WATCH_INTERVAL: Duration = Duration::from_secs(1);
 /// Poll interval of `--wait`.
@@ -40,9 +42,9 @@ pub struct StatusArgs {
     /// Print one JSON document
     #[arg(long)]
     pub json: bool,
-    /// How long to wait for the answer of a server
-    #[arg(long, value_name = "TIME", default_value = "2s", value_parser = duration)]
-    pub timeout: Duration,
+    /// How long to wait for the answer of a server [default: 2s]
+    #[arg(long, value_name = "TIME", value_parser = duration, hide = true)]
+    pub timeout: Option<Duration>,
     /// Print again every second until interrupted; with --json, one document per line
     #[arg(long, conflicts_with = "wait")]
     pub watch: bool,
@@ -50,9 +52,17 @@ pub struct StatusArgs {
     /// copies and does not move), or applied=N (by every voter)
     #[arg(long, value_name = "WHAT", value_parser = goal)]
     pub wait: Option<Goal>,
-    /// Time limit for --wait; when it is over, the exit code is 75
-    #[arg(long, value_name = "TIME", default_value = "1m", value_parser = duration, requires = "wait")]
-    pub within: Duration,
+    /// Time limit for the servers' answers [default: 2s], or for --wait, which then exits with 75
+    /// [default: 1m]
+    #[arg(long, value_name = "TIME", value_parser = duration)]
+    pub within: Option<Duration>,
+}
+
+impl StatusArgs {
+    fn answer_time(&self) -> Duration {
+        let within = if self.wait.is_some() { None } else { self.within };
+        self.timeout.or(within).unwrap_or(ANSWER_TIME)
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -88,7 +98,7 @@ pub(super) async fn run(args: &StatusArgs) -> Outcome {
     if args.watch {
         return watch(args, targets, security).await;
     }
-    let rows = ask_all(targets, args.timeout, None, security).await;
+    let rows = ask_all(targets, args.answer_time(), None, security).await;
     let judgement = judge(&rows);
     print(args, &rows, &judgement)?;
     Ok(end(judgement.verdict))
@@ -105,7 +115,7 @@ async fn watch(args: &StatusArgs, targets: Vec<String>, security: Security) -> O
     loop {
         let look = async {
             every.tick().await;
-            ask_all(targets.clone(), args.timeout, None, security).await
+            ask_all(targets.clone(), args.answer_time(), None, security).await
         };
         let rows = tokio::select! {
             rows = look => rows,
@@ -125,10 +135,11 @@ async fn watch(args: &StatusArgs, targets: Vec<String>, security: Security) -> O
 
 /// Polls until the goal is reached, then prints the status.
 async fn wait(args: &StatusArgs, targets: Vec<String>, security: Security, goal: Goal) -> Outcome {
-    let until = Instant::now() + args.within;
+    let within = args.within.unwrap_or(WAIT_TIME);
+    let until = Instant::now() + within;
     loop {
         let remaining = until.saturating_duration_since(Instant::now());
-        let time_limit = args.timeout.min(remaining.max(POLL_INTERVAL));
+        let time_limit = args.answer_time().min(remaining.max(POLL_INTERVAL));
         let rows = ask_all(targets.clone(), time_limit, None, security).await;
         let judgement = judge(&rows);
         if is_reached(goal, &rows, &judgement) {
@@ -137,7 +148,7 @@ async fn wait(args: &StatusArgs, targets: Vec<String>, security: Security, goal:
         }
         if Instant::now() + POLL_INTERVAL >= until {
             print(args, &rows, &judgement)?;
-            return Err(Failure::text(Kind::Again, missed(goal, args.within, &judgement)));
+            return Err(Failure::text(Kind::Again, missed(goal, within, &judgement)));
         }
         tokio::time::sleep(POLL_INTERVAL).await;
     }

@@ -1,6 +1,7 @@
 //! Errors in the command line, without the secrets that its arguments may hold.
 
 use super::args::Cli;
+use super::help;
 use crate::config::secrets::{self, HIDDEN};
 use clap::Parser;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
@@ -15,9 +16,13 @@ const PASSWORD_COMMANDS: [&str; 2] = ["passwd", "reset-password"];
 /// The text to print instead of running a command: a mistake, the help or the version.
 pub fn parse(words: &[OsString]) -> Result<Cli, clap::Error> {
     let error = match Cli::try_parse_from(words) {
-        Err(error) if error.use_stderr() => error,
-        parsed => return parsed,
+        Ok(cli) => return Ok(cli),
+        // Only now is the help put together, which a command that runs does not need.
+        Err(error) => help::command().try_get_matches_from(words).err().unwrap_or(error),
     };
+    if !error.use_stderr() {
+        return Err(error);
+    }
     let typed: Vec<String> = words.iter().map(|word| word.display().to_string()).collect();
     let masked = masked(&typed, stray_password(&typed, &error));
     if masked == typed {

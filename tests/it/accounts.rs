@@ -113,7 +113,7 @@ fn a_revoked_device_is_disconnected_and_needs_the_password_again(stores: Stores)
     assert_eq!(this.iter().filter(|this| **this).count(), 1, "{all:?}");
     assert_eq!((all.len(), all.iter().filter(|d| d["revoked"] == false).count()), (2, 2));
     cluster.newest_format();
-    account(&cluster, &alice, 0, &["devices", "--rename", "abab", "old laptop"]);
+    account(&cluster, &alice, 0, &["devices", "rename", "abab", "old laptop"]);
     assert!(devices(&cluster, &alice).iter().any(|device| device["name"] == "old laptop"));
     account(&cluster, &alice, 64, &["devices", "--revoke", "ff00"]);
     let printed = account(&cluster, &alice, 0, &["devices", "--revoke", "abab"]);

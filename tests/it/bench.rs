@@ -2,7 +2,7 @@
 //! up, the exit code must match the verdict, and nothing may be left behind. Speed does not matter
 //! here.
 
-use crate::harness::{program, texts};
+use crate::harness::{help, program, texts};
 use serde_json::Value;
 use std::process::Stdio;
 use tempfile::TempDir;
@@ -26,6 +26,12 @@ fn report(words: &[&str]) -> (Option<i32>, Value) {
     let (code, out, err) = bench(&[words, &["--json"][..]].concat());
     let report = serde_json::from_str(&out);
     (code, report.unwrap_or_else(|why| panic!("{words:?}: {why}\n{out}{err}")))
+}
+
+/// The report of the example in a job's help, with more options.
+fn example(job: &str, more: &[&str]) -> (Option<i32>, Value) {
+    let [line] = <[String; 1]>::try_from(help::examples(&format!("bench {job}"))).unwrap();
+    report(&line.split(' ').skip(2).chain(more.iter().copied()).collect::<Vec<_>>())
 }
 
 fn number(report: &Value, field: &str) -> f64 {
@@ -59,11 +65,11 @@ fn adds_up(report: &Value, messages: u64, deliveries: u64) {
 
 #[test]
 fn one_sender_and_one_receiver() {
-    let (code, stream) = report(&["stream", "--messages", "200"]);
+    let (code, stream) = example("stream", &[]);
     assert_eq!((code, &stream["job"], &stream["tls"]), (Some(0), &"stream".into(), &true.into()));
     assert_eq!(stream["window"], 4096);
     adds_up(&stream, 200, 200);
-    let (code, latency) = report(&["latency", "--messages", "30", "--insecure-plain"]);
+    let (code, latency) = example("latency", &[]);
     assert_eq!((code, &latency["job"]), (Some(0), &"latency".into()));
     assert_eq!((&latency["window"], &latency["tls"]), (&1.into(), &false.into()));
     adds_up(&latency, 30, 30);
@@ -71,8 +77,7 @@ fn one_sender_and_one_receiver() {
 
 #[test]
 fn messages_at_a_rate_take_the_time_that_was_planned() {
-    let words = ["rate", "--messages", "200", "--rate", "400", "--insecure-plain"];
-    let (code, rate) = report(&words);
+    let (code, rate) = example("rate", &["--insecure-plain"]);
     assert_eq!((code, &rate["job"], &rate["rate"]), (Some(0), &"rate".into(), &400.into()));
     adds_up(&rate, 200, 200);
     // The last message is due after 199/400 s, and cannot be acknowledged before.
@@ -81,20 +86,17 @@ fn messages_at_a_rate_take_the_time_that_was_planned() {
 
 #[test]
 fn many_pairs_share_the_messages_and_every_device_gets_all() {
-    let words = ["pairs", "--pairs", "5", "--messages", "203", "--insecure-plain"];
-    let (code, pairs) = report(&words);
+    let (code, pairs) = example("pairs", &["--insecure-plain"]);
     assert_eq!((code, &pairs["job"], &pairs["pairs"]), (Some(0), &"pairs".into(), &5.into()));
     adds_up(&pairs, 203, 203);
-    let words = ["fanout", "--devices", "4", "--messages", "50", "--insecure-plain"];
-    let (code, fanout) = report(&words);
+    let (code, fanout) = example("fanout", &["--insecure-plain"]);
     assert_eq!((code, &fanout["job"], &fanout["devices"]), (Some(0), &"fanout".into(), &4.into()));
     adds_up(&fanout, 50, 200);
 }
 
 #[test]
 fn connected_members_of_a_room_get_all_messages() {
-    let words = ["rooms", "--members", "22", "--connected", "2,21", "--messages", "60"];
-    let (code, rooms) = report(&[&words[..], &["--rate", "100", "--seconds", "1"]].concat());
+    let (code, rooms) = example("rooms", &[]);
     assert_eq!((code, &rooms["job"], &rooms["verdict"]), (Some(0), &"rooms".into(), &Value::Null));
     let measurements = rooms["measurements"].as_array().unwrap();
     let expected = [(21, 60, false), (21, 100, true), (2, 60, false), (2, 100, true)];
@@ -122,8 +124,7 @@ fn a_stream_into_a_room_has_a_bound_of_its_own() {
 
 #[test]
 fn searches_read_every_message() {
-    let words = ["search", "--messages", "3000", "--rate", "100", "--seconds", "1"];
-    let (code, report) = report(&words);
+    let (code, report) = example("search", &[]);
     assert_eq!(
         (code, &report["job"], &report["searched"]),
         (Some(0), &"search".into(), &3000.into())
@@ -173,9 +174,8 @@ fn came_back(kill: &Value, clients: f64) {
 
 #[test]
 fn idle_clients_come_back_when_their_server_is_killed() {
-    let words = ["connections", "--clients", "30", "--idle", "1"];
     let bounds = ["--max-client-bytes", "1000000000", "--max-resume", "0.000001"];
-    let (code, result) = report(&[&words[..], &bounds].concat());
+    let (code, result) = example("connections", &bounds);
     assert_eq!((code, &result["job"]), (Some(1), &"connections".into()), "{result}");
     assert_eq!((&result["clients"], &result["tls"]), (&30.into(), &true.into()), "{result}");
     let why = result["verdict"]["why"].as_array().unwrap();
@@ -200,8 +200,7 @@ fn idle_clients_come_back_when_their_server_is_killed() {
 
 #[test]
 fn the_bytes_of_presence_are_counted() {
-    let words = ["presence", "--clients", "12", "--seconds", "3", "--max-client-rate", "0.000001"];
-    let (code, presence) = report(&words);
+    let (code, presence) = example("presence", &["--max-client-rate", "0.000001"]);
     assert_eq!((code, &presence["job"]), (Some(1), &"presence".into()), "{presence}");
     assert_eq!((&presence["clients"], &presence["seconds"]), (&12.into(), &3.into()));
     let fields = ["clients_bytes_per_s", "client_bytes_per_s", "servers_bytes_per_s"];
@@ -213,8 +212,7 @@ fn the_bytes_of_presence_are_counted() {
 
 #[test]
 fn between_clusters_too() {
-    let words = ["links", "--clusters", "2", "--servers", "1", "--messages", "40"];
-    let (code, links) = report(&[&words[..], &["--min-rate", "1e12"]].concat());
+    let (code, links) = example("links", &["--min-rate", "1e12"]);
     assert_eq!((code, &links["job"]), (Some(1), &"links".into()), "{links}");
     assert_eq!((&links["messages"], &links["deliveries"]), (&40.into(), &40.into()), "{links}");
     assert_eq!(links["verdict"]["passed"], false, "{links}");
@@ -232,8 +230,7 @@ fn times(times: &Value, rounds: usize) {
 
 #[test]
 fn no_message_is_lost_when_leaders_are_killed_and_hand_over() {
-    let words = ["failover", "--rounds", "1", "--planned", "1", "--rate", "200"];
-    let (code, failover) = report(&[&words[..], &["--max-median", "600"]].concat());
+    let (code, failover) = example("failover", &["--max-median", "600"]);
     assert_eq!((code, &failover["job"]), (Some(0), &"failover".into()), "{failover}");
     assert_eq!(failover["messages"], failover["deliveries"], "{failover}");
     assert!(number(&failover, "messages") > 0.0, "{failover}");
@@ -250,9 +247,7 @@ fn no_message_is_lost_when_leaders_are_killed_and_hand_over() {
 
 #[test]
 fn a_history_is_stored_and_read_again() {
-    let words = ["history", "--stored", "3000", "--users", "6", "--messages", "200"];
-    let more = ["--pages", "20", "--insecure-plain", "--min-ratio", "1e9"];
-    let (code, history) = report(&[&words[..], &more].concat());
+    let (code, history) = example("history", &["--insecure-plain", "--min-ratio", "1e9"]);
     assert_eq!((code, &history["job"]), (Some(1), &"history".into()), "a bound was missed");
     assert_eq!(history["verdict"]["why"].as_array().unwrap().len(), 1, "{history}");
     let counts = ["stored", "long", "conversations", "pages", "servers"];
@@ -278,10 +273,8 @@ fn a_history_is_stored_and_read_again() {
 
 #[test]
 fn a_sharded_history_is_compared_with_a_whole_one_and_gets_a_sixth_server() {
-    let words = ["shards", "--stored", "3000", "--users", "16", "--messages", "50", "--rounds=1"];
-    let more =
-        ["--pages=20", "--rate=20", "--seconds=1", "--max-slowdown=1e-9", "--max-remote=1e9"];
-    let (code, shards) = report(&[&words[..], &more].concat());
+    let more = ["--seconds=1", "--max-slowdown=1e-9", "--max-remote=1e9"];
+    let (code, shards) = example("shards", &more);
     assert_eq!((code, &shards["job"]), (Some(1), &"shards".into()), "a bound was missed");
     assert_eq!(shards["verdict"]["why"].as_array().unwrap().len(), 1, "{shards}");
     let [sharded, unsharded] = ["sharded", "unsharded"].map(|cluster| {
@@ -303,7 +296,7 @@ fn a_sharded_history_is_compared_with_a_whole_one_and_gets_a_sixth_server() {
 
 #[test]
 fn a_stream_reaches_an_irc_client_over_tls() {
-    let (code, report) = report(&["irc", "--messages", "2000", "--clients", "20"]);
+    let (code, report) = example("irc", &[]);
     assert_eq!(code, Some(0), "{report}");
     assert!(report["deliveries"] == 2000 && report["idle_clients"] == 20, "{report}");
     assert!(report["tls"] == true && report["bytes_per_client"].is_u64(), "{report}");

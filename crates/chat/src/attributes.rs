@@ -27,8 +27,8 @@ impl Attribute {
 }
 
 impl State {
-    /// Fails until all servers support [`SetAttribute`]. Proposing it earlier would stop the older
-    /// servers.
+    /// Fails until all servers support [`SetAttribute`] and the other commands of its format.
+    /// Proposing one earlier would stop the older servers.
     pub const fn check_attributes_format(&self) -> Result<(), Refusal> {
         if self.meta.format < SAFEGUARDS_FORMAT { Err(Refusal::OldServers) } else { Ok(()) }
     }

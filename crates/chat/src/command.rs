@@ -91,6 +91,12 @@ pub enum Command {
     /// Proposed from [`super::state::SAFEGUARDS_FORMAT`] on, like the next one.
     SetAttribute(SetAttribute),
     ResolveDeletions(ResolveDeletions),
+    /// An administrator deletes a room. Proposed from [`super::state::SAFEGUARDS_FORMAT`] on.
+    DeleteRoom {
+        room: ConversationId,
+        /// See [`super::write::Room::created_by`]: a new room may have the ID of an ended one.
+        created_by: ChangeId,
+    },
     /// Retention and quotas.
     Space(SpaceCommand),
     Shards(ShardCommand),
@@ -408,6 +414,8 @@ pub enum AccountCommand {
         /// The highest user number when this was proposed. No effect if a user was added since.
         after: u64,
     },
+    /// Proposed from [`super::state::SAFEGUARDS_FORMAT`] on.
+    AddUsers(AddUsers),
     ChangeUser(ChangeUser),
     Erase(Erase),
     /// Marks the invitation whose code has this hash as used.
@@ -434,6 +442,24 @@ pub enum AccountCommand {
         conversation: ConversationId,
         at_ms: u64,
     },
+}
+
+/// An administrator adds all of these users, or none. They join the default rooms.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct AddUsers {
+    /// The highest user number when this was proposed. No effect if a user was added since.
+    pub after: u64,
+    pub users: Vec<NewUser>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct NewUser {
+    /// Already folded to lower case.
+    pub name: String,
+    /// Argon2id PHC string.
+    pub password_hash: String,
+    /// See [`super::write::Profile::full_name`].
+    pub full_name: String,
 }
 
 /// An administrator's change of an account.

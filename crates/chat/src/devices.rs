@@ -10,7 +10,7 @@ use super::irc::IrcDevice;
 use super::name::UserName;
 use super::refusal::Refusal;
 use super::state::{Device, State};
-use super::write::{self, User};
+use super::write::{self, Account, User};
 
 /// A device as requested by a registration or by a login with the password.
 struct DeviceRequest<'a> {
@@ -88,10 +88,10 @@ impl State {
             return Err(Refusal::DeviceTaken);
         }
         self.free_name(&register.name)?;
-        self.admit(register)?;
+        let account = Account { invitation: self.admit(register)?, ..Account::default() };
         let id = self.next_user();
         let password_hash = register.password_hash.clone();
-        self.put_user(changes, User { password_hash, ..User::new(id, name, at_ms) });
+        self.put_user(changes, User { password_hash, account, ..User::new(id, name, at_ms) });
         let token_hash = register.token_hash;
         let key = &register.device_key;
         let session = register.session;

@@ -3,7 +3,8 @@
 
 use super::command::Register;
 use super::refusal::Refusal;
-use super::state::State;
+use super::state::{SAFEGUARDS_FORMAT, State};
+use super::tokens::check_label;
 use super::write::{Invitation, Registration};
 use crate::limits;
 
@@ -13,29 +14,35 @@ impl State {
         self.meta.invitations.retain(|invitation| invitation.expires_at_ms > at_ms);
     }
 
-    pub(super) fn invite(&mut self, at_ms: u64, invitation: Invitation) {
+    pub(super) fn invite(&mut self, at_ms: u64, invitation: &Invitation) {
+        let has_label =
+            self.meta.format >= SAFEGUARDS_FORMAT && check_label(&invitation.label).is_ok();
+        let label = if has_label { invitation.label.clone() } else { String::new() };
         let all = &mut self.meta.invitations;
         let known = all.iter().any(|other| other.code_hash == invitation.code_hash);
         let open = all.iter().filter(|other| !other.used).count();
         if !known && open < limits::INVITATIONS && invitation.expires_at_ms > at_ms {
-            all.push(Invitation { used: false, ..invitation });
+            all.push(Invitation { used: false, label, ..*invitation });
         }
     }
 
-    /// Checks whether a new user may register, and consumes the invitation. The caller has already
-    /// ruled out a repeated registration.
-    pub(super) fn admit(&mut self, register: &Register) -> Result<(), Refusal> {
+    /// Checks whether a new user may register, consumes the invitation, and returns its label. The
+    /// caller has already ruled out a repeated registration.
+    pub(super) fn admit(&mut self, register: &Register) -> Result<String, Refusal> {
         self.may_register(register.invite)?;
-        if self.meta.registration == Registration::Invite {
-            self.use_up(register.invite);
+        if self.meta.registration != Registration::Invite {
+            return Ok(String::new());
         }
-        Ok(())
+        Ok(self.use_up(register.invite))
     }
 
-    pub(super) fn use_up(&mut self, code: Option<[u8; 32]>) {
+    /// Marks an invitation as used, and takes its label.
+    pub(super) fn use_up(&mut self, code: Option<[u8; 32]>) -> String {
         let all = &mut self.meta.invitations;
+        let mut label = String::new();
         if let Some(used) = all.iter_mut().find(|other| Some(other.code_hash) == code) {
             used.used = true;
+            label = std::mem::take(&mut used.label);
         }
         // Keep at most `limits::INVITATIONS` used invitations. Beyond that, remove the one that
         // expires first.
@@ -50,6 +57,7 @@ impl State {
                 all.remove(gone);
             }
         }
+        label
     }
 
     /// Checks whether a user may register with the invitation code that has this hash.

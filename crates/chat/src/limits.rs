@@ -323,6 +323,9 @@ pub const PAGE_BYTES: usize = 128 * 1024;
 pub const PAGE_REACTIONS: usize = 2048;
 /// Conversations that are sent to a client in one frame.
 pub const CONVERSATIONS_PER_FRAME: usize = 64;
+/// Users that one command adds. Each gets a note in the default rooms, so they fit into
+/// [`ENTRY_MESSAGES`].
+pub const ADDED_USERS: usize = 500;
 /// Unused invitations. Bounded, because they are in a row that every log entry writes.
 pub const INVITATIONS: usize = 64;
 /// The longest time for which an invitation is valid.
@@ -528,6 +531,8 @@ pub const ADMIN_HEADER: Duration = Duration::from_secs(5);
 pub const ADMIN_TIME: Duration = Duration::from_secs(120);
 /// Largest body of an HTTP request, in bytes.
 pub const ADMIN_BODY: usize = 16 * 1024;
+/// The same for a request that adds up to [`ADDED_USERS`].
+pub const ADDED_USERS_BODY: usize = 256 * 1024;
 /// Deadline for each server's status when an admin request asks all of them.
 pub const ADMIN_STATUS_TIMEOUT: Duration = Duration::from_millis(900);
 /// How often the metrics recorder drains its histogram samples.

@@ -62,6 +62,14 @@ impl RoomState {
         self.row.original.map_or(self.present.len() as u64, |original| original.members)
     }
 
+    /// Messages that retention has kept, without notes and changes.
+    #[must_use]
+    pub fn messages(&self) -> u64 {
+        let space = &self.row.space;
+        let removed = space.removed_upto.0.saturating_sub(space.removed_notes);
+        self.row.last_seq.0.saturating_sub(self.row.notes).saturating_sub(removed)
+    }
+
     /// Whether members see each other's read markers. Only in small rooms, because the cost is
     /// quadratic in the number of members.
     #[must_use]

@@ -118,6 +118,7 @@ fn command(rng: &mut StdRng, state: &State) -> Command {
             code_hash: [rng.random_range(0..3); 32],
             expires_at_ms: state.meta().last_at_ms + rng.random_range(0..9_000),
             used: false,
+            label: "for ann".to_owned(),
         }),
         11 => Command::SetPassword(SetPassword {
             user: user(rng.random_range(0..6)),

@@ -29,7 +29,8 @@ pub const ADMIN_FORMAT: u32 = 4;
 /// The first format in which servers may hold only a part of the history.
 pub const SHARDS_FORMAT: u32 = 5;
 /// The first format with the stricter rules for private rooms, changes of messages, mentions,
-/// webhooks, links and shared limits, and with profiles and pins.
+/// webhooks, links and shared limits; and with profiles, pins, labels of invitations, users that
+/// an administrator adds, and the deletion of rooms.
 pub const SAFEGUARDS_FORMAT: u32 = 6;
 
 /// A device and its send progress.
@@ -112,7 +113,7 @@ impl State {
                 Command::RemoveDevice(remove) => self.remove_device(&mut changes, remove),
                 Command::SetPassword(set) => self.set_password(&mut changes, set),
                 Command::SetRegistration(registration) => self.meta.registration = *registration,
-                Command::Invite(invitation) => self.invite(at_ms, *invitation),
+                Command::Invite(invitation) => self.invite(at_ms, invitation),
                 Command::Send(send) => self.send(&mut changes, at_ms, send),
                 Command::Space(command) => self.change_space(&mut changes, command),
                 Command::Shards(command) => self.change_shards(&mut changes, command),
@@ -121,6 +122,9 @@ impl State {
                 Command::ChangeRoom(request) => self.change_room(&mut changes, request),
                 Command::SetAttribute(request) => self.set_attribute(&mut changes, request),
                 Command::ResolveDeletions(found) => self.resolve_deletions(&mut changes, found),
+                Command::DeleteRoom { room, created_by } => {
+                    self.delete_room(&mut changes, *room, *created_by);
+                }
                 Command::Account(command) => self.apply_to_account(&mut changes, command),
                 Command::ObserveCluster(observed) => {
                     self.observe_cluster(&mut changes, at_ms, observed)

@@ -85,8 +85,8 @@ impl State {
     }
 }
 
-/// Checks a token's label, a device's name or a user's full name.
-pub(super) fn check_label(label: &str) -> Result<(), Refusal> {
+/// Checks the label of a token or an invitation, a device's name or a user's full name.
+pub fn check_label(label: &str) -> Result<(), Refusal> {
     let fits = label.len() <= LABEL_BYTES && !label.contains(char::is_control);
     fits.then_some(()).ok_or(Refusal::LabelInvalid)
 }

@@ -20,9 +20,10 @@ impl State {
         }
         match command {
             AccountCommand::AddBot { name, after } => self.add_bot(changes, name, *after),
+            AccountCommand::AddUsers(add) => self.add_users(changes, add),
             AccountCommand::ChangeUser(request) => self.change_user(changes, request),
             AccountCommand::Erase(erase) => self.erase(changes, erase),
-            AccountCommand::RevokeInvitation(code_hash) => self.use_up(Some(*code_hash)),
+            AccountCommand::RevokeInvitation(code_hash) => drop(self.use_up(Some(*code_hash))),
             AccountCommand::AddToken(add) => self.add_token(changes, add),
             AccountCommand::HookPost(post) => self.hook_post(changes, post),
             AccountCommand::Replayed(positions) => {

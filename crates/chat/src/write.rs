@@ -91,7 +91,7 @@ pub enum Registration {
 }
 
 /// Allows one user to register.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Invitation {
     /// BLAKE3 hash of its code.
     pub code_hash: [u8; 32],
@@ -100,6 +100,9 @@ pub struct Invitation {
     /// A used invitation stays until it expires, so that a delayed duplicate of its `Invite` cannot
     /// create it again.
     pub used: bool,
+    /// For whom it is meant, with the limits of a token's label. Empty once it is used, and before
+    /// [`super::state::SAFEGUARDS_FORMAT`].
+    pub label: String,
 }
 
 impl Meta {
@@ -181,6 +184,8 @@ pub struct Account {
     /// Per conversation, the time up to which the user has read, as reported by IRC clients, in
     /// milliseconds of UNIX time. The most recently updated entry is last.
     pub read_times: Vec<(ConversationId, u64)>,
+    /// The label of the invitation with which the user has registered; may be empty.
+    pub invitation: String,
 }
 
 /// A user's own settings. All are defaults before [`super::state::SAFEGUARDS_FORMAT`].
@@ -329,8 +334,8 @@ pub struct Conversation {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Room {
     pub id: ConversationId,
-    /// Unique. `None` once the room has ended: its last member left before anybody wrote, or it is
-    /// a copy that is no longer shared.
+    /// Unique. `None` once the room has ended: its last member left before anybody wrote, it was
+    /// deleted, or it is a copy that is no longer shared.
     pub name: Option<RoomName>,
     /// The change that created the room, so that a repeated one finds it.
     pub created_by: ChangeId,

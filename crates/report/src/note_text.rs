@@ -38,6 +38,7 @@ pub fn setting_text(setting: &str, on: bool) -> String {
         ("default", false) => "stopped adding new users to this room",
         ("archived", true) => "archived the room",
         ("archived", false) => "reopened the room",
+        ("deleted", true) => "deleted the room",
         (_, true) => return format!("turned {setting} on"),
         (_, false) => return format!("turned {setting} off"),
     };

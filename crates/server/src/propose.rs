@@ -46,6 +46,7 @@ impl ServerHandle {
 const fn messages(command: &Command) -> usize {
     match command {
         Command::Account(AccountCommand::HookPost(post)) => post.bodies.len(),
+        Command::Account(AccountCommand::AddUsers(add)) => add.users.len(),
         _ => 1,
     }
 }

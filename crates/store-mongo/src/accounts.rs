@@ -17,6 +17,7 @@ pub(super) fn account(account: &Account) -> Document {
         "operator": account.operator,
         "version": int(account.version),
         "read_times": account.read_times.iter().map(time).collect::<Vec<_>>(),
+        "invitation": &account.invitation,
     }
 }
 
@@ -34,6 +35,7 @@ pub(super) fn read_account(user: &FieldReader<'_>) -> Result<Account, StoreError
         operator: read.flag("operator")?,
         version: read.number("version")?,
         read_times: read.list("read_times")?.iter().map(time).collect::<Result<_, StoreError>>()?,
+        invitation: read.text_or_empty("invitation")?,
     })
 }
 

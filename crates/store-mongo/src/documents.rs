@@ -74,6 +74,7 @@ fn invitation(invitation: &Invitation) -> Document {
         "code_hash": hex::encode(invitation.code_hash),
         "expires_at": date(invitation.expires_at_ms),
         "used": invitation.used,
+        "label": &invitation.label,
     }
 }
 
@@ -256,7 +257,8 @@ fn invitations(read: &FieldReader<'_>) -> Result<Vec<Invitation>, StoreError> {
         let read = FieldReader { collection: read.collection, document };
         let code_hash = read.hex("code_hash")?;
         let used = document.get_bool("used").unwrap_or(false);
-        Ok(Invitation { code_hash, expires_at_ms: read.date("expires_at")?, used })
+        let label = read.text_or_empty("label")?;
+        Ok(Invitation { code_hash, expires_at_ms: read.date("expires_at")?, used, label })
     };
     read.list("invitations")?.iter().map(one).collect()
 }
@@ -277,7 +279,7 @@ fn read_device(read: &FieldReader<'_>) -> Result<Write, StoreError> {
         replayed: if read.has("replayed") { read.log_index("replayed")? } else { LogIndex::ZERO },
         irc: accounts::read_irc_device(read)?,
         token: accounts::read_token(read)?,
-        name: if read.has("name") { read.text("name")?.to_owned() } else { String::new() },
+        name: read.text_or_empty("name")?,
     }))
 }
 

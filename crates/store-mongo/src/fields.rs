@@ -131,6 +131,11 @@ impl FieldReader<'_> {
         ))
     }
 
+    /// A text that earlier versions did not write.
+    pub(super) fn text_or_empty(&self, field: &str) -> Result<String, StoreError> {
+        Ok(if self.has(field) { self.text(field)?.to_owned() } else { String::new() })
+    }
+
     /// Whether the field exists and is not null; older versions did not write all fields.
     pub(super) fn has(&self, field: &str) -> bool {
         !matches!(self.document.get(field), None | Some(Bson::Null))

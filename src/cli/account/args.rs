@@ -7,18 +7,36 @@ use std::path::PathBuf;
 #[derive(Clone, Debug, Args)]
 #[command(mut_arg("register", |arg| arg.hide(true)))]
 #[command(mut_arg("invite", |arg| arg.hide(true)))]
+#[command(mut_args(|arg| arg.global(true)))]
 pub struct DevicesArgs {
     #[command(flatten)]
     pub connect: ConnectArgs,
     /// Print one JSON document
-    #[arg(long, conflicts_with = "revoke")]
+    #[arg(long)]
     pub json: bool,
-    /// Revoke the device with this ID; the beginning of the ID is enough
-    #[arg(long, value_name = "ID")]
+    /// The same as `devices revoke`
+    #[arg(long, value_name = "ID", hide = true)]
     pub revoke: Option<String>,
-    /// Give the device with this ID another name than that of its machine
-    #[arg(long, num_args = 2, value_names = ["ID", "NAME"], conflicts_with_all = ["json", "revoke"])]
-    pub rename: Option<Vec<String>>,
+    #[command(subcommand)]
+    pub command: Option<DevicesCommand>,
+}
+
+#[derive(Clone, Debug, Subcommand)]
+pub enum DevicesCommand {
+    /// List your devices
+    List,
+    /// Give a device another name than that of its machine
+    Rename {
+        /// ID of the device; its beginning is enough
+        id: String,
+        /// The new name
+        name: String,
+    },
+    /// Log a device out
+    Revoke {
+        /// ID of the device; its beginning is enough
+        id: String,
+    },
 }
 
 #[derive(Clone, Debug, Args)]
@@ -29,8 +47,8 @@ pub struct LogoutArgs {
     #[command(flatten)]
     pub connect: ConnectArgs,
     /// Log out even if messages are unsent; they are lost
-    #[arg(long)]
-    pub force: bool,
+    #[arg(long, alias = "force")]
+    pub accept_loss: bool,
 }
 
 #[derive(Clone, Debug, Args)]
@@ -50,6 +68,7 @@ pub struct PasswdArgs {
 #[derive(Clone, Debug, Subcommand)]
 pub enum IrcCommand {
     /// Create a token for one IRC client, and print the settings for common clients
+    #[command(alias = "create")]
     Add {
         /// A name for the client, such as `phone`
         name: String,

@@ -1,8 +1,9 @@
 //! `rustchat devices`: lists the devices of a user, or renames or revokes one.
 
-use super::args::DevicesArgs;
+use super::args::{DevicesArgs, DevicesCommand};
 use super::log_in;
 use crate::cli::connect::client_config;
+use crate::cli::operate::print::print_done;
 use crate::cli::outcome::{End, Failure, Outcome};
 use crate::cli::output::print_lines;
 use rustchat_chat::time::rfc3339;
@@ -20,32 +21,39 @@ const SHORT_ID_DIGITS: usize = 12;
 /// answers in time.
 pub(in crate::cli) async fn run(args: &DevicesArgs) -> Outcome {
     let client = log_in(client_config(&args.connect)?, Some(&args.connect)).await?;
-    let result = async {
-        let all = client.devices().await?;
-        if let Some([prefix, name]) = args.rename.as_deref() {
-            let device = choose(&all, prefix)?;
-            client.name_device(device.id, name).await?;
-            print_lines(&format!("{} is renamed", short(device)))?;
-            return Ok(End::Done);
-        }
-        let Some(prefix) = &args.revoke else {
-            return show(&all, &names(&client).await?, args.json);
-        };
-        let device = choose(&all, prefix)?;
-        if device.own {
-            return Err(Failure::usage("that is the device you are on: use `rustchat logout`"));
-        }
-        if device.revoked {
-            print_lines(&format!("{} is revoked already", short(device)))?;
-        } else {
-            client.revoke(device.id).await?;
-            print_lines(&format!("{} is revoked", short(device)))?;
-        }
-        Ok(End::Done)
-    };
-    let result = result.await;
+    let result = execute(&client, args).await;
     client.close().await;
     result
+}
+
+async fn execute(client: &Client, args: &DevicesArgs) -> Outcome {
+    let all = client.devices().await?;
+    let text = match (&args.command, &args.revoke) {
+        (None | Some(DevicesCommand::List), None) => {
+            return show(&all, &names(client).await?, args.json);
+        }
+        (Some(DevicesCommand::Rename { id, name }), None) => {
+            let device = choose(&all, id)?;
+            client.name_device(device.id, name).await?;
+            format!("{} is renamed", short(device))
+        }
+        (Some(DevicesCommand::Revoke { id }), None) | (None, Some(id)) => {
+            revoke(client, choose(&all, id)?).await?
+        }
+        (Some(_), Some(_)) => return Err(Failure::usage("write `rustchat devices revoke ID`")),
+    };
+    print_done(args.json, &text)
+}
+
+async fn revoke(client: &Client, device: &DeviceInfo) -> Result<String, Failure> {
+    if device.own {
+        return Err(Failure::usage("that is the device you are on: use `rustchat logout`"));
+    }
+    if device.revoked {
+        return Ok(format!("{} is revoked already", short(device)));
+    }
+    client.revoke(device.id).await?;
+    Ok(format!("{} is revoked", short(device)))
 }
 
 /// Servers before 0.3.0 know no names.

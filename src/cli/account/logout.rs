@@ -20,7 +20,7 @@ pub(in crate::cli) async fn run(args: &LogoutArgs) -> Outcome {
     let state = state_dir(&args.connect)?;
     let name = config.account.name.clone();
     let devices = Device::look(&state, &name)?;
-    check_removable(&devices, args.force, &name)?;
+    check_removable(&devices, args.accept_loss, &name)?;
     if devices.is_empty() {
         print_lines(&format!("{name} is not logged in here"))?;
         return Ok(End::Done);
@@ -44,18 +44,18 @@ pub(in crate::cli) async fn run(args: &LogoutArgs) -> Outcome {
     Ok(End::Done)
 }
 
-fn check_removable(devices: &[Found], force: bool, name: &str) -> Result<(), Failure> {
+fn check_removable(devices: &[Found], accept_loss: bool, name: &str) -> Result<(), Failure> {
     if devices.iter().any(|device| device.held) {
         let text = format!("a chat of {name} is running here: quit it first");
         return Err(Failure::text(Kind::Refused, text));
     }
     let unsent: u64 = devices.iter().map(|device| device.unsent).sum();
-    if unsent > 0 && !force {
+    if unsent > 0 && !accept_loss {
         return Err(Failure::text(
             Kind::Refused,
             format!(
                 "{unsent} messages of {name} are not sent yet: open the chat once more while a \
-                 server answers, or discard them with --force"
+                 server answers, or discard them with --accept-loss"
             ),
         ));
     }

@@ -1,7 +1,7 @@
 //! Arguments of `rustchat backup`.
 
+use crate::cli::connect_args::AdminArgs;
 use crate::cli::data_location::{DataLocationArgs, StoreLocationArgs};
-use crate::cli::operate::args::AdminArgs;
 use clap::{Args, Subcommand};
 use std::path::PathBuf;
 

@@ -1,11 +1,11 @@
 //! Sends an admin command to the first server that can be reached, and interprets its reply.
 
-use super::args::AdminArgs;
+use super::args::CallArgs;
 use super::error::Error;
 use super::http::{self, Endpoint};
 use super::login;
-use super::print::print_text;
-use crate::cli::installed::Machine;
+use super::print::print_done;
+use crate::cli::connect_args::AdminArgs;
 use crate::cli::outcome::{Failure, Kind, Outcome};
 use rustchat_server::admin::api::cluster::OrderRequest;
 use rustchat_server::admin::api::{self, Answer, Empty, Entry, List, Page, Request, ResultCode};
@@ -22,11 +22,11 @@ const MOVE_INTERRUPTION: Duration = Duration::from_secs(30);
 
 /// Posts a command, and prints the text of its answer.
 pub(super) async fn execute(
-    admin: &AdminArgs,
+    call: &CallArgs,
     path: &str,
     body: &(impl Serialize + Sync),
 ) -> Outcome {
-    print_text(&ask::<Empty>(admin, &Request::post(path, body)).await?.text)
+    print_done(call.json, &ask::<Empty>(&call.admin, &Request::post(path, body)).await?.text)
 }
 
 /// The answer to a request, if it is done.
@@ -118,7 +118,7 @@ pub(super) fn done<T: DeserializeOwned>(document: &Value) -> Result<Answer<T>, F
 /// The error message if no server could be reached, with the reasons.
 pub(super) fn nobody(admin: &AdminArgs, why: &[String]) -> String {
     let why = why.join("; ");
-    match admin.operator.operator {
+    match admin.operator {
         Some(_) => format!("no server answers ({why}); name a client port with --server"),
         None => format!(
             "no server on this machine takes admin commands ({why}); run this on a machine with a \
@@ -129,7 +129,7 @@ pub(super) fn nobody(admin: &AdminArgs, why: &[String]) -> String {
 
 /// Logs the operator in, if there is one, so that later commands ask no questions.
 pub(in crate::cli) async fn log_in(admin: &AdminArgs) -> Result<(), Failure> {
-    if admin.operator.operator.is_none() {
+    if admin.operator.is_none() {
         return Ok(());
     }
     match ask::<Empty>(admin, &Request::get(api::REGISTRATION, &Empty {})).await {
@@ -151,20 +151,19 @@ pub(in crate::cli) async fn metrics(admin: &AdminArgs) -> Result<Vec<String>, Fa
 /// Where to send commands: for an operator the client ports of the cluster, else the admin ports of
 /// the servers that may run on this machine.
 pub(in crate::cli) async fn endpoints(args: &AdminArgs) -> Result<Vec<Endpoint>, Failure> {
-    let addresses = match (&args.operator.operator, args.admin.as_slice()) {
-        (None, []) => Machine::find(args.nodes.as_deref())?.admin_addresses()?,
-        (None, given) => given.to_vec(),
-        (Some(name), []) => {
+    match &args.operator {
+        Some(_) if !args.admin.is_empty() => Err(Failure::usage(
+            "--operator uses no admin address: name a client port with --server",
+        )),
+        Some(name) => {
             let (login, addresses) = login::prepare(name, args).await?;
-            return Ok(addresses
-                .into_iter()
-                .map(|address| Endpoint::Remote(address, login))
-                .collect());
+            Ok(addresses.into_iter().map(|address| Endpoint::Remote(address, login)).collect())
         }
-        (Some(_), _) => {
-            let text = "--operator uses no admin address: name a client port with --server";
-            return Err(Failure::usage(text));
-        }
-    };
-    Ok(addresses.into_iter().map(Endpoint::Local).collect())
+        // The command would go to another server than the one that is named.
+        None if !args.target()?.servers.is_empty() => Err(Failure::usage(
+            "a client port (--server, RUSTCHAT_OPERATOR_SERVER) takes this command only after a \
+             login: add --operator NAME",
+        )),
+        None => Ok(args.admin_addresses()?.into_iter().map(Endpoint::Local).collect()),
+    }
 }

@@ -1,63 +1,15 @@
 //! Arguments of the commands that manage a running cluster.
 
-use crate::cli::connect_args::{TargetArgs, TrustArgs, node_id_parser};
-use clap::{Args, Subcommand};
+use crate::cli::connect_args::{AdminArgs, CONNECTION, TargetArgs, node_id_parser};
+use clap::{Arg, Args, Subcommand};
 use rustchat_chat::ids::NodeId;
 use rustchat_chat::units::duration;
-use rustchat_net::tls::Fingerprint;
-use std::path::PathBuf;
 use std::time::Duration;
 
-/// Where to send admin commands.
-#[derive(Clone, Debug, Default, Args)]
-pub struct AdminArgs {
-    /// Admin address of a server on this machine (may be repeated) [default: from nodes.conf]
-    #[arg(long, value_name = "HOST:PORT", env = "RUSTCHAT_ADMIN_ADDRESS")]
-    pub admin: Vec<String>,
-    /// File that lists the servers of the cluster [env: RUSTCHAT_NODES] [default: ./nodes.conf,
-    /// else that of the installed server]
-    #[arg(long, value_name = "FILE")]
-    pub nodes: Option<PathBuf>,
-    #[command(flatten)]
-    pub operator: OperatorArgs,
-}
-
-const AS_OPERATOR: &str = "From any machine";
-
-#[derive(Clone, Debug, Default, Args)]
-pub struct OperatorArgs {
-    /// Log in at a client port with this account, which has the operator role
-    #[arg(long, value_name = "NAME", env = "RUSTCHAT_OPERATOR", help_heading = AS_OPERATOR)]
-    pub operator: Option<String>,
-    /// File with the operator's password in its first line [default: ask]
-    #[arg(long, value_name = "FILE", env = "RUSTCHAT_OPERATOR_PASSWORD_FILE")]
-    #[arg(help_heading = AS_OPERATOR)]
-    pub operator_password_file: Option<PathBuf>,
-    /// Client port of a server (may be repeated) [default: from nodes.conf]
-    #[arg(long, value_name = "HOST:PORT", env = "RUSTCHAT_OPERATOR_SERVER", value_delimiter = ',')]
-    #[arg(requires = "operator", help_heading = AS_OPERATOR)]
-    pub server: Vec<String>,
-    /// Key of the cluster, as printed by `rustchat keys show` [default: the one known here]
-    #[arg(long, value_name = "SHA256:…", env = "RUSTCHAT_OPERATOR_FINGERPRINT")]
-    #[arg(help_heading = AS_OPERATOR)]
-    pub server_fingerprint: Option<Fingerprint>,
-}
-
-impl OperatorArgs {
-    /// Completes `given` with the operator's servers and key, for queries that need no login.
-    pub(in crate::cli) fn target(&self, given: &TargetArgs) -> TargetArgs {
-        let mut target = given.clone();
-        if target.node.is_empty() {
-            target.node.clone_from(&self.server);
-        }
-        target.trust.fingerprint = target.trust.fingerprint.or(self.server_fingerprint);
-        target
-    }
-}
-
+/// Where a command goes, and how its answer is printed.
 #[derive(Clone, Debug, Args)]
-pub struct VerifyArgs {
-    /// Print one JSON document
+pub struct CallArgs {
+    /// Print JSON
     #[arg(long)]
     pub json: bool,
     #[command(flatten)]
@@ -81,6 +33,7 @@ pub enum MemberCommand {
         json: bool,
     },
     /// Add a server as a learner: it has no vote, and changes no majority, until it is promoted
+    #[command(alias = "create")]
     Add {
         /// Node ID of the new server: from 1 to 999, and not in use
         #[arg(value_name = "ID", value_parser = node_id_parser())]
@@ -147,7 +100,7 @@ pub enum MemberCommand {
 #[derive(Clone, Debug, Args)]
 pub struct OrderArgs {
     #[command(flatten)]
-    pub admin: AdminArgs,
+    pub call: CallArgs,
     /// Only print what would happen
     #[arg(long)]
     pub dry_run: bool,
@@ -178,6 +131,7 @@ pub enum LeaderCommand {
         order: OrderArgs,
     },
     /// Transfer leadership to any other server
+    #[command(hide = true)]
     StepDown {
         #[command(flatten)]
         order: OrderArgs,
@@ -193,10 +147,8 @@ pub struct DrainArgs {
     #[arg(long)]
     pub wait: bool,
     /// Time limit for --wait
-    #[arg(long, value_name = "TIME", default_value = "30s", value_parser = duration)]
-    pub timeout: Duration,
-    #[command(flatten)]
-    pub trust: TrustArgs,
+    #[arg(long, alias = "timeout", value_name = "TIME", default_value = "30s", value_parser = duration)]
+    pub within: Duration,
     #[command(flatten)]
     pub order: OrderArgs,
 }
@@ -207,7 +159,7 @@ pub struct RegistrationArgs {
     #[arg(value_enum)]
     pub policy: Option<PolicyName>,
     #[command(flatten)]
-    pub admin: AdminArgs,
+    pub call: CallArgs,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
@@ -237,32 +189,37 @@ pub enum LinkCommand {
         json: bool,
     },
     /// Trust another cluster; once it trusts this one too, their users can write to each other
+    #[command(mut_arg("fingerprint", key_of_the_other))]
+    #[command(mut_arg("server_fingerprint", |arg| arg.hide(false).help_heading(CONNECTION)))]
     Trust {
         /// Name, ID or key fingerprint of the cluster, or HOST:PORT of one of its servers
         who: String,
         /// Name of the cluster here, used after the @ [default: the name it gives itself]
         #[arg(long = "as", value_name = "NAME")]
         name: Option<String>,
-        /// Key that the cluster must have, as its administrator sees it in `rustchat keys show`
-        #[arg(long, value_name = "SHA256:…")]
-        fingerprint: Option<Fingerprint>,
         #[command(flatten)]
-        admin: AdminArgs,
+        call: CallArgs,
     },
     /// Stop trusting a cluster: no more messages in either direction
     Distrust {
         /// Name, ID, key fingerprint or address of the cluster, as in `link list`
         who: String,
         #[command(flatten)]
-        admin: AdminArgs,
+        call: CallArgs,
     },
     /// Resume a link that stopped because the other cluster's history changed; find out why first
     Resume {
         /// Name, ID, key fingerprint or address of the cluster, as in `link list`
         who: String,
         #[command(flatten)]
-        admin: AdminArgs,
+        call: CallArgs,
     },
+}
+
+/// `link trust` involves two keys, and `--fingerprint` is the one that people compare.
+fn key_of_the_other(fingerprint: Arg) -> Arg {
+    let help = "Key that the other cluster must have, as its `rustchat keys show` prints it";
+    fingerprint.help(help).help_heading(None::<&str>)
 }
 
 #[derive(Clone, Debug, Args)]
@@ -270,16 +227,9 @@ pub struct HealthArgs {
     /// Print one JSON document
     #[arg(long)]
     pub json: bool,
-    /// Server to ask, by its client port [default: the one on this machine]
-    #[arg(long, value_name = "HOST:PORT")]
-    pub node: Option<String>,
-    /// File that lists the servers of the cluster [env: RUSTCHAT_NODES] [default: ./nodes.conf,
-    /// else that of the installed server]
-    #[arg(long, value_name = "FILE")]
-    pub nodes: Option<PathBuf>,
-    /// How long to wait for the answer
-    #[arg(long, value_name = "TIME", default_value = "2s", value_parser = duration)]
-    pub timeout: Duration,
+    /// Time limit for the answer
+    #[arg(long, alias = "timeout", value_name = "TIME", default_value = "2s", value_parser = duration)]
+    pub within: Duration,
     #[command(flatten)]
-    pub trust: TrustArgs,
+    pub target: TargetArgs,
 }

@@ -1,9 +1,9 @@
 //! Reads the audit trails of all servers through one of them.
 
 use super::api::{done, endpoints, nobody};
-use super::args::AdminArgs;
 use super::error::Error;
 use super::http::{self, Endpoint};
+use crate::cli::connect_args::AdminArgs;
 use crate::cli::outcome::{Failure, Kind};
 use rustchat_chat::ids::NodeId;
 use rustchat_report::audit::{Page, Record};

@@ -2,10 +2,10 @@
 //! hashes. Only the secret goes to standard output, so that scripts can capture it.
 
 use super::api::{ask, execute};
-use super::args::AdminArgs;
-use super::print::{minute, print_list};
+use super::args::CallArgs;
+use super::print::{minute, print_list, print_secret};
 use crate::cli::outcome::{End, Outcome};
-use crate::cli::output::{print_lines, warn};
+use crate::cli::output::warn;
 use clap::Subcommand;
 use rand::distr::{Alphanumeric, SampleString};
 use rustchat_chat::ids::DeviceId;
@@ -20,7 +20,8 @@ const TOKEN_LENGTH: usize = 40;
 
 #[derive(Clone, Debug, Subcommand)]
 pub enum HookCommand {
-    /// Create a webhook that posts into a room, and print its URL
+    /// Add a webhook that posts into a room, and print its URL
+    #[command(alias = "create")]
     Add {
         /// Name of the room
         #[arg(value_parser = RoomName::fold)]
@@ -33,34 +34,32 @@ pub enum HookCommand {
         #[arg(long, value_name = "URL", value_parser = base)]
         base: Option<String>,
         #[command(flatten)]
-        admin: AdminArgs,
+        call: CallArgs,
     },
     /// List the webhooks
     List {
-        /// Print one JSON document
-        #[arg(long)]
-        json: bool,
         #[command(flatten)]
-        admin: AdminArgs,
+        call: CallArgs,
     },
     /// Make a webhook's URL invalid; its messages stay
     Revoke {
         /// Its name, or its ID as `list` shows it
         hook: String,
         #[command(flatten)]
-        admin: AdminArgs,
+        call: CallArgs,
     },
 }
 
 #[derive(Clone, Debug, Subcommand)]
 pub enum BotCommand {
-    /// Create a bot, and print the token that it uses in place of a password
+    /// Add a bot, and print the token that it uses in place of a password
+    #[command(alias = "create")]
     Add {
         /// User name of the bot
         #[arg(value_parser = UserName::fold)]
         name: UserName,
         #[command(flatten)]
-        admin: AdminArgs,
+        call: CallArgs,
     },
     /// Print a new token for a bot; the old one becomes invalid, and the bot is logged out
     Token {
@@ -68,7 +67,7 @@ pub enum BotCommand {
         #[arg(value_parser = UserName::fold)]
         name: UserName,
         #[command(flatten)]
-        admin: AdminArgs,
+        call: CallArgs,
     },
 }
 
@@ -83,7 +82,7 @@ fn base(url: &str) -> Result<String, &'static str> {
 /// `rustchat hook`. Exits with 64 if there is no such room or hook.
 pub(in crate::cli) async fn hook(command: &HookCommand) -> Outcome {
     match command {
-        HookCommand::Add { room, name, base, admin } => {
+        HookCommand::Add { room, name, base, call } => {
             let (hook, path) = Credential::new(DeviceId(rand::random()), rand::random());
             let request = HookRequest::Add(AddRequest {
                 room: room.as_str().to_owned(),
@@ -92,36 +91,35 @@ pub(in crate::cli) async fn hook(command: &HookCommand) -> Outcome {
                 token_hash: blake3::Hash::from_bytes(hook.token_hash).to_string(),
                 base: base.clone(),
             });
-            let added = ask::<HookAdded>(admin, &Request::post(HOOKS, &request)).await?;
-            print_lines(&format!("{}{path}", added.fields.base))?;
+            let added = ask::<HookAdded>(&call.admin, &Request::post(HOOKS, &request)).await?;
+            print_secret(call.json, &added.text, "url", &format!("{}{path}", added.fields.base))?;
             warn(&added.text);
             added.fields.advice.lines().for_each(warn);
             Ok(End::Done)
         }
-        HookCommand::List { json, admin } => {
-            let list = ask(admin, &Request::get(HOOKS, &Empty {})).await?.fields;
+        HookCommand::List { call } => {
+            let list = ask(&call.admin, &Request::get(HOOKS, &Empty {})).await?.fields;
             let if_empty = "there are no hooks; `rustchat hook add ROOM --name NAME` creates one";
-            print_list(*json, &list, table, if_empty)
+            print_list(call.json, &list, table, if_empty)
         }
-        HookCommand::Revoke { hook, admin } => {
+        HookCommand::Revoke { hook, call } => {
             // A whole URL must not reach the servers' logs.
             let id = hook.split('/').find(|part| DeviceId::parse(part).is_some());
-            execute(admin, HOOKS, &HookRequest::Revoke { hook: id.unwrap_or(hook).to_owned() })
-                .await
+            execute(call, HOOKS, &HookRequest::Revoke { hook: id.unwrap_or(hook).to_owned() }).await
         }
     }
 }
 
 pub(in crate::cli) async fn bot(command: &BotCommand) -> Outcome {
     let secret = format!("rcbot_{}", Alphanumeric.sample_string(&mut rand::rng(), TOKEN_LENGTH));
-    let (BotCommand::Add { name, admin } | BotCommand::Token { name, admin }) = command;
+    let (BotCommand::Add { name, call } | BotCommand::Token { name, call }) = command;
     let name = name.to_string();
     let request = match command {
         BotCommand::Add { .. } => HookRequest::AddBot { name, token: secret.clone() },
         BotCommand::Token { .. } => HookRequest::BotToken { name, token: secret.clone() },
     };
-    let answer = ask::<Empty>(admin, &Request::post(HOOKS, &request)).await?;
-    print_lines(&secret)?;
+    let answer = ask::<Empty>(&call.admin, &Request::post(HOOKS, &request)).await?;
+    print_secret(call.json, &answer.text, "token", &secret)?;
     warn(&answer.text);
     Ok(End::Done)
 }

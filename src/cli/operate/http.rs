@@ -73,17 +73,25 @@ pub(in crate::cli) async fn ask(
     let answer = reply.bytes().await?;
     serde_json::from_slice(&answer).map_err(|_| {
         let text = match status {
-            StatusCode::NOT_FOUND | StatusCode::METHOD_NOT_ALLOWED if answer.is_empty() => format!(
-                "the server does not know it ({status}). Upgrade that server to version {}; \
-                 `rustchat status` shows which one it runs",
-                env!("CARGO_PKG_VERSION")
-            ),
+            StatusCode::NOT_FOUND | StatusCode::METHOD_NOT_ALLOWED if answer.is_empty() => {
+                unknown_there(status)
+            }
+            // The request has a key or an order of a later version.
+            StatusCode::UNPROCESSABLE_ENTITY => unknown_there(status),
             _ => format!("{status}: {}", String::from_utf8_lossy(&answer).trim()),
         };
         // A client error means that this server did not understand the command, or that this is no
         // admin port.
         if status.is_client_error() { Error::Refused(text) } else { Error::After(text) }
     })
+}
+
+fn unknown_there(status: StatusCode) -> String {
+    format!(
+        "the server does not know it ({status}). Upgrade that server to version {}; `rustchat \
+         status` shows which one it runs",
+        env!("CARGO_PKG_VERSION")
+    )
 }
 
 /// Gets a page of text.

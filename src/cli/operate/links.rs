@@ -3,13 +3,12 @@
 use super::api::{done, execute, fetch, read};
 use super::args::LinkCommand;
 use super::http;
-use super::print::{print_json, print_text};
-use super::show::no_answer;
-use crate::cli::connect::targets;
+use super::print::{print_done, print_json, print_text};
+use super::show::{no_answer, survey};
+use crate::cli::connect::ask_line;
 use crate::cli::connect_args::TargetArgs;
 use crate::cli::outcome::{Failure, Kind, Outcome};
 use rustchat_chat::text::printable;
-use rustchat_net::survey::ask_all;
 use rustchat_net::tls::Fingerprint;
 use rustchat_report::columns::{Column, lay_out};
 use rustchat_report::links::{LinkState, links};
@@ -17,32 +16,32 @@ use rustchat_report::{NodeReport, document};
 use rustchat_server::admin::api::cluster::{LinkAction, LinkRequest};
 use rustchat_server::admin::api::{Empty, LINKS, Request};
 use serde_json::json;
-use std::io::{self, IsTerminal, Write};
+use std::io::{self, IsTerminal};
 use std::time::Duration;
-
-/// Timeout for the answer of one server.
-const ANSWER_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// `rustchat link`. Exits with 77 if the cluster has another key than the one given, or if nobody
 /// has compared the key.
 pub(in crate::cli) async fn link(command: &LinkCommand) -> Outcome {
-    let (order, who, name, key, admin) = match command {
+    let (order, who, name, call) = match command {
         LinkCommand::List { target, json } => return list(target, *json).await,
-        LinkCommand::Trust { who, name, fingerprint, admin } => {
-            (LinkAction::Trust, who, name.clone(), *fingerprint, admin)
-        }
-        LinkCommand::Distrust { who, admin } => (LinkAction::Distrust, who, None, None, admin),
-        LinkCommand::Resume { who, admin } => (LinkAction::Resume, who, None, None, admin),
+        LinkCommand::Trust { who, name, call } => (LinkAction::Trust, who, name.clone(), call),
+        LinkCommand::Distrust { who, call } => (LinkAction::Distrust, who, None, call),
+        LinkCommand::Resume { who, call } => (LinkAction::Resume, who, None, call),
+    };
+    let mut call = call.clone();
+    let key = match order {
+        LinkAction::Trust => call.admin.trust.fingerprint.take(),
+        LinkAction::Distrust | LinkAction::Resume => None,
     };
     let fingerprint = key.map(|key| key.to_string());
     let request = LinkRequest { order, who: who.clone(), name, fingerprint };
-    let document = fetch(admin, &Request::post(LINKS, &request), http::ANSWER).await?;
+    let document = fetch(&call.admin, &Request::post(LINKS, &request), http::ANSWER).await?;
     let answer = read(&document);
     let Some(key) = answer.fingerprint.as_ref().and_then(|key| key.parse().ok()) else {
-        return print_text(&done::<Empty>(&document)?.text);
+        return print_done(call.json, &done::<Empty>(&document)?.text);
     };
     confirm(&answer.text, key).await?;
-    execute(admin, LINKS, &LinkRequest { fingerprint: answer.fingerprint, ..request }).await
+    execute(&call, LINKS, &LinkRequest { fingerprint: answer.fingerprint, ..request }).await
 }
 
 /// Asks the user to compare the key of the other cluster.
@@ -60,21 +59,15 @@ async fn confirm(text: &str, key: Fingerprint) -> Result<(), Failure> {
          Compare it with what its administrator sees in `rustchat keys show`.\n\
          Is it the same (yes/no)? "
     );
-    let asked = tokio::task::spawn_blocking(move || {
-        io::stderr().lock().write_all(question.as_bytes())?;
-        let mut answer = String::new();
-        io::stdin().read_line(&mut answer)?;
-        io::Result::Ok(answer)
-    });
-    match asked.await.map_err(io::Error::other)??.trim() {
-        "yes" => Ok(()),
+    match ask_line(question).await?.as_deref() {
+        Some("yes") => Ok(()),
         _ => Err(Failure::text(Kind::Auth, "not trusted: nothing was changed")),
     }
 }
 
 /// Lists the other clusters, merged from the answers of all servers of this cluster.
 async fn list(target: &TargetArgs, as_json: bool) -> Outcome {
-    let rows = ask_all(targets(target)?, ANSWER_TIMEOUT, None, target.security()?).await;
+    let rows = survey(target).await?;
     if rows.iter().all(|row| row.fresh().is_none()) {
         return no_answer(&rows);
     }

@@ -1,9 +1,8 @@
 //! Logs an operator in at a client port. The password goes only to a cluster whose key is known.
 
-use super::args::AdminArgs;
 use super::error::Error;
-use crate::cli::connect::{ask, confirm, password_from, targets};
-use crate::cli::connect_args::{TargetArgs, TrustArgs};
+use crate::cli::connect::{ask, confirm, password_from};
+use crate::cli::connect_args::AdminArgs;
 use crate::cli::outcome::{Failure, Kind};
 use crate::config;
 use rustchat_chat::password::prepared;
@@ -53,25 +52,23 @@ pub(super) async fn prepare(
     name: &str,
     args: &AdminArgs,
 ) -> Result<(&'static OperatorLogin, Vec<String>), Failure> {
-    let given = &args.operator;
-    if let Some(wrong) = given.server.iter().find(|server| names::split(server).is_none()) {
+    let mut target = args.target()?;
+    target.trust.insecure_plain = false;
+    if let Some(wrong) = target.servers.iter().find(|server| names::split(server).is_none()) {
         let text = format!("--server {wrong:?}: write it as HOST:PORT, for example 10.0.0.1:7101");
         return Err(Failure::usage(text));
     }
-    let trust = TrustArgs { fingerprint: given.server_fingerprint, insecure_plain: false };
-    let target = TargetArgs { nodes: args.nodes.clone(), node: given.server.clone(), trust };
     let login = match LOGIN.get() {
         Some(login) => login,
         None => {
-            let password =
-                given.operator_password_file.as_deref().map(password_from).transpose()?;
+            let password = args.operator_password_file.as_deref().map(password_from).transpose()?;
             // Other users of a server's machine may not read its keys.
             let key = target.security().ok().and_then(|security| security.expected);
             let known = Mutex::new(LoginCache { key, password, idle: None });
             LOGIN.get_or_init(|| OperatorLogin { name: name.to_owned(), known })
         }
     };
-    let mut addresses = targets(&target)?;
+    let mut addresses = target.addresses()?;
     if let Some(last) = &login.known.lock().await.idle {
         addresses.sort_by_key(|address| *address != last.address);
     }
@@ -163,14 +160,14 @@ async fn check_key(address: &str, welcome: &Welcome, key: Fingerprint) -> Result
         return refused(format!(
             "{address} has the key {key}, but this cluster is known by {known}: the password was \
              not sent. If `rustchat keys show` on a server prints the new key, name it with \
-             --server-fingerprint"
+             --fingerprint"
         ));
     }
     let new = format!("cluster at {address} is new here, and has the key {key}");
     if !(io::stdin().is_terminal() && io::stderr().is_terminal()) {
         return refused(format!(
             "the {new}: compare it with `rustchat keys show` on a server, then name it with \
-             --server-fingerprint"
+             --fingerprint"
         ));
     }
     let question = "Does `rustchat keys show` on a server print the same (yes/no)? ";

@@ -2,19 +2,16 @@
 
 use super::api::send_order;
 use super::args::{DrainArgs, LeaderCommand, MemberCommand, OrderArgs};
+use super::confirmation::confirm_by_typing;
 use super::http;
-use super::print::print_text;
+use super::print::print_done;
 use super::show::{leader_show, member_list};
-use crate::cli::connect::targets;
-use crate::cli::connect_args::TargetArgs;
-use crate::cli::outcome::{End, Failure, Kind, Outcome};
+use crate::cli::outcome::{Failure, Kind, Outcome};
 use crate::cli::output::{print_lines, warn};
-use rustchat_chat::ids::NodeId;
 use rustchat_net::survey::ask_all;
 use rustchat_report::NodeReport;
 use rustchat_server::admin::api::cluster::{OrderKind, OrderRequest};
 use rustchat_wire::code::Role;
-use std::io::{self, IsTerminal, Write};
 use std::time::{Duration, Instant};
 
 /// How often `drain --wait` checks the server.
@@ -43,7 +40,8 @@ pub(in crate::cli) async fn member(command: &MemberCommand) -> Outcome {
         }
         MemberCommand::Remove { node_id, yes, accept_loss, order: options } => {
             if !yes && !options.dry_run {
-                confirm(*node_id)?;
+                let purpose = format!("remove server {node_id} from the cluster");
+                confirm_by_typing(&format!("n{node_id}"), &purpose).await?;
             }
             let request = OrderRequest::new(OrderKind::Remove, *node_id);
             order(options, OrderRequest { accept_loss: *accept_loss, ..request }).await
@@ -69,27 +67,27 @@ pub(in crate::cli) async fn undrain(args: &DrainArgs) -> Outcome {
 
 /// With `--wait`, fails if the server is not drained in time.
 pub(in crate::cli) async fn drain(args: &DrainArgs, force: bool) -> Outcome {
-    let request = OrderRequest::new(OrderKind::Drain, args.node_id);
-    let end = order(&args.order, OrderRequest { force, ..request }).await?;
+    let request = OrderRequest { force, ..OrderRequest::new(OrderKind::Drain, args.node_id) };
     if !args.wait || args.order.dry_run {
-        return Ok(end);
+        return order(&args.order, request).await;
     }
-    let nodes = args.order.admin.nodes.clone();
-    let trust = args.trust.clone();
-    let target = TargetArgs { nodes, node: Vec::new(), trust };
-    let target = args.order.admin.operator.target(&target);
+    let call = &args.order.call;
+    let accepted = send_order(&call.admin, &request, warn).await?;
+    if !call.json {
+        print_lines(&accepted)?;
+    }
+    let target = call.admin.target()?;
     let security = target.security()?;
-    let until = Instant::now() + args.timeout;
+    let until = Instant::now() + args.within;
     loop {
-        let rows = ask_all(targets(&target)?, ANSWER_TIMEOUT, None, security).await;
+        let rows = ask_all(target.addresses()?, ANSWER_TIMEOUT, None, security).await;
         let own = rows.iter().filter_map(NodeReport::fresh).find(|s| s.node_id() == args.node_id);
         let obstacle = match own {
             Some(s) if s.draining && s.sessions == 0 && s.role != Role::Leader => {
-                print_lines(&format!(
-                    "server {} has no clients and does not lead: you can stop it",
-                    args.node_id
-                ))?;
-                return Ok(End::Done);
+                let node_id = args.node_id;
+                let text =
+                    format!("server {node_id} has no clients and does not lead: you can stop it");
+                return print_done(call.json, &text);
             }
             Some(s) => format!("it is still {} with {} clients", s.role, s.sessions),
             None => "it does not answer".to_owned(),
@@ -105,7 +103,7 @@ pub(in crate::cli) async fn drain(args: &DrainArgs, force: bool) -> Outcome {
 /// Sends an admin command and prints the result.
 async fn order(options: &OrderArgs, request: OrderRequest) -> Outcome {
     let request = OrderRequest { dry_run: options.dry_run, ..request };
-    print_text(&send_order(&options.admin, &request, warn).await?)
+    print_done(options.call.json, &send_order(&options.call.admin, &request, warn).await?)
 }
 
 /// Rejects a host name that cannot be looked up, most likely a typing error, unless `unresolved` is
@@ -125,20 +123,4 @@ async fn check_host(host: &str, unresolved: bool) -> Result<(), Failure> {
          use the name all the same, add --unresolved"
     );
     Err(Failure::text(Kind::Refused, text))
-}
-
-/// Asks the user to confirm the removal of a member.
-fn confirm(node_id: NodeId) -> Result<(), Failure> {
-    if !io::stdin().is_terminal() {
-        return Err(Failure::usage("there is no terminal to confirm this: add --yes"));
-    }
-    let mut out = io::stderr().lock();
-    write!(out, "Type n{node_id} to remove server {node_id} from the cluster: ")?;
-    out.flush()?;
-    let mut line = String::new();
-    io::stdin().read_line(&mut line)?;
-    if line.trim() == format!("n{node_id}") {
-        return Ok(());
-    }
-    Err(Failure::text(Kind::Refused, "not confirmed: nothing was changed"))
 }

@@ -3,9 +3,9 @@
 use crate::cli::outcome::{End, Outcome};
 use crate::cli::output::print_lines;
 use rustchat_chat::text::printable_json;
-use rustchat_server::admin::api::{Entry, List};
+use rustchat_server::admin::api::{Answer, Entry, List};
 use serde::Serialize;
-use serde_json::Value;
+use serde_json::{Value, json};
 use std::io;
 
 /// The document with the version of its format. As a [`Value`], it has its keys sorted.
@@ -19,7 +19,7 @@ pub(super) fn versioned(document: &impl Serialize) -> io::Result<Value> {
     Ok(serde_json::to_value(Versioned { schema: 1, document })?)
 }
 
-pub(super) fn print_json(document: &impl Serialize) -> Outcome {
+pub(in crate::cli) fn print_json(document: &impl Serialize) -> Outcome {
     print_text(&printable_json(&format!("{:#}", versioned(document)?)))
 }
 
@@ -28,8 +28,18 @@ pub(super) fn print_text(text: &str) -> Outcome {
     Ok(End::Done)
 }
 
-pub(super) fn print(as_json: bool, document: &impl Serialize, text: &str) -> Outcome {
+pub(in crate::cli) fn print(as_json: bool, document: &impl Serialize, text: &str) -> Outcome {
     if as_json { print_json(document) } else { print_text(text) }
+}
+
+/// The result of a change that has nothing to tell but this text.
+pub(in crate::cli) fn print_done(as_json: bool, text: &str) -> Outcome {
+    print(as_json, &Answer::done(text), text)
+}
+
+/// A new secret: alone on standard output, so that scripts can capture it, or as this JSON key.
+pub(super) fn print_secret(as_json: bool, text: &str, key: &str, secret: &str) -> Outcome {
+    print(as_json, &Answer::done(text).with(json!({ key: secret })), secret)
 }
 
 pub(super) fn print_list<T: Entry>(

@@ -1,6 +1,6 @@
 //! Arguments of `rustchat rooms`.
 
-use super::args::AdminArgs;
+use super::args::CallArgs;
 use clap::{ArgGroup, Args, Subcommand};
 use rustchat_chat::name::{NameError, RoomName, UserName, fold_guest};
 use rustchat_chat::note::role_word;
@@ -16,14 +16,12 @@ pub struct RoomsArgs {
 pub enum RoomsCommand {
     /// List all rooms, also private ones
     List {
-        /// Print one JSON document
-        #[arg(long)]
-        json: bool,
         #[command(flatten)]
-        admin: AdminArgs,
+        call: CallArgs,
     },
-    /// Create a room
-    Create(CreateArgs),
+    /// Add a new room
+    #[command(alias = "create")]
+    Add(CreateArgs),
     /// Change the settings of a room
     Set(SetArgs),
     /// List who is in a room, invited to it or banned from it
@@ -31,11 +29,22 @@ pub enum RoomsCommand {
         /// Name of the room
         #[arg(value_name = "ROOM", value_parser = RoomName::fold)]
         room: RoomName,
-        /// Print one JSON document
-        #[arg(long)]
-        json: bool,
         #[command(flatten)]
-        admin: AdminArgs,
+        call: CallArgs,
+    },
+    /// Make users, or everybody, members of a room
+    Join {
+        /// Name of the room
+        #[arg(value_name = "ROOM", value_parser = RoomName::fold)]
+        room: RoomName,
+        /// Names of the users
+        #[arg(value_name = "USER", value_parser = user, required_unless_present = "everybody")]
+        users: Vec<UserName>,
+        /// All users but bots, and those who are disabled or banned from the room
+        #[arg(long, alias = "all")]
+        everybody: bool,
+        #[command(flatten)]
+        call: CallArgs,
     },
     /// Add a user to a room, remove them, or change what they may do there
     Role {
@@ -49,7 +58,7 @@ pub enum RoomsCommand {
         #[arg(value_enum)]
         role: RoleName,
         #[command(flatten)]
-        admin: AdminArgs,
+        call: CallArgs,
     },
     /// Archive a room: it can be read, but nobody can write or join
     Archive {
@@ -57,7 +66,7 @@ pub enum RoomsCommand {
         #[arg(value_name = "ROOM", value_parser = RoomName::fold)]
         room: RoomName,
         #[command(flatten)]
-        admin: AdminArgs,
+        call: CallArgs,
     },
     /// Return an archived room to use
     Unarchive {
@@ -65,7 +74,21 @@ pub enum RoomsCommand {
         #[arg(value_name = "ROOM", value_parser = RoomName::fold)]
         room: RoomName,
         #[command(flatten)]
-        admin: AdminArgs,
+        call: CallArgs,
+    },
+    /// Delete a room with its messages and webhooks; cannot be undone
+    Delete {
+        /// Name of the room
+        #[arg(value_name = "ROOM", value_parser = RoomName::fold)]
+        room: RoomName,
+        /// Do not ask for confirmation
+        #[arg(long)]
+        yes: bool,
+        /// Only print what would happen
+        #[arg(long)]
+        dry_run: bool,
+        #[command(flatten)]
+        call: CallArgs,
     },
 }
 
@@ -87,10 +110,11 @@ pub struct CreateArgs {
     #[arg(long, value_name = "USER", value_parser = user)]
     pub owner: Option<UserName>,
     #[command(flatten)]
-    pub admin: AdminArgs,
+    pub call: CallArgs,
 }
 
 #[derive(Clone, Debug, Args)]
+#[command(override_usage = "rustchat rooms set <ROOM> <OPTION>...")]
 #[command(group(
     ArgGroup::new("settings")
         .args(["topic", "name", "private", "moderated", "shared_history", "default"])
@@ -109,22 +133,22 @@ pub struct SetArgs {
     #[arg(long, value_parser = RoomName::fold)]
     pub name: Option<RoomName>,
     /// Only invited users can join or find the room, and they cannot read earlier messages
-    #[arg(long, value_enum)]
+    #[arg(long, value_enum, value_name = "on|off", hide_possible_values = true)]
     pub private: Option<Switch>,
     /// Only moderators and owners can write
-    #[arg(long, value_enum)]
+    #[arg(long, value_enum, value_name = "on|off", hide_possible_values = true)]
     pub moderated: Option<Switch>,
     /// New members can read earlier messages, from this change on
-    #[arg(long, value_enum)]
+    #[arg(long, value_enum, value_name = "on|off", hide_possible_values = true)]
     pub shared_history: Option<Switch>,
     /// New users are members at once; not for private rooms
-    #[arg(long, value_enum)]
+    #[arg(long, value_enum, value_name = "on|off", hide_possible_values = true)]
     pub default: Option<Switch>,
     /// Every member may use @all, also in a room of more than 20
-    #[arg(long, value_enum)]
+    #[arg(long, value_enum, value_name = "on|off", hide_possible_values = true)]
     pub mention_all: Option<Switch>,
     #[command(flatten)]
-    pub admin: AdminArgs,
+    pub call: CallArgs,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]

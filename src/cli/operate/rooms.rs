@@ -1,17 +1,21 @@
-//! `rustchat rooms`: lists and changes rooms through the admin port of a server on this machine.
+//! `rustchat rooms`: lists and changes rooms.
 
-use super::api::{execute, pages};
+use super::api::{ask, execute, pages};
+use super::args::CallArgs;
+use super::confirmation::confirm_by_typing;
 use super::print::{flags, minute, print_json, print_list};
 use super::room_args::{RoomsCommand, Switch};
-use crate::cli::outcome::Outcome;
+use crate::cli::outcome::{Failure, Outcome};
+use crate::cli::output::warn;
 use rustchat_chat::name::RoomName;
 use rustchat_chat::note::role_of_word;
 use rustchat_chat::write::RoomRole;
 use rustchat_report::columns::{Column, lay_out};
 use rustchat_server::admin::api::rooms::{
-    CreateRequest, MemberEntry, RoleRequest, RoomEntry, RoomQuery, RoomRequest, SetRequest,
+    CreateRequest, DeleteRequest, JoinRequest, MemberEntry, RoleRequest, RoomEntry, RoomQuery,
+    RoomRequest, SetRequest,
 };
-use rustchat_server::admin::api::{List, ROOMS, Request};
+use rustchat_server::admin::api::{Empty, List, ROOMS, Request};
 use serde::Serialize;
 use std::cmp::Reverse;
 
@@ -30,22 +34,22 @@ pub(in crate::cli) async fn rooms(command: &RoomsCommand) -> Outcome {
     let archive = |room, on| {
         RoomRequest::Set(SetRequest { room: name(room), archived: Some(on), ..Default::default() })
     };
-    let (admin, request) = match command {
-        RoomsCommand::List { json, admin } => {
+    let (call, request) = match command {
+        RoomsCommand::List { call } => {
             let page = |after| Request::get(ROOMS, &RoomQuery { members: None, after });
-            let if_empty = "there are no rooms yet; `rustchat rooms create NAME` creates one";
-            return print_list(*json, &pages(admin, page).await?, room_table, if_empty);
+            let if_empty = "there are no rooms yet; `rustchat rooms add NAME` adds one";
+            return print_list(call.json, &pages(&call.admin, page).await?, room_table, if_empty);
         }
-        RoomsCommand::Members { room, json, admin } => {
+        RoomsCommand::Members { room, call } => {
             let page = |after| Request::get(ROOMS, &RoomQuery { members: Some(name(room)), after });
-            let mut members = pages(admin, page).await?;
+            let mut members = pages(&call.admin, page).await?;
             members.0.sort_by_key(rank);
-            if *json {
+            if call.json {
                 return print_json(&Members { room: room.to_string(), members });
             }
             return print_list(false, &members, member_table, "nobody is in this room");
         }
-        RoomsCommand::Create(args) => {
+        RoomsCommand::Add(args) => {
             let request = CreateRequest {
                 room: name(&args.room),
                 topic: args.topic.clone().unwrap_or_default(),
@@ -53,7 +57,7 @@ pub(in crate::cli) async fn rooms(command: &RoomsCommand) -> Outcome {
                 default: args.default,
                 owner: args.owner.as_ref().map(ToString::to_string),
             };
-            (&args.admin, RoomRequest::Create(request))
+            (&args.call, RoomRequest::Create(request))
         }
         RoomsCommand::Set(args) => {
             let request = SetRequest {
@@ -67,16 +71,36 @@ pub(in crate::cli) async fn rooms(command: &RoomsCommand) -> Outcome {
                 mention_all: is_on(args.mention_all),
                 archived: None,
             };
-            (&args.admin, RoomRequest::Set(request))
+            (&args.call, RoomRequest::Set(request))
         }
-        RoomsCommand::Role { room, user, role, admin } => {
+        RoomsCommand::Role { room, user, role, call } => {
             let role = role.word().to_owned();
-            (admin, RoomRequest::Role(RoleRequest { room: name(room), user: user.clone(), role }))
+            (call, RoomRequest::Role(RoleRequest { room: name(room), user: user.clone(), role }))
         }
-        RoomsCommand::Archive { room, admin } => (admin, archive(room, true)),
-        RoomsCommand::Unarchive { room, admin } => (admin, archive(room, false)),
+        RoomsCommand::Join { room, users, everybody, call } => {
+            let users = users.iter().map(ToString::to_string).collect();
+            (
+                call,
+                RoomRequest::Join(JoinRequest { room: name(room), users, everybody: *everybody }),
+            )
+        }
+        RoomsCommand::Delete { room, yes, dry_run, call } => {
+            if !yes && !dry_run {
+                confirm_deletion(room, call).await?;
+            }
+            (call, RoomRequest::Delete(DeleteRequest { room: name(room), dry_run: *dry_run }))
+        }
+        RoomsCommand::Archive { room, call } => (call, archive(room, true)),
+        RoomsCommand::Unarchive { room, call } => (call, archive(room, false)),
     };
-    execute(admin, ROOMS, &request).await
+    execute(call, ROOMS, &request).await
+}
+
+async fn confirm_deletion(room: &RoomName, call: &CallArgs) -> Result<(), Failure> {
+    let name = room.as_str();
+    let trial = RoomRequest::Delete(DeleteRequest { room: name.to_owned(), dry_run: true });
+    warn(&ask::<Empty>(&call.admin, &Request::post(ROOMS, &trial)).await?.text);
+    confirm_by_typing(name, "delete this room and its messages permanently").await
 }
 
 fn room_table(rooms: &[RoomEntry]) -> Vec<String> {

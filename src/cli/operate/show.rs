@@ -2,10 +2,9 @@
 
 use super::args::HealthArgs;
 use super::print::{print_json, print_text};
-use crate::cli::connect::targets;
 use crate::cli::connect_args::TargetArgs;
 use crate::cli::installed::Machine;
-use crate::cli::outcome::{End, Outcome};
+use crate::cli::outcome::{End, Failure, Outcome};
 use crate::cli::output::print_lines;
 use rustchat_chat::text::printable;
 use rustchat_net::survey::{ask, ask_all};
@@ -20,9 +19,15 @@ use std::time::Duration;
 /// Timeout for the answer of one server.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(2);
 
+/// The answers of all servers.
+pub(super) async fn survey(args: &TargetArgs) -> Result<Vec<NodeReport>, Failure> {
+    let target = args.target()?;
+    Ok(ask_all(target.addresses()?, ANSWER_TIMEOUT, None, target.security()?).await)
+}
+
 /// Prints the members of the cluster, as known to the most advanced server.
 pub(in crate::cli) async fn member_list(target: &TargetArgs, as_json: bool) -> Outcome {
-    let rows = ask_all(targets(target)?, ANSWER_TIMEOUT, None, target.security()?).await;
+    let rows = survey(target).await?;
     let Some(newest) = furthest(&rows) else { return no_answer(&rows) };
     let answers = |id: u64| rows.iter().filter_map(NodeReport::fresh).find(|s| s.raft_id == id);
     if as_json {
@@ -67,7 +72,7 @@ pub(in crate::cli) async fn member_list(target: &TargetArgs, as_json: bool) -> O
 }
 
 pub(in crate::cli) async fn leader_show(target: &TargetArgs, as_json: bool) -> Outcome {
-    let rows = ask_all(targets(target)?, ANSWER_TIMEOUT, None, target.security()?).await;
+    let rows = survey(target).await?;
     let judgement = judge(&rows);
     let leader = judgement.leader.and_then(|position| rows.get(position));
     if as_json {
@@ -112,13 +117,17 @@ pub(in crate::cli) async fn leader_show(target: &TargetArgs, as_json: bool) -> O
 
 /// Prints one line for each health check of one server.
 pub(in crate::cli) async fn health(args: &HealthArgs) -> Outcome {
-    let address = match &args.node {
+    let mut target = args.target.target()?;
+    let machine = || Machine::find(args.target.admin.nodes.as_deref());
+    // The operator's variables do not hide this machine's own server.
+    if !args.target.names_a_server() && machine()?.file.is_some() {
+        target.servers.clear();
+    }
+    let address = match target.servers.first() {
         Some(address) => address.clone(),
-        None => Machine::find(args.nodes.as_deref())?.own_address()?,
+        None => machine()?.own_address()?,
     };
-    let node = args.node.iter().cloned().collect();
-    let target = TargetArgs { nodes: args.nodes.clone(), node, trust: args.trust.clone() };
-    let row = ask(address, args.timeout, None, target.security()?).await;
+    let row = ask(address, args.within, None, target.security()?).await;
     let Some(status) = row.fresh() else {
         let why = row.error.as_ref().map_or("no answer", |(_, text)| text.as_str());
         let check = Check::new("answer", false, format!("{}: {why}", row.addr));

@@ -1,8 +1,8 @@
 //! `rustchat retention` and `rustchat quota`.
 
 use super::api::{ask, done, execute, fetch};
-use super::args::AdminArgs;
-use super::print::{print, print_text};
+use super::args::CallArgs;
+use super::print::{print, print_done};
 use super::room_args::user;
 use crate::cli::connect::confirm;
 use crate::cli::outcome::{Failure, Kind, Outcome};
@@ -25,15 +25,23 @@ const DAY_S: u64 = 86_400;
 pub struct RetentionArgs {
     #[command(subcommand)]
     command: Option<RetentionCommand>,
+    #[command(flatten)]
+    list: RoomsListArgs,
+}
+
+#[derive(Clone, Debug, Args)]
+struct RoomsListArgs {
     /// Show only this room
     #[arg(long, value_parser = RoomName::fold)]
     room: Option<RoomName>,
     #[command(flatten)]
-    list: ListArgs,
+    call: CallArgs,
 }
 
 #[derive(Clone, Debug, Subcommand)]
 enum RetentionCommand {
+    /// List the limits, and the largest rooms with their sizes
+    List(RoomsListArgs),
     /// Set how long messages are kept, and how many; a limit that is left out stays
     #[command(group = ArgGroup::new("limit").required(true).multiple(true))]
     Set {
@@ -50,12 +58,12 @@ enum RetentionCommand {
         #[arg(long)]
         yes: bool,
         #[command(flatten)]
-        admin: AdminArgs,
+        call: CallArgs,
     },
     /// Rewrite one server's files without deleted and removed text now, instead of within a day
     Scrub {
         #[command(flatten)]
-        admin: AdminArgs,
+        call: CallArgs,
     },
 }
 
@@ -64,15 +72,23 @@ enum RetentionCommand {
 pub struct QuotaArgs {
     #[command(subcommand)]
     command: Option<QuotaCommand>,
+    #[command(flatten)]
+    list: UsersListArgs,
+}
+
+#[derive(Clone, Debug, Args)]
+struct UsersListArgs {
     /// Show only this user
     #[arg(long, value_parser = user)]
     user: Option<UserName>,
     #[command(flatten)]
-    list: ListArgs,
+    call: CallArgs,
 }
 
 #[derive(Clone, Debug, Subcommand)]
 enum QuotaCommand {
+    /// List the quotas, and the users whose messages take the most space
+    List(UsersListArgs),
     /// Set how much space a user's messages may take
     Set {
         /// 100MiB, 1GB, none, or default for the quota of all users
@@ -82,17 +98,8 @@ enum QuotaCommand {
         #[arg(long, value_parser = user)]
         user: Option<UserName>,
         #[command(flatten)]
-        admin: AdminArgs,
+        call: CallArgs,
     },
-}
-
-#[derive(Clone, Debug, Args)]
-struct ListArgs {
-    /// Print one JSON document
-    #[arg(long)]
-    json: bool,
-    #[command(flatten)]
-    admin: AdminArgs,
 }
 
 /// Requires a unit: a bare `90`, meant as days but read as seconds, would remove everything.
@@ -116,24 +123,24 @@ fn parse_size(text: &str) -> Result<Limit, &'static str> {
 }
 
 pub(in crate::cli) async fn retention(args: &RetentionArgs) -> Outcome {
-    match &args.command {
-        None => {
-            let only = args.room.as_ref().map(RoomName::as_str);
-            show(RETENTION, only, &args.list, room_table).await
+    let list = RetentionCommand::List(args.list.clone());
+    match args.command.as_ref().unwrap_or(&list) {
+        RetentionCommand::List(RoomsListArgs { room, call }) => {
+            show(RETENTION, room.as_ref().map(RoomName::as_str), call, room_table).await
         }
-        Some(RetentionCommand::Set { room, age, size, yes, admin }) => {
+        RetentionCommand::Set { room, age, size, yes, call } => {
             if !yes && let Some(Limit::Number(age_s)) = age {
                 confirm_short_age(room.as_ref(), age_s.get()).await?;
             }
             let room = room.as_ref().map(|room| room.as_str().to_owned());
             let request = RetentionRequest { room, max_age_s: *age, max_bytes: *size, yes: *yes };
-            execute(admin, RETENTION, &request).await
+            execute(call, RETENTION, &request).await
         }
-        Some(RetentionCommand::Scrub { admin }) => {
+        RetentionCommand::Scrub { call } => {
             // A scrub reads as much as a backup, so it gets the same time limit.
             let document =
-                fetch(admin, &Request::post(SCRUB, &Empty {}), limits::BACKUP_TIME).await?;
-            print_text(&done::<Empty>(&document)?.text)
+                fetch(&call.admin, &Request::post(SCRUB, &Empty {}), limits::BACKUP_TIME).await?;
+            print_done(call.json, &done::<Empty>(&document)?.text)
         }
     }
 }
@@ -153,18 +160,22 @@ async fn confirm_short_age(room: Option<&RoomName>, age_s: u64) -> Result<(), Fa
 }
 
 pub(in crate::cli) async fn quota(args: &QuotaArgs) -> Outcome {
-    let Some(QuotaCommand::Set { size, user, admin }) = &args.command else {
-        let only = args.user.as_ref().map(UserName::as_str);
-        return show(QUOTAS, only, &args.list, user_table).await;
-    };
-    let user = user.as_ref().map(ToString::to_string);
-    execute(admin, QUOTAS, &QuotaRequest { user, max_bytes: *size }).await
+    let list = QuotaCommand::List(args.list.clone());
+    match args.command.as_ref().unwrap_or(&list) {
+        QuotaCommand::List(UsersListArgs { user, call }) => {
+            show(QUOTAS, user.as_ref().map(UserName::as_str), call, user_table).await
+        }
+        QuotaCommand::Set { size, user, call } => {
+            let user = user.as_ref().map(ToString::to_string);
+            execute(call, QUOTAS, &QuotaRequest { user, max_bytes: *size }).await
+        }
+    }
 }
 
 async fn show<T: Entry>(
     path: &str,
     only: Option<&str>,
-    args: &ListArgs,
+    args: &CallArgs,
     table: fn(&[T]) -> Vec<String>,
 ) -> Outcome {
     let request = Request::get(path, &UsageQuery { name: only.map(str::to_owned) });

@@ -1,8 +1,9 @@
-//! Arguments of `rustchat user` and `rustchat invite`.
+//! Arguments of `rustchat user`.
 
-use super::args::AdminArgs;
+use super::args::CallArgs;
 use super::room_args::Switch;
 use clap::{Args, Subcommand};
+use encoding_rs::Encoding;
 use rustchat_chat::name::UserName;
 use rustchat_chat::units::duration;
 use std::path::PathBuf;
@@ -12,16 +13,6 @@ use std::time::Duration;
 pub struct UserArgs {
     #[command(subcommand)]
     pub command: UserCommand,
-}
-
-/// Where a command goes, and how its answer is printed.
-#[derive(Clone, Debug, Args)]
-pub struct CallArgs {
-    /// Print JSON
-    #[arg(long)]
-    pub json: bool,
-    #[command(flatten)]
-    pub admin: AdminArgs,
 }
 
 /// The user that a command is about.
@@ -36,8 +27,19 @@ pub struct NamedArgs {
 
 #[derive(Clone, Debug, Subcommand)]
 pub enum UserCommand {
-    /// List all users and bots
-    List(CallArgs),
+    /// Add a user and print their password, whoever may register
+    #[command(alias = "create")]
+    Add(AddArgs),
+    /// Add all users of a CSV file, or none, and print their passwords as CSV
+    Import(ImportArgs),
+    /// List all users and bots, and note who has not logged in for 30 days
+    List {
+        /// Only people who have never logged in, or not for this long
+        #[arg(long, value_name = "TIME", num_args = 0..=1, default_missing_value = "30d", value_parser = duration)]
+        absent: Option<Duration>,
+        #[command(flatten)]
+        call: CallArgs,
+    },
     /// Show a user's account and rooms
     Show(NamedArgs),
     /// Log a user out everywhere and refuse their logins; rooms and messages stay
@@ -99,28 +101,38 @@ pub enum UserCommand {
     Export(NamedArgs),
 }
 
-#[derive(Clone, Debug, Subcommand)]
-pub enum InviteCommand {
-    /// List the invitations that can still be used
-    List(CallArgs),
-    /// Make an invitation invalid
-    Revoke {
-        /// Its code, or its ID as in `invite list`
-        #[arg(value_name = "CODE|ID")]
-        which: String,
-        #[command(flatten)]
-        call: CallArgs,
-    },
+#[derive(Clone, Debug, Args)]
+pub struct AddArgs {
+    #[command(flatten)]
+    pub who: NamedArgs,
+    /// The name that others see beside the user name
+    #[arg(long, value_name = "TEXT")]
+    pub full_name: Option<String>,
+    /// File with the password in its first line [default: a random one]
+    #[arg(long, value_name = "FILE")]
+    pub new_password_file: Option<PathBuf>,
 }
 
 #[derive(Clone, Debug, Args)]
-#[command(args_conflicts_with_subcommands = true)]
-pub struct InviteArgs {
-    #[command(subcommand)]
-    pub command: Option<InviteCommand>,
-    /// How long the invitation is valid: 90m (minutes), 12h, 7d, 2w
-    #[arg(long, value_name = "TIME", default_value = "7d", value_parser = duration)]
-    pub valid: Duration,
+pub struct ImportArgs {
+    /// CSV file with a row for each user, or - for standard input. Its columns are those with the
+    /// titles user, full name, first name, last name, email and password; without titles, user and
+    /// full name
+    pub file: PathBuf,
+    /// Only print what would happen
+    #[arg(long)]
+    pub dry_run: bool,
+    /// Leave out the rows of users who exist, instead of refusing the file
+    #[arg(long)]
+    pub skip_existing: bool,
+    /// Encoding of the file, such as windows-1252 or macintosh [default: detected]
+    #[arg(long, value_name = "NAME", value_parser = encoding)]
+    pub encoding: Option<&'static Encoding>,
     #[command(flatten)]
-    pub admin: AdminArgs,
+    pub call: CallArgs,
+}
+
+fn encoding(name: &str) -> Result<&'static Encoding, &'static str> {
+    Encoding::for_label_no_replacement(name.as_bytes())
+        .ok_or("write it like utf-8, windows-1252, iso-8859-2, macintosh or shift_jis")
 }

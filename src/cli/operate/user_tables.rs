@@ -1,22 +1,39 @@
-//! Users, devices and invitations as text for people.
+//! Users and devices as text for people.
 
 use super::print::{flags, minute, or_dash};
+use jiff::Timestamp;
+use rustchat_chat::write::UserStatus;
 use rustchat_report::columns::{Column, lay_out};
-use rustchat_server::admin::api::users::{
-    ConversationEntry, DeviceEntry, InvitationEntry, UserEntry,
-};
+use rustchat_server::admin::api::users::{ConversationEntry, DeviceEntry, UserEntry};
+use std::time::Duration;
 
 /// Digits of a device's ID in a table, as in `rustchat devices`.
 const DEVICE_DIGITS: usize = 12;
 
+const DAY_S: u64 = 86_400;
+/// After this time, a user may have forgotten the password or lost the device.
+pub(super) const LONG_ABSENCE: Duration = Duration::from_secs(30 * DAY_S);
+
+/// A note about a person who may log in, and has never done so, or not for `time`.
+pub(super) fn absence(user: &UserEntry, now: Timestamp, time: Duration) -> Option<String> {
+    if user.bot || user.online || user.status != UserStatus::Active.word() {
+        return None;
+    }
+    let Some(seen_at) = &user.seen_at else { return Some("never logged in".to_owned()) };
+    let absent = Duration::try_from(now.duration_since(seen_at.parse().ok()?)).ok()?;
+    (absent >= time).then(|| format!("no login for {} days", absent.as_secs() / DAY_S))
+}
+
 pub(super) fn user_table(users: &[UserEntry]) -> Vec<String> {
+    let now = Timestamp::now();
     let row = |user: &UserEntry| {
         let registered = minute(user.registered_at.as_deref());
         let seen = minute(user.seen_at.as_deref());
         let devices = user.devices.to_string();
-        [user.name.clone(), user.status.clone(), role(user), devices, registered, seen]
+        let note = absence(user, now, LONG_ABSENCE).unwrap_or_default();
+        [user.name.clone(), user.status.clone(), role(user), devices, registered, seen, note]
     };
-    let titles = ["USER", "STATUS", "ROLE", "DEVICES", "REGISTERED", "LAST LOGIN (UTC)"];
+    let titles = ["USER", "STATUS", "ROLE", "DEVICES", "REGISTERED", "LAST LOGIN (UTC)", "NOTE"];
     lay_out(titles.map(Column::fit), users.iter().map(row))
 }
 
@@ -35,11 +52,6 @@ pub(super) fn device_table(devices: &[DeviceEntry]) -> Vec<String> {
     lay_out(titles.map(Column::fit), sorted.into_iter().rev().map(row))
 }
 
-pub(super) fn invitation_table(invitations: &[InvitationEntry]) -> Vec<String> {
-    let rows = invitations.iter().map(|one| [one.id.clone(), minute(Some(&one.expires_at))]);
-    lay_out(["INVITATION", "EXPIRES (UTC)"].map(Column::fit), rows)
-}
-
 pub(super) fn account(user: &UserEntry, rooms: &[ConversationEntry]) -> Vec<String> {
     let room = |room: &ConversationEntry| Some(format!("{} ({})", room.name, room.role.as_ref()?));
     let rooms = rooms.iter().filter_map(room).collect::<Vec<_>>().join(", ");
@@ -53,10 +65,39 @@ pub(super) fn account(user: &UserEntry, rooms: &[ConversationEntry]) -> Vec<Stri
         ("devices", user.devices.to_string()),
         ("messages", format!("{}{quota} bytes", user.bytes)),
         ("rooms", or_dash(&rooms)),
+        ("full name", or_dash(&user.full_name)),
+        ("invitation", or_dash(&user.invitation)),
     ];
     lay_out(["user", &user.name].map(Column::fit), lines.map(|(key, text)| [key.into(), text]))
 }
 
 fn role(user: &UserEntry) -> String {
     flags(&[(user.operator, "operator"), (user.bot, "bot")])
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_people_who_could_log_in_and_have_not_for_30_days_are_noted() {
+        let now = "2027-03-01T12:00:00Z".parse().unwrap();
+        let seen = |at: Option<&str>| UserEntry {
+            status: "active".to_owned(),
+            seen_at: at.map(str::to_owned),
+            ..UserEntry::default()
+        };
+        let long_ago = || seen(Some("2027-01-30T12:00:00.000Z"));
+        for (user, note) in [
+            (long_ago(), Some("no login for 30 days")),
+            (seen(None), Some("never logged in")),
+            (seen(Some("2027-01-30T12:00:01.000Z")), None),
+            (seen(Some("2028-01-01T00:00:00.000Z")), None),
+            (UserEntry { online: true, ..long_ago() }, None),
+            (UserEntry { bot: true, ..long_ago() }, None),
+            (UserEntry { status: "disabled".to_owned(), ..long_ago() }, None),
+        ] {
+            assert_eq!(absence(&user, now, LONG_ABSENCE).as_deref(), note, "{user:?}");
+        }
+    }
 }

@@ -1,28 +1,29 @@
-//! `rustchat user`, and the commands that list and revoke invitations.
+//! `rustchat user`.
 
 use super::api::{ask, pages};
+use super::args::CallArgs;
 use super::codes::new_code;
-use super::print::{print, print_list, versioned};
+use super::confirmation::confirm_by_typing;
+use super::new_users;
+use super::print::{print, print_list, print_secret, versioned};
 use super::room_args::Switch;
-use super::user_args::{InviteCommand, NamedArgs, UserCommand};
-use super::user_tables::{account, device_table, invitation_table, user_table};
-use crate::cli::connect::{ask_line, password_from};
-use crate::cli::outcome::{End, Failure, Kind, Outcome};
+use super::user_args::{NamedArgs, UserCommand};
+use super::user_tables::{LONG_ABSENCE, absence, account, device_table, user_table};
+use crate::cli::connect::password_from;
+use crate::cli::outcome::{End, Failure, Outcome};
 use crate::cli::output::{print_lines, warn};
 use rustchat_chat::text::printable_json;
 use rustchat_server::admin::api::users::{
-    ConversationEntry, Described, DeviceEntry, Erased, Exported, Order, RevokeRequest, UserEntry,
-    UserQuery, UserRequest,
+    ConversationEntry, Described, DeviceEntry, Erased, Exported, Order, UserEntry, UserQuery,
+    UserRequest,
 };
-use rustchat_server::admin::api::{
-    Answer, Empty, INVITATIONS, List, REVOKE_INVITATION, Request, USERS,
-};
-use rustchat_wire::invitation;
+use rustchat_server::admin::api::{Answer, List, Request, USERS};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use std::collections::BTreeSet;
-use std::io::{self, IsTerminal};
+use std::io;
 use std::path::Path;
+use std::time::Duration;
 
 /// The document of `user show --json`.
 #[derive(Serialize)]
@@ -49,20 +50,12 @@ struct Deletion {
     incomplete: bool,
 }
 
-/// What `user reset-password --json` adds to the answer.
-#[derive(Serialize)]
-struct NewPassword<'a> {
-    password: &'a str,
-}
-
 /// `rustchat user`. Exits with 64 if there is no such user or device.
 pub(in crate::cli) async fn user(command: &UserCommand) -> Outcome {
     let (who, order) = match command {
-        UserCommand::List(call) => {
-            let page = |after| Request::get(USERS, &UserQuery { after, ..UserQuery::default() });
-            let if_empty = "there are no users yet; `rustchat registration` shows who may register";
-            return print_list(call.json, &pages(&call.admin, page).await?, user_table, if_empty);
-        }
+        UserCommand::Add(args) => return new_users::add(args).await,
+        UserCommand::Import(args) => return new_users::import(args).await,
+        UserCommand::List { absent, call } => return list(call, *absent).await,
         UserCommand::Show(who) => return show(who).await,
         UserCommand::Devices(who) => {
             let if_empty = "this user has no devices";
@@ -86,23 +79,23 @@ pub(in crate::cli) async fn user(command: &UserCommand) -> Outcome {
     print(who.call.json, &answer, &answer.text)
 }
 
-/// `rustchat invite list` and `rustchat invite revoke`.
-pub(super) async fn invitations(command: &InviteCommand) -> Outcome {
-    match command {
-        InviteCommand::List(call) => {
-            let list = ask(&call.admin, &Request::get(INVITATIONS, &Empty {})).await?.fields;
-            let if_empty = "there are no open invitations; `rustchat invite` makes one";
-            print_list(call.json, &list, invitation_table, if_empty)
-        }
-        InviteCommand::Revoke { which, call } => {
-            // Only the ID is sent to the server, never the code.
-            let is_code = which.len() > invitation::ID_DIGITS;
-            let id = if is_code { invitation::id(invitation::hash(which)) } else { which.clone() };
-            let request = Request::post(REVOKE_INVITATION, &RevokeRequest { id });
-            let answer: Answer = ask(&call.admin, &request).await?;
-            print(call.json, &answer, &answer.text)
-        }
+async fn list(call: &CallArgs, absent: Option<Duration>) -> Outcome {
+    let mut users = new_users::present_users(&call.admin).await?;
+    let now = jiff::Timestamp::now();
+    if let Some(time) = absent {
+        users.0.retain(|user| absence(user, now, time).is_some());
+        return print_list(call.json, &users, user_table, "everybody has logged in");
     }
+    let if_empty = "there are no users yet; `rustchat user add NAME` adds one";
+    print_list(call.json, &users, user_table, if_empty)?;
+    let count = users.0.iter().filter_map(|user| absence(user, now, LONG_ABSENCE)).count();
+    if count > 0 && !call.json {
+        warn(&format!(
+            "without a login for 30 days: {count}. Ask them to log in before an outage; `rustchat \
+             user list --absent` shows only them"
+        ));
+    }
+    Ok(End::Done)
 }
 
 async fn show(who: &NamedArgs) -> Outcome {
@@ -141,7 +134,8 @@ fn print_export(kind: &str, entries: &[impl Serialize]) -> io::Result<()> {
 async fn delete(who: &NamedArgs, messages: bool, yes: bool) -> Outcome {
     description(who).await?;
     if !yes {
-        confirm(who.name.as_str(), messages).await?;
+        let what = if messages { "this user and all their messages" } else { "this user" };
+        confirm_by_typing(who.name.as_str(), &format!("delete {what} permanently")).await?;
     }
     let deletion = if messages { erase(who).await? } else { Deletion::default() };
     let answer: Answer = send(who, Order::Delete {}).await?;
@@ -172,17 +166,6 @@ async fn erase(who: &NamedArgs) -> Result<Deletion, Failure> {
     }
 }
 
-async fn confirm(name: &str, messages: bool) -> Result<(), Failure> {
-    if !io::stdin().is_terminal() {
-        return Err(Failure::usage("there is no terminal to confirm this: add --yes"));
-    }
-    let what = if messages { "this user and all their messages" } else { "this user" };
-    match ask_line(format!("Type {name} to delete {what} permanently: ")).await? {
-        Some(typed) if typed == name => Ok(()),
-        _ => Err(Failure::text(Kind::Refused, "not confirmed: nothing was changed")),
-    }
-}
-
 async fn reset_password(who: &NamedArgs, file: Option<&Path>, keep_devices: bool) -> Outcome {
     let password = file.map_or_else(|| Ok(new_code()), password_from)?;
     let order = Order::ResetPassword { password: password.clone(), keep_devices };
@@ -194,7 +177,7 @@ async fn reset_password(who: &NamedArgs, file: Option<&Path>, keep_devices: bool
         "{}. It is shown only now; `rustchat passwd --user {}` changes it",
         answer.text, who.name
     ));
-    print(who.call.json, &answer.with(NewPassword { password: &password }), &password)
+    print_secret(who.call.json, &answer.text, "password", &password)
 }
 
 async fn description(who: &NamedArgs) -> Result<UserEntry, Failure> {

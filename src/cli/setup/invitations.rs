@@ -41,7 +41,7 @@ pub(in crate::cli) fn commands(keys: &Path) -> Result<Vec<Command>, Failure> {
 fn parse(line: &str) -> Option<Invitation> {
     let (hash, expires) = line.split_once(' ')?;
     let code_hash = *blake3::Hash::from_hex(hash).ok()?.as_bytes();
-    Some(Invitation { code_hash, expires_at_ms: expires.parse().ok()?, used: false })
+    Some(Invitation { code_hash, expires_at_ms: expires.parse().ok()?, ..Invitation::default() })
 }
 
 pub(super) fn parse_count(text: &str) -> Result<usize, String> {

@@ -2,7 +2,6 @@
 
 use super::{Bundle, TOP, logs};
 use crate::cli::archive;
-use crate::cli::connect::targets;
 use crate::cli::connect_args::TargetArgs;
 use crate::cli::effective_config::Effective;
 use crate::cli::installed::{self, Machine};
@@ -64,7 +63,7 @@ pub(in crate::cli) async fn run(args: &SupportBundleArgs) -> Outcome {
     let file: PathBuf = args.out.clone().unwrap_or_else(usual);
     let from_ms =
         now_ms().saturating_sub(u64::try_from(args.since.as_millis()).unwrap_or(u64::MAX));
-    let machine = Machine::find(args.target.nodes.as_deref())?;
+    let machine = Machine::find(args.target.admin.nodes.as_deref())?;
     let mut bundle = Bundle::default();
     cluster(&mut bundle, args, from_ms).await?;
     settings(&mut bundle, &machine)?;
@@ -100,8 +99,9 @@ async fn cluster(
     args: &SupportBundleArgs,
     from_ms: u64,
 ) -> Result<(), Failure> {
-    let security = args.target.security()?;
-    let rows = ask_all(targets(&args.target)?, args.within, Some(0), security).await;
+    let target = args.target.target()?;
+    let security = target.security()?;
+    let rows = ask_all(target.addresses()?, args.within, Some(0), security).await;
     let judgement = judge::judge(&rows);
     bundle.add("status.txt", table::table(&rows, &judgement));
     let status = document::document(&rows, &judgement, now_ms(), None);

@@ -6,6 +6,7 @@ mod channel;
 mod cluster;
 #[cfg(feature = "mongodb")]
 mod database;
+pub mod help;
 pub mod inside;
 mod node;
 pub mod nonblocking;

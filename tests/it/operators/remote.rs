@@ -84,6 +84,59 @@ fn an_operator_runs_the_cluster_from_another_machine_and_reads_without_a_majorit
 }
 
 #[test]
+fn the_commands_that_only_read_use_the_options_and_variables_of_an_operator() {
+    let cluster = Cluster::start(1);
+    let alice = operator(&cluster, "alice");
+    let by_variables = |line: &str, key: &str| {
+        let mut command = program(alice.home());
+        command.args(line.split(' ')).env("RUSTCHAT_OPERATOR", "alice");
+        command.env("RUSTCHAT_OPERATOR_SERVER", cluster.address(1).to_string());
+        command.env("RUSTCHAT_OPERATOR_PASSWORD_FILE", "password");
+        command.env("RUSTCHAT_OPERATOR_FINGERPRINT", key).output().unwrap().status.code()
+    };
+    let wrong = format!("SHA256:{}", "A".repeat(43));
+    let lines = ["status", "health", "member list", "leader show", "link list", "events"];
+    for line in lines.into_iter().chain(["dash --once"]) {
+        run(&cluster, &alice, line, 0);
+        assert_eq!(by_variables(line, &cluster.fingerprint()), Some(0), "{line}");
+        assert_ne!(by_variables(line, &wrong), Some(0), "{line}");
+    }
+    let other = format!("status --node {}", cluster.address(1));
+    assert_eq!(by_variables(&other, &wrong), Some(0), "it may be of another cluster");
+    let address = cluster.address(1).to_string();
+    assert!(cluster.fails(64, &["user", "list", "--server", &address]).contains("--operator"));
+}
+
+#[test]
+fn the_audit_trail_has_the_commands_as_they_were_given() {
+    let cluster = Cluster::start(1);
+    cluster.newest_format();
+    let lines = [
+        "user add bob --full-name Bob",
+        "user list",
+        "user devices bob",
+        "invite add --valid 2d --count 3 --label support",
+        "invite list",
+        "rooms add ops --topic outages --default --owner bob",
+        "rooms set ops --private on --moderated off",
+        "rooms join ops bob --everybody",
+        "rooms members ops",
+        "retention set --room ops --age 90d --size 2GiB --yes",
+        "retention list --room ops",
+        "quota set 100MiB --user bob",
+        "quota set 1000B",
+        "hook list",
+        "member address 1 127.0.0.9 --client 7109 --dry-run",
+        "rooms delete ops --dry-run",
+    ];
+    for line in lines {
+        cluster.rustchat(&line.split(' ').collect::<Vec<_>>());
+    }
+    let command = |record: &Value| Some(record["text"].as_str()?.split('`').nth(1)?.to_owned());
+    assert_eq!(trail(&cluster, "admin").iter().filter_map(command).collect::<Vec<_>>(), lines);
+}
+
+#[test]
 fn only_operators_get_in_and_only_they_read_who_tried() {
     let cluster = Cluster::start(1);
     let alice = operator(&cluster, "alice");

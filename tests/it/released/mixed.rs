@@ -147,3 +147,23 @@ fn changed_rules_keep_the_state_of_a_mixed_cluster_equal() {
         cluster.done(&["verify"]);
     }
 }
+
+/// A release would stop at the new commands, and drop a label.
+#[test]
+#[ignore = "needs released programs: tests/all"]
+fn users_are_added_and_rooms_deleted_only_after_the_upgrade() {
+    let mut cluster = Cluster::of(3);
+    cluster.node(3).runs_on(&releases().pop().unwrap().program);
+    cluster.start_all();
+    cluster.leader();
+    rooms::create(&cluster, &["ops"]);
+    let old = cluster.admin(3).to_string();
+    let lines = ["user add ann", "rooms delete ops --yes", "invite add --label ann"];
+    for words in lines.map(|line| line.split(' ').collect::<Vec<_>>()) {
+        assert!(cluster.fails(75, &words).contains("upgrade"), "{words:?}");
+        let at_the_old = [&words[..], &["--admin", &old]].concat();
+        assert!(cluster.fails(64, &at_the_old).contains("Upgrade that server"), "{words:?}");
+    }
+    assert_eq!(cluster.done(&["invite", "add", "--count", "2"]).lines().count(), 2);
+    cluster.same_state();
+}

@@ -2,6 +2,7 @@
 //! ones, and their stored data can be read. `RUSTCHAT_TEST_RELEASED` names a directory with
 //! `COMMIT/rustchat` and `COMMIT/data` for each release; `tests/all` sets it.
 
+mod command_line;
 mod data;
 mod mixed;
 mod upgrade;

@@ -3,7 +3,7 @@
 use super::links;
 use super::values::{CLUSTER, conversation, device, mostly};
 use crate::command::{
-    AccountCommand, AddToken, ChangeUser, Erase, HookPost, Requester, UserAction,
+    AccountCommand, AddToken, AddUsers, ChangeUser, Erase, HookPost, NewUser, Requester, UserAction,
 };
 use crate::ids::{ChangeId, DeviceId, LogIndex, MessageId, Seq};
 use crate::irc::ReplayGap;
@@ -22,7 +22,7 @@ pub(crate) fn command(rng: &mut StdRng, state: &State) -> AccountCommand {
     let change = ChangeId(rng.random());
     let fresh = DeviceId(rng.random());
     let token_hash = [1; 32];
-    match rng.random_range(0..16) {
+    match rng.random_range(0..17) {
         0 => AccountCommand::AddBot { name: name(rng), after: state.meta().last_user },
         1..4 => AccountCommand::AddToken(AddToken {
             by: Requester::Operator,
@@ -66,6 +66,10 @@ pub(crate) fn command(rng: &mut StdRng, state: &State) -> AccountCommand {
             let device = state.eraser_of(user).unwrap_or(fresh);
             AccountCommand::Erase(Erase { user, version, change, device, conversation, messages })
         }
+        11 => {
+            let users = (0..rng.random_range(0..3)).map(|_| new_user(rng)).collect();
+            AccountCommand::AddUsers(AddUsers { after: state.meta().last_user, users })
+        }
         _ => AccountCommand::ChangeUser(ChangeUser { user, version, action: action(rng, own) }),
     }
 }
@@ -73,6 +77,11 @@ pub(crate) fn command(rng: &mut StdRng, state: &State) -> AccountCommand {
 fn name(rng: &mut StdRng) -> String {
     let names = ["alice", "bob", "alerts", "deploys", "zoe", "nickserv", "Bad"];
     names[rng.random_range(0..names.len())].to_owned()
+}
+
+fn new_user(rng: &mut StdRng) -> NewUser {
+    let password_hash = format!("$argon2id${}", rng.random::<u64>());
+    NewUser { name: name(rng), password_hash, full_name: name(rng) }
 }
 
 fn action(rng: &mut StdRng, device: DeviceId) -> UserAction {

@@ -14,6 +14,11 @@ const TEXTS: [&str; 4] = ["", "Zoë Ng", "at lunch", "two\nlines"];
 
 pub fn command(rng: &mut StdRng, state: &State) -> Command {
     let room = room(rng, state);
+    if let Some(known) = state.room(room)
+        && rng.random_bool(0.03)
+    {
+        return Command::DeleteRoom { room, created_by: known.row.created_by };
+    }
     let last = state.last_seq(room).unwrap_or_default().0;
     let seq = Seq(rng.random_range(0..last + 2));
     let text = TEXTS[rng.random_range(0..TEXTS.len())].to_owned();

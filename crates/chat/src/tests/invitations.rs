@@ -5,8 +5,8 @@ use crate::event::Event;
 use crate::ids::LoginId;
 use crate::limits;
 use crate::refusal::Refusal;
-use crate::scripts::{CLUSTER, device};
-use crate::state::State;
+use crate::scripts::{CLUSTER, device, user};
+use crate::state::{FORMAT, SHARDS_FORMAT, State};
 use crate::write::{Invitation, Registration};
 use bytes::Bytes;
 
@@ -23,7 +23,12 @@ fn register(number: u8, invite: Option<u8>) -> Command {
 }
 
 fn invitation(code: u8, expires_at_ms: u64) -> Command {
-    Command::Invite(Invitation { code_hash: [code; 32], expires_at_ms, used: false })
+    Command::Invite(Invitation {
+        code_hash: [code; 32],
+        expires_at_ms,
+        used: false,
+        label: format!("for {code}"),
+    })
 }
 
 /// Registration requires an invitation; the time is second 1.
@@ -130,4 +135,16 @@ fn used_invitations_are_kept_until_they_expire_but_not_too_many() {
     assert!(remaining.iter().all(|i| i.used && i.code_hash != [1; 32]), "the first to expire went");
     state.apply(10_000, &[]);
     assert_eq!(state.meta().invitations, []);
+}
+
+#[test]
+fn a_label_passes_to_the_account_once_all_servers_know_labels() {
+    for (format, label) in [(SHARDS_FORMAT, ""), (FORMAT, "for 7")] {
+        let mut state = start();
+        state.apply(2_000, &[Command::SetFormat(format), invitation(7, 9_000)]);
+        assert_eq!(state.meta().invitations[0].label, label);
+        assert_eq!(result(&mut state, 3_000, register(1, Some(7))), Ok(1));
+        assert_eq!(state.user(user(1)).unwrap().account.invitation, label);
+        assert_eq!(state.meta().invitations[0].label, "");
+    }
 }

@@ -147,6 +147,7 @@ fn row(command: &Command) -> Row {
         // These all refer to an unknown cluster or conversation.
         Command::Forget { .. }
         | Command::ResolveDeletions(_)
+        | Command::DeleteRoom { .. }
         | Command::Trust(_)
         | Command::Distrust { .. }
         | Command::Resume { .. }
@@ -249,9 +250,11 @@ fn command(row: Row, actor: Actor) -> Command {
             change,
         }),
         Row::SetRegistration => Command::SetRegistration(Registration::Closed),
-        Row::Invite => {
-            Command::Invite(Invitation { code_hash: [1; 32], expires_at_ms: u64::MAX, used: false })
-        }
+        Row::Invite => Command::Invite(Invitation {
+            code_hash: [1; 32],
+            expires_at_ms: u64::MAX,
+            ..Default::default()
+        }),
         Row::Send => Command::Send(Send {
             device: own,
             epoch,

@@ -1,5 +1,8 @@
 //! User administration, tokens and hooks.
 
+mod additions;
+mod room_deletion;
+
 use super::{founded, loaded};
 use crate::command::{
     AccountCommand, AddToken, Attach, ChangeRoom, ChangeUser, Command, HookPost, RemoveDevice,

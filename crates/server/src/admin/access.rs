@@ -1,7 +1,9 @@
 //! Decides who may give admin commands, and records each command in the audit trail.
 
+use super::api::{ADD_USERS, ResultCode};
 use super::caller::{Account, Caller, Operator, refusal_reason};
-use super::reply::{AdminError, AnswerText, CommandLine};
+use super::command_line::command_line;
+use super::reply::{AdminError, AnswerText};
 use super::state::AdminState;
 use crate::audit::{Audit, Entry};
 use crate::handle::ServerHandle;
@@ -14,26 +16,8 @@ use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use rustchat_chat::limits;
 use rustchat_os::threads::spawn_blocking;
-use serde_json::{Map, Value};
 use std::net::IpAddr;
 use std::sync::Arc;
-
-/// The parameters that are recorded if the handler supplies no command line. Others may be secret.
-const RECORDED: [&str; 13] = [
-    "order",
-    "command",
-    "action",
-    "name",
-    "user",
-    "room",
-    "seat",
-    "host",
-    "who",
-    "registration",
-    "max_age_s",
-    "max_bytes",
-    "dry_run",
-];
 
 /// The sender of a request, for the audit trail.
 struct Sender {
@@ -54,17 +38,19 @@ pub(super) async fn command(
         Ok(sender) => sender,
         Err(error) => return error.into_response(),
     };
-    let Ok(body) = to_bytes(body, limits::ADMIN_BODY).await else {
+    let adds_users = parts.uri.path() == ADD_USERS;
+    let limit = if adds_users { limits::ADDED_USERS_BODY } else { limits::ADMIN_BODY };
+    let Ok(body) = to_bytes(body, limit).await else {
         return (StatusCode::PAYLOAD_TOO_LARGE, "the request is too long").into_response();
     };
-    let command = describe(&parts, &body);
+    let command = command_line(&parts.method, &parts.uri, &body);
     let failure = Some("the connection ended before the answer".to_owned());
     let audit = state.node().map(|admin| Arc::clone(&admin.audit));
     let mut pending = Pending { audit, sender, command, failure };
     parts.extensions.insert(Operator::new(caller));
     let answer = next.run(Request::from_parts(parts, Body::from(body))).await;
-    if let Some(CommandLine(line)) = answer.extensions().get() {
-        pending.command.clone_from(line);
+    if answer.extensions().get() == Some(&ResultCode::Confirm) {
+        pending.command.push_str(" (only shows the key)");
     }
     pending.failure = match answer.extensions().get() {
         _ if answer.status().is_success() => None,
@@ -176,32 +162,5 @@ async fn check_role(
 pub(super) async fn catch_up(server: &ServerHandle) {
     if server.node_status().leader.is_some() && server.node.read_barrier().await.is_err() {
         tracing::debug!("no majority answered: checking the operator against local state");
-    }
-}
-
-fn describe(request: &Parts, body: &[u8]) -> String {
-    let mut fields: Map<String, Value> = serde_json::from_slice(body).unwrap_or_default();
-    for (key, value) in form_urlencoded::parse(request.uri.query().unwrap_or("").as_bytes()) {
-        fields.entry(key).or_insert_with(|| value.into());
-    }
-    let field = |key: &str| match fields.get(key)? {
-        Value::String(text) => Some(format!(" {key}={text:.64}")),
-        value @ (Value::Number(_) | Value::Bool(true)) => Some(format!(" {key}={value}")),
-        _ => None,
-    };
-    let fields: String = RECORDED.into_iter().filter_map(field).collect();
-    format!("{} {}{fields}", request.method, request.uri.path())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn only_listed_parameters_are_recorded() {
-        let request = axum::http::Request::post("/v1/users?room=ops&token=secret").body(());
-        let body = br#"{"name":"bob","password":"secret","action":{"reset":"secret"}}"#;
-        let line = describe(&request.unwrap().into_parts().0, body);
-        assert_eq!(line, "POST /v1/users name=bob room=ops");
     }
 }

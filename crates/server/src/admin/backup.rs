@@ -25,15 +25,14 @@ pub(super) async fn send(
         return (StatusCode::SERVICE_UNAVAILABLE, why).into_response();
     };
     let stale = query.stale.is_some_and(|stale| stale != "0");
-    let response = match stream(&Holder::of(&admin.server), stale).await {
+    match stream(&Holder::of(&admin.server), stale).await {
         Ok(source) => {
             operator.mark_long();
             let kind = [(header::CONTENT_TYPE, "application/octet-stream")];
             (kind, Body::from_stream(source.into_stream())).into_response()
         }
         Err(error) => (code(&error), error.to_string()).into_response(),
-    };
-    operator.audited_as("backup create", response)
+    }
 }
 
 /// Notes that the caller has verified and stored a backup. The server alone cannot know that.

@@ -1,11 +1,10 @@
 //! Identifies who sends a request: an operator's account, another machine, a page in a browser, or
 //! a program on this machine, and which user runs it.
 
-use super::reply::{AdminError, CommandLine};
+use super::reply::AdminError;
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, header};
-use axum::response::{IntoResponse, Response};
 use rustchat_chat::ids::UserId;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::sync::Arc;
@@ -143,11 +142,6 @@ impl Operator {
     /// See [`Caller::mark_long`].
     pub(super) fn mark_long(&self) {
         self.0.mark_long();
-    }
-
-    /// Attaches the command line for the audit trail. It must contain no secrets.
-    pub(super) fn audited_as(&self, command: &str, answer: impl IntoResponse) -> Response {
-        (axum::Extension(CommandLine(command.to_owned())), answer).into_response()
     }
 }
 

@@ -183,7 +183,7 @@ pub(super) async fn drain_refusal(
         format!(
             "server {node_id} has the last live copy of {last} of {SLOTS} slots of the history, \
              which nobody can read while it is stopped: {advice} and run `rustchat status --wait \
-             settled`, or add --force"
+             settled`, or add --yes"
         )
     } else {
         placement.server(node_id.0).filter(|own| own.is_up)?;
@@ -192,7 +192,7 @@ pub(super) async fn drain_refusal(
         format!(
             "server {node_id} has the last live copy of messages that server {holder} has missed \
              and needs to catch up: start server {holder} and run `rustchat status --wait \
-             settled`, or add --force"
+             settled`, or add --yes"
         )
     };
     let cut_off = placement.servers.iter().find_map(|server| cut_off(shards, server));

@@ -11,7 +11,6 @@ use crate::backup::succession::is_copy;
 use crate::handle::ServerHandle;
 use axum::Json;
 use axum::extract::State;
-use axum::response::Response;
 use futures::future::join_all;
 use rustchat_chat::command::{Command, ObserveCluster, TrustCluster};
 use rustchat_chat::ids::ClusterId;
@@ -27,18 +26,10 @@ use std::collections::BTreeSet;
 /// Executes a command and returns the result.
 pub(super) async fn handle(
     State(state): State<AdminState>,
-    operator: Operator,
+    _: Operator,
     Json(request): Json<LinkRequest>,
-) -> Response {
-    let word = match request.order {
-        LinkAction::Trust => "trust",
-        LinkAction::Distrust => "distrust",
-        LinkAction::Resume => "resume",
-    };
-    let answer = execute(&state, &request).await;
-    let is_question = answer.as_ref().is_ok_and(|answer| answer.result == ResultCode::Confirm);
-    let rest = if is_question { " (only shows the key)" } else { "" };
-    operator.audited_as(&format!("link {word} {}{rest}", request.who), answer)
+) -> Reply {
+    execute(&state, &request).await
 }
 
 async fn execute(state: &AdminState, request: &LinkRequest) -> Reply {

@@ -10,7 +10,6 @@ use crate::handle::ServerHandle;
 use crate::shards::Shards;
 use axum::Json;
 use axum::extract::State;
-use axum::response::Response;
 use rustchat_chat::ids::NodeId;
 use rustchat_chat::limits;
 use rustchat_net::survey::ask_all;
@@ -19,36 +18,13 @@ use rustchat_wire::code::Role;
 use rustchat_wire::raft::{Member, Order, OrderAnswer, Ordered};
 use rustchat_wire::status::MemberView;
 
-impl OrderRequest {
-    /// The command as an administrator types it.
-    fn command_line(&self) -> String {
-        let node_id = self.node_id.map_or(String::new(), |node_id| format!(" {node_id}"));
-        let host = self.host.as_deref().unwrap_or_default();
-        let command = match self.order {
-            OrderKind::Add => format!("member add{node_id} {host}"),
-            OrderKind::Address => format!("member address{node_id} {host}"),
-            OrderKind::Promote => format!("member promote{node_id}"),
-            OrderKind::Remove => format!("member remove{node_id}"),
-            OrderKind::Transfer => format!("leader transfer{node_id}"),
-            OrderKind::Drain => format!("drain{node_id}"),
-            OrderKind::Undrain => format!("undrain{node_id}"),
-        };
-        let flags = [
-            (self.force, " --force"),
-            (self.accept_loss, " --accept-loss"),
-            (self.dry_run, " --dry-run"),
-        ];
-        flags.into_iter().filter(|(is_set, _)| *is_set).fold(command, |line, (_, flag)| line + flag)
-    }
-}
-
 /// Executes a command and returns the result.
 pub(super) async fn handle(
     State(state): State<AdminState>,
-    operator: Operator,
+    _: Operator,
     Json(request): Json<OrderRequest>,
-) -> Response {
-    operator.audited_as(&request.command_line(), execute(&state, &request).await)
+) -> Reply {
+    execute(&state, &request).await
 }
 
 async fn execute(state: &AdminState, request: &OrderRequest) -> Reply {
@@ -94,7 +70,7 @@ async fn drain(
     if !request.force
         && let Some(refusal) = hand_over::drain_refusal(shards, node_id, &drained).await
     {
-        // Refusals that --force does not lift come first.
+        // Refusals that --yes does not lift come first.
         send(&shards.server, Order::Drain(node_id, true), true).await?;
         return Err(refusal);
     }

@@ -15,10 +15,6 @@ pub(super) fn document(document: &impl Serialize) -> Response {
     (kind, printable_json(&json!(document).to_string()).into_owned()).into_response()
 }
 
-/// The command as an administrator types it, for the audit trail.
-#[derive(Clone, Debug)]
-pub(super) struct CommandLine(pub String);
-
 /// The text of an answer. The audit trail has it if the command failed.
 #[derive(Clone, Debug)]
 pub(super) struct AnswerText(pub String);
@@ -78,6 +74,7 @@ impl<T: Serialize> IntoResponse for Answer<T> {
             ResultCode::Unknown => StatusCode::GATEWAY_TIMEOUT,
             ResultCode::Malformed => StatusCode::BAD_REQUEST,
         };
+        response.extensions_mut().insert(self.result);
         response.extensions_mut().insert(AnswerText(self.text));
         response
     }

@@ -7,7 +7,7 @@ use super::api::{Answer, List};
 use super::caller::Operator;
 use super::propose::{commit, current_node, noting_no_change};
 use super::reply::{AdminError, Reply};
-use super::rooms::{named, room_name, user_named};
+use super::room_names::{named, room_name, user_named};
 use super::services::AdminServices;
 use super::state::AdminState;
 use crate::handle::ServerHandle;
@@ -15,7 +15,6 @@ use crate::history::History;
 use crate::retention::{self, Limits, Planner};
 use axum::Json;
 use axum::extract::{Query, State};
-use axum::response::Response;
 use rustchat_chat::command::Command;
 use rustchat_chat::ids::{ConversationId, UserId};
 use rustchat_chat::space::{Retention, SpaceCommand, UNLIMITED};
@@ -182,10 +181,7 @@ async fn check_harmless(
     Err(AdminError::refused(text))
 }
 
-pub(super) async fn scrub(
-    State(state): State<AdminState>,
-    operator: Operator,
-) -> Result<Response, AdminError> {
+pub(super) async fn scrub(State(state): State<AdminState>, _: Operator) -> Reply {
     let admin = current_node(&state).await?;
     let node_id = admin.server.node_id;
     let done = match admin.server.stop.run_until_cancelled(retention::scrub(&admin.server)).await {
@@ -199,7 +195,7 @@ pub(super) async fn scrub(
         }
     };
     let warning = admin.reporter.old_data.warning().await;
-    Ok(operator.audited_as("retention scrub", done.map(|text| Answer::done(text + &warning))))
+    done.map(|text| Answer::done(text + &warning))
 }
 
 pub(super) async fn set_quota(

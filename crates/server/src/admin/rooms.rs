@@ -7,7 +7,10 @@ use super::api::rooms::{
 use super::api::{Answer, Page};
 use super::caller::Operator;
 use super::propose::{commit, current_node, noting_no_change};
-use super::reply::AdminError;
+use super::reply::{AdminError, Reply};
+use super::room_deletion::delete;
+use super::room_members::{join, set_role};
+use super::room_names::{explain, named, new_name, room_name, user_named};
 use super::state::AdminState;
 use crate::handle::ServerHandle;
 use axum::Json;
@@ -18,7 +21,7 @@ use rustchat_chat::command::{
 };
 use rustchat_chat::ids::{ChangeId, ConversationId, UserId};
 use rustchat_chat::limits;
-use rustchat_chat::name::{EVERYBODY, RoomName, UserName};
+use rustchat_chat::name::RoomName;
 use rustchat_chat::note::{role_of_word, role_word};
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::room_limits::Obstacle;
@@ -27,23 +30,6 @@ use rustchat_chat::state::{ROOMS_FORMAT, State as Chat};
 use rustchat_chat::time::rfc3339;
 use rustchat_chat::write::{Room, RoomRole};
 use std::ops::Bound;
-
-impl RoomRequest {
-    /// The command as an administrator types it, without settings.
-    fn command_line(&self) -> String {
-        match self {
-            Self::Create(request) => format!("rooms create {}", request.room),
-            Self::Set(request) => match request.archived {
-                Some(true) => format!("rooms archive {}", request.room),
-                Some(false) => format!("rooms unarchive {}", request.room),
-                None => format!("rooms set {}", request.room),
-            },
-            Self::Role(request) => {
-                format!("rooms role {} {} {}", request.room, request.user, request.role)
-            }
-        }
-    }
-}
 
 /// Lists all rooms, or the members of one, as far as this server knows.
 pub(super) async fn list(
@@ -68,14 +54,13 @@ fn rooms(chat: &Chat, after: Option<&str>) -> Page<RoomEntry> {
 
 fn description(room: &RoomState) -> RoomEntry {
     let row = &room.row;
-    let removed = row.space.removed_upto.0.saturating_sub(row.space.removed_notes);
     RoomEntry {
         archived: row.archived,
         conversation: row.id.to_string(),
         default: row.default,
         last_at: (row.last_at_ms > 0).then(|| rfc3339(row.last_at_ms)),
         members: room.size(),
-        messages: row.last_seq.0.saturating_sub(row.notes).saturating_sub(removed),
+        messages: room.messages(),
         moderated: row.moderated,
         private: row.private,
         room: row.name.as_ref().map(ToString::to_string),
@@ -103,10 +88,10 @@ fn members(chat: &Chat, room: &str, after: Option<&str>) -> Result<Page<MemberEn
 /// Executes a command and returns the result.
 pub(super) async fn handle(
     State(state): State<AdminState>,
-    operator: Operator,
+    _: Operator,
     Json(request): Json<RoomRequest>,
-) -> Response {
-    operator.audited_as(&request.command_line(), execute(&state, &request).await.map(Answer::done))
+) -> Reply {
+    execute(&state, &request).await.map(Answer::done)
 }
 
 async fn execute(state: &AdminState, request: &RoomRequest) -> Result<String, AdminError> {
@@ -125,6 +110,8 @@ async fn execute(state: &AdminState, request: &RoomRequest) -> Result<String, Ad
             })?;
             set_role(server, &room, &request.user, role).await
         }
+        RoomRequest::Join(request) => join(server, request).await,
+        RoomRequest::Delete(request) => delete(server, request).await,
     }
 }
 
@@ -159,6 +146,11 @@ async fn create(server: &ServerHandle, request: &CreateRequest) -> Result<String
         None if request.private => "nobody can join until it has an owner".to_owned(),
         None => "the first user to join becomes its owner".to_owned(),
     };
+    let has_users = server.state.read(|r| r.state.local_users().next().is_some());
+    if request.default && has_users {
+        let join = format!("rustchat rooms join {} --everybody", name.as_str());
+        return Ok(format!("{name} is created; {owner}; `{join}` adds the present users"));
+    }
     Ok(format!("{name} is created; {owner}"))
 }
 
@@ -287,164 +279,11 @@ async fn commit_setting(
     commit(server, &[command], outcome).await
 }
 
-async fn set_role(
-    server: &ServerHandle,
-    name: &RoomName,
-    user: &str,
-    role: RoomRole,
-) -> Result<String, AdminError> {
-    let (id, user) = server.state.read(|r| {
-        let room = named(&r.state, name)?;
-        let user = guest_named(&r.state, user)?;
-        check_role(&r.state, room, user, role).map(|()| (room.row.id, user))
-    })?;
-    let action = RoomAction::SetRole { user, role };
-    let change = ChangeId(rand::random());
-    let order = ChangeRoom { by: Requester::Operator, change, room: id, action };
-    let is_unchanged = server.state.read(|r| r.state.reflects(&order));
-    let outcome = |chat: &Chat| chat.reflects(&order).then_some(Ok(()));
-    commit(server, &[Command::ChangeRoom(order.clone())], outcome).await?;
-    // The first member of a room becomes its owner.
-    let (user, now) = server.state.read(|r| {
-        let now = r.state.room(id).map_or(RoomRole::None, |room| room.role(user));
-        (r.state.name_of(user), now)
-    });
-    let done = match now {
-        RoomRole::Owner | RoomRole::Moderator | RoomRole::Member => {
-            format!("{user} is {} of {name}", role_word(now))
-        }
-        RoomRole::Invited => format!("{user} is invited to {name}"),
-        RoomRole::None => format!("{user} is not in {name}"),
-        RoomRole::Banned => format!("{user} is banned from {name}"),
-    };
-    Ok(noting_no_change(done, is_unchanged))
-}
-
-/// Checks what apply would refuse.
-fn check_role(
-    chat: &Chat,
-    room: &RoomState,
-    user: UserId,
-    role: RoomRole,
-) -> Result<(), AdminError> {
-    let before = room.role(user);
-    let joins = role.is_present() && !before.is_present();
-    let elsewhere = check_elsewhere(chat, room, user, role);
-    elsewhere.map_err(|refusal| AdminError::refused(refusal.to_string()))?;
-    if joins && room.row.archived {
-        return Err(AdminError::refused(Refusal::Archived.to_string()));
-    }
-    if joins && room.present().len() >= limits::ROOM_MEMBERS {
-        let text = format!("the room has {} members already, the maximum", limits::ROOM_MEMBERS);
-        return Err(AdminError::refused(text));
-    }
-    if room.member(user).is_none() && role != before && chat.member_rows() >= limits::ROOM_ROWS {
-        return Err(explain(Obstacle::MemberRows));
-    }
-    if before == RoomRole::Owner
-        && role.is_present()
-        && role != before
-        && !chat.has_other_local_member(room, user)
-    {
-        let text = "nobody else is in the room who could own it: add somebody first";
-        return Err(AdminError::refused(text));
-    }
-    Ok(())
-}
-
-/// Like [`check_role`], for a room or a user of another cluster.
-fn check_elsewhere(
-    chat: &Chat,
-    room: &RoomState,
-    user: UserId,
-    role: RoomRole,
-) -> Result<(), Refusal> {
-    let before = room.role(user);
-    if let Some(original) = room.row.original {
-        let is_open = chat.links().any(|link| link.number == original.link && link.is_open());
-        let is_barred = before == RoomRole::Banned || !chat.is_local(user);
-        return match role {
-            RoomRole::None | RoomRole::Member if is_barred => Err(Refusal::LocalOnly),
-            RoomRole::Member if before < RoomRole::Invited && room.row.private => {
-                Err(Refusal::LocalOnly)
-            }
-            RoomRole::Member if !is_open => Err(Refusal::NotLinked),
-            RoomRole::None | RoomRole::Member => Ok(()),
-            _ => Err(Refusal::LocalOnly),
-        };
-    }
-    let Some(link) = chat.link_of(user) else { return Ok(()) };
-    match role {
-        RoomRole::None => Ok(()),
-        RoomRole::Member => chat.check_sharing(room, link),
-        RoomRole::Banned if !chat.is_everybody(user) => Ok(()),
-        _ => Err(Refusal::LocalOnly),
-    }
-}
-
-fn explain(obstacle: Obstacle) -> AdminError {
-    let at_most = |count: usize, what| format!("there are {count} {what} already, the maximum");
-    AdminError::refused(match obstacle {
-        Obstacle::Invalid(refusal) => refusal.to_string(),
-        Obstacle::NameTaken(name) => format!("there is a room {name} already"),
-        Obstacle::FormerName(name) => format!(
-            "{name} is the former name of a private room, whose members may still write to it: \
-             choose another name, or give it to a private room"
-        ),
-        Obstacle::PrivateDefault => {
-            "a private room cannot be a default room: every new user would be in it".to_owned()
-        }
-        Obstacle::DefaultRooms => at_most(limits::DEFAULT_ROOMS, "default rooms"),
-        Obstacle::Rooms => at_most(limits::ROOMS, "rooms"),
-        Obstacle::UserRooms => at_most(limits::USER_ROOMS, "rooms of this user"),
-        Obstacle::MemberRows => at_most(limits::ROOM_ROWS, "present and former members of rooms"),
-    })
-}
-
-pub(super) fn room_name(name: &str) -> Result<RoomName, AdminError> {
-    RoomName::fold(name).map_err(|why| AdminError::malformed(format!("room {name:?}: {why}")))
-}
-
-/// The name for a room of this cluster.
-fn new_name(name: &str) -> Result<RoomName, AdminError> {
-    let name = room_name(name)?;
-    let refused = || AdminError::malformed(Refusal::RoomNameInvalid.to_string());
-    if name.is_local() { Ok(name) } else { Err(refused()) }
-}
-
 fn topic(topic: &str) -> Result<String, AdminError> {
     let topic = topic.trim();
     let fits = topic.len() <= limits::TOPIC_BYTES && !topic.contains(char::is_control);
     let refused = || AdminError::malformed(Refusal::TopicInvalid.to_string());
     fits.then(|| topic.to_owned()).ok_or_else(refused)
-}
-
-pub(super) fn named<'a>(chat: &'a Chat, name: &RoomName) -> Result<&'a RoomState, AdminError> {
-    chat.room_named(name).ok_or_else(|| AdminError::missing(format!("there is no room {name}")))
-}
-
-pub(super) fn user_named(chat: &Chat, name: &str) -> Result<UserId, AdminError> {
-    let folded = UserName::fold(name.trim_start_matches('@'));
-    let folded = folded.map_err(|why| AdminError::malformed(format!("user {name:?}: {why}")))?;
-    let user = chat.user_named(&folded).map(|user| user.id);
-    user.ok_or_else(|| AdminError::missing(format!("there is no user {folded}")))
-}
-
-/// Finds a local user, a known one of another cluster, or the ID for all of that cluster's users.
-fn guest_named(chat: &Chat, name: &str) -> Result<UserId, AdminError> {
-    let Some((user, alias)) = name.trim_start_matches('@').split_once('@') else {
-        return user_named(chat, name);
-    };
-    let link = chat.link_by_alias(&alias.to_ascii_lowercase());
-    let link = link.ok_or_else(|| AdminError::missing(format!("there is no link to {alias}")))?;
-    if user == EVERYBODY {
-        return Ok(UserId { cluster: link.cluster, number: 0 });
-    }
-    let folded = UserName::fold(user);
-    let folded = folded.map_err(|why| AdminError::malformed(format!("user {name:?}: {why}")))?;
-    let text = || format!("{folded}@{} is unknown here: invite them in the chat", link.alias);
-    let found = chat.user_by_name(&folded, Some(&link.alias));
-    found.ok_or_else(|| AdminError::missing(text()))
 }
 
 #[cfg(test)]

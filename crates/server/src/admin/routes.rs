@@ -3,8 +3,8 @@
 use super::caller::Caller;
 use super::state::AdminState;
 use super::{
-    access, accounts, api, audit, backup, hooks, invitations, links, metrics, orders, reply,
-    retention, rooms, user_lists, users, verify,
+    access, accounts, api, audit, backup, hooks, invitations, links, metrics, new_users, orders,
+    reply, retention, rooms, user_lists, users, verify,
 };
 use axum::extract::{Query, State};
 use axum::http::{StatusCode, header};
@@ -51,9 +51,10 @@ fn commands() -> Router<AdminState> {
         .route(api::BACKUP, get(backup::send).post(backup::confirm))
         .route(api::ORDERS, post(orders::handle))
         .route(api::REGISTRATION, get(accounts::show_registration).post(accounts::set_registration))
-        .route(api::INVITATIONS, get(invitations::list).post(accounts::invite))
+        .route(api::INVITATIONS, get(invitations::list).post(invitations::add))
         .route(api::REVOKE_INVITATION, post(invitations::revoke))
         .route(api::USERS, get(user_lists::list).post(users::handle))
+        .route(api::ADD_USERS, post(new_users::add))
         .route(api::HOOKS, get(hooks::list).post(hooks::handle))
         .route(api::LINKS, post(links::handle))
         .route(api::ROOMS, get(rooms::list).post(rooms::handle))

@@ -13,8 +13,8 @@ use rustchat_chat::state::State as Chat;
 use rustchat_chat::write::User;
 use std::net::Ipv4Addr;
 
-/// Attempts to add a bot. One fails if another new user is applied first.
-const BOT_ATTEMPTS: usize = 8;
+/// Attempts to add users or a bot. One fails if another new user is applied first.
+pub(super) const ADD_ATTEMPTS: usize = 8;
 
 /// Finds a local user by name, ignoring case.
 pub(super) fn named<'a>(chat: &'a Chat, name: &str) -> Result<&'a User, AdminError> {
@@ -105,7 +105,7 @@ pub(super) async fn add_token(server: &ServerHandle, add: AddToken) -> Result<()
 /// The bot with this name, which is added if there is none.
 pub(super) async fn ensure_bot(server: &ServerHandle, name: &str) -> Result<UserId, AdminError> {
     let name = new_name(name)?;
-    for _ in 0..BOT_ATTEMPTS {
+    for _ in 0..ADD_ATTEMPTS {
         let (known, after) = server.state.read(|r| {
             let known = r.state.user_named(&name).map(|user| (user.id, user.account.bot));
             (known, r.state.meta().last_user)
@@ -119,5 +119,9 @@ pub(super) async fn ensure_bot(server: &ServerHandle, name: &str) -> Result<User
         let command = AccountCommand::AddBot { name: name.to_string(), after };
         submit(server, command, |chat| is_decided(chat).then_some(Ok(()))).await?;
     }
-    Err(AdminError::unavailable("many users are registering just now: try again"))
+    Err(overtaken())
+}
+
+pub(super) fn overtaken() -> AdminError {
+    AdminError::unavailable("many users are registering just now: try again")
 }

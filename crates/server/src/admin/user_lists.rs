@@ -7,6 +7,7 @@ use super::reply::AdminError;
 use super::services::AdminServices;
 use super::state::AdminState;
 use super::user_changes::named;
+use crate::presence::Presence;
 use axum::extract::{Query, State};
 use axum::response::{IntoResponse, Response};
 use rustchat_chat::ids::{ConversationId, UserId};
@@ -27,18 +28,29 @@ pub(super) async fn list(
     _: Operator,
     Query(query): Query<UserQuery>,
 ) -> Result<Response, AdminError> {
-    let reader = &recent_node(&state).await?.server.state;
+    let admin = recent_node(&state).await?;
+    let reader = &admin.server.state;
     let after = query.after.as_deref().unwrap_or_default();
     Ok(if let Some(name) = &query.name {
-        let user = reader.read(|r| named(&r.state, name).map(|row| user(&r.state, row)))?;
+        let mut user = reader.read(|r| named(&r.state, name).map(|row| user(&r.state, row)))?;
+        mark_online(&admin.presence, std::slice::from_mut(&mut user));
         Answer::of(Described { user }).into_response()
     } else if let Some(name) = &query.devices {
         Answer::of(reader.read(|r| devices(&r.state, name, after))?).into_response()
     } else if let Some(name) = &query.conversations {
         Answer::of(reader.read(|r| conversations(&r.state, name, after))?).into_response()
     } else {
-        Answer::of(reader.read(|r| users(&r.state, after))).into_response()
+        let mut page = reader.read(|r| users(&r.state, after));
+        mark_online(&admin.presence, &mut page.entries.0);
+        Answer::of(page).into_response()
     })
+}
+
+fn mark_online(presence: &Presence, users: &mut [UserEntry]) {
+    for user in users {
+        let online = presence.look_up(UserId::parse(&user.id).into_iter());
+        user.online = online.into_values().any(|is_online| is_online);
+    }
 }
 
 /// The node after a quorum read or, without a majority, with what it knows.
@@ -85,8 +97,11 @@ fn user(chat: &Chat, user: &User) -> UserEntry {
         bot: user.account.bot,
         bytes: chat.bytes_of(user.id),
         devices: devices().filter(|row| !row.revoked).count(),
+        full_name: user.profile.full_name.clone(),
         id: user.id.to_string(),
+        invitation: user.account.invitation.clone(),
         name: user.name.as_str().to_owned(),
+        online: false,
         operator: user.account.operator,
         quota: chat.quota_of(user.id),
         registered_at: time(user.registered_at_ms),

@@ -19,40 +19,13 @@ use rustchat_chat::write::{Device, RoomRole, User};
 
 /// Minimum length of the ID prefix of a device or an invitation, so that a typo selects none.
 const SHORTEST_PREFIX: usize = 4;
-/// Length of a device's ID. A longer text in its place is not recorded: it may be a token.
-const ID_DIGITS: usize = 32;
-
-impl UserRequest {
-    /// The command as an administrator types it.
-    fn command_line(&self) -> String {
-        let (verb, rest) = match &self.order {
-            Order::Disable {} => ("disable", ""),
-            Order::Enable {} => ("enable", ""),
-            Order::Delete {} => ("delete", ""),
-            Order::Rename { name } => ("rename", name.as_str()),
-            Order::ResetPassword { keep_devices: true, .. } => ("reset-password", "--keep-devices"),
-            Order::ResetPassword { .. } => ("reset-password", ""),
-            Order::Revoke { device } if device.len() > ID_DIGITS => ("revoke", ""),
-            Order::Revoke { device } => ("revoke", device.as_str()),
-            Order::RevokeAll {} => ("revoke", "--all"),
-            Order::Operator { on } => ("operator", if *on { "on" } else { "off" }),
-            Order::Erase { .. } => ("delete", "--messages"),
-            Order::Export { .. } => ("export", ""),
-        };
-        format!("user {verb} {} {rest}", self.user).trim_end().to_owned()
-    }
-}
 
 pub(super) async fn handle(
     State(state): State<AdminState>,
-    operator: Operator,
+    _: Operator,
     Json(request): Json<UserRequest>,
-) -> Response {
-    operator.audited_as(&request.command_line(), execute(&state, request).await)
-}
-
-async fn execute(state: &AdminState, request: UserRequest) -> Result<Response, AdminError> {
-    let admin = current_node(state).await?;
+) -> Result<Response, AdminError> {
+    let admin = current_node(&state).await?;
     let user = admin.server.state.read(|r| named(&r.state, &request.user).cloned())?;
     let but_disabled = if user.is_active() { "" } else { ", but the account is disabled" };
     let User { id, name, .. } = user;

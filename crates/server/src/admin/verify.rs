@@ -21,13 +21,9 @@ use std::time::Duration;
 /// Time limit for reading one range of a large history.
 const TIMEOUT: Duration = Duration::from_secs(600);
 
-pub(super) async fn run(State(state): State<AdminState>, operator: Operator) -> Response {
+pub(super) async fn run(State(state): State<AdminState>, operator: Operator) -> Reply<Verified> {
     operator.mark_long();
-    operator.audited_as("verify", verify(&state).await)
-}
-
-async fn verify(state: &AdminState) -> Reply<Verified> {
-    let server = &current_node(state).await?.server;
+    let server = &current_node(&state).await?.server;
     let index = digest::mark_log(server).await.ok_or_else(AdminError::no_majority)?;
     let node_ids: Vec<NodeId> = server.servers().iter().map(|member| member.node_id()).collect();
     let verification = compare(server, &node_ids, index).await;

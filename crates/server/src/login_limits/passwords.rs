@@ -248,6 +248,19 @@ fn compute(argon2: &Argon2<'_>, password: &[u8], salt: Salt<'_>, length: usize) 
     Output::init_with(length, fill).ok()
 }
 
+/// Hashes a new password on this thread.
+pub(crate) fn hash_now(password: &str) -> Option<String> {
+    hash(prepared(password).as_bytes())
+}
+
+/// Whether a hash from elsewhere costs as much to check as one of ours.
+pub(crate) fn is_usual_hash(hash: &str) -> bool {
+    let nobody = hash_of_nobody();
+    let parameters = |hash| str::split(hash, '$').take(4);
+    parameters(hash).eq(parameters(&nobody))
+        && PasswordHash::new(hash).is_ok_and(|hash| hash.hash.is_some())
+}
+
 fn hash(password: &[u8]) -> Option<String> {
     let params = Params::new(memory_kib(), PASSES, 1, None).ok()?;
     let algorithm = Algorithm::Argon2id;

@@ -22,6 +22,7 @@ use rustchat_chat::space::Retention;
 use rustchat_chat::state::{ADMIN_FORMAT, State};
 use rustchat_os::clock::now_ms;
 use rustchat_wire::space_status::SpaceStatus;
+use std::ops::Bound;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
@@ -53,7 +54,8 @@ fn status_of(state: &State) -> SpaceStatus {
         ..SpaceStatus::default()
     };
     if space.settings > 0 {
-        let rooms = state.histories().filter(|(.., own)| own.retention != Retention::default());
+        let rooms = state.rooms_from(Bound::Unbounded);
+        let rooms = rooms.filter(|room| room.row.space.retention != Retention::default());
         status.rooms_with_retention = rooms.count() as u64;
         let usage = state.usage().filter_map(|(_, bytes, quota)| Some((bytes, quota?)));
         let near = usage.filter(|(bytes, quota)| *bytes >= quota - quota / 10);

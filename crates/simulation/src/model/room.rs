@@ -147,6 +147,11 @@ impl Room {
                 let guests = people.filter(|person| Some(person.site()) == everybody_at);
                 Vec::from_iter(guests).into_iter().for_each(|guest| self.dismiss(guest, note));
             }
+            (["set", "deleted", "on"], ..) => {
+                self.invited_site = None;
+                let people = self.members().map(|stay| stay.person).chain(self.invited.clone());
+                Vec::from_iter(people).into_iter().for_each(|person| self.dismiss(person, note));
+            }
             (["banned", _], _, Some(person)) => {
                 self.dismiss(person, note);
                 self.banned.insert(person);

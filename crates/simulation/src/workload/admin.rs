@@ -7,6 +7,7 @@ use crate::chance::{around, one_in, pick, seconds};
 use crate::cluster::Cluster;
 use crate::model::{Person, Token};
 use crate::world::World;
+use rustchat_server::admin::api::users::NewUserRequest;
 use serde_json::{Value, json};
 use tokio::task::spawn_local;
 
@@ -36,6 +37,9 @@ choices! {
         Trust,
         Distrust,
         Resume,
+        AddUsers,
+        JoinEverybody,
+        DeleteRoom,
     }
 }
 
@@ -98,6 +102,18 @@ async fn perform(world: &'static World, cluster: &'static Cluster, op: AdminOp) 
                 pick(["member", "member", "member", "owner", "moderator", "none", "banned"])?;
             ("/v1/rooms", json!({ "order": "role", "room": room?, "user": user, "role": role }))
         }
+        AdminOp::JoinEverybody => {
+            ("/v1/rooms", json!({ "order": "join", "room": room?, "everybody": true }))
+        }
+        AdminOp::DeleteRoom => ("/v1/rooms", json!({ "order": "delete", "room": room? })),
+        AdminOp::AddUsers => {
+            // The first one is a user already, unless the registration was refused.
+            let names = [user, format!("absent{}", world.model.borrow_mut().next_number())];
+            let new = |name: &String| NewUserRequest::new(name, "", PASSWORD);
+            let users: Option<Vec<_>> =
+                names.iter().skip(usize::from(one_in(2))).map(new).collect();
+            ("/v1/users/add", json!({ "users": users? }))
+        }
         AdminOp::Retention => {
             let (key, limit) = match one_in(4) {
                 true => ("max_bytes", pick([2_000, 20_000, 200_000])?),
@@ -124,7 +140,7 @@ async fn perform(world: &'static World, cluster: &'static Cluster, op: AdminOp) 
         AdminOp::Invite => {
             let hash = rustchat_wire::invitation::hash(&format!("{INVITATION}{person}"));
             let hash = blake3::Hash::from_bytes(hash).to_string();
-            ("/v1/invitations", json!({ "code_hash": hash, "valid_s": 30 }))
+            ("/v1/invitations", json!({ "code_hash": hash, "valid_s": 30, "label": user }))
         }
         AdminOp::RevokeInvitation => {
             ("/v1/invitations/revoke", json!({ "id": listed(cluster, "invitations").await? }))

@@ -64,6 +64,7 @@ pub(crate) const fn cause_of(command: &Command) -> Cause {
             Attribute::Pin { .. } => UserOp::Pin,
             Attribute::OpenMentions { .. } => UserOp::OpenMentions,
         }),
+        Command::DeleteRoom { .. } => Cause::Admin(AdminOp::DeleteRoom),
         Command::ResolveDeletions(_) => Cause::User(UserOp::Delete),
         Command::Space(SpaceCommand::SetRetention { .. }) => Cause::Admin(AdminOp::Retention),
         Command::Space(SpaceCommand::SetQuota { .. }) => Cause::Admin(AdminOp::Quota),
@@ -109,6 +110,7 @@ const fn of_account(command: &AccountCommand) -> Cause {
         AccountCommand::AddBot { .. } | AccountCommand::HookPost(_) => {
             Cause::Admin(AdminOp::AddHook)
         }
+        AccountCommand::AddUsers(_) => Cause::Admin(AdminOp::AddUsers),
         AccountCommand::Erase(_) => Cause::Admin(AdminOp::Erase),
         AccountCommand::RevokeInvitation(_) => Cause::Admin(AdminOp::RevokeInvitation),
         AccountCommand::AddToken(_)

@@ -4,7 +4,9 @@ use crate::convert::conversion;
 use crate::convert::with::{fixed, known, required};
 use crate::pb;
 use crate::pb::change_user::Action;
-use rustchat_chat::command::{AccountCommand, AddToken, ChangeUser, Erase, HookPost, UserAction};
+use rustchat_chat::command::{
+    AccountCommand, AddToken, AddUsers, ChangeUser, Erase, HookPost, NewUser, UserAction,
+};
 use rustchat_chat::ids::{ConversationId, DeviceId, LogIndex};
 use rustchat_chat::irc::{IrcDevice, ReplayGap};
 use rustchat_chat::write::{Account, RecentPost, Token, UserStatus};
@@ -12,6 +14,7 @@ use rustchat_chat::write::{Account, RecentPost, Token, UserStatus};
 conversion!(struct AccountCommand = pb::AccountCommand (command: known("command")));
 conversion!(enum AccountCommand = pb::account_command::Command {
     AddBot { name, after } = AddBot(pb::AddBot),
+    AddUsers(add: _) = AddUsers,
     ChangeUser(change: _) = ChangeUser,
     Erase(erase: _) = Erase,
     RevokeInvitation(hash: fixed("invitation")) = RevokeInvitation,
@@ -22,6 +25,9 @@ conversion!(enum AccountCommand = pb::account_command::Command {
     Disconnected { device: _, epoch } = Disconnected(pb::Disconnected),
     ReadTime { user: _, conversation: _, at_ms } = ReadTime(pb::AdvanceReadTime),
 });
+
+conversion!(struct AddUsers = pb::AddUsers { after, users: _ });
+conversion!(struct NewUser = pb::NewUser { name, password_hash, full_name });
 
 conversion!(struct ChangeUser = pb::ChangeUser {
     user: _,
@@ -73,7 +79,14 @@ conversion!(struct (DeviceId, LogIndex) = pb::ReplayPosition (device: _, index: 
 conversion!(struct ReplayGap = pb::ReplayGap { conversation: _, first: _ });
 conversion!(struct IrcDevice = pb::IrcDeviceRow { gaps: _, ended_epoch });
 
-conversion!(struct Account = pb::AccountRow { status: _, bot, operator, version, read_times: _ });
+conversion!(struct Account = pb::AccountRow {
+    status: _,
+    bot,
+    operator,
+    version,
+    read_times: _,
+    invitation,
+});
 conversion!(numbers UserStatus, "status of a user" {
     Active = 0,
     Disabled = 1,

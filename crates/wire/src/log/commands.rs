@@ -29,6 +29,7 @@ conversion!(enum Command = Kind {
     ChangeRoom(change: _) = ChangeRoom,
     SetAttribute(request: _) = SetAttribute,
     ResolveDeletions(found: _) = ResolveDeletions,
+    DeleteRoom { room: _, created_by: _ } = DeleteRoom(pb::DeleteRoom),
     Account(command: _) = Account,
     Recover { generation, skip } = Recover(pb::Recover),
     ObserveCluster(observed: _) = Hear,
@@ -87,7 +88,12 @@ conversion!(struct SetPassword = pb::SetPassword {
 conversion!(struct SessionRef = pb::Speaker { device: _, epoch });
 
 conversion!(numbers Registration, "registration" { Open = 0, Invite = 1, Closed = 2 });
-conversion!(struct Invitation = pb::Invite { code_hash: fixed("invitation"), expires_at_ms, used });
+conversion!(struct Invitation = pb::Invite {
+    code_hash: fixed("invitation"),
+    expires_at_ms,
+    used,
+    label,
+});
 
 conversion!(struct Send = pb::SendMessages {
     device: _,

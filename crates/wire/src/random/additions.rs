@@ -71,6 +71,9 @@ pub(super) fn command(rng: &mut StdRng) -> Command {
         let found = ResolveDeletions { room: change.room, upto: seq(rng), deleted };
         return Command::ResolveDeletions(found);
     }
+    if rng.random_bool(0.1) {
+        return Command::DeleteRoom { room: change.room, created_by: change.change };
+    }
     let attribute = attribute(rng);
     Command::SetAttribute(SetAttribute { by: change.by, change: change.change, attribute })
 }

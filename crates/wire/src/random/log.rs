@@ -10,9 +10,9 @@ use crate::record::{Checkpoint, LogId};
 use rand::Rng;
 use rand::rngs::StdRng;
 use rustchat_chat::command::{
-    AccountCommand, AddDevice, AddRemoteUser, AddToken, Advance, Attach, ChangeUser, Command,
-    Erase, HookPost, Import, ObserveCluster, Register, RemoveDevice, Send, SetPassword,
-    TrustCluster, UserAction,
+    AccountCommand, AddDevice, AddRemoteUser, AddToken, AddUsers, Advance, Attach, ChangeUser,
+    Command, Erase, HookPost, Import, NewUser, ObserveCluster, Register, RemoveDevice, Send,
+    SetPassword, TrustCluster, UserAction,
 };
 use rustchat_chat::ids::{ChangeId, LogIndex, LoginId, Seq};
 use rustchat_chat::link::{
@@ -26,7 +26,12 @@ fn registration(rng: &mut StdRng) -> Registration {
 }
 
 fn invitation(rng: &mut StdRng) -> Invitation {
-    Invitation { code_hash: rng.random(), expires_at_ms: rng.random(), used: rng.random() }
+    Invitation {
+        code_hash: rng.random(),
+        expires_at_ms: rng.random(),
+        used: rng.random(),
+        label: text(rng),
+    }
 }
 
 pub fn command(rng: &mut StdRng) -> Command {
@@ -139,6 +144,14 @@ fn account_command(rng: &mut StdRng) -> AccountCommand {
         }
         5 => AccountCommand::Replayed(list(rng, 0, |rng| (device, LogIndex(rng.random())))),
         6 => AccountCommand::ReadTime { user, conversation, at_ms: rng.random() },
+        7 => {
+            let new = |rng: &mut StdRng| NewUser {
+                name: text(rng),
+                password_hash: text(rng),
+                full_name: text(rng),
+            };
+            AccountCommand::AddUsers(AddUsers { after: version, users: list(rng, 0, new) })
+        }
         _ => AccountCommand::ChangeUser(ChangeUser { user, version, action: user_action(rng) }),
     }
 }
@@ -261,6 +274,7 @@ fn user_row(rng: &mut StdRng) -> write::User {
         operator: rng.random(),
         version: rng.random(),
         read_times: list(rng, 0, |rng| (conversation(rng), rng.random())),
+        invitation: text(rng),
     };
     write::User {
         id: user(rng),

@@ -14,6 +14,7 @@ use serde::de::{DeserializeOwned, Error as _};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::{Map, Value, json};
 
+pub const ADD_USERS: &str = "/v1/users/add";
 pub const AUDIT: &str = "/v1/audit";
 pub const BACKUP: &str = "/v1/backup";
 pub const HOOKS: &str = "/v1/hooks";

@@ -18,6 +18,28 @@ pub enum RoomRequest {
     Create(CreateRequest),
     Set(SetRequest),
     Role(RoleRequest),
+    Join(JoinRequest),
+    Delete(DeleteRequest),
+}
+
+#[derive(Debug, Deserialize, Serialize)]
+#[serde(deny_unknown_fields)]
+pub struct JoinRequest {
+    pub room: String,
+    #[serde(default)]
+    pub users: Vec<String>,
+    /// All people who may log in and are not banned.
+    #[serde(default)]
+    pub everybody: bool,
+}
+
+#[derive(Debug, Deserialize, Serialize)]
+#[serde(deny_unknown_fields)]
+pub struct DeleteRequest {
+    pub room: String,
+    /// Only says what would be deleted.
+    #[serde(default)]
+    pub dry_run: bool,
 }
 
 #[derive(Debug, Deserialize, Serialize)]

@@ -1,6 +1,7 @@
 //! Requests and answers about registration, invitations and users. Times are in RFC 3339.
 
 use super::{Entry, Page};
+use crate::login_limits::passwords::hash_now;
 use rustchat_chat::ids::Seq;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -27,6 +28,11 @@ pub struct InviteRequest {
     /// BLAKE3 of the code, in hexadecimal.
     pub code_hash: String,
     pub valid_s: u64,
+    /// The hashes of further invitations.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub more: Vec<String>,
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub label: String,
 }
 
 #[derive(Debug, Deserialize, Serialize)]
@@ -40,10 +46,42 @@ pub struct RevokeRequest {
 pub struct InvitationEntry {
     pub id: String,
     pub expires_at: String,
+    #[serde(default)]
+    pub label: String,
 }
 
 impl Entry for InvitationEntry {
     const LIST: &'static str = "invitations";
+}
+
+/// Adds all of these users, or none.
+#[derive(Deserialize, Serialize)]
+#[serde(deny_unknown_fields)]
+pub struct AddUsersRequest {
+    pub users: Vec<NewUserRequest>,
+    /// Only checks the request, which then needs no hashes.
+    #[serde(default)]
+    pub dry_run: bool,
+}
+
+#[derive(Default, Deserialize, Serialize)]
+#[serde(deny_unknown_fields)]
+pub struct NewUserRequest {
+    pub name: String,
+    #[serde(default)]
+    pub full_name: String,
+    /// The caller hashes, because hundreds of passwords would delay a server's logins.
+    #[serde(default)]
+    pub password_hash: String,
+}
+
+impl NewUserRequest {
+    /// Hashes the password, which takes tens of milliseconds.
+    #[must_use]
+    pub fn new(name: &str, full_name: &str, password: &str) -> Option<Self> {
+        let password_hash = hash_now(password)?;
+        Some(Self { name: name.to_owned(), full_name: full_name.to_owned(), password_hash })
+    }
 }
 
 #[derive(Deserialize, Serialize)]
@@ -106,7 +144,7 @@ pub struct Described {
     pub user: UserEntry,
 }
 
-#[derive(Debug, Deserialize, Serialize)]
+#[derive(Debug, Default, Deserialize, Serialize)]
 pub struct UserEntry {
     pub id: String,
     pub name: String,
@@ -119,6 +157,13 @@ pub struct UserEntry {
     pub quota: Option<u64>,
     pub registered_at: Option<String>,
     pub seen_at: Option<String>,
+    #[serde(default)]
+    pub online: bool,
+    #[serde(default)]
+    pub full_name: String,
+    /// The label of the invitation with which the user has registered.
+    #[serde(default)]
+    pub invitation: String,
 }
 
 impl Entry for UserEntry {
