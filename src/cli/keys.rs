@@ -37,6 +37,15 @@ pub struct KeyDirArgs {
     pub nodes: Option<PathBuf>,
 }
 
+#[derive(Clone, Debug, Args)]
+pub struct ServerKeyArgs {
+    /// Node ID of the server
+    #[arg(value_name = "ID", value_parser = node_id_parser())]
+    pub node_id: NodeId,
+    #[command(flatten)]
+    pub key_dir: KeyDirArgs,
+}
+
 #[derive(Clone, Debug, Subcommand)]
 pub enum KeysCommand {
     /// Create the cluster's certificate authority, once, and a key for every server in nodes.conf
@@ -47,18 +56,17 @@ pub enum KeysCommand {
         #[arg(long, value_name = "NAME")]
         cluster: Option<String>,
     },
-    /// Add the key of one more server, or renew one
+    /// Add the key of one more server
     #[command(aliases = ["node", "create"])]
     Add {
-        /// Node ID of the server
-        #[arg(value_name = "ID", value_parser = node_id_parser())]
-        node_id: NodeId,
-        /// Replace its current key; a running server loads the new one by itself
-        #[arg(long)]
+        /// The same as `keys renew`
+        #[arg(long, hide = true)]
         renew: bool,
         #[command(flatten)]
-        key_dir: KeyDirArgs,
+        key: ServerKeyArgs,
     },
+    /// Replace the key of a server; a running server loads the new one by itself
+    Renew(ServerKeyArgs),
     /// Print the cluster's fingerprint, when its servers' keys expire, and the clusters that
     /// clients on this machine trust
     #[command(alias = "list")]
@@ -85,7 +93,8 @@ pub enum KeysCommand {
 pub(super) fn run(command: &KeysCommand) -> Outcome {
     match command {
         KeysCommand::Init { key_dir, cluster } => init(key_dir, cluster.as_deref()),
-        KeysCommand::Add { node_id, renew, key_dir } => node(*node_id, *renew, key_dir),
+        KeysCommand::Add { renew, key } => node(key.node_id, *renew, &key.key_dir),
+        KeysCommand::Renew(key) => node(key.node_id, true, &key.key_dir),
         KeysCommand::Show { json, key_dir, state } => show(key_dir, state.as_deref(), *json),
         KeysCommand::Forget { which, state } => forget(which, state.as_deref()),
     }
@@ -203,9 +212,10 @@ fn node(node_id: NodeId, renew: bool, key_dir: &KeyDirArgs) -> Outcome {
     let owner = std::fs::metadata(tls::node_file(&dir, node_id)).map(|old| (old.uid(), old.gid()));
     let created =
         tls::make_node(&dir, node_id, renew, SystemTime::now()).map_err(|why| match why {
-            KeysError::Exists(file) => {
-                Failure::usage(format!("{} exists already: --renew replaces it", file.display()))
-            }
+            KeysError::Exists(file) => Failure::usage(format!(
+                "{} exists already: `rustchat keys renew {node_id}` replaces it",
+                file.display()
+            )),
             KeysError::Missing(file) => Failure::config(format!(
                 "{} is missing: run this where `rustchat setup` or `rustchat keys init` made the \
                  cluster's keys, or name that directory with --keys",
@@ -296,7 +306,7 @@ fn validity(keys: &NodeKeys, node_id: NodeId) -> String {
         Validity::Valid => format!("valid until {until}"),
         Validity::NotYet => format!("NOT VALID YET: valid from {from}, until {until}"),
         Validity::Expired => {
-            format!("EXPIRED: valid until {until}; renew it with `keys add {node_id} --renew`")
+            format!("EXPIRED: valid until {until}; renew it with `rustchat keys renew {node_id}`")
         }
     }
 }

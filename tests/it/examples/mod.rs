@@ -59,7 +59,7 @@ fn before_the_start(shell: &mut Shell) {
     shell.line("rustchat help connection | grep -e --operator", &[0]);
     shell.run_first("setup");
     shell.run("setup install, setup add, config check, config show");
-    shell.run("keys init, keys add, keys show, completions, man, proto");
+    shell.run("keys init, keys add, keys renew, keys show, completions, man, proto");
 }
 
 fn people(shell: &mut Shell, west: &Cluster) {

@@ -160,7 +160,7 @@ fn users_are_added_and_rooms_deleted_only_after_the_upgrade() {
     let old = cluster.admin(3).to_string();
     let lines = ["user add ann", "rooms delete ops --yes", "invite add --label ann"];
     for words in lines.map(|line| line.split(' ').collect::<Vec<_>>()) {
-        assert!(cluster.fails(75, &words).contains("upgrade"), "{words:?}");
+        assert!(cluster.fails(75, &words).contains("have this version"), "{words:?}");
         let at_the_old = [&words[..], &["--admin", &old]].concat();
         assert!(cluster.fails(64, &at_the_old).contains("Upgrade that server"), "{words:?}");
     }
