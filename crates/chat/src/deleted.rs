@@ -24,8 +24,10 @@ impl State {
     }
 
     pub(super) fn resolve_deletions(&mut self, changes: &mut Changes, found: &ResolveDeletions) {
-        let room = self.room(found.room).filter(|_| self.meta.format >= SAFEGUARDS_FORMAT);
-        let Some(row) = room.map(|room| &room.row) else { return };
+        if self.meta.format < SAFEGUARDS_FORMAT {
+            return;
+        }
+        let Some(row) = self.room(found.room).map(|room| &room.row) else { return };
         let Some(open) = row.unresolved_deletions.filter(|open| open.from <= found.upto) else {
             return;
         };

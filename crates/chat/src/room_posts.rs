@@ -122,7 +122,7 @@ impl State {
         let kept = if is_current { limits::KEPT_MENTIONS } else { limits::ROOM_MENTIONS };
         let mentions = Mentions::in_body(body, self.meta.format);
         let is_local = self.is_local(run.sender);
-        let answered = body.refers_to.filter(|_| is_current && body.kind == KIND_TEXT);
+        let answered = if is_current && body.kind == KIND_TEXT { body.refers_to } else { None };
         let author = answered.and_then(|message| self.owner(message.device));
         let author = author.filter(|author| self.is_local(*author));
         let Some(room) = self.rooms.get_mut(&id) else { return };

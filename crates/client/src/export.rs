@@ -96,9 +96,11 @@ pub async fn export(
             exported.messages += run.count() - changes;
         }
     }
-    for event in events.filter(|_| has_begun) {
-        out.write_all(transcript.event(&event).as_bytes())?;
-        exported.events += 1;
+    if has_begun {
+        for event in events {
+            out.write_all(transcript.event(&event).as_bytes())?;
+            exported.events += 1;
+        }
     }
     out.flush()?;
     Ok(exported)

@@ -56,8 +56,8 @@ impl FeedTracker {
 
     /// Handles the `Ready` of a server with these features.
     pub(super) fn ready(&mut self, origin: (ClusterId, u64), features: u64) {
-        let details = self.first_details.take().filter(|_| features & HAS_ADDITIONS != 0);
-        self.feeds.details.send_replace(details);
+        let details = self.first_details.take();
+        self.feeds.details.send_replace(if features & HAS_ADDITIONS == 0 { None } else { details });
         if std::mem::replace(&mut self.origin, origin) != origin {
             self.complete_ms = 0;
             self.feeds.people.send_if_modified(|people| !std::mem::take(people).is_empty());

@@ -204,7 +204,7 @@ impl ServerFinder {
         let named = &self.finding.servers;
         let asked = if named.is_empty() { &self.remembered } else { named };
         let is_remembered = named.iter().any(|server| self.remembered.contains(server));
-        let remembered = self.remembered.iter().filter(|_| is_remembered).cloned();
+        let remembered = if is_remembered { self.remembered.clone() } else { Default::default() };
         let is_new = |server: &String| !asked.contains(server) && !self.learned.contains(server);
         let new: BTreeSet<String> = reported.chain(remembered).filter(is_new).collect();
         let is_wider = !new.is_empty();

@@ -480,7 +480,8 @@ impl Session {
     /// The cluster of which a server without a leader may let this device read. A device that has
     /// learned of a restore needs a majority first, which says which of its messages are left.
     pub(super) fn readable_cluster(&self) -> Option<ClusterId> {
-        self.identity.cluster.filter(|_| self.identity.token.is_some() && self.restored.is_none())
+        let may_read = self.identity.token.is_some() && self.restored.is_none();
+        if may_read { self.identity.cluster } else { None }
     }
 
     /// True while messages have no outcome.

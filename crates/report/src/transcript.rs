@@ -183,7 +183,9 @@ impl Transcript {
             Format::Markdown => format!("**{}**", escaped(author)),
             _ => printable(author).into_owned(),
         };
-        if let Some(action) = text_of(body).and_then(markup::action).filter(|_| of.is_empty()) {
+        if of.is_empty()
+            && let Some(action) = text_of(body).and_then(markup::action)
+        {
             return self.line(run.at_ms, &format!("{} {author} ", self.plain("*")), action);
         }
         let who = match body.kind {

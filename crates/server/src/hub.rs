@@ -399,7 +399,8 @@ impl Mailbox {
             return;
         }
         if let Some(older) = tables.devices.insert(device, self.id)
-            && let Some(older) = tables.sessions.get(&older).filter(|_| older != self.id)
+            && older != self.id
+            && let Some(older) = tables.sessions.get(&older)
         {
             // Also with the same epoch, which a read-only session has: only the device's one
             // session learns of a revocation.

@@ -49,7 +49,7 @@ impl Driver {
 
     /// Chooses the servers for [`Driver::read_next`].
     pub(super) fn plan_reading(&mut self, survivors: Vec<Survivor>) {
-        let cluster = self.session.readable_cluster().filter(|_| self.outage.is_allowed);
+        let cluster = if self.outage.is_allowed { self.session.readable_cluster() } else { None };
         let is_of_use = |Survivor { status, .. }: &Survivor| {
             let leaderless_ms = status.elections.leaderless_ms.unwrap_or_default();
             let is_outage = status.live <= status.voters / 2 || leaderless_ms >= ELECTION_MS;

@@ -65,9 +65,12 @@ pub(super) fn pin(
 /// Sends the unread marks that were changed here.
 pub(super) fn send_marks(model: &mut Model) -> Vec<Effect> {
     let now_ms = model.now_ms;
-    let is_ready = model.ready();
-    let chats = model.chats.iter_mut().filter(|_| is_ready);
-    chats
+    if !model.ready() {
+        return Vec::new();
+    }
+    model
+        .chats
+        .iter_mut()
         .filter_map(|chat| {
             Some(Effect::MarkUnread { chat: chat.key, mark: chat.mark_to_send(now_ms)? })
         })

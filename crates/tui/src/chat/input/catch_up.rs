@@ -25,8 +25,9 @@ pub(super) fn open_list(model: &mut Model, of: Collection, effects: &mut Vec<Eff
 
 /// Handles the answer to [`Effect::Collect`].
 pub(super) fn on_list(model: &mut Model, of: Collection, result: Result<Vec<Run>, ClientError>) {
-    let is_invited = |chat: &&Chat| chat.role() == Some(RoomRole::Invited);
-    let invitations = model.chats.iter().filter(|_| of == Collection::Mentions).filter(is_invited);
+    let is_invited =
+        |chat: &&Chat| of == Collection::Mentions && chat.role() == Some(RoomRole::Invited);
+    let invitations = model.chats.iter().filter(is_invited);
     let invitations = invitations.map(|chat| {
         let detail = "new · you are invited".to_owned();
         (
@@ -88,7 +89,10 @@ pub(super) fn open_thread(
     let message = chat.messages.get(&seq).filter(|message| !message.is_note());
     let message = message.ok_or("Only messages have threads")?.id;
     chat.open_thread(message);
-    let Some(conversation) = chat.id.filter(|_| !chat.is_fully_loaded()) else { return Ok(()) };
+    if chat.is_fully_loaded() {
+        return Ok(());
+    }
+    let Some(conversation) = chat.id else { return Ok(()) };
     match &mut chat.thread {
         Some(thread) if is_ready => {
             thread.is_loading = true;

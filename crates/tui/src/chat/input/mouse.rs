@@ -64,7 +64,10 @@ fn click(model: &mut Model, at: Position, effects: &mut Vec<Effect>) {
     let Some((layout, chat)) = Layout::of(model).zip(model.current()) else { return };
     let is_covered = model.overlays.has(Layer::Search) || model.overlays.has(Layer::Choice);
     let link = Frame::new(model, layout.timeline).link_at(chat, layout.timeline, at);
-    if let Some(link) = link.filter(|_| !is_covered && layout.timeline.contains(at)) {
+    if !is_covered
+        && layout.timeline.contains(at)
+        && let Some(link) = link
+    {
         message_keys::open(model, (*link).to_owned(), effects);
     }
 }

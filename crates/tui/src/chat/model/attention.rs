@@ -108,7 +108,10 @@ impl Chat {
     /// The mark to send now. Only one is on its way at a time, so that they stay in order.
     pub(crate) fn mark_to_send(&mut self, now_ms: u64) -> Option<UnreadMark> {
         let sync = &mut self.mark_sync;
-        let conversation = self.id.filter(|_| self.has_details && !sync.is_sending)?;
+        if !self.has_details || sync.is_sending {
+            return None;
+        }
+        let conversation = self.id?;
         sync.due_ms.take_if(|due_ms| *due_ms <= now_ms)?;
         sync.is_sending = true;
         let UnreadAgain { first, count } = self.unread_again;

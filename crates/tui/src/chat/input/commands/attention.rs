@@ -99,7 +99,10 @@ pub(super) fn read(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> 
 /// Returns how many messages were unread.
 fn mark_read(chat: &mut Chat, me: Option<UserId>, effects: &mut Vec<Effect>) -> u64 {
     let unread = chat.unread();
-    let Some(conversation) = chat.id.filter(|_| unread > 0 && chat.is_joined()) else { return 0 };
+    if unread == 0 || !chat.is_joined() {
+        return 0;
+    }
+    let Some(conversation) = chat.id else { return 0 };
     chat.set_unread_again(UnreadAgain::default());
     chat.set_read(me, chat.last_seq);
     chat.unread_line = None;
