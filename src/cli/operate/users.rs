@@ -91,8 +91,8 @@ async fn list(call: &CallArgs, absent: Option<Duration>) -> Outcome {
     let count = users.0.iter().filter_map(|user| absence(user, now, LONG_ABSENCE)).count();
     if count > 0 && !call.json {
         warn(&format!(
-            "without a login for 30 days: {count}. Ask them to log in before an outage; `rustchat \
-             user list --absent` shows only them"
+            "never logged in, or not for 30 days: {count}. Ask them to log in before an outage; \
+             `rustchat user list --absent` shows only them"
         ));
     }
     Ok(End::Done)

@@ -47,7 +47,7 @@ pub(super) enum Problem {
     Titles,
     #[error("the row has more cells than there are columns: add titles, or quote the separator")]
     Cells,
-    #[error("a full name is one line of at most {LABEL_BYTES} bytes; is a quote not closed?")]
+    #[error("a full name has at most {LABEL_BYTES} bytes, and no line break or control character")]
     FullName,
     #[error("a password has at most {PASSWORD_BYTES} bytes")]
     Password,

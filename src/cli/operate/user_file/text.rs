@@ -41,7 +41,8 @@ pub(super) fn decode(
 
 fn guess(bytes: &[u8]) -> &'static Encoding {
     let zeros = |skipped| bytes.iter().skip(skipped).step_by(2).filter(|byte| **byte == 0).count();
-    if bytes.contains(&0) {
+    // Names and separators are ASCII, which has a zero in each unit of UTF-16.
+    if zeros(0) + zeros(1) > bytes.len() / 8 {
         return if zeros(0) > zeros(1) { UTF_16BE } else { UTF_16LE };
     }
     if str::from_utf8(bytes).is_ok() {

@@ -3,6 +3,7 @@
 use super::lookups::{self, missing};
 use super::navigation;
 use crate::chat::effect::Effect;
+use crate::chat::model::room::Room;
 use crate::chat::model::{Chat, ChatKey, Model};
 use rustchat_chat::ids::ConversationId;
 use rustchat_chat::refusal::Refusal;
@@ -102,10 +103,11 @@ pub(super) fn on_invited(
 /// Why the user cannot write here; `None` if they can.
 #[must_use]
 pub(super) fn why_closed(chat: &Chat) -> Option<String> {
-    let room = &chat.room.as_ref()?.info;
+    let Room { info: room, has_ended, .. } = chat.room.as_ref()?;
     let name = &chat.title;
     let is_archived = || format!("{name} is archived: it can only be read");
     match room.role {
+        _ if *has_ended => Some(format!("{name} no longer exists")),
         RoomRole::Invited => Some(format!("You are only invited to {name}: /join accepts")),
         RoomRole::Banned => Some(format!("You are banned from {name}: ask one of its moderators")),
         RoomRole::None => Some(format!("You are not in {name}: /join rejoins it")),

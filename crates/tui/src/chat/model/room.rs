@@ -18,13 +18,15 @@ pub(crate) struct Room {
     pub listed: bool,
     /// The members were requested.
     pub asked: bool,
+    /// It was deleted, or is no longer shared with this cluster.
+    pub has_ended: bool,
 }
 
 impl Room {
     pub(crate) fn new(info: RoomInfo, last_seq: Seq) -> Self {
         let notes = last_seq.since(read_to(&info)).saturating_sub(info.unread);
         let mentions = u64::from(info.mentions);
-        Self { info, counted_to: last_seq, notes, mentions, listed: true, asked: false }
+        Self { info, counted_to: last_seq, notes, mentions, listed: true, ..Self::default() }
     }
 
     /// Whether the room is small enough for members to see each other's read markers.

@@ -549,6 +549,19 @@ fn an_invitation_is_accepted_with_enter() {
 }
 
 #[test]
+fn a_deleted_room_shows_no_messages_and_offers_no_way_back() {
+    let mut b = in_ops(&[BOB, ALICE], 0);
+    b.post(OPS, BOB, 1, vec![Body::text("the secret")]);
+    assert!(b.screen().contains("the secret"), "{}", b.screen());
+    describe(&mut b, room(OPS, "", &[], 2, 0), |info| info.role = RoomRole::None);
+    let screen = b.screen();
+    assert!(screen.contains("~ #ops no longer exists") && !screen.contains("secret"), "{screen}");
+    assert!(screen.contains("You are not in #ops"), "{screen}");
+    b.keys("hi enter");
+    assert_eq!((b.flash(), b.text()), ("#ops no longer exists", "hi"));
+}
+
+#[test]
 fn a_room_that_was_left_disappears_once_another_is_open() {
     let mut b = in_ops(&[BOB, ALICE], 1);
     describe(&mut b, room(OPS, "ops", &[BOB], 1, 1), |info| info.role = RoomRole::None);

@@ -45,6 +45,9 @@ pub(super) fn on_room(model: &mut Model, mut info: ConversationInfo) {
     let role = room.role;
     if role <= RoomRole::None {
         if let Some(key) = known {
+            if info.title.is_empty() {
+                on_ended(model, key);
+            }
             on_left(model, key, role);
         }
         return;
@@ -77,6 +80,13 @@ pub(super) fn on_room(model: &mut Model, mut info: ConversationInfo) {
     update_unread_line(model, key);
 }
 
+fn on_ended(model: &mut Model, key: ChatKey) {
+    if let Some(chat) = model.chat_mut(key) {
+        chat.room.get_or_insert_default().has_ended = true;
+        chat.unload(chat.last_seq.next());
+    }
+}
+
 /// The user has left a room or was removed from it, or an invitation has ended. An open room stays
 /// until another conversation is opened.
 fn on_left(model: &mut Model, key: ChatKey, role: RoomRole) {
@@ -87,11 +97,14 @@ fn on_left(model: &mut Model, key: ChatKey, role: RoomRole) {
     let room = chat.room.get_or_insert_default();
     let before = std::mem::replace(&mut room.info.role, role);
     room.listed = true;
+    let has_ended = room.has_ended;
     chat.set_read(me, last_seq);
     chat.unread_line = None;
     if before != role {
         let name = &chat.title;
-        let text = if role == RoomRole::Banned {
+        let text = if has_ended {
+            format!("{name} no longer exists")
+        } else if role == RoomRole::Banned {
             format!("you are banned from {name}")
         } else if before == RoomRole::Invited {
             format!("the invitation to {name} has ended")
