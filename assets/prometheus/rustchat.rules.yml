@@ -110,7 +110,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "the certificate of {{ $labels.instance }} expires within 30 days"
-          action: "rustchat keys node ID --renew, and copy the file to the server; no restart is needed"
+          action: "rustchat keys renew ID, and copy the file to the server; no restart is needed"
 
       - alert: RustchatTlsCertExpiring
         expr: rustchat_tls_cert_expiry_timestamp_seconds - time() < 10 * 24 * 3600

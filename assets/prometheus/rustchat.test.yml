@@ -206,7 +206,7 @@ tests:
         severity: warning
       exp_annotations:
         summary: the certificate of n1 expires within 30 days
-        action: rustchat keys node ID --renew, and copy the file to the server; no restart is needed
+        action: rustchat keys renew ID, and copy the file to the server; no restart is needed
 - interval: 30s
   input_series:
   - series: rustchat_storage_up{job="rustchat",instance="n1",kind="mongodb"}

@@ -1,7 +1,7 @@
 //! `rustchat config`: checks a server's configuration, or shows the effective settings.
 
 use super::effective_config::{Effective, Row};
-use super::json::print_json;
+use super::json::print_json_line;
 use super::outcome::{End, Failure, Outcome};
 use super::output::output;
 use super::setting_args::{AFTER_HELP, SettingArgs};
@@ -82,7 +82,7 @@ fn check_as_json(settings: &SettingArgs) -> Outcome {
     let checked = load(settings).and_then(|effective| Ok((check(&effective)?, effective)));
     let (warnings, effective) = checked.as_ref().ok().map(|(all, of)| (all.clone(), of)).unzip();
     let errors = checked.as_ref().err().map(ToString::to_string).unwrap_or_default();
-    print_json(json!({
+    print_json_line(json!({
         "cluster": effective.map(|effective| &effective.nodes.cluster),
         "errors": errors.lines().collect::<Vec<_>>(),
         "node": effective.map(|effective| effective.own.node_id.to_string()),

@@ -3,11 +3,28 @@
 use super::outcome::{End, Outcome};
 use super::output::print_lines;
 use rustchat_chat::text::printable_json;
+use serde::Serialize;
 use serde_json::Value;
+use std::io;
 
-/// Prints an object on one line, with the version of its format.
-pub(super) fn print_json(mut document: Value) -> Outcome {
-    document["schema"] = 1.into();
-    print_lines(&printable_json(&document.to_string()))?;
+/// The document with the version of its format. As a [`Value`], it has its keys sorted.
+fn versioned(document: impl Serialize) -> io::Result<Value> {
+    #[derive(Serialize)]
+    struct Versioned<T> {
+        schema: u32,
+        #[serde(flatten)]
+        document: T,
+    }
+    Ok(serde_json::to_value(Versioned { schema: 1, document })?)
+}
+
+/// Prints an object with indentation.
+pub(super) fn print_json(document: impl Serialize) -> Outcome {
+    print_lines(&printable_json(&format!("{:#}", versioned(document)?)))?;
+    Ok(End::Done)
+}
+
+pub(super) fn print_json_line(document: impl Serialize) -> Outcome {
+    print_lines(&printable_json(&versioned(document)?.to_string()))?;
     Ok(End::Done)
 }

@@ -3,7 +3,7 @@
 
 use super::data_location::DataLocationArgs;
 use super::data_owner::KeepOwner;
-use super::json::print_json;
+use super::json::print_json_line;
 use super::outcome::{End, Failure, Kind, Outcome};
 use super::output::output;
 use clap::{Args, Subcommand};
@@ -57,7 +57,7 @@ pub(super) fn run(command: &StoreCommand) -> Outcome {
         check::check(&*store, &mut io::sink(), &commands, true)?
     };
     if *json {
-        print_json(document(&report))?;
+        print_json_line(document(&report))?;
     } else if !dump {
         summary(&mut out, &report)?;
     }

@@ -168,7 +168,7 @@ fn a_key_is_renewed_while_the_server_runs_and_its_expiry_is_reported() {
     };
     wait_until(SOON, "the expiry is reported", || is_expiring(&cluster).then_some(()));
     let pid = cluster.node(2).pid();
-    cluster.done(&["keys", "node", "2", "--renew"]);
+    cluster.done(&["keys", "renew", "2"]);
     wait_until(SOON, "the renewed key counts", || (!is_expiring(&cluster)).then_some(()));
     assert_eq!(cluster.node(2).pid(), pid);
     // The other servers accept the new certificate, even after their restart.

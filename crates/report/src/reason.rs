@@ -199,7 +199,7 @@ impl Reason {
             Self::LinkDown => "another cluster cannot be reached: `link list` says why",
             Self::LinkTurnedDown => "messages between clusters were turned down: see `link list`",
             Self::Flapping => "the leader changes often: check disks and network",
-            Self::CertExpiring => "renew its key: `keys node ID --renew`",
+            Self::CertExpiring => "renew its key: `keys renew ID`",
             Self::TlsCertExpiring => "renew the files in tls_cert and tls_key",
             Self::ClockSkew => "set its clock",
             Self::LogAhead => {

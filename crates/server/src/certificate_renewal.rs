@@ -32,7 +32,7 @@ pub(super) async fn run(server: ServerHandle) {
                 warned_days = Some(days_left);
                 tracing::warn!(
                     days = days_left,
-                    "the server's certificate expires on {}: run `rustchat keys node {} --renew` \
+                    "the server's certificate expires on {}: run `rustchat keys renew {}` \
                      on the machine with the cluster's key",
                     keys.last_valid_day(),
                     server.node_id

@@ -359,7 +359,7 @@ impl Supervisor {
             self.responder = Some(Responder::open(self.listener.clone(), last, events));
         }
         self.phase.send_replace(match &self.responder {
-            Some(responder) => admin::ServerPhase::Unavailable(responder.status()),
+            Some(responder) => admin::ServerPhase::Unavailable(responder.last_known()),
             None => admin::ServerPhase::Starting,
         });
         self.draining = node.status().borrow().draining;

@@ -25,11 +25,31 @@ use tokio_util::task::TaskTracker;
 const RETRY_AFTER_MS: u32 = 300;
 
 /// Returns a page of the ended node's events after an ID.
-type EventPages = Arc<dyn Fn(u64) -> Vec<NodeEvent> + Send + Sync>;
+pub(crate) type EventPages = Arc<dyn Fn(u64) -> Vec<NodeEvent> + Send + Sync>;
+
+/// What a server without a node knows of itself. Cheap to clone.
+#[derive(Clone)]
+pub(crate) struct LastKnown {
+    pub status: watch::Receiver<Status>,
+    pub events: EventPages,
+}
+
+impl LastKnown {
+    /// The status, with a page of the events after an ID if one is given.
+    pub(crate) fn status(&self, events_after: Option<u64>) -> Status {
+        let mut status = self.status.borrow().clone();
+        if let Some(after) = events_after {
+            let node_id = status.node_id();
+            status.events = (self.events)(after).iter().map(|one| event(node_id, one)).collect();
+        }
+        status
+    }
+}
 
 /// The running responder. Its tasks end with [`Responder::close`], or when it is dropped.
 pub(super) struct Responder {
-    status: Arc<watch::Sender<Status>>,
+    status: watch::Sender<Status>,
+    known: LastKnown,
     stop: CancellationToken,
     tasks: TaskTracker,
 }
@@ -38,23 +58,23 @@ impl Responder {
     /// Answers clients that connect through `listener`. `last` is the server's last status.
     #[must_use]
     pub(super) fn open(listener: ClientListener, last: Status, events: EventPages) -> Self {
-        let status = Arc::new(watch::Sender::new(without_node(last)));
+        let status = watch::Sender::new(without_node(last));
+        let known = LastKnown { status: status.subscribe(), events };
         let stop = CancellationToken::new();
         let tasks = TaskTracker::new();
-        let serve = serve(listener, Arc::clone(&status), events, stop.clone(), tasks.clone());
+        let serve = serve(listener, known.clone(), stop.clone(), tasks.clone());
         tasks.spawn({
             let stop = stop.clone();
             async move {
                 stop.run_until_cancelled(serve).await;
             }
         });
-        Self { status, stop, tasks }
+        Self { status, known, stop, tasks }
     }
 
-    /// The server's status while it waits.
     #[must_use]
-    pub(super) fn status(&self) -> watch::Receiver<Status> {
-        self.status.subscribe()
+    pub(super) fn last_known(&self) -> LastKnown {
+        self.known.clone()
     }
 
     /// Whether the node has stopped at a log entry that it cannot apply.
@@ -110,8 +130,7 @@ fn without_node(last: Status) -> Status {
 
 async fn serve(
     listener: ClientListener,
-    known: Arc<watch::Sender<Status>>,
-    events: EventPages,
+    known: LastKnown,
     stop: CancellationToken,
     tasks: TaskTracker,
 ) {
@@ -120,12 +139,11 @@ async fn serve(
         let (stream, peer) = listener.accept().await;
         // Clients over the limit get no answer, and find another server.
         let Some(permit) = pending_logins.acquire(peer.ip()) else { continue };
-        let known = known.subscribe();
-        let events = Arc::clone(&events);
+        let known = known.clone();
         let stop = stop.clone();
         let listener = listener.clone();
         tasks.spawn(async move {
-            let answered = permit.run(receive(listener, stream, known, events));
+            let answered = permit.run(receive(listener, stream, known));
             match stop.run_until_cancelled(answered).await {
                 Some(Ok(Err(error))) => {
                     tracing::debug!(%peer, %error, "a client's connection ended");
@@ -140,20 +158,17 @@ async fn serve(
 async fn receive(
     listener: ClientListener,
     stream: TcpStream,
-    known: watch::Receiver<Status>,
-    events: EventPages,
+    known: LastKnown,
 ) -> Result<(), ConnError> {
     let stream = listener.handshake(stream).await?;
     let (mut reader, mut writer) = frames(stream, limits::FRAME_BEFORE_LOGIN)?;
     while let Some(frame) = reader.next().await? {
         let message = decode_client(frame)?;
-        let mut answer = answer(&message, &known.borrow());
-        if let (ClientMsg::Hello(hello), ServerMsg::Status(status)) = (&message, &mut answer)
-            && let Some(after) = hello.events_after
-        {
-            let node_id = status.node_id();
-            status.events = events(after).iter().map(|one| event(node_id, one)).collect();
-        }
+        let events_after = match &message {
+            ClientMsg::Hello(hello) => hello.events_after,
+            _ => None,
+        };
+        let answer = answer(&message, &known.status(events_after));
         writer.push(&encode_server(&answer));
         if matches!(answer, ServerMsg::GoAway { .. } | ServerMsg::Refused { .. }) {
             writer.finish().await?;

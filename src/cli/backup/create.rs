@@ -9,7 +9,7 @@ use super::{fetch, rotation};
 use crate::cli::archive::failed;
 use crate::cli::data_location::{DataLocationArgs, refused};
 use crate::cli::data_owner::KeepOwner;
-use crate::cli::json::print_json;
+use crate::cli::json::print_json_line;
 use crate::cli::operate::api::{endpoints, read};
 use crate::cli::operate::error::Error;
 use crate::cli::operate::http::{self, Endpoint};
@@ -87,7 +87,7 @@ pub(super) fn run(args: &CreateArgs) -> Outcome {
         let mut document = document(&file, &checked);
         document["deleted"] = deleted.collect();
         document["encrypted"] = is_encrypted.into();
-        return print_json(document);
+        return print_json_line(document);
     }
     for old in deleted {
         print_line(&format!("{old}: deleted"))?;

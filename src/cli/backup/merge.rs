@@ -7,7 +7,7 @@ use super::read::{about, open, verify};
 use super::report::print_line;
 use crate::cli::data_location::DataLocationArgs;
 use crate::cli::data_owner::KeepOwner;
-use crate::cli::json::print_json;
+use crate::cli::json::print_json_line;
 use crate::cli::outcome::{Failure, Outcome};
 use crate::cli::runtime::wait_for;
 use rustchat_server::backup::{Checked, Merge, Merged};
@@ -33,7 +33,7 @@ pub(super) fn run(files: &[PathBuf], read: &ReadArgs, args: &DataLocationArgs) -
         closed?;
         if read.json {
             let node = node_id.to_string();
-            return print_json(json!({ "added": added, "missing": missing, "node": node }));
+            return print_json_line(json!({ "added": added, "missing": missing, "node": node }));
         }
         print_line(&format!("added {added} messages to server {node_id}"))?;
         if missing == 0 {

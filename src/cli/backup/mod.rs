@@ -14,7 +14,7 @@ mod restore;
 mod rotation;
 mod target;
 
-use super::json::print_json;
+use super::json::print_json_line;
 use super::outcome::Outcome;
 use args::BackupCommand;
 use encryption::Identities;
@@ -28,12 +28,12 @@ pub(super) fn run(command: &BackupCommand) -> Outcome {
         BackupCommand::Inspect { file, read } => {
             let opened = open(file, &Identities::read(&read.identity)?)?;
             let checked = inspect(opened, |_, _| Ok(())).map_err(|why| about(file, why))?;
-            if read.json { print_json(document(file, &checked)) } else { print(&checked) }
+            if read.json { print_json_line(document(file, &checked)) } else { print(&checked) }
         }
         BackupCommand::Verify { file, read } => {
             let checked = verify(file, &Identities::read(&read.identity)?)?;
             match read.json {
-                true => print_json(document(file, &checked)),
+                true => print_json_line(document(file, &checked)),
                 false => print_verdict(file, "whole", &checked),
             }
         }

@@ -8,7 +8,7 @@ use super::report::{document, print_line, summary};
 use super::rollback;
 use crate::cli::data_location::{Found, refused};
 use crate::cli::data_owner::KeepOwner;
-use crate::cli::json::print_json;
+use crate::cli::json::print_json_line;
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
 use crate::cli::output::warn;
 use crate::cli::runtime::wait_for;
@@ -64,7 +64,7 @@ pub(super) fn run(args: &RestoreArgs) -> Outcome {
     let notes = notes(args, &target, &checked, &state, &undone);
     let warnings = warnings(args, &target);
     if args.read.json {
-        return print_json(json!({
+        return print_json_line(json!({
             "backup": document(file, &checked),
             "cluster": { "copy": !args.successor, "id": new.id.to_string(), "name": new.name },
             "moved_aside": moved, "node": new.own.node_id.to_string(), "notes": notes,

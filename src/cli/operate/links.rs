@@ -3,10 +3,11 @@
 use super::api::{done, execute, fetch, read};
 use super::args::LinkCommand;
 use super::http;
-use super::print::{print_done, print_json, print_text};
+use super::print::{print_done, print_text};
 use super::show::{no_answer, survey};
 use crate::cli::connect::ask_line;
 use crate::cli::connect_args::TargetArgs;
+use crate::cli::json::print_json;
 use crate::cli::outcome::{Failure, Kind, Outcome};
 use rustchat_chat::text::printable;
 use rustchat_net::tls::Fingerprint;
@@ -72,7 +73,7 @@ async fn list(target: &TargetArgs, as_json: bool) -> Outcome {
         return no_answer(&rows);
     }
     if as_json {
-        return print_json(&json!({ "links": document::links(&rows) }));
+        return print_json(json!({ "links": document::links(&rows) }));
     }
     print_text(&table(&rows))
 }

@@ -1,27 +1,11 @@
 //! Prints the answers to admin commands, as text or as JSON.
 
+use crate::cli::json::print_json;
 use crate::cli::outcome::{End, Outcome};
 use crate::cli::output::print_lines;
-use rustchat_chat::text::printable_json;
 use rustchat_server::admin::api::{Answer, Entry, List};
 use serde::Serialize;
-use serde_json::{Value, json};
-use std::io;
-
-/// The document with the version of its format. As a [`Value`], it has its keys sorted.
-pub(super) fn versioned(document: &impl Serialize) -> io::Result<Value> {
-    #[derive(Serialize)]
-    struct Versioned<T> {
-        schema: u32,
-        #[serde(flatten)]
-        document: T,
-    }
-    Ok(serde_json::to_value(Versioned { schema: 1, document })?)
-}
-
-pub(in crate::cli) fn print_json(document: &impl Serialize) -> Outcome {
-    print_text(&printable_json(&format!("{:#}", versioned(document)?)))
-}
+use serde_json::json;
 
 pub(super) fn print_text(text: &str) -> Outcome {
     print_lines(text)?;

@@ -3,8 +3,9 @@
 use super::api::{ask, execute, pages};
 use super::args::CallArgs;
 use super::confirmation::confirm_by_typing;
-use super::print::{flags, minute, print_json, print_list};
+use super::print::{flags, minute, print_list};
 use super::room_args::{RoomsCommand, Switch};
+use crate::cli::json::print_json;
 use crate::cli::outcome::{Failure, Outcome};
 use crate::cli::output::warn;
 use rustchat_chat::name::RoomName;
@@ -45,7 +46,7 @@ pub(in crate::cli) async fn rooms(command: &RoomsCommand) -> Outcome {
             let mut members = pages(&call.admin, page).await?;
             members.0.sort_by_key(rank);
             if call.json {
-                return print_json(&Members { room: room.to_string(), members });
+                return print_json(Members { room: room.to_string(), members });
             }
             return print_list(false, &members, member_table, "nobody is in this room");
         }

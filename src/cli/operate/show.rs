@@ -1,9 +1,10 @@
 //! Shows members, leader and health from what the servers report. Works without a leader.
 
 use super::args::HealthArgs;
-use super::print::{print_json, print_text};
+use super::print::print_text;
 use crate::cli::connect_args::TargetArgs;
 use crate::cli::installed::Machine;
+use crate::cli::json::print_json;
 use crate::cli::outcome::{End, Failure, Outcome};
 use crate::cli::output::print_lines;
 use rustchat_chat::text::printable;
@@ -48,7 +49,7 @@ pub(in crate::cli) async fn member_list(target: &TargetArgs, as_json: bool) -> O
             })
             .collect();
         let from = newest.node_id().to_string();
-        return print_json(&json!({ "from": from, "members": members }));
+        return print_json(json!({ "from": from, "members": members }));
     }
     let columns = [
         Column::left("ID", 5),
@@ -82,7 +83,7 @@ pub(in crate::cli) async fn leader_show(target: &TargetArgs, as_json: bool) -> O
         });
         let live = judgement.live;
         let voters = judgement.voters;
-        print_json(&json!({ "leader": shown, "live": live, "voters": voters }))?;
+        print_json(json!({ "leader": shown, "live": live, "voters": voters }))?;
         return Ok(match (shown, furthest(&rows)) {
             (Some(_), _) => End::Done,
             (None, Some(_)) => End::NotServing,
@@ -153,7 +154,7 @@ fn print_checks(checks: &[Check], as_json: bool) -> Outcome {
     }
     let object = |check: &Check| json!({ "name": check.name, "ok": check.ok, "text": check.text });
     let all: Vec<_> = checks.iter().map(object).collect();
-    print_json(&json!({ "checks": all, "ok": checks.iter().all(|check| check.ok) }))
+    print_json(json!({ "checks": all, "ok": checks.iter().all(|check| check.ok) }))
 }
 
 fn furthest(rows: &[NodeReport]) -> Option<&Status> {

@@ -5,14 +5,14 @@ use super::args::CallArgs;
 use super::codes::new_code;
 use super::confirmation::confirm_by_typing;
 use super::new_users;
-use super::print::{print, print_list, print_secret, versioned};
+use super::print::{print, print_list, print_secret};
 use super::room_args::Switch;
 use super::user_args::{NamedArgs, UserCommand};
 use super::user_tables::{LONG_ABSENCE, absence, account, device_table, user_table};
 use crate::cli::connect::password_from;
+use crate::cli::json::print_json_line;
 use crate::cli::outcome::{End, Failure, Outcome};
-use crate::cli::output::{print_lines, warn};
-use rustchat_chat::text::printable_json;
+use crate::cli::output::warn;
 use rustchat_server::admin::api::users::{
     ConversationEntry, Described, DeviceEntry, Erased, Exported, Order, UserEntry, UserQuery,
     UserRequest,
@@ -21,7 +21,6 @@ use rustchat_server::admin::api::{Answer, List, Request, USERS};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use std::collections::BTreeSet;
-use std::io;
 use std::path::Path;
 use std::time::Duration;
 
@@ -125,10 +124,8 @@ async fn export(who: &NamedArgs) -> Outcome {
     Ok(End::Done)
 }
 
-fn print_export(kind: &str, entries: &[impl Serialize]) -> io::Result<()> {
-    entries.iter().try_for_each(|entry| {
-        print_lines(&printable_json(&versioned(&ExportLine { kind, entry })?.to_string()))
-    })
+fn print_export(kind: &str, entries: &[impl Serialize]) -> Result<(), Failure> {
+    entries.iter().try_for_each(|entry| print_json_line(ExportLine { kind, entry }).map(drop))
 }
 
 async fn delete(who: &NamedArgs, messages: bool, yes: bool) -> Outcome {

@@ -7,7 +7,7 @@ use super::plan::{self, Plan, make_plan};
 use crate::cli::backup::rollback;
 use crate::cli::data_location::{DataLocationArgs, refused};
 use crate::cli::data_owner::KeepOwner;
-use crate::cli::json::print_json;
+use crate::cli::json::print_json_line;
 use crate::cli::outcome::{End, Failure, Kind};
 use crate::cli::runtime::wait_for;
 use rustchat_chat::command::Command;
@@ -72,7 +72,7 @@ pub(super) fn run(
     if !as_json {
         return report(out, &now, &copy, &recovered, &steps);
     }
-    print_json(json!({
+    print_json_line(json!({
         "cluster": now.cluster, "copy": copy, "generation": now.generation + 1,
         "last": plan::LogPosition::from(recovered.last), "node": now.id, "notes": steps,
         "uncommitted": recovered.uncommitted, "warnings": warnings,

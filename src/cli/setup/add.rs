@@ -5,7 +5,7 @@ use super::args::AddArgs;
 use super::files::{ADDED_LATER, NODES, PUBLIC};
 use super::server::{self, NODES_END};
 use crate::cli::archive::{self, failed};
-use crate::cli::json::print_json;
+use crate::cli::json::print_json_line;
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
 use crate::cli::output::print_lines;
 use crate::cli::shell;
@@ -119,7 +119,7 @@ fn report(node: &Node, archive: &Path, nodes: &Path, as_json: bool) -> Outcome {
     let install = format!("rustchat setup install {name}");
     let promote = format!("rustchat member promote {node_id}");
     if as_json {
-        return print_json(json!({
+        return print_json_line(json!({
             "archive": archive.display().to_string(), "commands": [add, install, promote],
             "host": host, "id": node_id.to_string(), "nodes": nodes.display().to_string(),
         }));

@@ -5,7 +5,7 @@ use super::invitations;
 use super::plan::Plan;
 use super::server::{self, archive_name};
 use crate::cli::archive::{self, PRIVATE, failed, write_new};
-use crate::cli::json::print_json;
+use crate::cli::json::print_json_line;
 use crate::cli::operate::codes::new_code;
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
 use crate::cli::output::output;
@@ -28,7 +28,7 @@ pub(super) fn run(plan: &Plan, as_json: bool) -> Outcome {
     // An incomplete directory would be in the way of the next attempt.
     let key = write(plan).inspect_err(|_| drop(fs::remove_dir_all(&plan.out)))?;
     if as_json {
-        return print_json(document(plan, key));
+        return print_json_line(document(plan, key));
     }
     report(plan, key)?;
     Ok(End::Done)
@@ -92,7 +92,7 @@ fn report(plan: &Plan, key: Fingerprint) -> io::Result<()> {
     } else {
         let days = invitations::VALID_DAYS;
         writeln!(out, "   Each of them needs a code from {}.", file(CODES))?;
-        writeln!(out, "   The codes are valid for {days} days; `rustchat invite` makes more.")?;
+        writeln!(out, "   The codes are valid for {days} days; `rustchat invite add` makes more.")?;
     }
     writeln!(out, "\n3. Keep the directory in a safe place, off the servers.")?;
     writeln!(out, "   `rustchat setup add` and renewals of keys need it; no backup has its keys.")

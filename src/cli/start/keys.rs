@@ -59,7 +59,7 @@ pub(crate) fn of_server(
             let until = keys.last_valid_day();
             tracing::error!(
                 "nobody can connect: the certificate in {file} is valid from {from} until {until}. \
-                 `rustchat keys node {node_id} --renew` creates a new one"
+                 `rustchat keys renew {node_id}` creates a new one"
             );
             Ok(Some(identity))
         }
@@ -99,7 +99,7 @@ pub(crate) fn check(running: &Effective) -> Result<Vec<String>, Failure> {
             "{file}: the certificate is valid only from {from}: is this machine's clock right?"
         )),
         Validity::Expired => warnings.push(format!(
-            "{file}: the certificate expired on {until}: run `rustchat keys node {node_id} --renew`"
+            "{file}: the certificate expired on {until}: run `rustchat keys renew {node_id}`"
         )),
     }
     Ok(warnings)
@@ -130,7 +130,7 @@ fn failure(why: KeysError, node_id: NodeId) -> Failure {
         KeysError::Missing(file) => Failure::text(
             Kind::Config,
             format!(
-                "{} is missing: run `rustchat keys node {node_id}` on the machine with the cluster's \
+                "{} is missing: run `rustchat keys add {node_id}` on the machine with the cluster's \
                  keys (for a new cluster `rustchat keys init`), and copy the file here",
                 file.display()
             ),

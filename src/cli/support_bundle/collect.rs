@@ -5,7 +5,7 @@ use crate::cli::archive;
 use crate::cli::connect_args::TargetArgs;
 use crate::cli::effective_config::Effective;
 use crate::cli::installed::{self, Machine};
-use crate::cli::json::print_json;
+use crate::cli::json::print_json_line;
 use crate::cli::operate::http::{self, Endpoint};
 use crate::cli::outcome::{End, Failure, Outcome};
 use crate::cli::output::output;
@@ -78,7 +78,7 @@ pub(in crate::cli) async fn run(args: &SupportBundleArgs) -> Outcome {
     if args.json {
         let files: Vec<_> = bundle.files.keys().collect();
         let file = file.display().to_string();
-        print_json(json!({ "file": file, "files": files, "missing": bundle.missing }))?;
+        print_json_line(json!({ "file": file, "files": files, "missing": bundle.missing }))?;
         return Ok(end);
     }
     let mut out = output();

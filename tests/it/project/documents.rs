@@ -2,8 +2,7 @@
 
 use super::{files, none, read};
 use crate::support::project;
-use clap::CommandFactory;
-use rustchat::cli::args::Cli;
+use rustchat::cli::help;
 
 /// Every `rustchat …` in a shell block of the README and the manual must parse.
 #[test]
@@ -26,7 +25,7 @@ fn commands_in_the_documents_parse() {
             // Strips quotes, as a shell does.
             let unquoted = command.split_whitespace().map(|word| word.trim_matches('\''));
             let words = std::iter::once("rustchat").chain(unquoted);
-            if let Err(why) = Cli::command().try_get_matches_from(words)
+            if let Err(why) = help::command().try_get_matches_from(words)
                 && why.use_stderr()
             {
                 broken.push(format!("{page}: {line}: {why}"));

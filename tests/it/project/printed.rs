@@ -1,9 +1,8 @@
 //! The commands that the program's messages advise exist, with their options.
 
 use super::{files, none};
-use clap::CommandFactory;
 use clap::error::ErrorKind;
-use rustchat::cli::args::Cli;
+use rustchat::cli::help;
 
 #[test]
 fn commands_in_messages_parse() {
@@ -22,9 +21,11 @@ fn commands_in_messages_parse() {
                 _ => word,
             });
             seen += 1;
-            let parsed = Cli::command().try_get_matches_from(["rustchat"].into_iter().chain(words));
+            let parsed =
+                help::command().try_get_matches_from(["rustchat"].into_iter().chain(words));
             // A message may name a command without its arguments.
             if let Err(why) = parsed
+                && why.use_stderr()
                 && why.kind() != ErrorKind::MissingRequiredArgument
             {
                 broken.push(format!("{}: {command}: {why}", file.name));

@@ -108,7 +108,7 @@ pub fn distrust(error: &std::io::Error) -> Option<String> {
 /// What to do about a certificate that has expired or is not valid yet; `None` for other errors.
 fn validity_advice(error: &rustls::Error) -> Option<String> {
     use rustls::{AlertDescription, CertificateError as E};
-    const RENEW: &str = "renew it with `rustchat keys node ID --renew`";
+    const RENEW: &str = "renew it with `rustchat keys renew ID`";
     let text = match error {
         rustls::Error::InvalidCertificate(E::ExpiredContext { time, not_after }) => format!(
             "its certificate expired on {}, and this machine's clock says {}: {RENEW}",

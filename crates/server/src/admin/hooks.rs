@@ -100,7 +100,7 @@ fn room_for_hook(chat: &Chat, name: &RoomName) -> Result<ConversationId, AdminEr
     let refused = |why: Refusal| Err(AdminError::refused(format!("{name}: {why}")));
     match chat.room_named(name).map(|room| &room.row) {
         None => Err(AdminError::missing(format!(
-            "there is no room {name}; `rustchat rooms create` creates one"
+            "there is no room {name}; `rustchat rooms add` adds one"
         ))),
         Some(room) if room.original.is_some() => refused(Refusal::LocalOnly),
         Some(room) if room.archived => refused(Refusal::Archived),

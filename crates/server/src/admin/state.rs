@@ -4,6 +4,7 @@ use super::reply::AdminError;
 use super::services::AdminServices;
 use crate::liveness::Liveness;
 use crate::status;
+use crate::unavailable::LastKnown;
 use rustchat_net::security::Security;
 use rustchat_wire::status::Status;
 use std::sync::Arc;
@@ -19,7 +20,7 @@ pub(crate) enum ServerPhase {
     Starting,
     Serving(Arc<AdminServices>),
     /// It waits for its database.
-    Unavailable(watch::Receiver<Status>),
+    Unavailable(LastKnown),
 }
 
 /// Cheap to clone.
@@ -75,7 +76,7 @@ impl AdminState {
         match &*self.phase.borrow() {
             ServerPhase::Starting => None,
             ServerPhase::Serving(admin) => Some(status::answer(&admin.reporter, events_after)),
-            ServerPhase::Unavailable(known) => Some(known.borrow().clone()),
+            ServerPhase::Unavailable(known) => Some(known.status(events_after)),
         }
     }
 

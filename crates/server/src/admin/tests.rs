@@ -4,6 +4,7 @@ use super::caller::Caller;
 use super::routes::routes;
 use super::state::{AdminState, ServerPhase};
 use crate::liveness::Liveness;
+use crate::unavailable::LastKnown;
 use axum::body::{Body, to_bytes};
 use axum::http::{Request, StatusCode};
 use rustchat_net::security::Security;
@@ -31,7 +32,8 @@ fn state(waiting: bool, beat: Instant) -> Fixture {
         ..Default::default()
     };
     let now = if waiting {
-        ServerPhase::Unavailable(watch::channel(status).1)
+        let events = std::sync::Arc::new(|_| Vec::new());
+        ServerPhase::Unavailable(LastKnown { status: watch::channel(status).1, events })
     } else {
         ServerPhase::Starting
     };

@@ -11,6 +11,9 @@ use rustchat_server::admin::api::users::NewUserRequest;
 use serde_json::{Value, json};
 use tokio::task::spawn_local;
 
+/// The numbers of people who have no device.
+const ABSENT: std::ops::Range<u32> = 6..10;
+
 choices! {
     AdminOp {
         CreateRoom,
@@ -108,7 +111,7 @@ async fn perform(world: &'static World, cluster: &'static Cluster, op: AdminOp) 
         AdminOp::DeleteRoom => ("/v1/rooms", json!({ "order": "delete", "room": room? })),
         AdminOp::AddUsers => {
             // The first one is a user already, unless the registration was refused.
-            let names = [user, format!("absent{}", world.model.borrow_mut().next_number())];
+            let names = [user, Person::new(site, rand::random_range(ABSENT)).to_string()];
             let new = |name: &String| NewUserRequest::new(name, "", PASSWORD);
             let users: Option<Vec<_>> =
                 names.iter().skip(usize::from(one_in(2))).map(new).collect();
