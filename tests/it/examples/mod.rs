@@ -83,7 +83,7 @@ fn chat(shell: &mut Shell) {
     shell.run("search, export, irc add, irc list, irc revoke, devices list");
     let other = "devices --user alice --state other";
     let devices = json(shell, other)["devices"].take();
-    let own = devices.as_array().unwrap().iter().find(|device| device["own"] == true).unwrap();
+    let own = devices.as_array().unwrap().iter().find(|device| device["this"] == true).unwrap();
     shell.set("3f9c", own["id"].as_str().unwrap());
     shell.run("devices rename, devices revoke, passwd, logout, keys forget");
 }
@@ -122,7 +122,8 @@ fn servers(shell: &mut Shell, west: &mut Cluster) {
 
 fn repairs(shell: &mut Shell, west: &mut Cluster) {
     shell.run("backup create, backup inspect, backup verify");
-    shell.set("7f3a…", json(shell, "backup inspect west.backup")["cluster"].as_str().unwrap());
+    shell
+        .set("7f3a…", json(shell, "backup inspect west.backup")["cluster"]["id"].as_str().unwrap());
     west.kill_all();
     shell.run("backup restore, backup merge, store check, recover plan, recover quorum");
 }
