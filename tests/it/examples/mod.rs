@@ -39,8 +39,9 @@ fn every_command_has_an_example_that_works() {
     chat(&mut shell);
     rooms_and_limits(&mut shell);
     links(&mut shell, &west);
-    servers(&mut shell, &mut west);
-    repairs(&mut shell, &mut west);
+    let [serve, rejoin] = <[String; 2]>::try_from(shell.lines("serve")).unwrap();
+    servers(&mut shell, &mut west, &rejoin);
+    repairs(&mut shell, &mut west, &serve);
 
     let is_run = |command: &String| match command.strip_prefix("bench ") {
         Some(job) => include_str!("../bench.rs").contains(&format!("example(\"{job}\"")),
@@ -101,29 +102,36 @@ fn links(shell: &mut Shell, west: &Cluster) {
     east.trusts(west.address(1), &west.fingerprint());
     shell.set("10.0.1.1", east.host(1));
     shell.set("SHA256:…", east.fingerprint());
-    shell.run("link trust, link list, link resume, link distrust");
+    shell.run("link trust, link list");
+    // The server finds the link, and refuses because it has not stopped.
+    shell.run_allowing("link resume", &[5]);
+    shell.run("link distrust");
 }
 
-fn servers(shell: &mut Shell, west: &mut Cluster) {
+fn servers(shell: &mut Shell, west: &mut Cluster, rejoin: &str) {
     west.healthy();
     // A busy machine may be too slow, or have a server that is behind for a moment.
     shell.run_allowing("selftest disk, selftest network, status, health, support-bundle", &[0, 1]);
     shell.open("dash").wait_for(SOON, "n3");
-    shell.run("events, verify, member list, leader show, leader transfer, drain, undrain");
+    shell.run("events, verify, member list, leader show");
+    west.make_leader(1);
+    shell.run("leader transfer, drain, undrain");
     let data = west.extra(4).data.clone();
     shell.run("member add");
     let nodes = west.home().join("nodes-4.conf");
-    let _fourth = shell.start("serve", &[("RUSTCHAT_NODES", nodes), ("RUSTCHAT_DATA", data)]);
+    let _fourth = shell.start(rejoin, &[("RUSTCHAT_NODES", nodes), ("RUSTCHAT_DATA", data)]);
     wait_until(LEADER, "server 4 has caught up", || {
         west.rustchat(&["member", "promote", "4", "--dry-run"]).status.success().then_some(())
     });
     shell.run("member promote, member address, member remove");
 }
 
-fn repairs(shell: &mut Shell, west: &mut Cluster) {
+fn repairs(shell: &mut Shell, west: &mut Cluster, serve: &str) {
     shell.run("backup create, backup inspect, backup verify");
     shell
         .set("7f3a…", json(shell, "backup inspect west.backup")["cluster"]["id"].as_str().unwrap());
     west.kill_all();
     shell.run("backup restore, backup merge, store check, recover plan, recover quorum");
+    let _third = shell.start(serve, &[("RUSTCHAT_DATA", west.node(3).data.clone())]);
+    shell.line("rustchat status --wait leader", &[0]);
 }

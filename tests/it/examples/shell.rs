@@ -37,7 +37,8 @@ impl Shell {
         self.values.push((written.to_owned(), value.to_string()));
     }
 
-    fn lines(&mut self, command: &str) -> Vec<String> {
+    /// The examples of a command, all of which the caller must run.
+    pub(super) fn lines(&mut self, command: &str) -> Vec<String> {
         self.seen.insert(command.to_owned());
         let fill = |line: String, (written, value): &(String, String)| line.replace(written, value);
         examples(command).into_iter().map(|line| self.values.iter().fold(line, fill)).collect()
@@ -92,10 +93,9 @@ impl Shell {
         Terminal::run_program("sh", &self.home, ["-c", &first], &variables.collect::<Vec<_>>())
     }
 
-    /// Starts the only example of a command, with more variables.
-    pub(super) fn start(&mut self, command: &str, variables: &[(&str, PathBuf)]) -> Guard {
-        let [line] = <[String; 1]>::try_from(self.lines(command)).unwrap();
-        let mut sh = self.sh(&format!("exec {line} >started.log 2>&1"));
+    /// Starts a line, with more variables.
+    pub(super) fn start(&self, line: &str, variables: &[(&str, PathBuf)]) -> Guard {
+        let mut sh = self.sh(&format!("exec {line} >>started.log 2>&1"));
         Guard(sh.envs(variables.iter().cloned()).spawn().unwrap())
     }
 }
