@@ -110,11 +110,11 @@ async fn perform(world: &'static World, cluster: &'static Cluster, op: AdminOp) 
         }
         AdminOp::DeleteRoom => ("/v1/rooms", json!({ "order": "delete", "room": room? })),
         AdminOp::AddUsers => {
-            // The first one is a user already, unless the registration was refused.
-            let names = [user, Person::new(site, rand::random_range(ABSENT)).to_string()];
-            let new = |name: &String| NewUserRequest::new(name, "", PASSWORD);
-            let users: Option<Vec<_>> =
-                names.iter().skip(usize::from(one_in(2))).map(new).collect();
+            let new = |_| {
+                let name = Person::new(site, rand::random_range(ABSENT)).to_string();
+                NewUserRequest::new(&name, "", PASSWORD)
+            };
+            let users: Option<Vec<_>> = (0..rand::random_range(1..3)).map(new).collect();
             ("/v1/users/add", json!({ "users": users? }))
         }
         AdminOp::Retention => {
