@@ -106,12 +106,15 @@ fn of_device(old: &State, restored: &State, device: &Device) -> Option<String> {
 fn of_room(old: &State, room: &Room) -> Option<String> {
     let name = room.name.as_ref()?;
     let later = &old.room(room.id)?.row;
+    if later.name.is_none() {
+        return Some(format!("{name} was deleted or had ended, and exists again"));
+    }
     (later.private && !room.private).then(|| format!("{name} was private, and is public again"))
 }
 
 fn of_member(old: &State, restored: &State, member: &RoomMember) -> Option<String> {
     let room = &restored.room(member.room)?.row;
-    let later = old.room(member.room)?.role(member.user);
+    let later = old.room(member.room).filter(|later| later.row.name.is_some())?.role(member.user);
     // Anybody may join a public room.
     let is_open = !room.private && later == RoomRole::None && member.role <= RoomRole::Member;
     let name = room.name.as_ref()?;
@@ -158,6 +161,8 @@ mod tests {
         let room = ConversationId(1);
         let name = RoomName::exact("ops").ok();
         state.load(Write::Room(Room { id: room, name, private: is_later, ..Room::default() }));
+        let name = if is_later { None } else { RoomName::exact("hr").ok() };
+        state.load(Write::Room(Room { id: ConversationId(2), name, ..Room::default() }));
         for (user, later) in [(id(1), RoomRole::None), (id(5), RoomRole::Banned)] {
             let role = if is_later { later } else { RoomRole::Member };
             state.load(Write::RoomMember(RoomMember { room, user, role, ..RoomMember::default() }));
@@ -176,6 +181,7 @@ mod tests {
             "erin's revoked device 00000000000000000000000000000000 works again",
             "the cluster east is trusted again",
             "#ops was private, and is public again",
+            "#hr was deleted or had ended, and exists again",
             "erin has the role member in #ops again, instead of banned",
         ];
         assert_eq!(regained(&cluster(true), &cluster(false)), expected);
