@@ -59,7 +59,8 @@ pub struct ChatArgs {
     #[arg(long, value_name = "ID", value_parser = message_id, requires = "send")]
     pub react: Option<MessageId>,
     /// Exit with code 75 if --send has not finished, or --tail has not connected, within this time
-    #[arg(long, alias = "timeout", value_name = "TIME", value_parser = duration, requires = "scripted")]
+    #[arg(long, alias = "timeout", value_name = "TIME")]
+    #[arg(value_parser = duration, requires = "scripted")]
     pub within: Option<Duration>,
 }
 

@@ -55,7 +55,8 @@ pub struct EventsArgs {
     #[arg(long, value_name = "KIND", value_enum, value_delimiter = ',')]
     pub kind: Vec<KindName>,
     /// Time limit for the answer of a server
-    #[arg(long, alias = "timeout", value_name = "TIME", default_value = "2s", value_parser = duration)]
+    #[arg(long, alias = "timeout", value_name = "TIME", default_value = "2s")]
+    #[arg(value_parser = duration)]
     pub within: Duration,
 }
 

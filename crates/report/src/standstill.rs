@@ -39,7 +39,7 @@ impl Standstill {
         }
     }
 
-    /// What is going on, and what ends it.
+    /// The cause, and how to end it.
     #[must_use]
     pub fn text(self, judgement: &Judgement) -> String {
         let voters = judgement.voters.unwrap_or(0);

@@ -27,7 +27,7 @@ const RETRY_AFTER_MS: u32 = 300;
 /// Returns a page of the ended node's events after an ID.
 pub(crate) type EventPages = Arc<dyn Fn(u64) -> Vec<NodeEvent> + Send + Sync>;
 
-/// What a server without a node knows of itself. Cheap to clone.
+/// The status and the events of a server without a node. Cheap to clone.
 #[derive(Clone)]
 pub(crate) struct LastKnown {
     pub status: watch::Receiver<Status>,

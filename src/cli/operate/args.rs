@@ -6,7 +6,7 @@ use rustchat_chat::ids::NodeId;
 use rustchat_chat::units::duration;
 use std::time::Duration;
 
-/// Where a command goes, and how its answer is printed.
+/// The connection and the output format of a command.
 #[derive(Clone, Debug, Args)]
 pub struct CallArgs {
     /// Print JSON
@@ -147,7 +147,8 @@ pub struct DrainArgs {
     #[arg(long)]
     pub wait: bool,
     /// Time limit for --wait
-    #[arg(long, alias = "timeout", value_name = "TIME", default_value = "30s", value_parser = duration)]
+    #[arg(long, alias = "timeout", value_name = "TIME", default_value = "30s")]
+    #[arg(value_parser = duration)]
     pub within: Duration,
     #[command(flatten)]
     pub order: OrderArgs,
@@ -228,7 +229,8 @@ pub struct HealthArgs {
     #[arg(long)]
     pub json: bool,
     /// Time limit for the answer
-    #[arg(long, alias = "timeout", value_name = "TIME", default_value = "2s", value_parser = duration)]
+    #[arg(long, alias = "timeout", value_name = "TIME", default_value = "2s")]
+    #[arg(value_parser = duration)]
     pub within: Duration,
     #[command(flatten)]
     pub target: TargetArgs,

@@ -50,7 +50,8 @@ struct AddArgs {
     #[arg(long, value_name = "TEXT")]
     label: Option<String>,
     /// Number of codes, each for one user
-    #[arg(long, value_name = "N", default_value_t = 1, value_parser = value_parser!(u32).range(1..=MAX_COUNT))]
+    #[arg(long, value_name = "N", default_value_t = 1)]
+    #[arg(value_parser = value_parser!(u32).range(1..=MAX_COUNT))]
     count: u32,
     /// How long the invitation is valid: 90m (minutes), 12h, 7d, 2w
     #[arg(long, value_name = "TIME", default_value = "7d", value_parser = duration)]

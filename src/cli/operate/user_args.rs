@@ -35,7 +35,8 @@ pub enum UserCommand {
     /// List all users and bots, and note who has not logged in for 30 days
     List {
         /// Only people who have never logged in, or not for this long
-        #[arg(long, value_name = "TIME", num_args = 0..=1, default_missing_value = "30d", value_parser = duration)]
+        #[arg(long, value_name = "TIME", num_args = 0..=1, default_missing_value = "30d")]
+        #[arg(value_parser = duration)]
         absent: Option<Duration>,
         #[command(flatten)]
         call: CallArgs,

@@ -130,8 +130,8 @@ fn failure(why: KeysError, node_id: NodeId) -> Failure {
         KeysError::Missing(file) => Failure::text(
             Kind::Config,
             format!(
-                "{} is missing: run `rustchat keys add {node_id}` on the machine with the cluster's \
-                 keys (for a new cluster `rustchat keys init`), and copy the file here",
+                "{} is missing: run `rustchat keys add {node_id}` on the machine with the \
+                 cluster's keys (for a new cluster `rustchat keys init`), and copy the file here",
                 file.display()
             ),
         ),

@@ -79,7 +79,7 @@ pub(crate) enum MemberChange {
 
 /// A change of the user's own profile.
 pub(crate) enum ProfileChange {
-    /// What the client gave with `NICK` and `USER`.
+    /// The client's parameters of `NICK` and `USER`.
     Login(UserLine),
     /// Empty if the user is back.
     Away(String),

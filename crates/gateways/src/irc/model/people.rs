@@ -15,6 +15,6 @@ pub(crate) struct People {
 pub(crate) struct Monitored {
     /// As the client wrote it.
     pub nick: String,
-    /// What the client was told last; `None` if an answer is due.
+    /// The last answer to the client; `None` if an answer is due.
     pub is_online: Option<bool>,
 }

@@ -13,7 +13,7 @@ use rustchat_chat::state::{Listed, State};
 use std::collections::BTreeSet;
 use std::ops::Bound;
 
-/// Maximum number of memberships that are scanned for contacts, since the state is locked meanwhile.
+/// Maximum number of memberships that are scanned for contacts: the state is locked meanwhile.
 const CONTACT_MEMBERSHIPS: usize = 2 * limits::ROOM_MEMBERS;
 
 impl Translator {
