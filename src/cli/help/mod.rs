@@ -24,6 +24,9 @@ pub(super) fn with_examples(root: Command) -> Command {
 }
 
 fn add_examples(command: Command, above: &str) -> Command {
+    if command.is_hide_set() {
+        return command;
+    }
     let path = format!("{above} {}", command.get_name());
     let is_own = |example: &&str| {
         let line = example.lines().last().unwrap_or_default();
@@ -125,8 +128,8 @@ mod tests {
             }
             let has = |flag| command.get_arguments().any(|arg| arg.get_long() == Some(flag));
             assert!(!has("operator") || has("json") || name == "dash", "{name} has no --json");
-            let aliases: Vec<_> = command.get_all_aliases().collect();
-            assert!(name != "add" || aliases.contains(&"create"), "{name}: {aliases:?}");
+            let has_verb = |verb| command.find_subcommand(verb).is_some();
+            assert!(!has_verb("add") || has_verb("create"), "`{name} create` is not accepted");
         }
     }
 }

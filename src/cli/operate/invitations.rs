@@ -11,7 +11,9 @@ use rustchat_chat::limits;
 use rustchat_chat::units::{duration, in_words};
 use rustchat_report::columns::{Column, lay_out};
 use rustchat_server::admin::api::users::{InvitationEntry, InviteRequest, RevokeRequest};
-use rustchat_server::admin::api::{Answer, Empty, INVITATIONS, REVOKE_INVITATION, Request};
+use rustchat_server::admin::api::{
+    Answer, Empty, INVITATIONS, REVOKE_INVITATION, Request, TYPED_ADD,
+};
 use rustchat_wire::invitation;
 use serde_json::json;
 use std::time::Duration;
@@ -63,8 +65,8 @@ struct AddArgs {
 /// Exits with 64 if the invitation would be valid for too long.
 pub(in crate::cli) async fn invite(args: &InviteArgs) -> Outcome {
     match &args.command {
-        None => add(&args.add).await,
-        Some(InviteCommand::Add(args)) => add(args).await,
+        None => add(&args.add, INVITATIONS).await,
+        Some(InviteCommand::Add(args)) => add(args, &format!("{INVITATIONS}?{TYPED_ADD}")).await,
         Some(InviteCommand::List(call)) => {
             let list = ask(&call.admin, &Request::get(INVITATIONS, &Empty {})).await?.fields;
             let if_empty = "there are no open invitations; `rustchat invite add` makes one";
@@ -83,7 +85,7 @@ fn id_of(code: &str) -> String {
     invitation::id(invitation::hash(code))
 }
 
-async fn add(args: &AddArgs) -> Outcome {
+async fn add(args: &AddArgs, path: &str) -> Outcome {
     let valid_s = args.valid.as_secs();
     if valid_s == 0 || args.valid > limits::INVITATION_TIME {
         return Err(Failure::usage("--valid must be from 1 second to 1 year"));
@@ -93,7 +95,7 @@ async fn add(args: &AddArgs) -> Outcome {
     let code_hash = hashes.next().unwrap_or_default();
     let label = args.label.as_deref().unwrap_or_default().trim().to_owned();
     let request = InviteRequest { code_hash, valid_s, more: hashes.collect(), label };
-    let text = ask::<Empty>(&args.call.admin, &Request::post(INVITATIONS, &request)).await?.text;
+    let text = ask::<Empty>(&args.call.admin, &Request::post(path, &request)).await?.text;
     let entry = |code: &String| json!({ "code": code, "id": id_of(code), "label": request.label });
     let entries: Vec<_> = codes.iter().map(entry).collect();
     let document = Answer::done(&text).with(json!({ "invitations": entries }));

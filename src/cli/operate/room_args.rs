@@ -20,8 +20,10 @@ pub enum RoomsCommand {
         call: CallArgs,
     },
     /// Add a new room
-    #[command(alias = "create")]
     Add(CreateArgs),
+    /// The same as `rooms add`
+    #[command(hide = true)]
+    Create(CreateArgs),
     /// Change the settings of a room
     Set(SetArgs),
     /// List who is in a room, invited to it or banned from it

@@ -16,7 +16,7 @@ use rustchat_server::admin::api::rooms::{
     CreateRequest, DeleteRequest, JoinRequest, MemberEntry, RoleRequest, RoomEntry, RoomQuery,
     RoomRequest, SetRequest,
 };
-use rustchat_server::admin::api::{Empty, List, ROOMS, Request};
+use rustchat_server::admin::api::{Empty, List, ROOMS, Request, TYPED_ADD};
 use serde::Serialize;
 use std::cmp::Reverse;
 
@@ -50,7 +50,7 @@ pub(in crate::cli) async fn rooms(command: &RoomsCommand) -> Outcome {
             }
             return print_list(false, &members, member_table, "nobody is in this room");
         }
-        RoomsCommand::Add(args) => {
+        RoomsCommand::Add(args) | RoomsCommand::Create(args) => {
             let request = CreateRequest {
                 room: name(&args.room),
                 topic: args.topic.clone().unwrap_or_default(),
@@ -94,7 +94,10 @@ pub(in crate::cli) async fn rooms(command: &RoomsCommand) -> Outcome {
         RoomsCommand::Archive { room, call } => (call, archive(room, true)),
         RoomsCommand::Unarchive { room, call } => (call, archive(room, false)),
     };
-    execute(call, ROOMS, &request).await
+    match command {
+        RoomsCommand::Add(_) => execute(call, &format!("{ROOMS}?{TYPED_ADD}"), &request).await,
+        _ => execute(call, ROOMS, &request).await,
+    }
 }
 
 async fn confirm_deletion(room: &RoomName, call: &CallArgs) -> Result<(), Failure> {

@@ -39,6 +39,7 @@ pub struct SetupArgs {
 #[derive(Clone, Debug, Subcommand)]
 pub enum SetupCommand {
     /// Make the archive for a further server of a cluster
+    #[command(alias = "create")]
     Add(AddArgs),
     /// Install a server's archive on this machine; overwrites nothing
     Install {

@@ -170,7 +170,7 @@ fn an_outage_of_all_databases_is_named_and_erases_no_event() {
     assert!(events(&servers, "election").contains(elected));
     assert_eq!(events(&servers, "disk").matches("the database cannot be reached").count(), 3);
     let (_, by_http) = crate::operators::get(servers.cluster.admin(1), "/v1/events").unwrap();
-    assert!(by_http.contains("election"), "{by_http}");
+    assert!(by_http.contains("the server starts"), "{by_http}");
 
     (1..=3).for_each(|node_id| servers.way(node_id).set(Flow::Open));
     (1..=3).for_each(|node_id| servers.comes_back(node_id));

@@ -118,6 +118,8 @@ fn the_audit_trail_has_the_commands_as_they_were_given() {
         "invite add --valid 2d --count 3 --label support",
         "invite list",
         "rooms add ops --topic outages --default --owner bob",
+        "rooms create hr --private",
+        "invite --valid 12h",
         "rooms set ops --private on --moderated off",
         "rooms join ops bob --everybody",
         "rooms members ops",

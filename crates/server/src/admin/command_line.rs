@@ -21,7 +21,7 @@ const ID_DIGITS: usize = 32;
 
 /// The command, or the method and path of a request that no command sends.
 pub(super) fn command_line(method: &Method, uri: &Uri, body: &[u8]) -> String {
-    let line = if method == Method::POST { of_post(uri.path(), body) } else { of_get(uri) };
+    let line = if method == Method::POST { of_post(uri, body) } else { of_get(uri) };
     line.map_or_else(|| format!("{method} {}", uri.path()), |Line(text)| text)
 }
 
@@ -96,16 +96,17 @@ fn of_get(uri: &Uri) -> Option<Line> {
     })
 }
 
-fn of_post(path: &str, body: &[u8]) -> Option<Line> {
+fn of_post(uri: &Uri, body: &[u8]) -> Option<Line> {
     fn read<T: DeserializeOwned>(body: &[u8]) -> Option<T> {
         serde_json::from_slice(body).ok()
     }
-    Some(match path {
+    let is_add = uri.query() == Some(api::TYPED_ADD);
+    Some(match uri.path() {
         api::ADD_USERS => of_new_users(&read(body)?),
         // The second request of the command, once the file is stored.
         api::BACKUP => Line::new("backup create"),
         api::HOOKS => of_hook(read(body)?),
-        api::INVITATIONS => of_invitation(&read(body)?),
+        api::INVITATIONS => of_invitation(&read(body)?, is_add),
         api::LINKS => of_link(read(body)?),
         api::ORDERS => of_order(read(body)?),
         api::QUOTAS => {
@@ -126,7 +127,7 @@ fn of_post(path: &str, body: &[u8]) -> Option<Line> {
             let is_id = id.len() <= rustchat_wire::invitation::ID_DIGITS;
             Line::new("invite revoke").words(is_id.then_some(id))
         }
-        api::ROOMS => of_room(read(body)?),
+        api::ROOMS => of_room(read(body)?, is_add),
         api::SCRUB => Line::new("retention scrub"),
         api::USERS => of_user(read(body)?),
         api::VERIFY => Line::new("verify"),
@@ -162,9 +163,10 @@ fn size(limit: Limit) -> String {
     }
 }
 
-fn of_invitation(InviteRequest { code_hash: _, valid_s, more, label }: &InviteRequest) -> Line {
+fn of_invitation(request: &InviteRequest, is_add: bool) -> Line {
+    let InviteRequest { code_hash: _, valid_s, more, label } = request;
     let count = (!more.is_empty()).then_some(more.len() + 1);
-    let line = Line::new("invite add").text("--valid", &time(*valid_s));
+    let line = Line::new("invite").flag("add", is_add).text("--valid", &time(*valid_s));
     line.option("--count", count).text("--label", label)
 }
 
@@ -200,9 +202,9 @@ fn of_user(UserRequest { user, order }: UserRequest) -> Line {
     }
 }
 
-fn of_room(request: RoomRequest) -> Line {
+fn of_room(request: RoomRequest, is_add: bool) -> Line {
     match request {
-        RoomRequest::Create(new) => Line::new("rooms add")
+        RoomRequest::Create(new) => Line::new(if is_add { "rooms add" } else { "rooms create" })
             .word(new.room)
             .text("--topic", &new.topic)
             .flag("--private", new.private)
@@ -274,7 +276,7 @@ fn of_order(request: OrderRequest) -> Line {
         .words(request.host)
         .option("--client", request.client)
         .option("--peer", request.peer)
-        .flag("--yes", request.force)
+        .flag("--force", request.force)
         .flag("--accept-loss", request.accept_loss)
         .flag("--dry-run", request.dry_run)
 }

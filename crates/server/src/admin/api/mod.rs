@@ -33,6 +33,10 @@ pub const VERIFY: &str = "/v1/verify";
 /// Only for the other servers of the cluster.
 pub(super) const DIGESTS: &str = "/v1/digests";
 
+/// The query of a POST whose command was typed with `add`. It only chooses the word in the audit
+/// trail, where programs may look for the earlier spelling.
+pub const TYPED_ADD: &str = "typed=add";
+
 /// A request that is ready to be sent: a POST if it has a body, else a GET.
 pub struct Request {
     /// With the query.
