@@ -21,6 +21,8 @@ use std::path::Path;
 
 /// Far more than a list of [`limits::ADDED_USERS`] takes, whatever other columns it has.
 const FILE_BYTES: u64 = 16 << 20;
+/// So many passwords are hashed in about a second.
+const HASHED_AT_ONCE: usize = 25;
 /// Problems of a file that are listed.
 const LISTED_PROBLEMS: usize = 20;
 
@@ -76,6 +78,9 @@ pub(super) async fn import(args: &ImportArgs) -> Outcome {
     let accounts: Vec<_> = rows.iter().map(|row| account(row, args.dry_run)).collect();
     if args.dry_run {
         return print_accounts(call.json, &checked, &accounts);
+    }
+    if rows.len() > HASHED_AT_ONCE {
+        warn(&format!("hashing {} passwords, which takes a while", rows.len()));
     }
     let users = rows.iter().zip(&accounts).map(|(row, account)| {
         hashed(&account.user, &row.full_name, row.password.as_ref().unwrap_or(&account.password))

@@ -82,7 +82,9 @@ pub(super) fn on_room(model: &mut Model, mut info: ConversationInfo) {
 
 fn on_ended(model: &mut Model, key: ChatKey) {
     if let Some(chat) = model.chat_mut(key) {
-        chat.room.get_or_insert_default().has_ended = true;
+        let room = chat.room.get_or_insert_default();
+        room.has_ended = true;
+        room.info.members = 0;
         chat.unload(chat.last_seq.next());
     }
 }
