@@ -10,7 +10,7 @@ use std::io::{self, BufReader, Read, Write};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-/// Private keys.
+/// The private keys that decrypt a backup. `age` calls them identities.
 #[derive(Clone, Default)]
 pub(super) struct Identities(Vec<Arc<dyn Identity + Send + Sync>>);
 

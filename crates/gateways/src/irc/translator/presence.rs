@@ -1,5 +1,5 @@
-//! Who is online or away, and the notifications of changes. Users stay in their rooms when they
-//! disconnect, so one who is offline is shown as away.
+//! Tracks which users are online or away, and notifies the client of changes. Users stay in their
+//! rooms when they disconnect, so an offline user is shown as away.
 
 use super::channels::LIST_STEP;
 use super::{Translator, View};
