@@ -116,11 +116,12 @@ impl Effective {
         row("shutdown_grace", units::show_duration(grace.value), &grace.origin);
         let bytes = &settings.snapshot_log_bytes;
         row("snapshot_log_bytes", units::show_size(bytes.value), &bytes.origin);
-        let Settings { capacity, copies, repair_after, move_rate, .. } = settings;
+        let Settings { capacity, copies, repair_after, move_rate, file_rate, .. } = settings;
         row("capacity", capacity.value.to_string(), &capacity.origin);
         row("copies", copies.value.to_string(), &copies.origin);
         row("repair_after", units::show_duration(repair_after.value), &repair_after.origin);
         row("move_rate", units::show_size(move_rate.value) + "/s", &move_rate.origin);
+        row("file_rate", units::show_size(file_rate.value) + "/s", &file_rate.origin);
         row("log.level", log.level.value.clone(), &log.level.origin);
         row("log.format", log.format.value.name().to_owned(), &log.format.origin);
         row("log.dir", path(log.dir.as_ref()), &origin(log.dir.as_ref()));

@@ -93,6 +93,9 @@ pub struct SettingArgs {
     /// Rate at which this server copies history from others [default: 8MiB/s]
     #[arg(long, value_name = "RATE", value_parser = checked("move_rate"))]
     pub move_rate: Option<String>,
+    /// Rate at which this server accepts files, from all its clients together [default: 8MiB/s]
+    #[arg(long, value_name = "RATE", value_parser = checked("file_rate"))]
+    pub file_rate: Option<String>,
     /// Log level: off, error, warn, info, debug, trace, or filters like warn,rustchat::raft=debug
     /// [env: RUSTCHAT_LOG] [default: info]
     #[arg(long, value_name = "LEVEL", value_parser = checked("log.level"))]
@@ -144,6 +147,7 @@ impl SettingArgs {
             ("copies", &self.copies),
             ("repair_after", &self.repair_after),
             ("move_rate", &self.move_rate),
+            ("file_rate", &self.file_rate),
             ("log.level", &self.log_level),
             ("log.format", &self.log_format),
             ("log.dir", &self.log_dir),

@@ -10,7 +10,7 @@ use super::refusal::Refusal;
 use super::space::{
     Adjustment, HistoryAdjustment, HistorySpace, SpaceCommand, UNLIMITED, counted_bytes,
 };
-use super::state::{ADMIN_FORMAT, State};
+use super::state::{ADMIN_FORMAT, SAFEGUARDS_FORMAT, State};
 use super::write::MarkerPair;
 
 /// Bytes that a user may still send; `None`: no limit.
@@ -26,17 +26,34 @@ impl QuotaLeft {
 }
 
 impl State {
-    /// All conversations and rooms, each with its last seq.
+    /// Everything that a store has rows of history for: [`Self::message_histories`], and the shelves
+    /// of files.
     pub fn histories(&self) -> impl Iterator<Item = (ConversationId, Seq, HistorySpace)> {
+        self.message_histories().chain(self.shelves.rows.values().map(|shelf| {
+            let bytes = shelf.stored();
+            let removed_upto = shelf.removed_upto;
+            (shelf.id, shelf.last_seq, HistorySpace { bytes, removed_upto, ..Default::default() })
+        }))
+    }
+
+    /// All conversations and rooms, each with its last seq.
+    pub fn message_histories(&self) -> impl Iterator<Item = (ConversationId, Seq, HistorySpace)> {
         let direct = self.conversations.values().map(|c| (c.row.id, c.row.last_seq, c.row.space));
         direct.chain(self.rooms.values().map(|r| (r.row.id, r.row.last_seq, r.row.space)))
     }
 
-    /// Seq of the last message that retention has removed from a conversation or room, or 0.
+    /// Seq of the last message that was removed from a conversation, room or shelf, or 0.
     #[must_use]
     pub fn removed_upto(&self, id: ConversationId) -> Seq {
         let direct = self.conversations.get(&id).map(|direct| direct.row.space.removed_upto);
-        direct.or_else(|| Some(self.rooms.get(&id)?.row.space.removed_upto)).unwrap_or_default()
+        let room = || Some(self.rooms.get(&id)?.row.space.removed_upto);
+        direct.or_else(room).or_else(|| Some(self.shelf(id)?.removed_upto)).unwrap_or_default()
+    }
+
+    /// The messages and chunks that were ever removed. Stores have work whenever it rises.
+    #[must_use]
+    pub const fn removals(&self) -> u64 {
+        self.meta.space.removed.saturating_add(self.shelves.removed)
     }
 
     /// The bytes of each device that has sent messages.
@@ -44,12 +61,12 @@ impl State {
         self.devices.iter().filter_map(|(id, device)| Some((*id, device.sent.get(&0)?.space.bytes)))
     }
 
-    /// The bytes of a user's messages.
+    /// The bytes of a user's messages and files.
     #[must_use]
     pub fn bytes_of(&self, user: UserId) -> u64 {
-        self.user_devices
-            .get(&user)
-            .map_or(0, |owned| u64::try_from(owned.bytes).unwrap_or(u64::MAX))
+        let messages = self.user_devices.get(&user).map_or(0, |owned| owned.bytes);
+        let files = self.shelves.user_bytes.get(&user).copied().unwrap_or(0);
+        u64::try_from(messages).unwrap_or(u64::MAX).saturating_add(files)
     }
 
     /// The quota that applies to a user, in bytes.
@@ -105,6 +122,7 @@ impl State {
             SpaceCommand::Adjust(adjustment) => return self.adjust(changes, adjustment),
             SpaceCommand::SetRetention { settings, .. }
             | SpaceCommand::SetQuota { settings, .. }
+            | SpaceCommand::SetFileLimits { settings, .. }
                 if *settings != space.settings =>
             {
                 return;
@@ -117,6 +135,8 @@ impl State {
                 room.row.space.retention = *retention;
                 changes.rooms.insert(*id);
             }
+            SpaceCommand::SetFileLimits { .. } if self.meta.format < SAFEGUARDS_FORMAT => return,
+            SpaceCommand::SetFileLimits { limits, .. } => space.files = *limits,
             SpaceCommand::SetQuota { user: None, quota, .. } => space.quota = *quota,
             SpaceCommand::SetQuota { user: Some(id), quota, .. } => {
                 let Some(user) = self.users.get_mut(id) else { return };

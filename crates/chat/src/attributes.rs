@@ -27,12 +27,6 @@ impl Attribute {
 }
 
 impl State {
-    /// Fails until all servers support [`SetAttribute`] and the other commands of its format.
-    /// Proposing one earlier would stop the older servers.
-    pub const fn check_attributes_format(&self) -> Result<(), Refusal> {
-        if self.meta.format < SAFEGUARDS_FORMAT { Err(Refusal::OldServers) } else { Ok(()) }
-    }
-
     /// Whether this request of a user was applied.
     #[must_use]
     pub fn has_applied(&self, request: &SetAttribute) -> bool {
@@ -76,7 +70,7 @@ impl State {
         user: Option<UserId>,
         request: &SetAttribute,
     ) -> Result<(), Refusal> {
-        self.check_attributes_format()?;
+        self.check_safeguards_format()?;
         request.attribute.check()?;
         let author = Author { user, change: request.change };
         match (&request.attribute, user) {

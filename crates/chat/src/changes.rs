@@ -22,6 +22,7 @@ pub struct Changes {
     pub(super) links: BTreeSet<LinkNumber>,
     pub(super) rooms: BTreeSet<ConversationId>,
     pub(super) room_members: BTreeSet<(ConversationId, UserId)>,
+    pub(super) shelves: BTreeSet<ConversationId>,
     /// For each cluster: the export progress before this entry, and the new exports.
     pub(super) exports: BTreeMap<LinkNumber, (Exported, Vec<Export>)>,
     pub(super) runs: BTreeMap<ConversationId, Vec<Run>>,

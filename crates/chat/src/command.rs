@@ -1,6 +1,7 @@
 //! The commands that can enter the log. A command carries everything that apply needs: random
 //! values, hashes and times are determined before it is proposed.
 
+use super::files::FileCommand;
 use super::ids::{
     ChangeId, ClusterId, ConversationId, DeviceId, Group, LogIndex, LoginId, MessageId, Seq,
     SeqRange, UserId,
@@ -97,6 +98,8 @@ pub enum Command {
         /// See [`super::write::Room::created_by`]: a new room may have the ID of an ended one.
         created_by: ChangeId,
     },
+    /// Proposed from [`super::state::SAFEGUARDS_FORMAT`] on.
+    Files(FileCommand),
     /// Retention and quotas.
     Space(SpaceCommand),
     Shards(ShardCommand),

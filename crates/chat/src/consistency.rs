@@ -34,6 +34,7 @@ impl State {
         self.check_accounts()?;
         self.check_conversations()?;
         self.check_rooms()?;
+        self.check_files()?;
         self.check_space()
     }
 
@@ -53,7 +54,7 @@ impl State {
         }
         compare!(
             meta shards users names devices user_devices room_hooks conversations direct rooms
-            room_names copies default_rooms room_index memberships links remote_names
+            room_names copies default_rooms room_index memberships links remote_names shelves
         );
         Ok(())
     }
@@ -130,9 +131,24 @@ impl State {
         ensure(seqs.is_sorted(), "read <= delivered <= last seq", (id, user, seqs))
     }
 
+    fn check_files(&self) -> Checked {
+        for shelf in self.shelves.rows.values() {
+            let chunks = shelf.last_seq.since(shelf.removed_upto);
+            let holds = shelf.removed_upto <= shelf.last_seq
+                && chunks == shelf.stored().div_ceil(crate::limits::FILE_CHUNK);
+            ensure(holds, "a shelf has the chunks of its file alone", shelf)?;
+            let Some(file) = &shelf.file else { continue };
+            let holds = file.message.is_none() || shelf.stored() == file.info.size;
+            ensure(holds, "the file of a message is complete", shelf)?;
+            let holds = file.seq <= self.last_seq(file.conversation).unwrap_or_default();
+            ensure(holds, "files are of existing messages", shelf)?;
+        }
+        Ok(())
+    }
+
     fn check_space(&self) -> Checked {
         let mut bytes = 0_u64;
-        for history @ (_, last_seq, space) in self.histories() {
+        for history @ (_, last_seq, space) in self.message_histories() {
             ensure(space.removed_upto <= last_seq, "only existing messages are removed", history)?;
             bytes = bytes.saturating_add(space.bytes);
         }

@@ -84,7 +84,8 @@ impl State {
     }
 
     /// The member of a direct conversation who belongs to another cluster, if any.
-    pub(super) fn remote_member(&self, conversation: ConversationId) -> Option<UserId> {
+    #[must_use]
+    pub fn remote_member(&self, conversation: ConversationId) -> Option<UserId> {
         let members = &self.conversations.get(&conversation)?.row.members;
         members.iter().find(|member| !self.is_local(**member)).copied()
     }

@@ -63,7 +63,10 @@ impl State {
         let is_valid = |body: &Body| fits(body) && body.kind != KIND_NOTE && !body.is_change();
         let has_text = !post.bodies.is_empty() && post.bodies.iter().all(is_valid);
         let refusal = self.hook_room(post.device, post.token_hash).err();
-        refusal.or((!has_text).then_some(Refusal::BodySize)).map(Err)
+        let is_lost =
+            |body: &Body| self.meta.is_upload(body) && self.sent_file(post.device, body).is_none();
+        let lost = post.bodies.iter().any(is_lost).then_some(Refusal::MessageLost);
+        refusal.or((!has_text).then_some(Refusal::BodySize)).or(lost).map(Err)
     }
 
     pub(super) fn hook_post(&mut self, changes: &mut Changes, post: &HookPost) {

@@ -33,6 +33,9 @@ pub struct ChangeId(pub [u8; 16]);
 /// A Raft group. Only group 0 exists.
 pub type Group = u16;
 
+/// Stands for a group in the IDs of shelves.
+const SHELVES: Group = Group::MAX - 1;
+
 /// A conversation. The top 16 bits are the group that created it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ConversationId(pub u64);
@@ -56,6 +59,20 @@ impl ConversationId {
     #[must_use]
     pub const fn link(self) -> Option<u64> {
         if self.group() == Group::MAX { Some(self.0 & 0x0000_ffff_ffff_ffff) } else { None }
+    }
+
+    /// The history of the shelf with this number, from 1; see [`crate::files`]. No group creates a
+    /// conversation with this ID.
+    #[must_use]
+    #[doc(hidden)]
+    pub const fn of_shelf(number: u64) -> Self {
+        Self::new(SHELVES, number)
+    }
+
+    #[must_use]
+    #[doc(hidden)]
+    pub const fn is_shelf(self) -> bool {
+        self.group() == SHELVES
     }
 
     /// The group that created the conversation; its log holds the messages.

@@ -92,6 +92,14 @@ impl Step {
         }
     }
 
+    /// Wraps, so that a removal always undoes its addition.
+    pub(super) const fn sum(self, sum: &mut u64, by: u64) {
+        *sum = match self {
+            Self::Add => sum.wrapping_add(by),
+            Self::Remove => sum.wrapping_sub(by),
+        };
+    }
+
     pub(super) fn set<T: Ord>(self, set: &mut BTreeSet<T>, item: T) {
         match self {
             Self::Add => set.insert(item),

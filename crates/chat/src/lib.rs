@@ -10,6 +10,7 @@ pub mod changes;
 pub mod command;
 pub mod deleted;
 pub mod event;
+pub mod files;
 pub mod ids;
 pub mod irc;
 pub mod limits;

@@ -14,6 +14,28 @@ pub const WINDOW_MESSAGES: u32 = 4096;
 /// Bytes of message bodies of a device that may be in flight without an acknowledgement.
 pub const WINDOW_BYTES: u32 = 1024 * 1024;
 
+/// Bytes of a file in one message of its shelf. Part of the format. Small, because the texts that
+/// follow a chunk in the log wait for it.
+pub const FILE_CHUNK: u64 = 64 * 1024;
+/// Bytes of a file in one frame: what fits into `FRAME_CLIENT`.
+pub const FILE_PART: u64 = 4 * FILE_CHUNK;
+/// Default of the largest file, in bytes: a long log, or any screenshot.
+pub const FILE_BYTES: u64 = 25 << 20;
+/// The most that this can be set to. A client keeps a copy of what it sends.
+pub const LARGEST_FILE: u64 = 1 << 30;
+/// Default of the bytes of all files.
+pub const ALL_FILES_BYTES: u64 = 5 << 30;
+/// Files in a cluster. Each has a row in the memory of every server.
+pub const FILES: usize = 100_000;
+/// Bytes of a file's name: what file systems allow.
+pub const FILE_NAME_BYTES: usize = 255;
+/// Open uploads of one device. A further one replaces the one that has been idle longest.
+pub const DEVICE_UPLOADS: usize = 8;
+/// An upload that is idle for this long is removed. Its device then begins it again.
+pub const UPLOAD_TIME: Duration = Duration::from_secs(24 * 3600);
+/// Default rate at which a server accepts files, in bytes per second: a small part of a disk.
+pub const FILE_RATE: u64 = 8 << 20;
+
 /// Largest frame from a client that has not logged in, in bytes.
 pub const FRAME_BEFORE_LOGIN: usize = 4 * 1024;
 /// Largest frame from a client after login, in bytes: a full batch and its envelope.

@@ -26,7 +26,7 @@ impl State {
     }
 
     fn check_new_users(&self, add: &AddUsers) -> Result<(), Refusal> {
-        self.check_attributes_format()?;
+        self.check_safeguards_format()?;
         if !(1..=limits::ADDED_USERS).contains(&add.users.len()) {
             return Err(Refusal::NotAllowed);
         }

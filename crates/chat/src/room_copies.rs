@@ -6,7 +6,7 @@ use super::command::Send;
 use super::edits::is_short;
 use super::event::{Event, Outcome};
 use super::exports::parts;
-use super::ids::{ChangeId, ConversationId, DeviceId, Group, UserId};
+use super::ids::{ChangeId, ConversationId, DeviceId, Group, MessageId, UserId};
 use super::imports::{LAST_NUMBER, Rejected};
 use super::link::{Link, LinkNumber, RoomUpdate, SharedSettings};
 use super::membership::check;
@@ -25,6 +25,17 @@ impl State {
     #[must_use]
     pub fn is_copy(&self, id: ConversationId) -> bool {
         self.rooms.get(&id).is_some_and(|room| room.row.original.is_some())
+    }
+
+    /// The copy for which a message was accepted, while it has no seq there.
+    #[must_use]
+    pub fn unplaced_in(&self, message: MessageId) -> Option<ConversationId> {
+        let ranges = &self.sent(message.device, message.group)?.unplaced;
+        let range = ranges.iter().find(|range| {
+            let numbers = range.first_number..range.first_number + range.count;
+            range.refusal.is_none() && numbers.contains(&message.number)
+        });
+        range.map(|range| range.room)
     }
 
     /// Applies the owner's settings. Creates the copy if there is none; an empty name ends it.

@@ -24,7 +24,7 @@ impl State {
         match self.room(id).map(|room| &room.row) {
             Some(row) if row.original.is_some() => Some(Err(Refusal::LocalOnly)),
             Some(row) if row.name.is_some() && row.created_by == created_by => {
-                self.check_attributes_format().err().map(Err)
+                self.check_safeguards_format().err().map(Err)
             }
             _ => Some(Ok(())),
         }

@@ -49,6 +49,7 @@ impl State {
         let id = run.conversation;
         let sender = run.sender;
         let bytes = self.count_run(changes, &run);
+        self.follow_files(changes, &run);
         let now_ms = self.meta.last_at_ms;
         let Some(room) = self.rooms.get_mut(&id) else { return };
         room.row.space.bytes = room.row.space.bytes.saturating_add(bytes);

@@ -5,6 +5,7 @@
 pub(crate) mod accounts;
 pub mod arbitrary;
 pub mod attributes;
+mod files;
 pub mod links;
 pub mod rooms;
 mod values;
@@ -86,7 +87,7 @@ pub fn log(rng: &mut StdRng, entries: usize) -> Vec<Entry> {
 }
 
 fn command(rng: &mut StdRng, state: &State) -> Command {
-    match rng.random_range(0..59) {
+    match rng.random_range(0..69) {
         0..3 => Command::Register(register(rng)),
         3 => Command::AddDevice(AddDevice {
             user: links::anyone(rng),
@@ -132,6 +133,7 @@ fn command(rng: &mut StdRng, state: &State) -> Command {
         24..34 => rooms::change(rng, state),
         50..55 => Command::Account(accounts::command(rng, state)),
         55..59 => attributes::command(rng, state),
+        59.. => files::command(rng, state),
         _ => Command::Send(send(rng, state)),
     }
 }

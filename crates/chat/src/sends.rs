@@ -59,7 +59,8 @@ impl State {
         }
         let new = send.bodies.get(usize::try_from(repeated).unwrap_or(usize::MAX)..);
         if let Some(bodies @ [_, ..]) = new {
-            self.post(changes, at_ms, send, sender, next, bodies);
+            let bodies = self.attach_files(changes, device, next, bodies);
+            self.post(changes, at_ms, send, sender, next, &bodies);
         }
     }
 
@@ -119,13 +120,10 @@ impl State {
         let sent = known.sent.entry(group).or_insert(Sent { device, group, ..Sent::default() });
         let first_number = sent.last_number.saturating_add(1);
         changes.sent.insert((device, group));
-        let batch = Batch {
-            conversation: id,
-            at_ms: self.meta.last_at_ms,
-            sender: known.row.user,
-            first_number,
-            bodies,
-        };
+        let sender = known.row.user;
+        let bodies = &self.attach_files(changes, device, first_number, bodies);
+        let at_ms = self.meta.last_at_ms;
+        let batch = Batch { conversation: id, at_ms, sender, first_number, bodies };
         let send = Send { device, epoch: 0, group, first_number, confirmed: 0, to, bodies: vec![] };
         self.post_batch(changes, &send, batch);
     }
@@ -159,6 +157,10 @@ impl State {
         };
         if !fits(body) {
             return Err(Refusal::BodySize);
+        }
+        if self.meta.is_upload(body) {
+            // The bodies of complete uploads have become texts.
+            return Err(Refusal::MessageLost);
         }
         if body.kind == KIND_NOTE && self.rooms.contains_key(&id) {
             // Only apply writes notes.
@@ -202,6 +204,7 @@ impl State {
     /// Appends messages to their direct conversation.
     pub(super) fn append(&mut self, changes: &mut Changes, run: Run) {
         let bytes = self.count_run(changes, &run);
+        self.follow_files(changes, &run);
         let has_new_message = !run.bodies.iter().all(|body| self.meta.is_change(body));
         let Some(direct) = self.conversations.get_mut(&run.conversation) else { return };
         let last_seq = run.last();
@@ -279,11 +282,23 @@ impl State {
         sender: UserId,
         to: Target,
     ) -> Result<ConversationId, Refusal> {
-        let other = match to {
+        self.may_send(sender, to)?;
+        Ok(match to {
+            Target::Conversation(id) => id,
+            Target::User(other) => match self.direct(sender, other) {
+                Some(id) => id,
+                None => self.open_direct(changes, sender, other),
+            },
+        })
+    }
+
+    /// Checks whether a user may write to a target.
+    pub(super) fn may_send(&self, sender: UserId, to: Target) -> Result<(), Refusal> {
+        let remote = match to {
+            Target::Conversation(id) if self.rooms.contains_key(&id) => {
+                return self.may_post(sender, id);
+            }
             Target::Conversation(id) => {
-                if self.rooms.contains_key(&id) {
-                    return self.may_post(sender, id).map(|()| id);
-                }
                 let direct = self.conversations.get(&id).ok_or(Refusal::NoSuchConversation)?;
                 if direct.row.members.binary_search(&sender).is_err() {
                     return Err(Refusal::NotMember);
@@ -291,23 +306,13 @@ impl State {
                 if !direct.row.members.iter().all(|member| self.exists(*member)) {
                     return Err(Refusal::NoSuchUser);
                 }
-                let remote = self.remote_member(id);
-                let open =
-                    remote.is_none_or(|remote| self.link_of(remote).is_some_and(Link::is_open));
-                return if open { Ok(id) } else { Err(Refusal::NotLinked) };
+                self.remote_member(id)
             }
-            Target::User(other) => other,
+            Target::User(other) if !self.exists(other) => return Err(Refusal::NoSuchUser),
+            Target::User(other) => (!self.is_local(other)).then_some(other),
         };
-        if !self.exists(other) {
-            return Err(Refusal::NoSuchUser);
-        }
-        if !self.is_local(other) && !self.link_of(other).is_some_and(Link::is_open) {
-            return Err(Refusal::NotLinked);
-        }
-        match self.direct(sender, other) {
-            Some(id) => Ok(id),
-            None => Ok(self.open_direct(changes, sender, other)),
-        }
+        let is_open = remote.is_none_or(|remote| self.link_of(remote).is_some_and(Link::is_open));
+        if is_open { Ok(()) } else { Err(Refusal::NotLinked) }
     }
 
     pub(super) fn open_direct(

@@ -1,5 +1,6 @@
 //! The rows and commands of retention and quotas, and what a message costs.
 
+use super::files::FileLimits;
 use super::ids::{ClusterId, ConversationId, DeviceId, Group, Seq, SeqRange, UserId};
 use super::message::{Body, KIND_DELETION, Run};
 
@@ -24,7 +25,8 @@ pub struct ClusterSpace {
     pub retention: Retention,
     /// Bytes for each user without a quota of their own; 0: no limit.
     pub quota: u64,
-    /// Bytes of all messages.
+    pub files: FileLimits,
+    /// Bytes of all messages, without their files.
     pub bytes: u64,
     /// Messages that retention has removed.
     pub removed: u64,
@@ -88,6 +90,11 @@ pub enum SpaceCommand {
         settings: u64,
         user: Option<UserId>,
         quota: u64,
+    },
+    /// Proposed from [`super::state::SAFEGUARDS_FORMAT`] on.
+    SetFileLimits {
+        settings: u64,
+        limits: FileLimits,
     },
     Adjust(Adjustment),
 }

@@ -4,11 +4,12 @@
 use super::changes::{Applied, Changes};
 use super::command::Command;
 use super::event::Event;
+use super::files::Shelves;
 use super::ids::{ClusterId, ConversationId, DeviceId, Group, Seq, UserId};
 use super::indexes::{RoomIndex, UserDevices};
 use super::link::{Link, LinkNumber};
 use super::name::{RoomName, UserName};
-
+use super::refusal::Refusal;
 use super::rooms::{ListedRoom, RoomState};
 use super::shards::ShardMap;
 use super::write::{self, Conversation, Mark, MarkerPair, Meta, Room, Sent, User, Write};
@@ -30,7 +31,7 @@ pub const ADMIN_FORMAT: u32 = 4;
 pub const SHARDS_FORMAT: u32 = 5;
 /// The first format with the stricter rules for private rooms, changes of messages, mentions,
 /// webhooks, links and shared limits; and with profiles, pins, labels of invitations, users that
-/// an administrator adds, and the deletion of rooms.
+/// an administrator adds, the deletion of rooms, and files.
 pub const SAFEGUARDS_FORMAT: u32 = 6;
 
 /// A device and its send progress.
@@ -91,6 +92,7 @@ pub struct State {
     pub(super) links: BTreeMap<LinkNumber, Link>,
     /// Users of other clusters, by cluster and name.
     pub(super) remote_names: BTreeMap<(ClusterId, UserName), UserId>,
+    pub(super) shelves: Shelves,
 }
 
 impl State {
@@ -115,6 +117,7 @@ impl State {
                 Command::SetRegistration(registration) => self.meta.registration = *registration,
                 Command::Invite(invitation) => self.invite(at_ms, invitation),
                 Command::Send(send) => self.send(&mut changes, at_ms, send),
+                Command::Files(command) => self.change_files(&mut changes, command),
                 Command::Space(command) => self.change_space(&mut changes, command),
                 Command::Shards(command) => self.change_shards(&mut changes, command),
                 Command::Marks(marks) => self.advance(&mut changes, marks),
@@ -178,6 +181,8 @@ impl State {
         let members = members.filter_map(|(room, user)| self.room(*room)?.member(*user));
         writes.extend(members.cloned().map(Write::RoomMember));
         writes.extend(changes.shards.then(|| Write::Shards(self.shards.clone())));
+        let shelves = changes.shelves.iter().filter_map(|id| self.shelf(*id));
+        writes.extend(shelves.cloned().map(Write::Shelf));
         writes.extend(changes.index.into_iter().map(Write::SentIndex));
         for (link, (before, items)) in changes.exports {
             let first = before.position + 1;
@@ -187,8 +192,11 @@ impl State {
             changes.events.push(Event::DetailsChanged { conversation, user });
         }
         for (conversation, runs) in changes.runs {
-            changes.events.extend(runs.iter().filter_map(|run| self.answer_to_absent_author(run)));
-            changes.events.push(Event::Posted { conversation, runs: runs.clone() });
+            if !conversation.is_shelf() {
+                let answers = runs.iter().filter_map(|run| self.answer_to_absent_author(run));
+                changes.events.extend(answers);
+                changes.events.push(Event::Posted { conversation, runs: runs.clone() });
+            }
             writes.push(Write::History { conversation, runs });
         }
         Applied { writes, events: changes.events }
@@ -215,6 +223,7 @@ impl State {
             Write::Room(row) => self.add_room(row),
             Write::RoomMember(row) => self.index_member(row),
             Write::Shards(row) => self.shards = row,
+            Write::Shelf(row) => self.shelves.put(row),
             Write::History { .. } | Write::SentIndex(_) | Write::Exports { .. } => {}
         }
     }
@@ -242,6 +251,13 @@ impl State {
             .chain(self.rooms.values().map(|room| Write::Room(Room::clone(&room.row))))
             .chain(room_members.map(Write::RoomMember))
             .chain((self.shards.version > 0).then(|| Write::Shards(self.shards.clone())))
+            .chain(self.shelves.rows.values().cloned().map(Write::Shelf))
+    }
+
+    /// Fails until all servers support the commands of [`SAFEGUARDS_FORMAT`]. Proposing one earlier
+    /// would stop the older servers.
+    pub const fn check_safeguards_format(&self) -> Result<(), Refusal> {
+        if self.meta.format < SAFEGUARDS_FORMAT { Err(Refusal::OldServers) } else { Ok(()) }
     }
 
     #[must_use]
@@ -287,11 +303,12 @@ impl State {
         ids.filter_map(|id| self.conversations.get(id))
     }
 
-    /// Seq of the last message of a conversation or room; `None` if it does not exist.
+    /// Seq of the last message of a conversation, room or shelf; `None` if it does not exist.
     #[must_use]
     pub fn last_seq(&self, id: ConversationId) -> Option<Seq> {
         let direct = self.conversations.get(&id).map(|direct| direct.row.last_seq);
-        direct.or_else(|| self.rooms.get(&id).map(|room| room.row.last_seq))
+        let room = || self.rooms.get(&id).map(|room| room.row.last_seq);
+        direct.or_else(room).or_else(|| Some(self.shelf(id)?.last_seq))
     }
 
     #[must_use]

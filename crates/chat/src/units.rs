@@ -107,17 +107,39 @@ pub fn show_duration(time: Duration) -> String {
     }
 }
 
+const SIZE_UNITS: [(u64, &str); 4] =
+    [(1 << 40, "TiB"), (1 << 30, "GiB"), (1 << 20, "MiB"), (1 << 10, "KiB")];
+
 /// Formats a size so that [`size`] parses it to the same value.
 #[must_use]
 pub fn show_size(bytes: u64) -> String {
-    let units = [(1 << 40, "TiB"), (1 << 30, "GiB"), (1 << 20, "MiB"), (1 << 10, "KiB")];
-    let fits = units.into_iter().find(|(unit, _)| bytes >= *unit && bytes.is_multiple_of(*unit));
+    let fits =
+        SIZE_UNITS.into_iter().find(|(unit, _)| bytes >= *unit && bytes.is_multiple_of(*unit));
     fits.map_or_else(|| bytes.to_string(), |(unit, name)| format!("{}{name}", bytes / unit))
+}
+
+/// A size for people, such as `512 B`, `1.2 MiB` or `25 MiB`. Apply writes it into the messages of
+/// files, so it is part of the format.
+#[must_use]
+pub fn size_in_words(bytes: u64) -> String {
+    let Some((unit, name)) = SIZE_UNITS.into_iter().find(|(unit, _)| bytes >= *unit) else {
+        return format!("{bytes} B");
+    };
+    match (u128::from(bytes) * 10 + u128::from(unit / 2)) / u128::from(unit) {
+        tenths if tenths % 10 == 0 => format!("{} {name}", tenths / 10),
+        tenths => format!("{}.{} {name}", tenths / 10, tenths % 10),
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn sizes_are_rounded_to_a_tenth_of_their_unit() {
+        let sizes = [1023, 1024, 1_258_291, (25 << 20) - 1, u64::MAX].map(size_in_words);
+        assert_eq!(sizes, ["1023 B", "1 KiB", "1.2 MiB", "25 MiB", "16777216 TiB"]);
+    }
 
     #[test]
     fn times_are_read_with_their_units() {

@@ -1,6 +1,7 @@
 //! The rows that apply writes: the store persists them, snapshots stream them, and a starting
 //! server loads them. A row always holds its whole value, so writing it twice does no harm.
 
+use super::files::Shelf;
 use super::ids::{
     ChangeId, ClusterId, ConversationId, DeviceId, Group, LogIndex, LoginId, MessageId, Seq,
     SeqRange, UserId,
@@ -31,6 +32,7 @@ pub enum Write {
     Room(Room),
     RoomMember(RoomMember),
     Shards(ShardMap),
+    Shelf(Shelf),
     /// The messages of one entry in one conversation.
     History {
         conversation: ConversationId,

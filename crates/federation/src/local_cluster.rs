@@ -7,6 +7,7 @@ use rustchat_chat::ids::{ClusterId, NodeId, UserId};
 use rustchat_chat::link::{Link, LinkNumber};
 use rustchat_chat::name::UserName;
 use rustchat_net::tls::NodeKeys;
+use rustchat_wire::files::{FilePart, FileRange};
 use rustchat_wire::presence::LinkPresence;
 use std::sync::Arc;
 use tokio::sync::watch;
@@ -53,6 +54,11 @@ pub trait LocalCluster: Send + Sync + 'static {
         from: u64,
         max_bytes: usize,
     ) -> Option<Vec<(u64, Bytes)>>;
+
+    /// A part of a file, as the other cluster may read it. The error says why that is not possible.
+    async fn file(&self, _link: LinkNumber, _range: FileRange) -> Result<FilePart, String> {
+        Ok(FilePart::default())
+    }
 
     /// Waits until this node has applied everything that a majority had at the time of the call;
     /// false if that is not possible now.

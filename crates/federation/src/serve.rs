@@ -1,5 +1,5 @@
-//! Answers another cluster: authenticates it, sends it exports, and resolves user names. At most
-//! one page is held in memory for it, and nothing that it supplied is ever signed.
+//! Answers another cluster: authenticates it, sends it exports and files, and resolves user names.
+//! At most one page is held in memory for it, and nothing that it supplied is ever signed.
 
 use super::link_statuses::{LinkStatuses, Pulled};
 use super::local_cluster::{LocalCluster, LocalIdentity};
@@ -131,6 +131,9 @@ pub async fn run(
             }
             Ok(LinkAsk::Resolve(name)) => resolve(local, &name).await,
             Ok(LinkAsk::Presence) => LinkAnswer::Presence(local.presence(&link)),
+            Ok(LinkAsk::File(range)) => {
+                local.file(link.number, range).await.map_or_else(|why| busy(&why), LinkAnswer::File)
+            }
             Ok(LinkAsk::Relay(user)) => {
                 let find = || local.is_user(user).then_some(());
                 match find_user(find, local.catch_up(), "no user has this ID").await {

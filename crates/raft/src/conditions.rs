@@ -10,6 +10,7 @@ use rustchat_os::clock::{now_ms, steady};
 use rustchat_store::Lifecycle;
 use rustchat_store::disk::DiskSpace;
 use rustchat_wire::peer::PeerReport;
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -29,6 +30,7 @@ struct LastReport {
     /// When the report arrived, by [`steady`], in milliseconds.
     at: i64,
     disk_space: DiskSpace,
+    file_space: Option<u64>,
     /// The server's clock, and [`steady`] at that moment, in milliseconds.
     clock: Option<(i64, i64)>,
 }
@@ -69,7 +71,11 @@ impl Conditions {
 
     /// This server's report to the others.
     pub(super) fn report(&self) -> PeerReport {
-        PeerReport { now_ms: now_ms().max(1), disk_space: self.own_disk_space() as u32 }
+        PeerReport {
+            now_ms: now_ms().max(1),
+            disk_space: self.own_disk_space() as u32,
+            file_space: self.store.disk().map(|(disk, _)| disk.file_space()),
+        }
     }
 
     /// Stores the report of another server. `round_trip` is set if it answers a ping.
@@ -84,6 +90,7 @@ impl Conditions {
         let last = reports.entry(node_id).or_default();
         last.at = at;
         last.disk_space = DiskSpace::of_number(report.disk_space);
+        last.file_space = report.file_space;
         if let Some(took) = round_trip.filter(|took| *took <= MAX_ROUND_TRIP) {
             let back = i64::try_from(took.as_millis() / 2).unwrap_or_default();
             last.clock = Some((signed(report.now_ms).saturating_add(back), at));
@@ -92,9 +99,30 @@ impl Conditions {
 
     /// What may be written to another server's disk. Without a recent report: everything.
     pub(super) fn disk_space_of(&self, node_id: NodeId) -> DiskSpace {
-        let now = steady_ms();
+        self.recent_report(node_id).disk_space
+    }
+
+    fn recent_report(&self, node_id: NodeId) -> LastReport {
         let last = self.reports.lock().get(&node_id).copied().unwrap_or_default();
-        if now - last.at <= MAX_AGE_MS { last.disk_space } else { DiskSpace::Enough }
+        if steady_ms() - last.at <= MAX_AGE_MS { last } else { LastReport::default() }
+    }
+
+    /// Bytes that a majority of the voters has left for files.
+    pub(super) fn file_space(&self) -> u64 {
+        let level = |space: Option<u64>| Reverse(space.unwrap_or(u64::MAX));
+        let own = level(self.report().file_space);
+        let of_majority = self.of_majority(own, |report| level(report.file_space));
+        of_majority.map_or(u64::MAX, |Reverse(bytes)| bytes)
+    }
+
+    /// See [`majority`].
+    fn of_majority<T: Copy + Ord>(&self, own: T, of: impl Fn(LastReport) -> T) -> Option<T> {
+        let voters = voters(&self.consensus);
+        let live: BTreeSet<NodeId> = self.consensus.live().into_iter().map(node_id_of).collect();
+        let others = voters.intersection(&live);
+        let others = others.filter(|node_id| **node_id != self.consensus.config.node_id);
+        let levels = others.map(|node_id| of(self.recent_report(*node_id)));
+        majority(levels.chain([own]).collect(), voters.len())
     }
 
     /// What may be written to the log, as last determined by `update_disk_space`.
@@ -104,13 +132,8 @@ impl Conditions {
 
     /// Determines what may be written to the log: what a majority of the voters has disk space for.
     pub(super) fn update_disk_space(&self) {
-        let voters = voters(&self.consensus);
-        let live: BTreeSet<NodeId> = self.consensus.live().into_iter().map(node_id_of).collect();
-        let others = voters.iter().filter(|node_id| **node_id != self.consensus.config.node_id);
-        let others = others
-            .filter(|node_id| live.contains(node_id))
-            .map(|node_id| self.disk_space_of(*node_id));
-        let disk_space = majority(others.chain([self.own_disk_space()]).collect(), voters.len());
+        let disk_space = self.of_majority(self.own_disk_space(), |report| report.disk_space);
+        let disk_space = disk_space.unwrap_or_default();
         let before = self.disk_space.swap(disk_space as u32, Ordering::Relaxed);
         if DiskSpace::of_number(before) != disk_space {
             match disk_space {
@@ -150,11 +173,11 @@ fn voters(consensus: &Consensus) -> BTreeSet<NodeId> {
     consensus.config.nodes.iter().map(|node| node.node_id).collect()
 }
 
-/// The disk space level that a majority of `voters` reaches, given the levels of those that are up.
-/// If no majority is up, nothing is written anyway.
-fn majority(mut levels: Vec<DiskSpace>, voters: usize) -> DiskSpace {
+/// The level that a majority of `voters` reaches, given the levels of those that are up; lower is
+/// better. `None` if no majority is up: nothing is written then anyway.
+fn majority<T: Copy + Ord>(mut levels: Vec<T>, voters: usize) -> Option<T> {
     levels.sort_unstable();
-    levels.get(voters / 2).copied().unwrap_or_default()
+    levels.get(voters / 2).copied()
 }
 
 #[cfg(test)]
@@ -176,7 +199,8 @@ mod tests {
             (vec![spent, spent, spent, enough, enough], 5, spent),
             (vec![reserve], 3, enough),
         ] {
-            assert_eq!(majority(levels.clone(), voters), expected, "{levels:?} of {voters}");
+            let level = majority(levels.clone(), voters).unwrap_or_default();
+            assert_eq!(level, expected, "{levels:?} of {voters}");
         }
     }
 }

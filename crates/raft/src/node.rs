@@ -206,6 +206,12 @@ impl Node {
         self.inner.ctx.conditions.disk_space()
     }
 
+    /// Bytes that a majority's disks have left for files.
+    #[must_use]
+    pub fn file_space(&self) -> u64 {
+        self.inner.ctx.conditions.file_space()
+    }
+
     /// Does a quorum read (ReadIndex): returns the log index that a reader must see, once this node
     /// has applied it. Takes at most 5 s.
     ///

@@ -6,16 +6,10 @@ use rustchat_wire::space_status::SpaceStatus;
 use serde_json::{Value, json};
 use std::time::Duration;
 
+pub use rustchat_chat::units::size_in_words as size;
+
 /// A removal lag below this many seconds is not reported.
 const USUAL_LAG_S: u64 = 60;
-
-/// A size such as `1.5 MiB`.
-pub fn size(bytes: u64) -> String {
-    let units = [(1_u64 << 40, "TiB"), (1 << 30, "GiB"), (1 << 20, "MiB"), (1 << 10, "KiB")];
-    let (unit, name) = units.into_iter().find(|(unit, _)| bytes >= *unit).unwrap_or((1, "B"));
-    let number = format!("{:.1}", bytes as f64 / unit as f64);
-    format!("{} {name}", number.trim_end_matches(".0"))
-}
 
 /// An age such as `90 days`, or `forever`.
 pub fn age(seconds: u64) -> String {

@@ -66,6 +66,8 @@ pub struct ServerConfig {
     pub snapshot_log_bytes: u64,
     /// Size of one log file of the embedded store, in bytes.
     pub log_file_bytes: usize,
+    /// Bytes of files that this server accepts in a second.
+    pub file_rate: u64,
     /// The sharding settings, which may change while the server runs.
     pub shards: watch::Receiver<ShardSettings>,
     /// Whether the last attempt to load the configuration again has failed.

@@ -26,6 +26,7 @@ mod client_port;
 mod config;
 mod disk_full;
 mod federation;
+mod files;
 mod gateway;
 mod gather;
 mod handle;

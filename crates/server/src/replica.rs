@@ -128,7 +128,7 @@ impl Replica {
         let pushes = rows.iter().filter(|row| row.table == Table::History);
         let pushes = pushes.filter_map(|row| {
             let (conversation, _) = stored::parse_history_key(&row.key).ok()?;
-            Some((conversation, client::encode_push(&row.value)))
+            (!conversation.is_shelf()).then(|| (conversation, client::encode_push(&row.value)))
         });
         attach_pushes(&mut notifications, &pushes.collect());
         let with_subjects = with_subjects(&writes);

@@ -9,6 +9,7 @@ use super::config::{ServeError, ServerConfig};
 use super::federation::discovery::{self, DiscoveryConfig};
 use super::federation::links::{self, Federation};
 use super::federation::relay::Relay;
+use super::files::{Downloads, Uploads};
 use super::gateway::Gateways;
 use super::handle::ServerHandle;
 use super::history::{self, History};
@@ -424,6 +425,8 @@ impl Supervisor {
         let presence = Presence::default();
         let pending_logins = PendingLogins::default();
         let read_limit = ReadLimit::default();
+        let (uploads, submit_uploads) = Uploads::start(server.clone(), config.file_rate);
+        tasks.spawn(submit_uploads);
 
         let federation = Arc::new(Federation {
             server: server.clone(),
@@ -463,6 +466,8 @@ impl Supervisor {
             reporter: Arc::clone(&reporter),
             federation: Arc::clone(&federation),
             irc_gateway: gateways.irc,
+            uploads: uploads.clone(),
+            downloads: Downloads::new(Arc::clone(&federation)),
         });
         let context = SessionContext {
             cluster_name: config.cluster_name.clone(),

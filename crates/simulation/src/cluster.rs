@@ -282,6 +282,7 @@ impl Cluster {
             store: StoreSpec::Open(Arc::clone(disk) as _),
             rejoin: is_founded && disk.bounds().last.is_none(),
             snapshot_log_bytes: self.snapshot_log_bytes,
+            file_rate: rustchat_chat::limits::FILE_RATE,
             log_file_bytes: 0,
             shards: server.settings.subscribe(),
             reload_failed: watch::channel(false).1,

@@ -3,7 +3,7 @@
 
 use super::directory::Directory;
 use super::fields::{self, FieldReader, date, int};
-use super::{accounts, links, rooms, shards, space};
+use super::{accounts, files, links, rooms, shards, space};
 use bytes::Bytes;
 use mongodb::bson::{Bson, Document, doc};
 use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, LogIndex, LoginId, UserId};
@@ -36,6 +36,7 @@ pub(super) fn document(
         Write::Room(room) => (fields::ROOMS, rooms::room(room)),
         Write::RoomMember(member) => (fields::MEMBERS, rooms::member(member, names)),
         Write::Shards(map) => (fields::SHARDS, shards::document(map)),
+        Write::Shelf(shelf) => (fields::FILES, files::document(shelf)),
         Write::History { .. } | Write::SentIndex(_) | Write::Exports { .. } => return None,
     };
     space::put(&mut document, write);
@@ -217,6 +218,7 @@ pub(super) fn write_of(collection: &'static str, document: &Document) -> Result<
         fields::ROOMS => rooms::read_room(&read).map(Write::Room),
         fields::MEMBERS => rooms::read_member(&read).map(Write::RoomMember),
         fields::SHARDS => shards::read(&read).map(Write::Shards),
+        fields::FILES => files::read(&read).map(Write::Shelf),
         _ => read_sends(&read),
     }
 }

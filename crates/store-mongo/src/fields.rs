@@ -33,6 +33,8 @@ pub(super) const ROOMS: &str = "rooms";
 pub(super) const MEMBERS: &str = "members";
 /// Which servers hold which part of the history.
 pub(super) const SHARDS: &str = "shards";
+/// The shelves of files. Their chunks are among the messages.
+pub(super) const FILES: &str = "files";
 /// Exports to other clusters.
 pub(super) const EXPORTS: &str = "exports";
 /// Messages of a snapshot that will replace all others.
@@ -43,8 +45,8 @@ pub(super) const INCOMING_EXPORTS: &str = "incoming_exports";
 pub(super) const INCOMING_STATE: &str = "incoming_state";
 
 /// Collections of the small state, in the order in which they are loaded.
-pub(super) const SMALL: [&str; 10] =
-    [CLUSTER, USERS, DEVICES, CONVERSATIONS, CURSORS, SENDS, LINKS, ROOMS, MEMBERS, SHARDS];
+pub(super) const SMALL: [&str; 11] =
+    [CLUSTER, USERS, DEVICES, CONVERSATIONS, CURSORS, SENDS, LINKS, ROOMS, MEMBERS, SHARDS, FILES];
 
 /// In every document: the number of the write that changed it last. See `fence`.
 pub(super) const WRITTEN: &str = "written";

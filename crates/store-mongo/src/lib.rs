@@ -21,6 +21,7 @@ mod errors;
 mod exports;
 mod fence;
 mod fields;
+mod files;
 mod flush;
 mod history;
 mod inspect;

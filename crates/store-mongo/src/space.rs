@@ -2,6 +2,7 @@
 
 use super::fields::{FieldReader, date, int};
 use mongodb::bson::{Document, doc};
+use rustchat_chat::files::FileLimits;
 use rustchat_chat::ids::ConversationId;
 use rustchat_chat::space::{
     ClusterSpace, DeviceSpace, HistorySpace, LastRemoved, Retention, UserSpace,
@@ -35,6 +36,9 @@ fn cluster(space: ClusterSpace) -> Document {
         "max_age_s": int(space.retention.max_age_s),
         "max_bytes": int(space.retention.max_bytes),
         "quota": int(space.quota),
+        "file_bytes": int(space.files.file_bytes),
+        "files_total_bytes": int(space.files.total_bytes),
+        "files_max_age_s": int(space.files.max_age_s),
         "bytes": int(space.bytes),
         "removed": int(space.removed),
         "settings": int(space.settings),
@@ -80,11 +84,24 @@ fn read_retention(read: &FieldReader<'_>) -> Result<Retention, StoreError> {
     Ok(Retention { max_age_s: read.number("max_age_s")?, max_bytes: read.number("max_bytes")? })
 }
 
+fn read_file_limits(read: &FieldReader<'_>) -> Result<FileLimits, StoreError> {
+    // Version 0.2.0 did not write them.
+    if !read.has("file_bytes") {
+        return Ok(FileLimits::default());
+    }
+    Ok(FileLimits {
+        file_bytes: read.number("file_bytes")?,
+        total_bytes: read.number("files_total_bytes")?,
+        max_age_s: read.number("files_max_age_s")?,
+    })
+}
+
 pub(super) fn read_cluster(read: &FieldReader<'_>) -> Result<ClusterSpace, StoreError> {
     or_default(read, |read| {
         Ok(ClusterSpace {
             retention: read_retention(read)?,
             quota: read.number("quota")?,
+            files: read_file_limits(read)?,
             bytes: read.number("bytes")?,
             removed: read.number("removed")?,
             settings: read.number("settings")?,

@@ -64,6 +64,12 @@ impl Disk {
         (self.total / 20).clamp(RESERVE.0, RESERVE.1).min(self.total / SMALL)
     }
 
+    /// Bytes that files may take. They leave twice the reserve free, so texts outlast them.
+    #[must_use]
+    pub fn file_space(&self) -> u64 {
+        self.free.saturating_sub(2 * self.reserve())
+    }
+
     /// The current level, given the previous one. Returning to a better level takes an eighth of
     /// the reserve more, so that the level does not flap.
     #[must_use]

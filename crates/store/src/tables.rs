@@ -64,7 +64,7 @@ pub(super) fn visit_all(
 }
 
 /// The tables of the small state, in the order in which they are loaded.
-pub(super) const SMALL: [Table; 10] = [
+pub(super) const SMALL: [Table; 11] = [
     Table::Meta,
     Table::Users,
     Table::Devices,
@@ -75,6 +75,7 @@ pub(super) const SMALL: [Table; 10] = [
     Table::Rooms,
     Table::RoomMembers,
     Table::Shards,
+    Table::Shelves,
 ];
 
 pub const fn is_small(table: Table) -> bool {

@@ -1,15 +1,18 @@
 //! The frames between clients and servers that are newer than version 0.2.0. Programs may match
 //! [`ClientMsg`] and [`ServerMsg`] exhaustively, so those cannot grow.
 
+use crate::files::{FilePart, FileRange, UploadPart};
 use crate::message::{ClientMsg, ServerMsg};
 use rustchat_chat::command::Attribute;
+use rustchat_chat::files::{FileRefusal, UploadId};
 use rustchat_chat::ids::{ConversationId, DeviceId, Seq, UserId};
 use rustchat_chat::state::{Listed, State};
 use rustchat_chat::write::{Pin, UnreadMark, User, UserStatus};
 
 /// Feature bit of a hello: the client wants [`Notice::Details`].
 pub const DETAILS: u64 = 128;
-/// Feature bit of a welcome: the server supports every [`Request`], and sends details.
+/// Feature bit of a welcome: the server supports every [`Request`] but those about files, and
+/// sends details.
 pub const HAS_ADDITIONS: u64 = 512;
 
 /// Any frame from a client.
@@ -49,6 +52,15 @@ pub enum Request {
     IrcServers {
         request: u32,
     },
+    /// Answered with [`Notice::Uploaded`] or [`Notice::UploadRefused`].
+    Upload(UploadPart),
+    /// Has no answer.
+    CancelUpload(UploadId),
+    /// Answered with [`Notice::File`].
+    File {
+        request: u32,
+        range: FileRange,
+    },
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -72,6 +84,19 @@ pub enum Notice {
         servers: Vec<IrcServer>,
         /// The hosts of the members that are down, or too old to say.
         unknown: Vec<String>,
+    },
+    Uploaded {
+        request: u32,
+        /// Bytes of the file that a majority has on disk.
+        stored: u64,
+    },
+    UploadRefused {
+        request: u32,
+        refusal: FileRefusal,
+    },
+    File {
+        request: u32,
+        part: FilePart,
     },
 }
 

@@ -10,6 +10,7 @@ pub mod certificate;
 pub mod client;
 pub mod code;
 pub mod discovery;
+pub mod files;
 pub mod framing;
 pub mod history_filter;
 pub mod invitation;

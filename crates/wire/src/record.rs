@@ -94,6 +94,8 @@ pub enum Table {
     Edits = 14,
     /// One row, once the history was sharded: which servers hold which part.
     Shards = 15,
+    /// The shelves of files by ID.
+    Shelves = 16,
     /// Edits and deletions: like [`Table::Edits`], but first by their kind and the message's origin,
     /// so that a lookup reads only what it returns. A store makes these rows itself.
     Changes = 31,
@@ -101,7 +103,7 @@ pub enum Table {
 
 impl Table {
     /// In the order of their numbers; without those whose rows never leave a store.
-    pub const ALL: [Self; 14] = [
+    pub const ALL: [Self; 15] = [
         Self::Meta,
         Self::Users,
         Self::Devices,
@@ -116,6 +118,7 @@ impl Table {
         Self::Rooms,
         Self::RoomMembers,
         Self::Shards,
+        Self::Shelves,
     ];
 
     #[must_use]

@@ -37,6 +37,7 @@ pub fn rows(log_index: LogIndex, write: &Write) -> Vec<Row> {
         }
         Write::Link(l) => row(Table::Links, link_key(l.number), encode::<pb::LinkRow>(l)),
         Write::Room(r) => row(Table::Rooms, conversation_key(r.id), encode::<pb::RoomRow>(r)),
+        Write::Shelf(s) => row(Table::Shelves, conversation_key(s.id), encode::<pb::ShelfRow>(s)),
         Write::RoomMember(m) => {
             row(Table::RoomMembers, mark_key(m.room, m.user), encode::<pb::RoomMemberRow>(m))
         }
@@ -106,6 +107,11 @@ pub fn write_of(row: &Row) -> Result<Write, WireError> {
             let room: write::Room = decode::<pb::RoomRow, _>(value)?;
             let key = conversation_key(room.id);
             (Write::Room(room), key)
+        }
+        Table::Shelves => {
+            let shelf: rustchat_chat::files::Shelf = decode::<pb::ShelfRow, _>(value)?;
+            let key = conversation_key(shelf.id);
+            (Write::Shelf(shelf), key)
         }
         Table::RoomMembers => {
             let member: write::RoomMember = decode::<pb::RoomMemberRow, _>(value)?;

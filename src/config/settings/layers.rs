@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 use toml::de::DeValue;
 
 /// All keys and their types. A dot separates the table from its key.
-const TABLE: [(&str, Kind); 26] = [
+const TABLE: [(&str, Kind); 27] = [
     ("node", Kind::Number),
     ("nodes", Kind::Text),
     ("data", Kind::Text),
@@ -34,6 +34,7 @@ const TABLE: [(&str, Kind); 26] = [
     ("copies", Kind::Number),
     ("repair_after", Kind::Amount),
     ("move_rate", Kind::Amount),
+    ("file_rate", Kind::Amount),
     ("log.level", Kind::Text),
     ("log.format", Kind::Text),
     ("log.dir", Kind::Text),

@@ -99,6 +99,8 @@ pub struct Settings {
     pub repair_after: Given<Duration>,
     /// Bytes a second at which this server copies history.
     pub move_rate: Given<u64>,
+    /// Bytes a second at which this server accepts files.
+    pub file_rate: Given<u64>,
     pub log: LogSettings,
     /// Problems that are not errors, such as unknown variables.
     pub warnings: Vec<String>,
@@ -167,8 +169,11 @@ fn read(layers: &mut Layers, sources: &Sources) -> Settings {
             .take("repair_after", repair_after)
             .unwrap_or_else(|| Given::default_of(limits::REPAIR_AFTER)),
         move_rate: layers
-            .take("move_rate", move_rate)
+            .take("move_rate", rate)
             .unwrap_or_else(|| Given::default_of(limits::MOVE_RATE)),
+        file_rate: layers
+            .take("file_rate", rate)
+            .unwrap_or_else(|| Given::default_of(limits::FILE_RATE)),
         log: LogSettings {
             level: level.unwrap_or_else(usual),
             format: layers
@@ -279,7 +284,7 @@ fn repair_after(text: &str) -> Result<Duration, String> {
 }
 
 /// The minimum catches a forgotten unit.
-fn move_rate(text: &str) -> Result<u64, String> {
+fn rate(text: &str) -> Result<u64, String> {
     let rate = units::size(text.strip_suffix("/s").unwrap_or(text)).ok().filter(|n| *n >= 1024);
     rate.ok_or_else(|| format!("{text:?} is not a rate; write it like 8MiB/s, at least 1KiB/s"))
 }
@@ -353,7 +358,7 @@ pub fn check(key: &str, text: &str) -> Result<(), String> {
         "capacity" => capacity(text).map(drop),
         "copies" => copies(text).map(drop),
         "repair_after" => repair_after(text).map(drop),
-        "move_rate" => move_rate(text).map(drop),
+        "move_rate" | "file_rate" => rate(text).map(drop),
         "log.level" => level::check(text),
         "log.format" => format(text).map(drop),
         "log.keep" | "audit_days" => days::<u16>(text).map(drop),

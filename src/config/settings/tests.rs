@@ -22,7 +22,7 @@ fn complaints(sources: &Sources) -> Vec<String> {
 }
 
 /// For every key, different valid values in the file, the environment and a flag.
-const VALUES: [(&str, [&str; 3]); 26] = [
+const VALUES: [(&str, [&str; 3]); 27] = [
     ("node", ["1", "2", "3"]),
     ("nodes", ["\"/a\"", "/b", "/c"]),
     ("data", ["\"/a\"", "/b", "/c"]),
@@ -45,6 +45,7 @@ const VALUES: [(&str, [&str; 3]); 26] = [
     ("copies", ["1", "2", "9"]),
     ("repair_after", ["\"1s\"", "2m", "3h"]),
     ("move_rate", ["\"1MiB/s\"", "2KiB/s", "3GiB/s"]),
+    ("file_rate", ["\"1MiB/s\"", "2KiB/s", "3GiB/s"]),
     ("log.level", ["\"warn\"", "debug", "rustchat=trace"]),
     ("log.format", ["\"text\"", "json", "auto"]),
     ("log.dir", ["\"/a\"", "/b", "/c"]),
@@ -81,6 +82,7 @@ fn value(settings: &Settings, key: &str) -> (String, Origin) {
         "capacity" => of(&settings.capacity, |n| n.to_string()),
         "copies" => of(&settings.copies, |n| n.to_string()),
         "repair_after" => of(&settings.repair_after, units::show_duration),
+        "file_rate" => of(&settings.file_rate, |rate| units::show_size(rate) + "/s"),
         "move_rate" => of(&settings.move_rate, |rate| units::show_size(rate) + "/s"),
         "log.level" => of(&settings.log.level, |level| level),
         "log.format" => of(&settings.log.format, |format| format.name().to_owned()),

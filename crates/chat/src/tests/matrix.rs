@@ -148,6 +148,7 @@ fn row(command: &Command) -> Row {
         Command::Forget { .. }
         | Command::ResolveDeletions(_)
         | Command::DeleteRoom { .. }
+        | Command::Files(_)
         | Command::Trust(_)
         | Command::Distrust { .. }
         | Command::Resume { .. }

@@ -25,6 +25,7 @@ impl Session {
             Notice::IrcServers { request, servers, unknown } => {
                 self.on_added_answer(request, Answer::IrcServers { servers, unknown });
             }
+            Notice::Uploaded { .. } | Notice::UploadRefused { .. } | Notice::File { .. } => {}
         }
     }
 

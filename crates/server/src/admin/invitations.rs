@@ -97,7 +97,7 @@ fn checked_hashes(request: &InviteRequest) -> Result<Vec<[u8; 32]>, AdminError> 
 }
 
 fn outcome(chat: &Chat, label: &str, hashes: &[[u8; 32]]) -> Option<Result<(), AdminError>> {
-    if let Err(refusal) = chat.check_attributes_format()
+    if let Err(refusal) = chat.check_safeguards_format()
         && !label.is_empty()
     {
         return Some(Err(refused(chat, refusal)));

@@ -178,7 +178,7 @@ async fn set_all(server: &ServerHandle, request: &SetRequest) -> Result<String, 
         }
         r.state.check_settings(&room.row, &settings).map_err(explain)?;
         if request.mention_all.is_some() {
-            r.state.check_attributes_format().map_err(Obstacle::Invalid).map_err(explain)?;
+            r.state.check_safeguards_format().map_err(Obstacle::Invalid).map_err(explain)?;
         }
         Ok(Before { row: Room::clone(&room.row), was_open: is_open_to_clusters(room) })
     })?;

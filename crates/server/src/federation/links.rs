@@ -1,6 +1,7 @@
 //! Gives the links to other clusters access to this server's state, and runs them while it leads.
 
 use crate::backup::succession::is_copy;
+use crate::files;
 use crate::handle::ServerHandle;
 use crate::history::History;
 use crate::listener::Connection;
@@ -19,6 +20,7 @@ use rustchat_federation::{LinkStatuses, LocalCluster, LocalIdentity, dial, pull_
 use rustchat_net::connection::ConnError;
 use rustchat_net::tls::NodeKeys;
 use rustchat_store::disk::DiskSpace;
+use rustchat_wire::files::{FilePart, FileRange};
 use rustchat_wire::link::{LinkAnswer, LinkAsk, LinkReason};
 use rustchat_wire::log;
 use rustchat_wire::message::Challenge;
@@ -91,6 +93,10 @@ impl LocalCluster for Federation {
     ) -> Option<Vec<(u64, Bytes)>> {
         let page = self.history.visible_exports(link, from, max_bytes).await;
         page.inspect_err(|error| tracing::error!(%error, "exports could not be read")).ok()
+    }
+
+    async fn file(&self, link: LinkNumber, range: FileRange) -> Result<FilePart, String> {
+        files::for_cluster(self, link, range).await.map_err(|error| error.to_string())
     }
 
     async fn catch_up(&self) -> bool {

@@ -60,7 +60,10 @@ impl View {
         let upto = checkpoint.applied?.index;
         let mut part = State::default();
         for row in &state {
-            if matches!(row.table, Table::Conversations | Table::Rooms | Table::Shards) {
+            if matches!(
+                row.table,
+                Table::Conversations | Table::Rooms | Table::Shards | Table::Shelves
+            ) {
                 part.load(stored::write_of(row).ok()?);
             }
         }

@@ -61,6 +61,16 @@ impl History {
         Ok(Visibility::From(Seq::FIRST).redact(std::slice::from_mut(run), &subjects))
     }
 
+    /// Whether the cluster was sent this message of a room.
+    pub(crate) async fn was_exported(
+        &self,
+        link: LinkNumber,
+        room: ConversationId,
+        seq: Seq,
+    ) -> Result<bool, HistoryError> {
+        Ok(self.exported_with(link, room, seq).await?.iter().any(|seqs| seqs.contains(seq)))
+    }
+
     /// The seqs of a room that the log entry of this message has exported to the cluster.
     async fn exported_with(
         &self,

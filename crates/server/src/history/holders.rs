@@ -28,7 +28,8 @@ const AVOID_TIME: Duration = Duration::from_secs(2);
 pub(super) enum Urgency {
     /// A client is waiting for the page.
     Page,
-    Search,
+    /// A search or a file, which must not delay pages.
+    Bulk,
     Copy,
 }
 
@@ -36,7 +37,7 @@ impl Urgency {
     const fn topic(self) -> Topic {
         match self {
             Self::Page => Topic::Read,
-            Self::Search | Self::Copy => Topic::Bulk,
+            Self::Bulk | Self::Copy => Topic::Bulk,
         }
     }
 
@@ -45,7 +46,7 @@ impl Urgency {
     const fn deadline(self) -> Duration {
         Duration::from_secs(match self {
             Self::Page => 4,
-            Self::Search | Self::Copy => 30,
+            Self::Bulk | Self::Copy => 30,
         })
     }
 }
@@ -66,7 +67,7 @@ impl Timings {
     fn hedge_delay(&self, urgency: Urgency) -> Duration {
         match urgency {
             Urgency::Page => (self.usual_page * HEDGE_FACTOR).clamp(HEDGE_MIN, HEDGE_MAX),
-            Urgency::Search => HEDGE_MAX,
+            Urgency::Bulk => HEDGE_MAX,
             Urgency::Copy => AVOID_TIME,
         }
     }

@@ -168,7 +168,7 @@ impl History {
         let span = Span { conversation, from: from.max(range_of(to).from), to, max_bytes };
         let request = self.request(Read::Find(span, filter.clone()));
         let of_holder = |answer: HistoryAnswer| answer.held_slots.contains(slot).then_some(answer);
-        let answer = self.read_slot(slot, &request, Urgency::Search, &of_holder).await?;
+        let answer = self.read_slot(slot, &request, Urgency::Bulk, &of_holder).await?;
         // The time of a lost message is unknown.
         let has_time = !holding.incomplete.contains(slot);
         let at_ms = if has_time { answer.searched_at_ms } else { u64::MAX };

@@ -91,14 +91,15 @@ impl History {
             let is_complete = answer.held_slots.contains(slot) && !may_be_lost;
             Some((start_of(answer, span, may_be_lost)?, is_complete))
         };
-        let (mut start, is_complete) =
-            match self.read_slot(slot, &request, Urgency::Page, &accept).await {
-                // This server may be copying the slot.
-                Err(HistoryError::NoHolder) if self.keeps(slot) => {
-                    accept(self.read_here(&request).await?).ok_or(HistoryError::NoHolder)?
-                }
-                result => result?,
-            };
+        let urgency = if span.conversation.is_shelf() { Urgency::Bulk } else { Urgency::Page };
+        let (mut start, is_complete) = match self.read_slot(slot, &request, urgency, &accept).await
+        {
+            // This server may be copying the slot.
+            Err(HistoryError::NoHolder) if self.keeps(slot) => {
+                accept(self.read_here(&request).await?).ok_or(HistoryError::NoHolder)?
+            }
+            result => result?,
+        };
         if !is_complete && let FirstMessage::Stored(values) = &mut start {
             self.catch_up(request.applied).await?;
             let values = values.iter_mut().map(|(_, value)| value).collect();

@@ -7,7 +7,7 @@ use rustchat_chat::command::{AccountCommand, Command};
 use rustchat_chat::ids::{ConversationId, DeviceId, LogIndex, UserId};
 use rustchat_chat::irc::{REPLAY_GAPS, ReplayGap};
 use rustchat_chat::limits;
-use rustchat_chat::state::{SAFEGUARDS_FORMAT, State};
+use rustchat_chat::state::State;
 use rustchat_wire::log;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -137,7 +137,7 @@ impl Unapplied {
 
 /// Whether all servers know gaps and disconnections.
 fn has_irc_rows(server: &ServerHandle) -> bool {
-    server.state.read(|r| r.state.meta().format) >= SAFEGUARDS_FORMAT
+    server.state.read(|r| r.state.check_safeguards_format().is_ok())
 }
 
 /// Keeps the value with the higher rank. Returns whether the key is new. Beyond the limit, new ones

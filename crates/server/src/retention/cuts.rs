@@ -34,7 +34,7 @@ pub(crate) struct Limits {
 impl Limits {
     pub(crate) fn of(state: &State) -> Self {
         let space = state.meta().space;
-        let histories = state.histories().filter(|(_, last, own)| *last > own.removed_upto);
+        let histories = state.message_histories().filter(|(_, last, own)| *last > own.removed_upto);
         let histories = histories.collect();
         Self { version: space.version, retention: space.retention, bytes: space.bytes, histories }
     }

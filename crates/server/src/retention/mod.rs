@@ -3,6 +3,7 @@
 
 mod cuts;
 mod deletions;
+mod files;
 mod leader;
 mod pages;
 mod recount;

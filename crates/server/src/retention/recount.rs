@@ -30,7 +30,11 @@ impl Counts {
 
     pub(super) fn of(state: &State) -> Self {
         let devices = state.device_bytes().map(|(id, bytes)| (id, -bytes.cast_signed())).collect();
-        Self { cluster: state.meta().space, histories: state.histories().collect(), devices }
+        Self {
+            cluster: state.meta().space,
+            histories: state.message_histories().collect(),
+            devices,
+        }
     }
 
     /// The commands that correct the counts, in order. The store must have the state's messages.

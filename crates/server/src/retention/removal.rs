@@ -45,7 +45,7 @@ struct Remover<'a> {
     server: &'a ServerHandle,
     sweeper: Sweeper,
     recheck: Recheck,
-    /// The state's count of removed messages at the last complete sweep.
+    /// The state's count of removals at the last complete sweep.
     removed: u64,
     has_garbage: bool,
     reclaim_at: Instant,
@@ -54,7 +54,7 @@ struct Remover<'a> {
 impl Remover<'_> {
     async fn sweep(&mut self) -> Result<(), StoreError> {
         let store = &*self.server.store;
-        let removed = self.server.state.read(|r| r.state.meta().space.removed);
+        let removed = self.server.state.read(|r| r.state.removals());
         let began = Instant::now();
         let behind = &store.upkeep().behind_since_ms;
         if removed == 0 {

@@ -1,6 +1,6 @@
 //! Rewrites this server's files, so that deleted and removed text is not left in any of them.
 
-use super::POLL_INTERVAL;
+use super::{POLL_INTERVAL, files};
 use crate::handle::ServerHandle;
 use rustchat_chat::ids::LogIndex;
 use rustchat_store::{Removals, StoreError, Sweeper};
@@ -29,16 +29,19 @@ pub(crate) enum ScrubError {
 pub(super) async fn daily(server: &ServerHandle) {
     // The servers of a cluster should not all rewrite their files at once.
     let mut pause = HOUR.mul_f64(1.0 + rand::random::<f64>());
-    let mut scrubbed = (0, 0);
+    let mut scrubbed = (0, 0, 0);
     loop {
         sleep(std::mem::replace(&mut pause, INTERVAL)).await;
         // Cuts raise the version, and so does each count that lowers the deletions.
-        let space = server.state.read(|r| r.state.meta().space);
-        if scrubbed == (space.version, space.deletions) {
+        let removed = server.state.read(|r| {
+            let space = r.state.meta().space;
+            (space.version, space.deletions, r.state.removals())
+        });
+        if scrubbed == removed {
             continue;
         }
         match scrub(server).await {
-            Ok(()) => scrubbed = (space.version, space.deletions),
+            Ok(()) => scrubbed = removed,
             Err(error) => {
                 tracing::warn!(%error, "removed text may still be in this server's files");
                 // A pending log purge completes without another scrub.
@@ -57,6 +60,9 @@ pub(crate) async fn scrub(server: &ServerHandle) -> Result<(), ScrubError> {
         }
         ScrubError::Store(text)
     };
+    if !files::expire(server).await {
+        return Err(ScrubError::LogNeeded);
+    }
     let (removals, applied) = server.state.read(|r| (Removals::of(&r.state), r.applied));
     if !server.node.wait_applied(applied, PURGE_TIME).await {
         return Err(ScrubError::LogNeeded);

@@ -1,6 +1,6 @@
 //! Runs the parts of retention side by side, in the background.
 
-use super::{deletions, leader, removal, scrub};
+use super::{deletions, files, leader, removal, scrub};
 use crate::handle::ServerHandle;
 use crate::history::History;
 
@@ -11,6 +11,7 @@ pub(crate) async fn run(server: ServerHandle, history: History) {
         tokio::select! {
             () = leader::run(&own, &history) => None,
             () = deletions::run(&own, &history) => None,
+            () = files::run(&own) => None,
             () = scrub::daily(&own) => None,
             error = removal::run(&own) => Some(error),
         }

@@ -1,15 +1,18 @@
 //! A session's side of the frames that released clients do not know: attributes, the details of
-//! conversations, and the directory.
+//! conversations, the directory, and files.
 
 use super::phase::{Account, Phase};
 use super::{Output, Query, Session};
 use rustchat_chat::command::{Attribute, Command, Requester, SessionRef, SetAttribute};
+use rustchat_chat::files::{FileCommand, UploadId};
 use rustchat_chat::ids::{ChangeId, ConversationId, UserId};
 use rustchat_chat::limits;
+use rustchat_chat::refusal::Refusal;
 use rustchat_chat::state::{Device, SAFEGUARDS_FORMAT};
 use rustchat_chat::write::User;
 use rustchat_wire::additions::{Details, Notice, Person, Request};
 use rustchat_wire::client::encode_notice;
+use rustchat_wire::files::UploadPart;
 use rustchat_wire::message::{ConversationInfo, PresenceNews, ServerMsg};
 use std::collections::BTreeSet;
 use std::ops::Bound;
@@ -52,6 +55,11 @@ impl Session {
             Request::SuggestDeviceName(name) => self.on_suggested_name(own, name),
             Request::DeviceNames { request } => self.on_device_names(own, request),
             Request::IrcServers { request } => self.request(request, Query::IrcServers { request }),
+            Request::Upload(part) => self.on_upload(own, part),
+            Request::CancelUpload(upload) => self.on_cancel_upload(own, upload),
+            Request::File { request, range } => {
+                self.request(request, Query::File { request, user: own.user, range });
+            }
             Request::WatchPeople { since_ms } => {
                 self.feeds.directory = Some(DirectoryFeed { since_ms, scan: None });
                 self.out.push(Output::WatchPeople);
@@ -61,13 +69,28 @@ impl Session {
     }
 
     fn attribute_command(&mut self, own: Account, attribute: Attribute) -> SetAttribute {
-        let session = SessionRef { device: own.device, epoch: own.epoch };
-        let by = Requester::User { user: own.user, by: session };
+        let by = Requester::User { user: own.user, by: session_of(own) };
         SetAttribute { by, change: ChangeId(self.unique()), attribute }
     }
 
+    fn on_upload(&mut self, own: Account, part: UploadPart) {
+        let request = part.request;
+        if self.is_read_only {
+            return self.refuse(request, Refusal::Overloaded, self.waiting_for());
+        }
+        let query = Query::Upload { user: own.user, by: session_of(own), part: Box::new(part) };
+        self.request(request, query);
+    }
+
+    fn on_cancel_upload(&mut self, own: Account, upload: UploadId) {
+        if self.context.state.read(|r| r.state.uploaded(own.device, upload)).is_some() {
+            let cancel = FileCommand::Cancel { by: session_of(own), upload };
+            self.out.push(Output::Submit(Command::Files(cancel)));
+        }
+    }
+
     fn on_set_attribute(&mut self, own: Account, request: u32, attribute: Attribute, now: Instant) {
-        let is_known = self.context.state.read(|r| r.state.check_attributes_format());
+        let is_known = self.context.state.read(|r| r.state.check_safeguards_format());
         if let Err(refusal) = is_known.and_then(|()| attribute.check()) {
             return self.refuse(request, refusal, "");
         }
@@ -80,7 +103,7 @@ impl Session {
     /// Submitted once in a session. If it is lost, the next login repeats it.
     fn on_suggested_name(&mut self, own: Account, name: String) {
         let is_unnamed = self.context.state.read(|r| {
-            r.state.check_attributes_format().is_ok()
+            r.state.check_safeguards_format().is_ok()
                 && r.state.device(own.device).is_some_and(|known| name_of(known).is_empty())
         });
         let attribute = Attribute::DeviceName { device: own.device, name };
@@ -174,6 +197,10 @@ impl Session {
     fn notify(&mut self, notice: &Notice) {
         self.out.push(Output::Encoded(encode_notice(notice)));
     }
+}
+
+const fn session_of(own: Account) -> SessionRef {
+    SessionRef { device: own.device, epoch: own.epoch }
 }
 
 /// The name of a device, or else the label of its token.

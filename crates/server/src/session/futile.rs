@@ -66,7 +66,7 @@ async fn has_effect(
         Target::User(other) => state.read(|r| r.state.direct(user, other)),
     };
     let Some(id) = conversation else { return Ok(false) };
-    if state.read(|r| is_on_its_way(&r.state, id, message)) {
+    if state.read(|r| r.state.unplaced_in(message) == Some(id)) {
         return Ok(true);
     }
     let found = locator.find(history, message).await?;
@@ -77,15 +77,6 @@ async fn has_effect(
         // Its edits, or its copy in another cluster, may have outlived the message.
         _ => kind == KIND_DELETION && may_be_gone(&r.state, id, message),
     }))
-}
-
-/// Whether the message was accepted for this room of another cluster, and has no seq yet.
-fn is_on_its_way(state: &State, room: ConversationId, message: MessageId) -> bool {
-    let sent = state.sent(message.device, message.group);
-    sent.into_iter().flat_map(|sent| &sent.unplaced).any(|range| {
-        let numbers = range.first_number..range.first_number + range.count;
-        range.room == room && range.refusal.is_none() && numbers.contains(&message.number)
-    })
 }
 
 /// Whether retention, or the loss of all copies, may have taken the message from the conversation.

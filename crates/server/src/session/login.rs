@@ -13,6 +13,7 @@ use rustchat_chat::name::UserName;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::state::EDITS_FORMAT;
 use rustchat_wire::additions::{DETAILS, HAS_ADDITIONS};
+use rustchat_wire::files::HAS_FILES;
 use rustchat_wire::message::{
     ACCOUNTS, Challenge, ClientMsg, Credentials, Cursor, EDITS, HAS_EDITS, HAS_PRESENCE, HAS_ROOMS,
     HAS_SEARCH, HAS_TOKENS, Hello, IS_READ_ONLY, PRESENCE, PublicKey, Purpose, READ_ONLY, ROOMS,
@@ -161,8 +162,14 @@ impl Session {
         });
         let edits = if format >= EDITS_FORMAT { HAS_EDITS } else { 0 };
         let read_only = if self.is_read_only { IS_READ_ONLY } else { 0 };
-        let known =
-            HAS_ROOMS | HAS_SEARCH | HAS_PRESENCE | HAS_TOKENS | HAS_ADDITIONS | edits | read_only;
+        let known = HAS_ROOMS
+            | HAS_SEARCH
+            | HAS_PRESENCE
+            | HAS_TOKENS
+            | HAS_ADDITIONS
+            | HAS_FILES
+            | edits
+            | read_only;
         self.context.features | succession::features(cluster, &former) | known
     }
 

@@ -6,9 +6,10 @@ use super::rooms::RoomListRequest;
 use crate::placement::Destination;
 use crate::search::SearchOrder;
 use bytes::Bytes;
-use rustchat_chat::command::{Advance, Command};
+use rustchat_chat::command::{Advance, Command, SessionRef};
 use rustchat_chat::ids::{ConversationId, DeviceId, LogIndex, MessageId, Seq, UserId};
 use rustchat_chat::name::{FullName, UserName};
+use rustchat_wire::files::{FileRange, UploadPart};
 use rustchat_wire::message::{
     Challenge, ChangePassword, Fetch, OutcomeRun, ServerAddress, ServerMsg,
 };
@@ -114,6 +115,10 @@ pub(crate) enum Query {
         /// Seq of the first message that the user may read.
         first: Seq,
     },
+    /// Store a part of an upload. Answered with [`QueryResult::Request`].
+    Upload { user: UserId, by: SessionRef, part: Box<UploadPart> },
+    /// A part of a file. Answered with [`QueryResult::Request`].
+    File { request: u32, user: UserId, range: FileRange },
     /// A certificate for a device. Answered with [`QueryResult::Request`].
     Certify {
         /// The client's request number.
@@ -222,7 +227,7 @@ pub(crate) enum QueryResult {
     Outcomes(Result<Outcomes, Failure>),
     /// To `Futile`: those changes, in order.
     Futile(Result<Vec<Change>, Failure>),
-    /// To `History`, `Message`, `Certify`, `Lookup` and those about IRC: the encoded message.
+    /// To `History`, `Message`, `Certify`, `Lookup`, and those about IRC and files: the encoded message.
     Request(Bytes),
     /// To `History` and `Message`: no server that holds the messages answers.
     NoHolder { request: u32 },

@@ -5,6 +5,7 @@ use super::output::{Outcomes, Pushes};
 use super::passwords::PasswordChecks;
 use super::{Failure, PageRequest, PasswordChange, Query, QueryResult, Verified, pending_sends};
 use crate::federation::links::{self, Federation, LookupError};
+use crate::files::{Downloads, FileError, Uploads};
 use crate::gateway::GatewayAddress;
 use crate::handle::ServerHandle;
 use crate::history::{History, HistoryError};
@@ -14,7 +15,9 @@ use crate::state_reader::StateReader;
 use crate::status::{self, StatusReporter};
 use bytes::Bytes;
 use parking_lot::Mutex;
+use rustchat_chat::command::SessionRef;
 use rustchat_chat::event::Outcome;
+use rustchat_chat::files::Upload;
 use rustchat_chat::ids::{ConversationId, DeviceId, LogIndex, Seq, SeqRange, UserId};
 use rustchat_chat::limits;
 use rustchat_chat::message::Run;
@@ -22,6 +25,8 @@ use rustchat_chat::name::UserName;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::space::placeholders;
 use rustchat_chat::write::User;
+use rustchat_wire::additions::Notice;
+use rustchat_wire::files::UploadPart;
 use rustchat_wire::message::{ChangePassword, DeviceCertificate, Fetch, OutcomeRun, ServerMsg};
 use rustchat_wire::{client, proof, stored};
 use std::net::IpAddr;
@@ -42,6 +47,8 @@ pub(crate) struct Queries {
     pub reporter: Arc<StatusReporter>,
     pub federation: Arc<Federation>,
     pub irc_gateway: Option<GatewayAddress>,
+    pub uploads: Uploads,
+    pub downloads: Downloads,
 }
 
 /// Answers a query of the client at `peer`. With `with_changes`, requested messages are followed by
@@ -105,6 +112,16 @@ pub(crate) async fn answer(
             };
             requested(request, answer)
         }
+        // Both boxed, because they would enlarge every query of every session.
+        Query::Upload { user, by, part } => Box::pin(upload(&queries, user, by, *part)).await,
+        Query::File { request, user, range } => {
+            let answer = match Box::pin(queries.downloads.fetch(user, range)).await {
+                Ok(part) => Ok(client::encode_notice(&Notice::File { request, part })),
+                Err(FileError::Refused(why, text)) => Ok(refusal(request, why, &text)),
+                Err(FileError::History(error)) => Err(error),
+            };
+            requested(request, answer)
+        }
         Query::Rooms(list) => {
             if barrier(&queries.server).await.is_err() {
                 tracing::debug!("no majority has answered: the list of rooms may be outdated");
@@ -133,6 +150,15 @@ pub(crate) async fn answer(
             })
         }
     }
+}
+
+async fn upload(queries: &Queries, user: UserId, by: SessionRef, part: UploadPart) -> QueryResult {
+    let UploadPart { request, id, to, info, offset, data } = part;
+    let answer = match queries.uploads.put(user, Upload { by, id, to, info }, offset, data).await {
+        Ok(stored) => Notice::Uploaded { request, stored },
+        Err(refusal) => Notice::UploadRefused { request, refusal },
+    };
+    QueryResult::Request(client::encode_notice(&answer))
 }
 
 fn failed(error: HistoryError) -> Failure {

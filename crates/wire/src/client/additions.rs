@@ -1,7 +1,7 @@
 //! The frames of [`crate::additions`].
 
 use crate::additions::{ClientFrame, Details, IrcServer, Notice, Person, Request, ServerFrame};
-use crate::convert::with::{narrow, required};
+use crate::convert::with::{narrow, or_default, required};
 use crate::convert::{self, Convert, conversion};
 use crate::message::{ClientMsg, ServerMsg};
 use crate::pb::{client_frame, server_frame};
@@ -18,6 +18,9 @@ pub fn decode_client_frame(payload: Bytes) -> Result<ClientFrame, WireError> {
             | client_frame::Frame::WatchPeople(_)
             | client_frame::Frame::AskDeviceNames(_)
             | client_frame::Frame::AskIrcServers(_)
+            | client_frame::Frame::Upload(_)
+            | client_frame::Frame::CancelUpload(_)
+            | client_frame::Frame::FetchFile(_)
             | client_frame::Frame::SuggestDeviceName(_)),
         ) => ClientFrame::Added(Request::from_pb(added)?),
         _ => ClientFrame::Released { message: ClientMsg::from_pb(frame)?, with_changes },
@@ -32,6 +35,9 @@ pub fn decode_server_frame(payload: Bytes) -> Result<ServerFrame, WireError> {
             added @ (server_frame::Frame::Details(_)
             | server_frame::Frame::People(_)
             | server_frame::Frame::IrcServers(_)
+            | server_frame::Frame::Uploaded(_)
+            | server_frame::Frame::UploadRefused(_)
+            | server_frame::Frame::FetchedFile(_)
             | server_frame::Frame::DeviceNames(_)),
         ) => ServerFrame::Added(Notice::from_pb(added)?),
         _ => ServerFrame::Released(ServerMsg::from_pb(frame)?),
@@ -54,6 +60,9 @@ conversion!(enum Request = client_frame::Frame {
     DeviceNames { request } = AskDeviceNames(pb::AskDeviceNames),
     SuggestDeviceName(name) = SuggestDeviceName(pb::SuggestDeviceName),
     IrcServers { request } = AskIrcServers(pb::AskIrcServers),
+    Upload(part: _) = Upload,
+    CancelUpload(id: _) = CancelUpload(pb::CancelUpload),
+    File { request, range: required("range of a file") } = FetchFile(pb::FetchFile),
 } from_pb {
     _ => return Err(WireError::Unknown("client message")),
 });
@@ -62,7 +71,16 @@ conversion!(enum Notice = server_frame::Frame {
     People { people: _, complete_ms } = People(pb::People),
     DeviceNames { request, devices: _ } = DeviceNames(pb::DeviceNames),
     IrcServers { request, servers: _, unknown } = IrcServers(pb::IrcServers),
+    Uploaded { request, stored } = Uploaded(pb::Uploaded),
+    File { request, part: or_default } = FetchedFile(pb::FetchedFile),
+} to_pb {
+    Self::UploadRefused { request, refusal } => {
+        server_frame::Frame::UploadRefused(pb::UploadRefused { request: *request, ..refusal.to_pb() })
+    }
 } from_pb {
+    server_frame::Frame::UploadRefused(refused) => {
+        Self::UploadRefused { request: refused.request, refusal: Convert::from_pb(refused)? }
+    }
     _ => return Err(WireError::Unknown("server message")),
 });
 conversion!(struct Details = pb::Details {

@@ -59,6 +59,9 @@ conversion!(enum ClientMsg = Frame {
     | Frame::WatchPeople(_)
     | Frame::AskDeviceNames(_)
     | Frame::AskIrcServers(_)
+    | Frame::Upload(_)
+    | Frame::CancelUpload(_)
+    | Frame::FetchFile(_)
     | Frame::SuggestDeviceName(_) => return Err(WireError::Unknown("client message")),
 });
 

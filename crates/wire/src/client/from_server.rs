@@ -50,7 +50,10 @@ conversion!(enum ServerMsg = Frame {
     }
 } from_pb {
     Frame::IrcAccess(a) => Self::IrcAccess { request: a.request, access: IrcAccess::from_pb(a)? },
-    Frame::Details(_) | Frame::People(_) | Frame::DeviceNames(_) | Frame::IrcServers(_) => {
+    Frame::Details(_) | Frame::People(_) | Frame::DeviceNames(_) | Frame::IrcServers(_)
+    | Frame::Uploaded(_)
+    | Frame::UploadRefused(_)
+    | Frame::FetchedFile(_) => {
         return Err(WireError::Unknown("server message"));
     }
 });

@@ -164,6 +164,7 @@ fn peer_frame(rng: &mut StdRng) -> PeerFrame {
         report: random::some(rng, |rng| PeerReport {
             now_ms: rng.random::<u64>().max(1),
             disk_space: rng.random(),
+            file_space: random::some(rng, Rng::random),
         }),
     }
 }

@@ -2,6 +2,7 @@
 
 mod records;
 
+use super::files::{FilePart, FileRange};
 use super::message::Challenge;
 use super::presence::LinkPresence;
 use super::value_limits::{self, Bound};
@@ -35,6 +36,8 @@ pub enum LinkAsk {
     Relay(UserId),
     /// Asks which users are online.
     Presence,
+    /// Requests bytes of the file of an exported message.
+    File(FileRange),
 }
 
 /// Identifies the asking cluster.
@@ -92,6 +95,8 @@ pub enum LinkAnswer {
     Relayed,
     /// Answer to [`LinkAsk::Presence`].
     Presence(LinkPresence),
+    /// Answer to [`LinkAsk::File`].
+    File(FilePart),
     /// Refuses any request.
     Refused(LinkRefused),
 }
@@ -194,6 +199,7 @@ conversion!(enum LinkAsk = pb::link_ask::Ask {
     Resolve(name) = Resolve(pb::Resolve),
     Relay(user: _) = Relay(pb::Relay),
     Presence {} = Presence(pb::AskPresence),
+    File(range: _) = File,
 });
 conversion!(struct LinkHello = pb::LinkHello {
     min_version as min,
@@ -220,6 +226,7 @@ conversion!(enum LinkAnswer = pb::link_answer::Answer {
     Resolved { user: _, name } = Resolved(pb::Resolved),
     Relayed {} = Relayed(pb::Relayed),
     Presence(presence: _) = Presence,
+    File(part: _) = File,
     Refused(refused: _) = Refused,
 });
 conversion!(struct Exports = pb::Exports {

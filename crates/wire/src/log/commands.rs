@@ -21,6 +21,7 @@ conversion!(enum Command = Kind {
     SetPassword(set: _) = SetPassword,
     SetRegistration(registration: _) = SetRegistration(pb::SetRegistration),
     Invite(invitation: _) = Invite,
+    Files(command: _) = Files,
     Space(command: _) = Space,
     Shards(command: _) = Shards,
     Send(send: _) = Send,

@@ -2,6 +2,7 @@
 
 mod accounts;
 mod commands;
+mod files;
 mod rows;
 mod shards;
 mod space;

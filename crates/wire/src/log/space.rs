@@ -12,6 +12,7 @@ conversion!(struct Retention = pb::Retention { max_age_s, max_bytes });
 conversion!(struct ClusterSpace = pb::ClusterSpace {
     retention: unless_default,
     quota,
+    files: unless_default,
     bytes,
     removed,
     settings,
@@ -33,6 +34,7 @@ conversion!(struct SpaceCommand = pb::ChangeSpace (change: required("retention o
 conversion!(enum SpaceCommand = pb::change_space::Change {
     SetRetention { settings, room: _, retention: unless_default } = Retention(pb::SetRetention),
     SetQuota { settings, user: _, quota } = Quota(pb::SetQuota),
+    SetFileLimits { settings, limits: unless_default } = Files(pb::SetFileLimits),
     Adjust(adjustment: _) = Adjust,
 });
 conversion!(struct Adjustment = pb::Adjustment { version, histories: _, devices: _, recounted });

@@ -280,6 +280,8 @@ pub struct PeerReport {
     /// Its disk space: 1 if there is enough, 2 if only the reserve is left, 3 if that is nearly
     /// used up.
     pub disk_space: u32,
+    /// Bytes that it has left for files; `None`: no limit.
+    pub file_space: Option<u64>,
 }
 
 impl PeerHello {
@@ -348,6 +350,7 @@ impl PeerFrame {
             payload: self.payload,
             now_ms: self.report.map_or(0, |report| report.now_ms),
             room: self.report.map_or(0, |report| report.disk_space),
+            file_space: self.report.and_then(|report| report.file_space),
         })
     }
 
@@ -379,8 +382,11 @@ impl PeerFrame {
             more: frame.more,
             credit,
             payload: frame.payload,
-            report: (frame.now_ms != 0)
-                .then_some(PeerReport { now_ms: frame.now_ms, disk_space: frame.room }),
+            report: (frame.now_ms != 0).then_some(PeerReport {
+                now_ms: frame.now_ms,
+                disk_space: frame.room,
+                file_space: frame.file_space,
+            }),
         })
     }
 }
@@ -437,7 +443,11 @@ mod tests {
                 more: true,
                 credit: Some(Credit { lane: Lane::Snapshot, bytes: u32::MAX }),
                 payload: vec![1; limits::PEER_FRAGMENT].into(),
-                report: Some(PeerReport { now_ms: u64::MAX, disk_space: u32::MAX }),
+                report: Some(PeerReport {
+                    now_ms: u64::MAX,
+                    disk_space: u32::MAX,
+                    file_space: Some(u64::MAX),
+                }),
             };
             let payload = frame.clone().encode();
             assert!(payload.len() <= limits::FRAME_PEER);

@@ -1,6 +1,6 @@
 //! Random attributes, with their frames, commands and rows.
 
-use super::{conversation, device, list, rooms, seq, small, some, text, user};
+use super::{conversation, device, files, list, rooms, seq, small, some, text, user};
 use crate::additions::{Details, IrcServer, Notice, Person, Request};
 use rand::Rng;
 use rand::rngs::StdRng;
@@ -65,6 +65,9 @@ fn attribute(rng: &mut StdRng) -> Attribute {
 }
 
 pub(super) fn command(rng: &mut StdRng) -> Command {
+    if rng.random_bool(0.3) {
+        return Command::Files(files::command(rng));
+    }
     let change = rooms::change(rng);
     if rng.random_bool(0.2) {
         let deleted = list(rng, 0, seqs);
@@ -79,7 +82,8 @@ pub(super) fn command(rng: &mut StdRng) -> Command {
 }
 
 pub fn request(rng: &mut StdRng) -> Request {
-    match rng.random_range(0..6) {
+    match rng.random_range(0..9) {
+        6.. => files::request(rng),
         2 => Request::SuggestDeviceName(text(rng)),
         0 => Request::WatchPeople { since_ms: rng.random() },
         1 => Request::DeviceNames { request: small(rng) },
@@ -97,7 +101,8 @@ pub fn notice(rng: &mut StdRng) -> Notice {
         is_bot: rng.random(),
         is_disabled: rng.random(),
     };
-    match rng.random_range(0..4) {
+    match rng.random_range(0..7) {
+        4.. => files::notice(rng),
         3 => {
             let servers = list(rng, 0, irc_server);
             Notice::IrcServers { request: small(rng), servers, unknown: list(rng, 0, text) }

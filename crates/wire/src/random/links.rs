@@ -7,7 +7,8 @@ use rand::Rng;
 use rand::rngs::StdRng;
 
 pub fn link_ask(rng: &mut StdRng) -> LinkAsk {
-    match rng.random_range(0..5) {
+    match rng.random_range(0..6) {
+        5 => LinkAsk::File(super::files::range(rng)),
         0 => LinkAsk::Hello(LinkHello {
             min_version: small(rng),
             max_version: small(rng),
@@ -43,7 +44,8 @@ pub fn link_answer(rng: &mut StdRng) -> LinkAnswer {
         LinkReason::NoSuchUser,
         LinkReason::Malformed,
     ];
-    match rng.random_range(0..6) {
+    match rng.random_range(0..7) {
+        6 => LinkAnswer::File(super::files::part(rng)),
         0 => LinkAnswer::Hello { version: rng.random(), features: rng.random() },
         1 => LinkAnswer::Exports(Exports {
             generation: rng.random(),

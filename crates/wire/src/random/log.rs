@@ -320,7 +320,7 @@ pub fn write(rng: &mut StdRng) -> Write {
     let user = user(rng);
     let device = device(rng);
     let conversation = conversation(rng);
-    match rng.random_range(0..13) {
+    match rng.random_range(0..14) {
         0 => Write::Meta(meta(rng)),
         1 => Write::User(user_row(rng)),
         2 => Write::Device(device_row(rng)),
@@ -348,6 +348,7 @@ pub fn write(rng: &mut StdRng) -> Write {
         7 => Write::Link(link(rng)),
         9 => Write::Room(rooms::room(rng)),
         10 => Write::RoomMember(rooms::room_member(rng)),
+        12 => Write::Shelf(super::files::shelf(rng)),
         11 => Write::Shards(space::shard_map(rng)),
         8 => Write::Exports {
             link: rng.random_range(1..64),

@@ -3,6 +3,7 @@
 
 pub mod additions;
 mod client;
+mod files;
 mod links;
 mod log;
 mod parts;

@@ -1,6 +1,6 @@
 //! Random commands and fields of retention, quotas and the placement of the history.
 
-use super::{conversation, device, list, some, user};
+use super::{conversation, device, files, list, some, user};
 use rand::Rng;
 use rand::rngs::StdRng;
 use rustchat_chat::ids::Seq;
@@ -29,7 +29,18 @@ pub(super) fn of_cluster(rng: &mut StdRng) -> ClusterSpace {
     let [quota, bytes, removed, settings, version, deletions] = [(); 6].map(|()| amount(rng));
     let retention = retention(rng);
     let is_partial = rng.random();
-    ClusterSpace { retention, quota, bytes, removed, settings, version, deletions, is_partial }
+    let files = some(rng, files::limits).unwrap_or_default();
+    ClusterSpace {
+        retention,
+        quota,
+        files,
+        bytes,
+        removed,
+        settings,
+        version,
+        deletions,
+        is_partial,
+    }
 }
 
 pub(super) fn of_history(rng: &mut StdRng) -> HistorySpace {
@@ -52,7 +63,8 @@ pub(super) fn of_device(rng: &mut StdRng) -> DeviceSpace {
 
 pub(super) fn command(rng: &mut StdRng) -> SpaceCommand {
     let settings = amount(rng);
-    match rng.random_range(0..3) {
+    match rng.random_range(0..4) {
+        3 => SpaceCommand::SetFileLimits { settings, limits: files::limits(rng) },
         0 => {
             let room = some(rng, conversation);
             SpaceCommand::SetRetention { settings, room, retention: retention(rng) }

@@ -21,7 +21,7 @@ use rustchat_wire::additions::Request;
 impl Translator {
     /// `AWAY *` hides the connection. So does any text while the servers cannot store one.
     pub(super) fn on_away(&mut self, state: &State, text: &str) {
-        let can_store = state.check_attributes_format().is_ok();
+        let can_store = state.check_safeguards_format().is_ok();
         let text = one_line(text, limits::TOPIC_BYTES);
         self.people.is_hidden = text == "*" || (!can_store && !text.is_empty());
         self.subscribe();

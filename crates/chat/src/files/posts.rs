@@ -1,0 +1,139 @@
+//! Ties a file to its message, and ends it with that message.
+
+use super::{Shelf, StoredFile};
+use crate::changes::Changes;
+use crate::ids::{ConversationId, DeviceId, MessageId, Seq};
+use crate::limits;
+use crate::message::{Body, KIND_DELETION, Run};
+use crate::state::{SAFEGUARDS_FORMAT, State};
+use crate::write::Meta;
+use std::borrow::Cow;
+
+impl Meta {
+    /// Whether the body sends an upload. In earlier formats its kind has no meaning.
+    pub(crate) const fn is_upload(&self, body: &Body) -> bool {
+        body.kind == super::KIND_FILE && self.format >= SAFEGUARDS_FORMAT
+    }
+}
+
+impl State {
+    #[must_use]
+    pub fn shelf(&self, id: ConversationId) -> Option<&Shelf> {
+        self.shelves.rows.get(&id)
+    }
+
+    /// The file of a message, unless it has none or it has expired by the log's time. It says
+    /// nothing about who may read the message.
+    #[must_use]
+    pub fn file_of(&self, message: MessageId) -> Option<&Shelf> {
+        let shelf = self.shelf(*self.shelves.by_message.get(&message)?)?;
+        (!self.has_expired(shelf, self.meta.last_at_ms)).then_some(shelf)
+    }
+
+    /// The shelves whose files are to be removed at this time.
+    pub fn expired_files(&self, now_ms: u64) -> impl Iterator<Item = ConversationId> {
+        let rows = self.shelves.rows.values();
+        rows.filter(move |shelf| self.has_expired(shelf, now_ms)).map(|shelf| shelf.id)
+    }
+
+    fn has_expired(&self, shelf: &Shelf, now_ms: u64) -> bool {
+        let Some(file) = &shelf.file else { return false };
+        let age_s = now_ms.saturating_sub(file.at_ms) / 1000;
+        let max_age_s = self.meta.space.files.max_age_s;
+        match file.message {
+            None => age_s >= limits::UPLOAD_TIME.as_secs(),
+            Some(_) if max_age_s > 0 && age_s >= max_age_s => true,
+            // It was refused, unless another cluster has yet to place it.
+            Some(message) if file.seq == Seq::ZERO => self.unplaced_in(message).is_none(),
+            Some(_) => file.seq <= self.removed_upto(file.conversation),
+        }
+    }
+
+    pub(super) fn expire_files(&mut self, changes: &mut Changes, shelves: &[ConversationId]) {
+        for id in shelves {
+            if self.shelf(*id).is_some_and(|shelf| self.has_expired(shelf, self.meta.last_at_ms)) {
+                self.edit_shelf(changes, *id, Shelf::clear);
+            }
+        }
+    }
+
+    /// The shelf and the text for a body that sends a complete upload of this device.
+    pub(crate) fn sent_file(
+        &self,
+        device: DeviceId,
+        body: &Body,
+    ) -> Option<(ConversationId, Body)> {
+        let (upload, caption) = body.upload()?;
+        let shelf = self.shelves.upload(device, upload)?;
+        let file = shelf.file.as_ref().filter(|file| file.info.size == shelf.stored())?;
+        let text = file.info.text_with(&String::from_utf8_lossy(&caption.data));
+        Some((shelf.id, Body { data: text.into(), ..caption }))
+    }
+
+    /// Gives complete uploads the IDs of the new bodies that send them, and returns the bodies with
+    /// texts in their place.
+    pub(crate) fn attach_files<'a>(
+        &mut self,
+        changes: &mut Changes,
+        device: DeviceId,
+        first_number: u64,
+        bodies: &'a [Body],
+    ) -> Cow<'a, [Body]> {
+        let mut texts = Cow::Borrowed(bodies);
+        for ((at, body), number) in bodies.iter().enumerate().zip(first_number..) {
+            let Some((id, text)) = self.sent_file(device, body) else { continue };
+            let message = MessageId { origin: self.meta.cluster, device, group: 0, number };
+            // An earlier body with this number got no outcome.
+            self.remove_file_of(changes, message, ConversationId::default());
+            let at_ms = self.meta.last_at_ms;
+            self.edit_file(changes, id, |file| {
+                file.message = Some(message);
+                file.at_ms = at_ms;
+            });
+            texts.to_mut()[at] = text;
+        }
+        texts
+    }
+
+    /// Follows new messages: files get the seqs of theirs, and go with those that are deleted.
+    pub(crate) fn follow_files(&mut self, changes: &mut Changes, run: &Run) {
+        if self.shelves.by_message.is_empty() {
+            return;
+        }
+        for ((seq, body), offset) in run.messages().zip(0..) {
+            let own = run.id(offset);
+            if let Some(id) = self.shelves.by_message.get(&own).copied() {
+                self.edit_file(changes, id, |file| {
+                    file.conversation = run.conversation;
+                    file.seq = seq;
+                });
+            }
+            // The owner of a room may have deleted a message before it comes back.
+            let deleted = match body.kind {
+                KIND_DELETION => body.refers_to,
+                _ => body.is_deleted().then_some(own),
+            };
+            if let Some(message) = deleted {
+                self.remove_file_of(changes, message, run.conversation);
+            }
+        }
+    }
+
+    /// Removes the file of a message, if that is in this conversation.
+    fn remove_file_of(&mut self, changes: &mut Changes, message: MessageId, id: ConversationId) {
+        let shelf = self.shelves.by_message.get(&message).and_then(|shelf| self.shelf(*shelf));
+        let is_there = |shelf: &&Shelf| shelf.file.iter().any(|file| file.conversation == id);
+        if let Some(shelf) = shelf.filter(is_there).map(|shelf| shelf.id) {
+            self.edit_shelf(changes, shelf, Shelf::clear);
+        }
+    }
+
+    fn edit_file(
+        &mut self,
+        changes: &mut Changes,
+        id: ConversationId,
+        edit: impl Fn(&mut StoredFile),
+    ) {
+        self.edit_shelf(changes, id, |shelf| shelf.file.iter_mut().for_each(|file| edit(file)));
+    }
+}

@@ -1,0 +1,136 @@
+//! Puts files into the log. One task submits the parts of all uploads in turn, a chunk at a time
+//! and at a limited rate, so a text never waits for more than a chunk of this server.
+
+use crate::handle::ServerHandle;
+use crate::shares::Shares;
+use bytes::Bytes;
+use rustchat_chat::command::Command;
+use rustchat_chat::files::{FileCommand, FileRefusal, Upload};
+use rustchat_chat::ids::UserId;
+use rustchat_chat::limits::{FILE_CHUNK, FILE_PART};
+use rustchat_chat::refusal::Refusal;
+use rustchat_chat::state::State;
+use rustchat_wire::log;
+use std::time::Duration;
+use tokio::sync::{mpsc, oneshot};
+use tokio::time::{Instant, sleep_until};
+
+/// Parts that may wait: 16 MiB.
+const WAITING: usize = 64;
+/// Those among them that are one user's.
+const USER_WAITING: usize = WAITING / 2;
+/// How long a command may take. Its sender then learns how far the upload is, and continues there.
+const COMMIT_TIME: Duration = Duration::from_secs(3);
+/// A byte is in the log and in the history, until the log is purged.
+const COPIES_ON_DISK: u64 = 2;
+/// Nothing is known: ask again.
+const NOT_NOW: FileRefusal = FileRefusal::Other(Refusal::Overloaded);
+
+struct Part {
+    upload: Upload,
+    offset: u64,
+    data: Bytes,
+    done: oneshot::Sender<()>,
+}
+
+/// Cheap to clone.
+#[derive(Clone)]
+pub(crate) struct Uploads {
+    server: ServerHandle,
+    parts: mpsc::Sender<Part>,
+    shares: Shares,
+}
+
+impl Uploads {
+    /// Also returns the task, which runs until the server stops. `rate` is in bytes per second.
+    pub(crate) fn start(server: ServerHandle, rate: u64) -> (Self, impl Future<Output = ()>) {
+        let (parts, queue) = mpsc::channel(WAITING);
+        let uploads = Self { server: server.clone(), parts, shares: Shares::default() };
+        let task = async move {
+            server.stop.run_until_cancelled(submit_parts(&server, queue, rate)).await;
+        };
+        (uploads, task)
+    }
+
+    /// Stores bytes of a user's upload, if they are its next ones, and else only begins it. Returns
+    /// how many a majority has. [`Refusal::Overloaded`] is temporary.
+    pub(crate) async fn put(
+        &self,
+        user: UserId,
+        upload: Upload,
+        offset: u64,
+        data: Bytes,
+    ) -> Result<u64, FileRefusal> {
+        if data.is_empty() || self.outcome(&upload) != Some(Ok(offset)) {
+            return self.begin(upload).await;
+        }
+        let length = data.len() as u64;
+        let left = upload.info.size - offset;
+        if length > FILE_PART.min(left) || (length < left && !length.is_multiple_of(FILE_CHUNK)) {
+            return Err(Refusal::Protocol.into());
+        }
+        if self.server.node.file_space() == 0 {
+            return Err(FileRefusal::NoDiskSpace);
+        }
+        let _share = self.shares.take_one(user, USER_WAITING).ok_or(NOT_NOW)?;
+        let (done, waiting) = oneshot::channel();
+        let part = Part { upload: upload.clone(), offset, data, done };
+        self.parts.try_send(part).map_err(|_| NOT_NOW)?;
+        waiting.await.map_err(|_| NOT_NOW)?;
+        self.outcome(&upload).filter(|stored| *stored != Ok(offset)).unwrap_or(Err(NOT_NOW))
+    }
+
+    fn outcome(&self, upload: &Upload) -> Option<Result<u64, FileRefusal>> {
+        self.server.state.read(|r| r.state.upload_outcome(upload))
+    }
+
+    async fn begin(&self, upload: Upload) -> Result<u64, FileRefusal> {
+        // The upload may have got further on another server.
+        self.server.node.read_barrier().await.map_err(|_| NOT_NOW)?;
+        if let Some(outcome) = self.outcome(&upload) {
+            return outcome;
+        }
+        let awaited = self.server.state.read(|r| r.state.awaited_file_bytes());
+        if awaited + COPIES_ON_DISK * upload.info.size > self.server.node.file_space() {
+            return Err(FileRefusal::NoDiskSpace);
+        }
+        let begin = [Command::Files(FileCommand::Begin(upload.clone()))];
+        let outcome = |state: &State| state.upload_outcome(&upload);
+        self.server.propose_until(&begin, COMMIT_TIME, outcome).await.unwrap_or(Err(NOT_NOW))
+    }
+}
+
+async fn submit_parts(server: &ServerHandle, mut queue: mpsc::Receiver<Part>, rate: u64) {
+    let mut due_at = Instant::now();
+    while let Some(part) = queue.recv().await {
+        let is_next = server.state.read(|r| r.state.upload_outcome(&part.upload));
+        if is_next == Some(Ok(part.offset)) && !part.done.is_closed() {
+            due_at = due_at.max(Instant::now());
+            submit_part(server, &part, &mut due_at, rate).await;
+        }
+        // Its session may have ended.
+        part.done.send(()).unwrap_or_default();
+    }
+}
+
+/// Returns once the chunks are applied, or may be lost.
+async fn submit_part(server: &ServerHandle, part: &Part, due_at: &mut Instant, rate: u64) {
+    let Part { upload, data, .. } = part;
+    let cluster = server.cluster_state();
+    let mut offset = part.offset;
+    for chunk in data.chunks(FILE_CHUNK as usize) {
+        sleep_until(*due_at).await;
+        *due_at += Duration::from_secs_f64(chunk.len() as f64 / rate.max(1) as f64);
+        let data = data.slice_ref(chunk);
+        let command = FileCommand::Chunk { by: upload.by, upload: upload.id, offset, data };
+        if server.node.submit(log::encode_command(&Command::Files(command)), 1).is_err() {
+            break;
+        }
+        offset += chunk.len() as u64;
+    }
+    let is_over = |state: &State| {
+        let is_short = matches!(state.upload_outcome(upload), Some(Ok(stored)) if stored < offset);
+        (!is_short || server.cluster_state().term != cluster.term).then_some(())
+    };
+    server.propose_until(&[], COMMIT_TIME, is_over).await;
+}

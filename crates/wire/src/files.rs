@@ -1,0 +1,107 @@
+//! Files in the protocols for clients and other clusters.
+
+use crate::convert::with::{fixed, required};
+use crate::convert::{Convert, conversion};
+use crate::{WireError, pb};
+use bytes::Bytes;
+use rustchat_chat::command::Target;
+use rustchat_chat::files::{FileInfo, FileRefusal, UploadId};
+use rustchat_chat::ids::MessageId;
+use rustchat_chat::refusal::Refusal;
+
+/// Feature bit of a welcome: the server supports the requests about files.
+pub const HAS_FILES: u64 = 1024;
+
+/// The next bytes of an upload; none, to begin it or to learn how far it is.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct UploadPart {
+    pub request: u32,
+    pub id: UploadId,
+    pub to: Target,
+    pub info: FileInfo,
+    pub offset: u64,
+    /// Whole chunks, or the rest of the file; at most `limits::FILE_PART`.
+    pub data: Bytes,
+}
+
+/// Requested bytes of a message's file.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct FileRange {
+    pub message: MessageId,
+    /// A multiple of `limits::FILE_CHUNK`.
+    pub offset: u64,
+    /// 0: only the description. At most `limits::FILE_PART` are returned.
+    pub length: u32,
+}
+
+/// The answer to a [`FileRange`].
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct FilePart {
+    /// `None` if the message has no file, or no longer.
+    pub info: Option<FileInfo>,
+    /// Whole chunks, or the rest of the file; may be fewer than requested.
+    pub data: Bytes,
+}
+
+conversion!(newtype UploadId = Bytes: fixed("upload id"));
+conversion!(enum Target = pb::upload::To {
+    Conversation(id: _) = Conversation,
+    User(id: _) = User,
+});
+conversion!(struct UploadPart = pb::Upload {
+    request,
+    id: _,
+    to: required("target"),
+    info: required("file"),
+    offset,
+    data,
+});
+conversion!(struct FileRange = pb::FileRange { message: required("message id"), offset, length });
+conversion!(struct FilePart = pb::FilePart { info: _, data });
+
+// Not by the macro, since the type may get further fields.
+impl Convert<pb::FileInfo> for FileInfo {
+    fn to_pb(&self) -> pb::FileInfo {
+        let Self { size, width, height, .. } = *self;
+        let sha256 = fixed::to_pb(&self.sha256);
+        pb::FileInfo { name: self.name.clone(), size, sha256, width, height }
+    }
+
+    fn from_pb(file: pb::FileInfo) -> Result<Self, WireError> {
+        let mut info = Self::default();
+        info.name = file.name;
+        info.size = file.size;
+        info.sha256 = fixed::from_pb(file.sha256, "hash")?;
+        info.width = file.width;
+        info.height = file.height;
+        Ok(info)
+    }
+}
+
+impl Convert<pb::UploadRefused> for FileRefusal {
+    fn to_pb(&self) -> pb::UploadRefused {
+        let (code, limit) = match *self {
+            Self::Other(refusal) => (refusal.code(), 0),
+            Self::TooLarge { limit } => (102, limit),
+            Self::ClusterFull { limit } => (103, limit),
+            Self::TooMany => (104, 0),
+            Self::OverQuota { limit } => (105, limit),
+            Self::NoDiskSpace => (106, 0),
+            _ => (101, 0),
+        };
+        pb::UploadRefused { request: 0, code, limit, text: self.to_string() }
+    }
+
+    fn from_pb(refused: pb::UploadRefused) -> Result<Self, WireError> {
+        let limit = refused.limit;
+        Ok(match refused.code {
+            101 => Self::Invalid,
+            102 => Self::TooLarge { limit },
+            103 => Self::ClusterFull { limit },
+            104 => Self::TooMany,
+            105 => Self::OverQuota { limit },
+            106 => Self::NoDiskSpace,
+            code => Self::Other(Refusal::from_pb(code)?),
+        })
+    }
+}
