@@ -193,6 +193,16 @@ groups:
           summary: "the history of {{ $labels.job }} stays above its limit"
           action: "rustchat retention shows the limits"
 
+      - alert: RustchatFilesNearlyFull
+        expr: >
+          max by (job) (rustchat_files_bytes)
+          > 0.9 * max by (job) (rustchat_files_max_bytes > 0)
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.job }} will soon refuse files"
+          action: "rustchat retention set --files-age removes old ones; --files-size raises the limit"
+
       - alert: RustchatQuotaNearlyUsed
         expr: max by (job) (rustchat_quota_users_near_limit) > 0
         for: 15m

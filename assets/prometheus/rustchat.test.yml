@@ -371,6 +371,24 @@ tests:
         action: "rustchat retention shows the limits"
 - interval: 1m
   input_series:
+  - series: rustchat_files_bytes{job="rustchat",instance="n1"}
+    values: 900x20 901x40
+  - series: rustchat_files_max_bytes{job="rustchat",instance="n1"}
+    values: 1000x60
+  alert_rule_test:
+  - eval_time: 30m
+    alertname: RustchatFilesNearlyFull
+  - eval_time: 40m
+    alertname: RustchatFilesNearlyFull
+    exp_alerts:
+    - exp_labels:
+        job: rustchat
+        severity: warning
+      exp_annotations:
+        summary: "rustchat will soon refuse files"
+        action: "rustchat retention set --files-age removes old ones; --files-size raises the limit"
+- interval: 1m
+  input_series:
   - series: rustchat_quota_users_near_limit{job="rustchat",instance="n1"}
     values: 0x20 1x40
   alert_rule_test:

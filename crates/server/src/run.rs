@@ -531,7 +531,8 @@ impl Supervisor {
             ));
         }
         if let Some(listener) = self.gateways.hooks.clone() {
-            tasks.spawn(hooks::accept(server.clone(), Arc::clone(&audit), listener, tasks.clone()));
+            let audit = Arc::clone(&audit);
+            tasks.spawn(hooks::accept(server.clone(), audit, uploads, listener, tasks.clone()));
         }
         tasks.spawn(links::pull_all(Arc::clone(&federation), tasks.clone()));
         tasks.spawn(watchers::marks(server.clone(), markers));

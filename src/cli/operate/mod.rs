@@ -6,6 +6,7 @@ pub(super) mod args;
 pub(super) mod audit;
 pub(super) mod codes;
 pub(super) mod error;
+mod exported_files;
 pub(super) mod hooks;
 pub(super) mod http;
 pub(super) mod invitations;

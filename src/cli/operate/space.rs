@@ -42,7 +42,7 @@ struct RoomsListArgs {
 enum RetentionCommand {
     /// List the limits, and the largest rooms with their sizes
     List(RoomsListArgs),
-    /// Set how long messages are kept, and how many; a limit that is left out stays
+    /// Set how long messages and files are kept, and how many; a limit that is left out stays
     #[command(group = ArgGroup::new("limit").required(true).multiple(true))]
     Set {
         /// The room to set it for [default: the cluster]
@@ -54,7 +54,16 @@ enum RetentionCommand {
         /// Remove the oldest messages beyond this size: 1TB, 2GiB, 500MB, or none
         #[arg(long, group = "limit", value_parser = parse_size)]
         size: Option<Limit>,
-        /// Confirm that existing messages beyond the limit are removed, and an age below a day
+        /// Refuse a larger file: up to 1GiB, or default for 25MiB
+        #[arg(long, group = "limit", value_name = "SIZE", value_parser = parse_size)]
+        file_size: Option<Limit>,
+        /// Refuse files once all together have this size: 50GiB, none, or default for 5GiB
+        #[arg(long, group = "limit", value_name = "SIZE", value_parser = parse_size)]
+        files_size: Option<Limit>,
+        /// Remove older files, and keep their messages: 30d, or forever
+        #[arg(long, group = "limit", value_name = "AGE", value_parser = parse_age)]
+        files_age: Option<Limit>,
+        /// Confirm that messages or files beyond the limit are removed, and an age below a day
         #[arg(long)]
         yes: bool,
         #[command(flatten)]
@@ -89,7 +98,7 @@ struct UsersListArgs {
 enum QuotaCommand {
     /// List the quotas, and the users whose messages take the most space
     List(UsersListArgs),
-    /// Set how much space a user's messages may take
+    /// Set how much space a user's messages and files may take
     Set {
         /// 100MiB, 1GB, none, or default for the quota of all users
         #[arg(value_parser = parse_size)]
@@ -128,12 +137,23 @@ pub(in crate::cli) async fn retention(args: &RetentionArgs) -> Outcome {
         RetentionCommand::List(RoomsListArgs { room, call }) => {
             show(RETENTION, room.as_ref().map(RoomName::as_str), call, room_table).await
         }
-        RetentionCommand::Set { room, age, size, yes, call } => {
-            if !yes && let Some(Limit::Number(age_s)) = age {
-                confirm_short_age(room.as_ref(), age_s.get()).await?;
+        RetentionCommand::Set { room, age, size, file_size, files_size, files_age, yes, call } => {
+            let messages = room.as_ref().map(|room| format!("Messages in {room}"));
+            let ages = [(messages.as_deref().unwrap_or("Messages"), age), ("Files", files_age)];
+            for (what, age) in ages {
+                if !yes && let Some(Limit::Number(age_s)) = age {
+                    confirm_short_age(what, age_s.get()).await?;
+                }
             }
-            let room = room.as_ref().map(|room| room.as_str().to_owned());
-            let request = RetentionRequest { room, max_age_s: *age, max_bytes: *size, yes: *yes };
+            let request = RetentionRequest {
+                room: room.as_ref().map(|room| room.as_str().to_owned()),
+                max_age_s: *age,
+                max_bytes: *size,
+                file_bytes: *file_size,
+                files_max_bytes: *files_size,
+                files_max_age_s: *files_age,
+                yes: *yes,
+            };
             execute(call, RETENTION, &request).await
         }
         RetentionCommand::Scrub { call } => {
@@ -146,13 +166,12 @@ pub(in crate::cli) async fn retention(args: &RetentionArgs) -> Outcome {
 }
 
 /// Asks on a terminal before an age below a day is set: `6m` may have been meant as months.
-async fn confirm_short_age(room: Option<&RoomName>, age_s: u64) -> Result<(), Failure> {
+async fn confirm_short_age(what: &str, age_s: u64) -> Result<(), Failure> {
     if age_s >= DAY_S || !(io::stdin().is_terminal() && io::stderr().is_terminal()) {
         return Ok(());
     }
-    let messages = room.map_or_else(|| "Messages".to_owned(), |room| format!("Messages in {room}"));
     let question =
-        format!("{messages} will be removed permanently after {}. Continue? [y/N] ", age(age_s));
+        format!("{what} will be removed permanently after {}. Continue? [y/N] ", age(age_s));
     if confirm(question).await? {
         return Ok(());
     }
@@ -180,12 +199,15 @@ async fn show<T: Entry>(
 ) -> Outcome {
     let request = Request::get(path, &UsageQuery { name: only.map(str::to_owned) });
     let answer = ask::<Usage<T>>(&args.admin, &request).await?;
-    let Usage { entries, left_out, .. } = &answer.fields;
+    let Usage { entries, left_out, files, .. } = &answer.fields;
     let mut lines = vec![answer.text.clone()];
     if !entries.0.is_empty() {
         lines.extend(table(&entries.0));
     }
     lines.extend((*left_out > 0).then(|| format!("and {left_out} smaller ones")));
+    if let Some(files) = files.as_ref().filter(|files| path == RETENTION && files.count > 0) {
+        lines.push(format!("files: {} with {}; {}", files.count, size(files.bytes), files.rule()));
+    }
     print(args.json, &answer, &lines.join("\n"))
 }
 

@@ -99,7 +99,13 @@ pub enum UserCommand {
         role: Switch,
     },
     /// Print a user's account, devices, conversations and messages, one JSON object per line
-    Export(NamedArgs),
+    Export {
+        #[command(flatten)]
+        who: NamedArgs,
+        /// Also write the files of these messages, each as DIR/MESSAGE-ID/NAME
+        #[arg(long, value_name = "DIR")]
+        files: Option<PathBuf>,
+    },
 }
 
 #[derive(Clone, Debug, Args)]

@@ -4,11 +4,11 @@ use super::api::{ask, pages};
 use super::args::CallArgs;
 use super::codes::new_code;
 use super::confirmation::confirm_by_typing;
-use super::new_users;
 use super::print::{print, print_list, print_secret};
 use super::room_args::Switch;
 use super::user_args::{NamedArgs, UserCommand};
 use super::user_tables::{LONG_ABSENCE, absence, account, device_table, user_table};
+use super::{exported_files, new_users};
 use crate::cli::connect::password_from;
 use crate::cli::json::print_json_line;
 use crate::cli::outcome::{End, Failure, Outcome};
@@ -60,7 +60,7 @@ pub(in crate::cli) async fn user(command: &UserCommand) -> Outcome {
             let if_empty = "this user has no devices";
             return print_list(who.call.json, &devices(who).await?, device_table, if_empty);
         }
-        UserCommand::Export(who) => return export(who).await,
+        UserCommand::Export { who, files } => return export(who, files.as_deref()).await,
         UserCommand::Delete { who, messages, yes } => return delete(who, *messages, *yes).await,
         UserCommand::ResetPassword { who, new_password_file, keep_devices } => {
             return reset_password(who, new_password_file.as_deref(), *keep_devices).await;
@@ -105,7 +105,7 @@ async fn show(who: &NamedArgs) -> Outcome {
     print(who.call.json, &Account { user, rooms }, &text)
 }
 
-async fn export(who: &NamedArgs) -> Outcome {
+async fn export(who: &NamedArgs, files: Option<&Path>) -> Outcome {
     print_export("user", &[description(who).await?])?;
     print_export("device", &devices(who).await?.0)?;
     print_export("conversation", &conversations(who).await?.0)?;
@@ -115,6 +115,11 @@ async fn export(who: &NamedArgs) -> Outcome {
         let Exported { page, incomplete } = send(who, Order::Export { after }).await?.fields;
         is_incomplete |= incomplete;
         print_export("message", &page.entries.0)?;
+        if let Some(directory) = files {
+            for message in &page.entries.0 {
+                exported_files::save(who, message, directory).await?;
+            }
+        }
         let Some(next) = page.next else { break };
         after = Some(next);
     }
@@ -194,7 +199,10 @@ async fn conversations(who: &NamedArgs) -> Result<List<ConversationEntry>, Failu
     pages(&who.call.admin, |after| Request::get(USERS, &query(after))).await
 }
 
-async fn send<T: DeserializeOwned>(who: &NamedArgs, order: Order) -> Result<Answer<T>, Failure> {
+pub(super) async fn send<T: DeserializeOwned>(
+    who: &NamedArgs,
+    order: Order,
+) -> Result<Answer<T>, Failure> {
     let request = UserRequest { user: who.name.to_string(), order };
     ask(&who.call.admin, &Request::post(USERS, &request)).await
 }

@@ -1,6 +1,7 @@
 //! User administration, tokens and hooks.
 
 mod additions;
+mod files;
 mod room_deletion;
 
 use super::{founded, loaded};

@@ -1,21 +1,22 @@
 //! Unpacks a body that is compressed with gzip.
 
 use super::hashing::{combine, hash};
-use super::request::{KEPT_BYTES, Request, Unreadable};
+use super::request::{Request, Unreadable, kept_bytes};
 use flate2::bufread::MultiGzDecoder;
 use std::io::{ErrorKind, Read};
 
 /// No text begins with these bytes, so a body needs no header that declares it.
 const MAGIC: [u8; 3] = [0x1f, 0x8b, 8];
 
-/// Returns the request with its body unpacked. It stops after [`KEPT_BYTES`], because a small body
+/// Returns the request with its body unpacked. It stops after [`kept_bytes`], because a small body
 /// can hold gigabytes.
 pub fn unpack(request: Request, is_declared: bool) -> Result<Request, Unreadable> {
     if !request.body.starts_with(&MAGIC) {
         return if is_declared { Err(Unreadable::InvalidGzip) } else { Ok(request) };
     }
+    let kept = kept_bytes(request.file_bytes);
     let mut body = Vec::new();
-    let mut decoder = MultiGzDecoder::new(&request.body[..]).take(KEPT_BYTES as u64 + 1);
+    let mut decoder = MultiGzDecoder::new(&request.body[..]).take(kept as u64 + 1);
     match decoder.read_to_end(&mut body) {
         Ok(_) => {}
         Err(error) if error.kind() == ErrorKind::UnexpectedEof && request.dropped > 0 => {}
@@ -24,7 +25,7 @@ pub fn unpack(request: Request, is_declared: bool) -> Result<Request, Unreadable
     if body.starts_with(&MAGIC) {
         return Err(Unreadable::InvalidGzip);
     }
-    let is_partly_unpacked = body.len() > KEPT_BYTES || request.dropped > 0;
+    let is_partly_unpacked = body.len() > kept || request.dropped > 0;
     if !is_partly_unpacked {
         return Ok(Request { body, ..request });
     }

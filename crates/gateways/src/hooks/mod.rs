@@ -25,9 +25,10 @@ mod value;
 mod tests;
 
 pub use hashing::hash;
-pub use request::{KEPT_BYTES, Key, Post, Request, Unreadable};
+pub use request::{Key, LongText, Post, Request, Unreadable, kept_bytes};
 
 use hashing::combine;
+use request::PARSED_BYTES;
 use rustchat_chat::limits;
 use texts::join;
 use value::{Parser, Value};
@@ -45,26 +46,30 @@ pub fn read(request: &Request) -> Result<Post, Unreadable> {
         .ok_or(Unreadable::UnknownCharset)?;
     let body = charset::decode(&request.body, charset);
     // The content type does not decide: `curl -d` declares every body a form without encoding it.
-    let json = Parser::new().body(body.strip_prefix("payload=").unwrap_or(&body));
-    let (text, key) = match json.or_else(|| form::read(request, charset)) {
+    let parse = || {
+        let json = Parser::new().body(body.strip_prefix("payload=").unwrap_or(&body));
+        json.or_else(|| form::read(request, charset))
+    };
+    let (text, key) = match (request.body.len() <= PARSED_BYTES).then(parse).flatten() {
         Some(document) => read_document(&document, request),
         None => {
             let key = Key::Content(hash([&request.body[..], charset.name().as_bytes()]));
             (join([&request.event, &body], "\n"), key)
         }
     };
-    let parts = split::into_entry(text.replace("\r\n", "\n").trim_matches('\n'), request);
-    if parts.is_empty() {
+    drop(body);
+    let text = text.replace("\r\n", "\n");
+    let (texts, long_text) = split::into_entry(text.trim_matches('\n'), request);
+    if texts.is_empty() {
         return Err(Unreadable::NoText);
     }
-    let texts = parts.iter().map(|part| secret::redact(part, &request.token)).collect();
     let key = match key {
         Key::Content(content) => {
             Key::Content(combine([content, request.unshown, hash([&request.event])]))
         }
         other => other,
     };
-    Ok(Post { texts, key })
+    Ok(Post { texts, long_text, key })
 }
 
 /// The text of a known sender or format, with the fields that it has left over.

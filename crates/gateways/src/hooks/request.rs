@@ -1,7 +1,13 @@
 //! A webhook request, and what is read from it.
 
-/// Bytes of a body that are kept: a group of several thousand alerts. The rest is only hashed.
-pub const KEPT_BYTES: usize = 4 * 1024 * 1024;
+/// A longer body is shown as it is. Enough for a group of several thousand alerts.
+pub(super) const PARSED_BYTES: usize = 4 * 1024 * 1024;
+
+/// Bytes of a body that are kept; see [`Request::file_bytes`]. The rest is only hashed.
+#[must_use]
+pub fn kept_bytes(file_bytes: usize) -> usize {
+    PARSED_BYTES.max(file_bytes)
+}
 
 /// What matters of an HTTP request.
 #[derive(Default)]
@@ -10,6 +16,8 @@ pub struct Request {
     pub body: Vec<u8>,
     /// Bytes of the body that were dropped.
     pub dropped: usize,
+    /// The largest file that a text may become; 0: none.
+    pub file_bytes: usize,
     /// The body is the beginning of a compressed one, whose length is unknown.
     pub is_partly_unpacked: bool,
     /// A hash of the query and of the body's missing part, which are not shown.
@@ -28,7 +36,17 @@ pub struct Request {
 pub struct Post {
     /// At least one. Each fits into a message, and all fit into one log entry.
     pub texts: Vec<String>,
+    /// Set if the text does not fit into `texts`, and should be posted instead of them.
+    pub long_text: Option<LongText>,
     pub key: Key,
+}
+
+/// A text as a file.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct LongText {
+    /// Its beginning, and a note if even the file lacks its end.
+    pub caption: String,
+    pub content: String,
 }
 
 /// The deduplication key, which is the same for all copies of a request. It is computed from the

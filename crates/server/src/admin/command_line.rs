@@ -117,10 +117,15 @@ fn of_post(uri: &Uri, body: &[u8]) -> Option<Line> {
             Line::new("registration").word(read::<PolicyRequest>(body)?.registration.word())
         }
         api::RETENTION => {
-            let RetentionRequest { room, max_age_s, max_bytes, yes } = read(body)?;
-            let line = Line::new("retention set").option("--room", room);
-            let line = line.option("--age", max_age_s.map(age));
-            line.option("--size", max_bytes.map(size)).flag("--yes", yes)
+            let request: RetentionRequest = read(body)?;
+            Line::new("retention set")
+                .option("--room", request.room)
+                .option("--age", request.max_age_s.map(age))
+                .option("--size", request.max_bytes.map(size))
+                .option("--file-size", request.file_bytes.map(size))
+                .option("--files-size", request.files_max_bytes.map(size))
+                .option("--files-age", request.files_max_age_s.map(age))
+                .flag("--yes", request.yes)
         }
         api::REVOKE_INVITATION => {
             let RevokeRequest { id } = read(body)?;
@@ -198,7 +203,7 @@ fn of_user(UserRequest { user, order }: UserRequest) -> Line {
         Order::RevokeAll {} => line("revoke").word("--all"),
         Order::Operator { on } => line("operator").word(on_or_off(on)),
         Order::Erase { .. } => line("delete").word("--messages"),
-        Order::Export { .. } => line("export"),
+        Order::Export { .. } | Order::ExportFile { .. } => line("export"),
     }
 }
 

@@ -1,6 +1,7 @@
 //! The server's metrics for Prometheus. Most are taken from the node's status at each scrape;
 //! durations are recorded as they occur.
 
+use super::file_limits;
 use super::state::AdminState;
 use crate::presence::{Presence, Receiver};
 use metrics::{counter, gauge};
@@ -64,6 +65,11 @@ pub(super) fn text(state: &AdminState) -> Option<String> {
     if let Some(admin) = state.node() {
         record_elections(&admin.server.node_status());
         record_presence(&admin.presence);
+        if let Some(files) = admin.server.state.read(|r| file_limits::usage(&r.state)) {
+            gauge!("rustchat_files").set(float(files.count as u64));
+            gauge!("rustchat_files_bytes").set(float(files.bytes));
+            gauge!("rustchat_files_max_bytes").set(float(files.max_bytes.unwrap_or(0)));
+        }
         let backup = seconds(admin.reporter.last_backup.at_ms().unwrap_or(0));
         gauge!("rustchat_backup_last_success_timestamp_seconds").set(backup);
         if let Some(at_s) =
@@ -318,6 +324,9 @@ fn describe_gauges() {
         ),
         ("rustchat_history_bytes", "Size of all messages, as retention counts it"),
         ("rustchat_retention_max_bytes", "The cluster's limit for that size; 0: none"),
+        ("rustchat_files", "Files in the cluster, with open uploads"),
+        ("rustchat_files_bytes", "Size of these files"),
+        ("rustchat_files_max_bytes", "The cluster's limit for that size; 0: none"),
         ("rustchat_retention_max_age_seconds", "How long the cluster keeps messages; 0: for ever"),
         ("rustchat_retention_lag_seconds", "How long expired text has waited for removal here"),
         ("rustchat_quota_bytes", "The default quota of a user; 0: none"),

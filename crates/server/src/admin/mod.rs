@@ -10,6 +10,7 @@ mod audit;
 mod backup;
 mod caller;
 mod command_line;
+mod file_limits;
 mod hand_over;
 mod hooks;
 mod http;

@@ -5,6 +5,7 @@ use super::api::space::{
 };
 use super::api::{Answer, List};
 use super::caller::Operator;
+use super::file_limits;
 use super::propose::{commit, current_node, noting_no_change};
 use super::reply::{AdminError, Reply};
 use super::room_names::{named, room_name, user_named};
@@ -27,8 +28,8 @@ use std::ops::Bound;
 const LISTED: usize = 200;
 
 impl Limit {
-    /// The value in the state. `inherits`: the cluster's limit applies where none is set.
-    const fn stored(self, inherits: bool) -> u64 {
+    /// The value in the state. `inherits`: another limit applies where none is set.
+    pub(super) const fn stored(self, inherits: bool) -> u64 {
         match self {
             Self::Number(number) if number.get() != UNLIMITED => number.get(),
             Self::None | Self::Number(_) if inherits => UNLIMITED,
@@ -61,7 +62,9 @@ async fn show<T>(state: &AdminState, list: impl FnOnce(&Chat) -> Listed<T>) -> R
     let (rows, all) = server.state.read(|r| settings(&r.state).and(list(&r.state)))?;
     let status = retention::status(server).unwrap_or_default();
     let cluster = words::document(&status);
-    let usage = Usage { left_out: all - rows.len(), entries: List(rows), cluster, schema: 1 };
+    let files = server.state.read(|r| file_limits::usage(&r.state));
+    let usage =
+        Usage { left_out: all - rows.len(), entries: List(rows), cluster, files, schema: 1 };
     Ok(Answer::done(words::line(&status)).with(usage))
 }
 
@@ -127,6 +130,27 @@ pub(super) async fn set_retention(
     Json(request): Json<RetentionRequest>,
 ) -> Reply {
     let AdminServices { server, history, .. } = &*current_node(&state).await?;
+    let files = file_limits::requested(server, &request)?;
+    let mut lines = Vec::new();
+    if files.is_none() || request.max_age_s.or(request.max_bytes).is_some() {
+        lines.push(set_for_messages(server, history, &request).await?);
+    }
+    if let Some(limits) = files {
+        let old = server.state.read(|r| r.state.meta().space);
+        let command = SpaceCommand::SetFileLimits { settings: old.settings, limits };
+        set(server, command, old.settings, |chat| chat.meta().space.files == limits).await?;
+        let usage = server.state.read(|r| file_limits::usage(&r.state));
+        lines.extend(usage.map(|usage| noting_no_change(usage.rule(), limits == old.files)));
+    }
+    Ok(Answer::done(lines.join("; ")))
+}
+
+/// Returns the rule that applies now.
+async fn set_for_messages(
+    server: &ServerHandle,
+    history: &History,
+    request: &RetentionRequest,
+) -> Result<String, AdminError> {
     let name = request.room.as_deref().map(room_name).transpose()?;
     let (settings, room, old) = server.state.read(|r| {
         let room = name.as_ref().map(|name| named(&r.state, name)).transpose()?;
@@ -148,7 +172,7 @@ pub(super) async fn set_retention(
         Some(name) => format!("messages in {name} are {rule}"),
         None => format!("messages are {rule}"),
     };
-    Ok(Answer::done(noting_no_change(text, retention == old)))
+    Ok(noting_no_change(text, retention == old))
 }
 
 /// Fails if a retention would remove messages at once.

@@ -1,15 +1,17 @@
 //! Finds a user's messages in the history, to export or delete them. Each request does a bounded
 //! part and returns where the next one continues.
 
-use super::api::users::{Erased, Exported, MessageEntry};
+use super::api::users::{Erased, Exported, ExportedFile, FileEntry, MessageEntry};
 use super::api::{Answer, List, Page};
 use super::reply::{AdminError, Reply};
 use super::user_changes::{change, refused, submit, version};
 use super::user_lists::title;
+use crate::files;
 use crate::handle::ServerHandle;
 use crate::history::{History, HistoryError, is_lost};
 use rustchat_chat::command::{AccountCommand, Erase, UserAction};
 use rustchat_chat::ids::{ChangeId, ConversationId, DeviceId, MessageId, Seq, SeqRange, UserId};
+use rustchat_chat::limits::FILE_PART;
 use rustchat_chat::message::{
     Body, KIND_DELETED, KIND_DELETION, KIND_EDIT, KIND_NOTE, KIND_REACTION, KIND_TEXT, Run,
 };
@@ -19,6 +21,7 @@ use rustchat_chat::state::State as Chat;
 use rustchat_chat::text::printable_json;
 use rustchat_chat::time::rfc3339;
 use rustchat_chat::visibility::Visibility;
+use rustchat_wire::files::FileRange;
 use rustchat_wire::stored;
 use serde_json::json;
 use std::collections::{BTreeSet, VecDeque};
@@ -179,7 +182,13 @@ fn message(chat: &Chat, run: &Run, offset: u64, body: &Body) -> MessageEntry {
         KIND_DELETED => "deleted",
         _ => "other",
     };
+    let file = chat.file_of(run.id(offset)).and_then(|shelf| shelf.file.as_ref());
     MessageEntry {
+        file: file.map(|file| FileEntry {
+            name: file.info.name.clone(),
+            size: file.info.size,
+            sha256: hex::encode(file.info.sha256),
+        }),
         at: rfc3339(run.at_ms),
         conversation: run.conversation.to_string(),
         from: chat.name_of(run.sender),
@@ -190,6 +199,33 @@ fn message(chat: &Chat, run: &Run, offset: u64, body: &Body) -> MessageEntry {
         text: body.has_content().then(|| String::from_utf8_lossy(&body.data).into_owned()),
         to: title(chat, run.sender, run.conversation),
     }
+}
+
+/// A part of the file of a message in the user's export.
+pub(super) async fn export_file(
+    server: &ServerHandle,
+    history: &History,
+    user: UserId,
+    message: &str,
+    offset: u64,
+) -> Reply<ExportedFile> {
+    let message = MessageId::parse(message);
+    let message =
+        message.ok_or_else(|| AdminError::malformed("`message` must be a message's ID"))?;
+    let is_exported = server.state.read(|r| {
+        let mut file = r.state.file_of(message).into_iter().flat_map(|shelf| &shelf.file);
+        file.any(|file| {
+            let direct = r.state.conversation(file.conversation);
+            file.user == user || direct.is_some_and(|direct| direct.row.members.contains(&user))
+        })
+    });
+    let mut data = String::new();
+    if is_exported {
+        let range = FileRange { message, offset, length: FILE_PART as u32 };
+        let part = files::read(history, &server.state, range).await;
+        data = hex::encode(part.map_err(|why| AdminError::unavailable(why.to_string()))?.data);
+    }
+    Ok(Answer::done(format!("bytes read: {}", data.len() / 2)).with(ExportedFile { data }))
 }
 
 /// Disables a user, so that they cannot write, and deletes a page of their messages.

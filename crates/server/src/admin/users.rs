@@ -72,6 +72,11 @@ pub(super) async fn handle(
             let page = user_messages::erase(&admin.server, &admin.history, id, after.as_deref());
             return Ok(page.await?.into_response());
         }
+        Order::ExportFile { message, offset } => {
+            let part =
+                user_messages::export_file(&admin.server, &admin.history, id, &message, offset);
+            return Ok(part.await?.into_response());
+        }
         Order::Export { after } => {
             let page = user_messages::export(&admin.server, &admin.history, id, after.as_deref());
             return Ok(page.await?.into_response());

@@ -12,5 +12,5 @@ mod reading;
 mod uploads;
 
 pub(crate) use access::{Downloads, for_cluster};
-pub(crate) use reading::FileError;
+pub(crate) use reading::{FileError, read};
 pub(crate) use uploads::Uploads;

@@ -80,6 +80,15 @@ impl Uploads {
         self.outcome(&upload).filter(|stored| *stored != Ok(offset)).unwrap_or(Err(NOT_NOW))
     }
 
+    /// Frees the space of an upload, unless a message has its file. If this is lost, the upload
+    /// expires.
+    pub(crate) fn cancel(&self, upload: &Upload) {
+        let cancel = Command::Files(FileCommand::Cancel { by: upload.by, upload: upload.id });
+        if matches!(self.outcome(upload), Some(Ok(_))) {
+            self.server.node.submit(log::encode_command(&cancel), 1).unwrap_or_default();
+        }
+    }
+
     fn outcome(&self, upload: &Upload) -> Option<Result<u64, FileRefusal>> {
         self.server.state.read(|r| r.state.upload_outcome(upload))
     }

@@ -1,12 +1,14 @@
 //! The HTTP listener for webhooks. A connection carries one request. Until it has shown a valid URL
 //! it is limited like a client that has not logged in, and nothing of its body is kept.
 
+mod long_text;
 mod post;
 mod rejection;
 mod request;
 mod shared;
 
 use super::audit::{Audit, Entry};
+use super::files::Uploads;
 use super::handle::ServerHandle;
 use super::listener::ClientListener;
 use super::login_limits::{LoginPermit, PendingLogins};
@@ -28,8 +30,8 @@ use tokio_util::task::TaskTracker;
 const SPARE_CONNECTIONS: usize = 256;
 /// Requests with a valid URL. Further ones get 503.
 const REQUESTS: usize = 512;
-/// Memory for the bodies of all requests.
-const BODIES_BYTES: usize = 32 * 1024 * 1024;
+/// Memory for the bodies of all requests: two that become the largest files leave space for alerts.
+const BODIES_BYTES: usize = 64 * 1024 * 1024;
 /// Posts on their way into the log. The total of all servers must stay below the number of posts
 /// that a hook remembers.
 const POSTS: usize = 32;
@@ -60,6 +62,7 @@ impl Slot {
 pub(super) async fn accept(
     server: ServerHandle,
     audit: Arc<Audit>,
+    uploads: Uploads,
     listener: ClientListener,
     tasks: TaskTracker,
 ) {
@@ -70,6 +73,7 @@ pub(super) async fn accept(
     let hooks = Arc::new(Hooks {
         server,
         audit,
+        uploads,
         listener,
         requests: Semaphore::new(REQUESTS),
         bodies: Semaphore::new(BODIES_BYTES),

@@ -1,5 +1,6 @@
 //! Submits a webhook's post to the log, and waits until this server has applied it.
 
+use super::long_text;
 use super::rejection::Rejection;
 use super::shared::Hooks;
 use crate::handle::ServerHandle;
@@ -7,10 +8,10 @@ use rustchat_chat::command::{AccountCommand, Command, HookPost};
 use rustchat_chat::message::Body;
 use rustchat_gateways::hooks::duplicates::{Identity, identify};
 use rustchat_gateways::hooks::secret::Credential;
-use rustchat_gateways::hooks::{Key, Post};
+use rustchat_gateways::hooks::{Key, LongText, Post};
 use rustchat_store::disk::DiskSpace;
 use std::time::Duration;
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout, timeout_at};
 
 /// Deduplication window for events: Alertmanager retries for its `group_interval`, by default this
 /// long.
@@ -45,33 +46,49 @@ pub(super) async fn publish(
         Key::Event(_) | Key::Alerts { .. } => EVENT_WINDOW,
         Key::Content(_) => CONTENT_WINDOW,
     });
-    let committed = async {
-        match command(&hooks.server, hook, post, window).await? {
-            Some(command) => commit(hooks, &command).await,
-            None => Ok(()),
-        }
+    let mut deadline = Instant::now() + COMMIT_TIME;
+    let command = timeout_at(deadline, command(&hooks.server, hook, post.key, post.texts, window));
+    let Some(mut command) = command.await.map_err(|_| Rejection::NoMajority)?? else {
+        return Ok(());
     };
-    timeout(COMMIT_TIME, committed).await.map_err(|_| Rejection::NoMajority)?
+    let mut upload = None;
+    if let Some(LongText { caption, content }) = post.long_text {
+        match long_text::upload(hooks, hook, content.into()).await? {
+            Ok(complete) => {
+                command.bodies = vec![Body::of_upload(complete.id, &caption, None)];
+                upload = Some(complete);
+            }
+            Err(why) => command.bodies.push(Body::text(format!("(no file with all of it: {why})"))),
+        }
+        deadline = Instant::now() + COMMIT_TIME;
+    }
+    let committed = timeout_at(deadline, commit(hooks, &command)).await;
+    // A copy of the request may have been posted instead.
+    if let Some(upload) = upload {
+        hooks.uploads.cancel(&upload);
+    }
+    committed.map_err(|_| Rejection::NoMajority)?
 }
 
 /// `None` for a copy. Submitting it would evict another one from the hook's recent posts.
 async fn command(
     server: &ServerHandle,
     Credential { device, token_hash }: Credential,
-    post: Post,
+    key: Key,
+    texts: Vec<String>,
     window: Duration,
 ) -> Result<Option<HookPost>, Rejection> {
     let id = rand::random();
     let identity = if window.is_zero() {
-        Some(Identity::unique(post.key, id))
+        Some(Identity::unique(key, id))
     } else {
         // Another server may have acknowledged a post that this one has not applied yet.
         server.node.read_barrier().await.map_err(|_| Rejection::NoMajority)?;
         let now_ms = server.node.now_ms();
-        server.state.read(|r| identify(post.key, r.state.recent_posts(device), now_ms))
+        server.state.read(|r| identify(key, r.state.recent_posts(device), now_ms))
     };
     let Some(Identity { subject, key }) = identity else { return Ok(None) };
-    let bodies = post.texts.into_iter().map(Body::text).collect();
+    let bodies = texts.into_iter().map(Body::text).collect();
     let window_ms = window.as_secs() * 1000;
     Ok(Some(HookPost { device, token_hash, id, subject, key, window_ms, bodies }))
 }

@@ -39,7 +39,12 @@ pub(super) enum Rejection {
 
 impl From<Refusal> for Rejection {
     fn from(refusal: Refusal) -> Self {
-        if refusal == Refusal::UnknownDevice { Self::Unknown } else { Self::Refused(refusal) }
+        match refusal {
+            Refusal::UnknownDevice => Self::Unknown,
+            // Later requests have displaced its upload.
+            Refusal::MessageLost => Self::Busy,
+            refusal => Self::Refused(refusal),
+        }
     }
 }
 

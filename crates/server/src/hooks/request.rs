@@ -7,8 +7,9 @@ use axum::http::request::Parts;
 use axum::http::{HeaderMap, Method, Request, header};
 use http_body_util::BodyExt;
 use hyper::body::Incoming;
+use rustchat_chat::limits;
 use rustchat_gateways::hooks::secret::{self, Credential};
-use rustchat_gateways::hooks::{KEPT_BYTES, Key, Post, gzip, hash};
+use rustchat_gateways::hooks::{Key, Post, gzip, hash, kept_bytes};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{SemaphorePermit, SetOnce};
@@ -101,13 +102,18 @@ async fn read<'a>(
         let bytes = u32::try_from(bytes).map_err(|_| Rejection::Busy)?;
         hooks.bodies.try_acquire_many(bytes).map_err(|_| Rejection::Busy)
     };
+    let file_bytes = hooks.server.state.read(|r| {
+        let largest = r.state.meta().space.files.largest().min(limits::FILE_BYTES);
+        r.state.check_safeguards_format().map_or(0, |()| largest as usize)
+    });
+    let kept = kept_bytes(file_bytes);
     let mut content = Vec::new();
     let mut dropped = 0_usize;
     let mut memory = reserve(0)?;
     let mut overflow = blake3::Hasher::new();
     while let Some(frame) = body.frame().await {
         let data = frame.map_err(|_| Rejection::Incomplete)?.into_data().unwrap_or_default();
-        let (fits, over) = data.split_at(data.len().min(KEPT_BYTES - content.len()));
+        let (fits, over) = data.split_at(data.len().min(kept - content.len()));
         memory.merge(reserve(fits.len())?);
         content.extend_from_slice(fits);
         overflow.update(over);
@@ -119,6 +125,7 @@ async fn read<'a>(
     let request = rustchat_gateways::hooks::Request {
         body: content,
         dropped,
+        file_bytes,
         is_partly_unpacked: false,
         shows_all_fields: query.clone().any(|pair| pair == "fields=all"),
         unshown: hash(query.chain([overflow.finalize().to_hex().as_str()])),
@@ -134,6 +141,7 @@ async fn read<'a>(
     let post = parsed.await.map_err(|_| Rejection::Busy)??;
     // The texts of a compressed body are larger than it.
     let text_bytes: usize = post.texts.iter().map(String::len).sum();
+    let text_bytes = text_bytes + post.long_text.as_ref().map_or(0, |long| long.content.len());
     memory.merge(reserve(text_bytes.saturating_sub(memory.num_permits()))?);
     Ok((post, memory))
 }

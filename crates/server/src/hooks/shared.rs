@@ -1,6 +1,7 @@
 //! What the webhook requests of one server share.
 
 use crate::audit::Audit;
+use crate::files::Uploads;
 use crate::handle::ServerHandle;
 use crate::listener::ClientListener;
 use std::sync::Arc;
@@ -9,6 +10,7 @@ use tokio::sync::Semaphore;
 pub(super) struct Hooks {
     pub server: ServerHandle,
     pub audit: Arc<Audit>,
+    pub uploads: Uploads,
     pub listener: ClientListener,
     pub requests: Semaphore,
     /// One permit for each byte.

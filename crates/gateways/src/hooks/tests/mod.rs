@@ -360,6 +360,26 @@ fn long_texts_arrive_whole_or_say_what_was_cut() {
     assert!(texts.concat().len() <= limits::ENTRY_BYTES);
 }
 
+#[test]
+fn a_text_that_needs_more_messages_becomes_a_file_without_the_token() {
+    let line = |number| format!("line {number} of the log\n");
+    let log: String = (0..20_000).map(line).collect();
+    let token = request("").token;
+    let long = |file_bytes| {
+        let request = Request { file_bytes, ..request(format!("{log}{token}\n")) };
+        read(&request).unwrap().long_text
+    };
+    let whole = long(1 << 20).unwrap();
+    assert_eq!(whole.content, format!("{log}[secret]\n"));
+    assert!(whole.caption.starts_with(&line(0)) && whole.caption.ends_with(" of the log\n…"));
+    let cut = long(1000).unwrap();
+    assert_eq!(cut.content, format!("{}\n", &log[..999]));
+    let left_out = log.len() + token.len() - 999;
+    assert!(cut.caption.ends_with(&format!("(cut here: {left_out} more bytes were left out)")));
+    assert_eq!(long(0), None);
+    assert_eq!(read(&Request { file_bytes: 1000, ..request("short") }).unwrap().long_text, None);
+}
+
 fn damage(value: &mut Json, rng: &mut impl Rng) {
     match value {
         _ if rng.random_bool(0.05) => {

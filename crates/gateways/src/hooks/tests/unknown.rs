@@ -1,7 +1,8 @@
 //! JSON in no known format, and compressed bodies.
 
 use super::{post, request};
-use crate::hooks::{KEPT_BYTES, Request, Unreadable, gzip, read};
+use crate::hooks::request::PARSED_BYTES;
+use crate::hooks::{Request, Unreadable, gzip, read};
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use rand::Rng;
@@ -88,7 +89,7 @@ fn a_bomb_is_cut_and_what_stays_packed_still_tells_it_from_another() {
         let request = request([&gigabyte[..], &packed(end.as_bytes())].concat());
         let mut unpacked = None;
         let cost = allocation_counter::measure(|| unpacked = gzip::unpack(request, true).ok());
-        assert!(cost.bytes_max < 4 * KEPT_BYTES as u64, "{cost:?}");
+        assert!(cost.bytes_max < 4 * PARSED_BYTES as u64, "{cost:?}");
         read(&unpacked.unwrap()).unwrap()
     });
     assert!(down.texts.last().unwrap().starts_with("(cut here: at least 39"));

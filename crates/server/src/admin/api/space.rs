@@ -24,7 +24,14 @@ pub struct RetentionRequest {
     pub room: Option<String>,
     pub max_age_s: Option<Limit>,
     pub max_bytes: Option<Limit>,
-    /// Confirms that existing messages are removed.
+    /// The largest file. This and the next two are left out for older servers, which refuse them.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub file_bytes: Option<Limit>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub files_max_bytes: Option<Limit>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub files_max_age_s: Option<Limit>,
+    /// Confirms that existing messages or files are removed.
     #[serde(default)]
     pub yes: bool,
 }
@@ -51,7 +58,19 @@ pub struct Usage<T> {
     pub left_out: usize,
     /// As in the status: see [`rustchat_report::space::document`].
     pub cluster: Value,
+    /// `None` until all servers support files.
+    pub files: Option<FileUsage>,
     pub schema: u32,
+}
+
+/// The files, with open uploads, and their limits.
+#[derive(Debug, Deserialize, Serialize)]
+pub struct FileUsage {
+    pub count: usize,
+    pub bytes: u64,
+    pub file_bytes: u64,
+    pub max_bytes: Option<u64>,
+    pub max_age_s: Option<u64>,
 }
 
 #[derive(Debug, Deserialize, Serialize)]

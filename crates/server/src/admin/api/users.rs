@@ -122,6 +122,11 @@ pub enum Order {
     Export {
         after: Option<String>,
     },
+    /// Reads the next bytes of the file of one of these messages: see [`ExportedFile`].
+    ExportFile {
+        message: String,
+        offset: u64,
+    },
 }
 
 /// Without a user's name, all users are listed.
@@ -219,10 +224,25 @@ pub struct MessageEntry {
     pub kind: String,
     pub refers_to: Option<String>,
     pub text: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub file: Option<FileEntry>,
 }
 
 impl Entry for MessageEntry {
     const LIST: &'static str = "messages";
+}
+
+#[derive(Debug, Deserialize, Serialize)]
+pub struct FileEntry {
+    pub name: String,
+    pub size: u64,
+    pub sha256: String,
+}
+
+#[derive(Debug, Deserialize, Serialize)]
+pub struct ExportedFile {
+    /// In hexadecimal digits; empty if the file was removed meanwhile.
+    pub data: String,
 }
 
 #[derive(Debug, Deserialize, Serialize)]

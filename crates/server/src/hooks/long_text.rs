@@ -1,0 +1,58 @@
+//! Uploads a webhook's text that is too long for messages.
+
+use super::rejection::Rejection;
+use super::shared::Hooks;
+use bytes::Bytes;
+use rustchat_chat::command::{SessionRef, Target};
+use rustchat_chat::files::{FileInfo, FileRefusal, Upload, UploadId};
+use rustchat_chat::limits::FILE_PART;
+use rustchat_chat::refusal::Refusal;
+use rustchat_gateways::hooks::secret::Credential;
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+
+const NAME: &str = "message.txt";
+/// An upload is given up after this time without progress, which outlasts an election.
+const PATIENCE: Duration = Duration::from_secs(5);
+const RETRY_PAUSE: Duration = Duration::from_millis(100);
+
+/// Returns once a majority has the whole content. The inner error is permanent.
+pub(super) async fn upload(
+    hooks: &Hooks,
+    hook: Credential,
+    content: Bytes,
+) -> Result<Result<Upload, FileRefusal>, Rejection> {
+    let (user, by, room) = hooks.server.state.read(|r| {
+        let room = r.state.hook_room(hook.device, hook.token_hash)?;
+        let row = &r.state.device(hook.device).ok_or(Refusal::UnknownDevice)?.row;
+        Ok::<_, Refusal>((row.user, SessionRef { device: row.id, epoch: row.epoch }, room))
+    })?;
+    let hashed = content.clone();
+    let sha256 = rustchat_os::threads::spawn_blocking(move || {
+        ring::digest::digest(&ring::digest::SHA256, &hashed).as_ref().try_into().unwrap_or_default()
+    });
+    let info =
+        FileInfo::new(NAME, content.len() as u64, sha256.await.map_err(|_| Rejection::Busy)?);
+    let upload = Upload { by, id: UploadId(rand::random()), to: Target::Conversation(room), info };
+    let size = upload.info.size;
+    let mut stored = 0;
+    let mut progress_at = Instant::now();
+    while stored < size {
+        let part = content.slice(stored as usize..size.min(stored + FILE_PART) as usize);
+        match hooks.uploads.put(user, upload.clone(), stored, part).await {
+            Ok(now) => {
+                stored = now;
+                progress_at = Instant::now();
+            }
+            Err(FileRefusal::Other(Refusal::Overloaded)) if progress_at.elapsed() < PATIENCE => {
+                sleep(RETRY_PAUSE).await;
+            }
+            Err(refusal) => {
+                hooks.uploads.cancel(&upload);
+                let is_temporary = refusal == Refusal::Overloaded.into();
+                return if is_temporary { Err(Rejection::NoMajority) } else { Ok(Err(refusal)) };
+            }
+        }
+    }
+    Ok(Ok(upload))
+}
