@@ -4,7 +4,7 @@
 //!
 //! ```text
 //! <state>/<user>/known.json         the cluster used last, and its servers
-//! <state>/<user>/devices/<n>/       lock  device.json  device.bak  token  key  certificate  outbox  outbox.journal  have.json  recent  reader
+//! <state>/<user>/devices/<n>/       lock  device.json  device.bak  token  key  certificate  outbox  outbox.journal  have.json  recent  reader  files/
 //! ```
 
 mod choose;
@@ -209,6 +209,11 @@ impl Device {
     #[must_use]
     pub fn unsent_file(&self) -> Option<PathBuf> {
         self.directory.as_ref().map(|directory| outbox::guarded(&directory.dir.join(OUTBOX)))
+    }
+
+    /// Where the copies of waiting files are. `None` for an in-memory device.
+    pub(crate) fn spool_directory(&self) -> Option<PathBuf> {
+        self.directory.as_ref().map(|directory| directory.dir.join("files"))
     }
 
     /// Opens the cache of recent conversations. If this device has none, it copies the newest one

@@ -154,6 +154,7 @@ impl Driver {
             self.shared.presence.send_replace(presence);
         }
         self.act()?;
+        self.shared.release_files(&mut self.session);
         self.deliver_events();
         // There may be new delivery markers to send.
         self.act()?;
@@ -516,6 +517,7 @@ impl Driver {
 
     /// Closes the connection, releases the device and reports the reason.
     async fn end(mut self, why: ClientError) {
+        self.shared.release_files(&mut self.session);
         if let Err(error) = self.last_marks() {
             tracing::warn!(event = "client.end", %error, "cannot send the read markers");
         }

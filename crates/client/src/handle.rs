@@ -3,6 +3,7 @@
 
 mod attributes;
 mod catch_up;
+mod downloads;
 mod edits;
 mod history;
 mod irc;
@@ -12,9 +13,11 @@ mod rooms;
 mod saved;
 mod search;
 mod start;
+mod uploads;
 mod warnings;
 mod writing;
 
+pub use downloads::Download;
 pub use saved::Saved;
 pub use search::{Search, SearchError};
 
@@ -103,9 +106,7 @@ impl Client {
         loop {
             let mut moved = pin!(self.shared.moved.notified());
             moved.as_mut().enable();
-            if self.shared.ended.is_cancelled() {
-                return Err(self.shared.why_ended());
-            }
+            self.shared.check_running()?;
             if self.shared.queue().outbox().has_room() {
                 break;
             }

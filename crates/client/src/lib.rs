@@ -66,6 +66,7 @@ mod error;
 mod event;
 mod event_queue;
 mod feeds;
+mod files;
 mod guest_access;
 mod handle;
 mod inbox;
@@ -95,17 +96,21 @@ mod tests;
 pub use config::{Account, ClientConfig, Finding};
 pub use error::ClientError;
 pub use event::{ClientEvent, Connection, Outgoing, Via};
-pub use handle::{Client, Search, SearchError};
+pub use files::{FileError, NewFile};
+pub use handle::{Client, Download, Search, SearchError};
 pub use options::StartOptions;
 pub use presence::{Presence, PresenceSettings};
 pub use requests::{FoundUser, NewPassword, SearchPart};
 pub use search::{QueryError, SearchQuery};
-pub use waiting::{LocalId, Recipient, WaitingMessage, WaitingState, Withdrawal};
+pub use waiting::{
+    LocalId, Recipient, WaitingFile, WaitingMessage, WaitingState, Withdrawal, WrittenFile,
+};
 
 // The types of other crates that stand in the signatures.
 pub use bytes::Bytes;
 pub use jiff::tz::TimeZone;
 pub use rustchat_chat::command::{RoomAction, RoomSetting, Target};
+pub use rustchat_chat::files::{FileInfo, FileLine, FileRefusal, safe_name};
 pub use rustchat_chat::ids::{
     ClusterId, ConversationId, DeviceId, Group, LogIndex, MessageId, NodeId, Seq, SeqRange, UserId,
 };

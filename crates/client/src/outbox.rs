@@ -10,10 +10,13 @@
 //! assigned until the server has reported the last one that it knows.
 
 mod file;
+mod files;
 mod record;
 mod written;
 
 pub(crate) use file::guarded;
+pub(crate) use files::RemovedFile;
+pub(crate) use record::Attachment;
 pub(crate) use written::RoomOutcome;
 
 use super::waiting::{LocalId, Recipient, WaitingMessage, WaitingState};
@@ -62,6 +65,9 @@ pub struct Outbox {
     accepted: BTreeMap<LocalId, u64>,
     /// The written messages by the numbers that they have, or recently had.
     ids: BTreeMap<u64, LocalId>,
+    /// The files of written messages.
+    files: BTreeMap<LocalId, Attachment>,
+    removed_files: Vec<RemovedFile>,
 }
 
 impl Outbox {
@@ -83,6 +89,8 @@ impl Outbox {
             held: BTreeSet::new(),
             accepted: BTreeMap::new(),
             ids: BTreeMap::new(),
+            files: BTreeMap::new(),
+            removed_files: Vec::new(),
         }
     }
 
@@ -311,13 +319,19 @@ impl Outbox {
             Record::Done(upto) => self.finish(upto),
             Record::Closed => {}
             Record::Numbered { id, number, to } => {
-                let Some(body) = self.written.get(&id).map(|m| m.body.clone()) else { return };
+                let Some(body) = self.body_to_send(id) else { return };
                 self.apply(Record::Streamed(Outgoing { number, to, body }));
                 self.set(id, WaitingState::Sent { number });
             }
             Record::Written(message) => self.insert(message),
             Record::Became(id, state) => self.set(id, state),
             Record::Gone(id) => self.remove(id),
+            Record::File(message, file) => {
+                let id = message.id;
+                self.insert(message);
+                self.files.insert(id, file);
+            }
+            Record::FileRefused(id, why) => self.refuse_file(id, why),
         }
     }
 
@@ -336,7 +350,7 @@ impl Outbox {
 
     /// Makes changes that must be in the file first. After an error nothing has changed.
     fn commit(&mut self, records: Vec<Record>, sync: bool) -> io::Result<()> {
-        let needs_guard = matches!(records.first(), Some(Record::Written(_)));
+        let needs_guard = matches!(records.first(), Some(Record::Written(_) | Record::File(..)));
         let is_unfit = |f: &OutboxFile| f.journal.is_none() || (needs_guard && !f.is_guarded);
         if self.file.as_ref().is_some_and(is_unfit) || self.is_bloated() {
             self.rewrite(needs_guard)?;
@@ -376,14 +390,24 @@ impl Outbox {
         let mut out = Vec::new();
         let boot = if self.settled { file::boot_id() } else { 0 };
         Record::Start { done, boot, device, last_id }.put(&mut out);
-        self.written.values().for_each(|m| Record::Written(m.clone()).put(&mut out));
+        for message in self.written.values().cloned() {
+            match self.files.get(&message.id) {
+                Some(file) => Record::File(message, file.clone()).put(&mut out),
+                None => Record::Written(message).put(&mut out),
+            }
+        }
         for message @ &Outgoing { number, to, .. } in &self.numbered {
             match self.ids.get(&number).filter(|id| self.written.contains_key(id)) {
                 Some(&id) => Record::Numbered { id, number, to }.put(&mut out),
                 None => Record::Streamed(message.clone()).put(&mut out),
             }
         }
-        self.written.values().for_each(|m| Record::Became(m.id, m.state).put(&mut out));
+        for message in self.written.values() {
+            match self.files.get(&message.id).and_then(|file| file.refusal) {
+                Some(why) => Record::FileRefused(message.id, why).put(&mut out),
+                None => Record::Became(message.id, message.state).put(&mut out),
+            }
+        }
         file.replace(&out, needs_guard || !self.written.is_empty())
     }
 }

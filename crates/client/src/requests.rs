@@ -4,11 +4,13 @@
 use super::inbox::Missing;
 use super::{ClientError, SearchQuery};
 use rustchat_chat::command::{Attribute, RoomAction};
+use rustchat_chat::files::FileRefusal;
 use rustchat_chat::ids::{ConversationId, DeviceId, MessageId, Seq, SeqRange, UserId};
 use rustchat_chat::limits;
 use rustchat_chat::message::Run;
 use rustchat_chat::refusal::Refusal;
 use rustchat_wire::additions::{HAS_ADDITIONS, IrcServer, Request};
+use rustchat_wire::files::{FilePart, FileRange, HAS_FILES, UploadPart};
 use rustchat_wire::message::{
     ChangePassword, ClientMsg, ConversationInfo, DeviceCertificate, DeviceInfo, Fetch, HAS_EDITS,
     HAS_ROOMS, HAS_SEARCH, HAS_TOKENS, IrcAccess, Matches, Member, NewToken, Search, ServerMsg,
@@ -76,6 +78,9 @@ pub enum Question {
     SetAttribute(Attribute),
     DeviceNames,
     IrcServers,
+    /// Its number is set when it is sent.
+    Upload(Box<UploadPart>),
+    File(FileRange),
 }
 
 /// A user found by [`Client::lookup`](crate::Client::lookup).
@@ -132,6 +137,9 @@ pub enum Answer {
     /// The change is committed.
     Done,
     Search(SearchPart),
+    /// Bytes of the file that a majority has.
+    Uploaded(Result<u64, FileRefusal>),
+    File(FilePart),
 }
 
 /// A part of what a search returns.
@@ -267,6 +275,7 @@ impl Requests {
                 Question::SetAttribute(_) | Question::DeviceNames | Question::IrcServers => {
                     (HAS_ADDITIONS, Refusal::OldServers)
                 }
+                Question::Upload(_) | Question::File(_) => (HAS_FILES, Refusal::OldServers),
                 _ => return true,
             };
             match asked.asker {
@@ -487,6 +496,10 @@ fn frame(request: u32, question: &Question) -> Frame {
         }
         Question::DeviceNames => return Frame::Added(Request::DeviceNames { request }),
         Question::IrcServers => return Frame::Added(Request::IrcServers { request }),
+        Question::Upload(part) => {
+            return Frame::Added(Request::Upload(UploadPart { request, ..(**part).clone() }));
+        }
+        Question::File(range) => return Frame::Added(Request::File { request, range: *range }),
         Question::Lookup(name) => ClientMsg::Lookup { request, name: name.clone() },
         Question::NewToken(token) => ClientMsg::NewToken { request, token: token.clone() },
         Question::IrcAccess => ClientMsg::IrcAccess { request },

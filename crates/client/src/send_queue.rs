@@ -1,7 +1,7 @@
 //! Decides when the held messages of the outbox get their send numbers: a server accepts messages,
-//! the window has space, and their names were looked up.
+//! the window has space, their names were looked up, and their files are uploaded.
 
-use super::outbox::{Outbox, RoomOutcome, log_failure};
+use super::outbox::{Attachment, Outbox, RemovedFile, RoomOutcome, log_failure};
 use super::waiting::{LocalId, Recipient, WaitingMessage, Withdrawal};
 use super::{ClientError, Outgoing};
 use rustchat_chat::command::Target;
@@ -26,6 +26,14 @@ pub(super) struct Lookup {
     pub previous: Option<Target>,
     /// The last message that was written before.
     upto: LocalId,
+}
+
+/// The file whose turn it is.
+#[derive(Debug)]
+pub(super) struct DueUpload {
+    pub id: LocalId,
+    pub to: Target,
+    pub file: Attachment,
 }
 
 /// What the lookups in one cluster have found.
@@ -115,11 +123,7 @@ impl SendQueue {
         bodies: Vec<Body>,
         written_ms: u64,
     ) -> Result<Vec<LocalId>, ClientError> {
-        if !self.closed && !self.outbox.has_capacity() {
-            let count = self.outbox.unfinished();
-            let text = format!("{count} messages are waiting already: the outbox is full");
-            return Err(ClientError::State(text));
-        }
+        self.check_capacity()?;
         let can_number_now =
             self.is_open && !self.holds() && self.outbox.has_room() && self.may_append(&bodies);
         let target = match to {
@@ -127,6 +131,26 @@ impl SendQueue {
             _ => None,
         };
         self.for_program(|outbox| outbox.write(to, bodies, written_ms, target))
+    }
+
+    /// Like [`SendQueue::write`], for a message with a file.
+    pub(super) fn write_file(
+        &mut self,
+        to: Recipient,
+        text: Body,
+        written_ms: u64,
+        file: Attachment,
+    ) -> Result<LocalId, ClientError> {
+        self.check_capacity()?;
+        self.for_program(|outbox| outbox.write_file(to, text, written_ms, file))
+    }
+
+    fn check_capacity(&self) -> Result<(), ClientError> {
+        if self.closed || self.outbox.has_capacity() {
+            return Ok(());
+        }
+        let count = self.outbox.unfinished();
+        Err(ClientError::State(format!("{count} messages are waiting already: the outbox is full")))
     }
 
     /// Withdraws a message that no server has. After an error it still waits.
@@ -195,15 +219,37 @@ impl SendQueue {
         self.ready().next().is_some()
     }
 
-    /// The held messages that can get numbers now, up to the first whose name is being looked up.
-    /// Those beyond the window stay held, so they can be withdrawn.
+    /// The held messages that can get numbers now. Those beyond the window stay held, so they can
+    /// be withdrawn.
     fn ready(&self) -> impl Iterator<Item = (LocalId, Target)> {
         let free = u64::from(limits::WINDOW_MESSAGES).saturating_sub(self.outbox.pending());
         let most = if self.is_open && self.outbox.has_room() { free } else { 0 };
-        let held = self.outbox.held().map(|m| (m.id, self.names.target(m)));
-        held.filter(|(_, target)| !target.is_err_and(|name| self.names.away.contains(name)))
+        self.addressed(|id| !self.outbox.needs_upload(id)).take(most.min(NUMBERING_BATCH) as usize)
+    }
+
+    /// The first file that needs an upload, if a server accepts it now.
+    pub(super) fn due_upload(&self) -> Option<DueUpload> {
+        if !self.is_open {
+            return None;
+        }
+        let (id, to) = self.addressed(|id| self.outbox.needs_upload(id)).next()?;
+        Some(DueUpload { id, to, file: self.outbox.file(id)?.clone() })
+    }
+
+    /// The held messages that `select` picks, up to the first whose name is being looked up.
+    fn addressed(
+        &self,
+        select: impl Fn(LocalId) -> bool,
+    ) -> impl Iterator<Item = (LocalId, Target)> {
+        let held = self.outbox.held().filter(move |m| select(m.id));
+        held.map(|m| (m.id, self.names.target(m)))
+            .filter(|(_, target)| !target.is_err_and(|name| self.names.away.contains(name)))
             .map_while(|(id, target)| Some((id, target.ok()?)))
-            .take(most.min(NUMBERING_BATCH) as usize)
+    }
+
+    /// See [`Outbox::take_removed_files`].
+    pub(super) fn take_removed_files(&mut self) -> Vec<RemovedFile> {
+        self.outbox.take_removed_files()
     }
 
     /// See [`Outbox::record_room_outcomes`].

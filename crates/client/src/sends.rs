@@ -34,6 +34,14 @@ pub(super) enum Settled {
     Refused(u64, Refusal),
 }
 
+/// A message as the cluster stores it, and as programs see it: that of a file is a text.
+pub(super) fn as_shown(message: Outgoing) -> Outgoing {
+    match message.body.upload() {
+        Some((_, body)) => Outgoing { body, ..message },
+        None => message,
+    }
+}
+
 /// How much may be in flight.
 #[derive(Clone, Copy, Debug)]
 struct Window {
@@ -110,10 +118,10 @@ impl PendingSends {
         sends
     }
 
-    /// Returns the messages without an outcome.
+    /// Returns the messages without an outcome, as programs see them.
     #[must_use]
     pub(super) fn pending(&self) -> Vec<Outgoing> {
-        self.pending.iter().cloned().collect()
+        self.pending.iter().cloned().map(as_shown).collect()
     }
 
     /// True while a message has no outcome.
@@ -288,7 +296,7 @@ impl PendingSends {
             if let Outcome::Refused(refusal) = outcome.outcome {
                 settled.push(Settled::Refused(message.number, refusal));
             }
-            bodies.push(message.body);
+            bodies.push(as_shown(message).body);
         }
         self.next = self.next.max(self.acked + 1);
         self.progress_at = now;

@@ -15,9 +15,10 @@ use super::log_entries::LogEntries;
 use super::marks::Marks;
 use super::presence::PresenceTracker;
 use super::requests::{Question, Requests};
-use super::sends::PendingSends;
+use super::sends::{PendingSends, as_shown};
 use super::{Account, ClientError, ClientEvent, Outgoing, Via};
 use bytes::Bytes;
+use rustchat_chat::files::UploadId;
 use rustchat_chat::ids::{
     ClusterId, ConversationId, DeviceId, LogIndex, NodeId, Position, Seq, UserId,
 };
@@ -100,6 +101,8 @@ pub struct Session {
     pub(super) sends: PendingSends,
     /// Outcomes of messages for rooms of other clusters, received before `Ready`.
     pub(super) room_outcomes: Vec<OutcomeRun>,
+    /// Uploads whose cancellation waits for a server.
+    cancelled_uploads: Vec<UploadId>,
     /// Messages are waiting that have no send number yet.
     holds: bool,
     /// The server knows a leader.
@@ -149,6 +152,7 @@ impl Session {
             name_was_taken: false,
             password_as_given: false,
             was_live: false,
+            cancelled_uploads: Vec::new(),
             holds: false,
             has_leader: false,
             asks_read_only: false,
@@ -284,7 +288,7 @@ impl Session {
     pub fn queue(&mut self, now: u64, messages: Vec<Outgoing>) {
         for message in messages {
             self.sends.queue(message.clone());
-            self.event(ClientEvent::Queued(message));
+            self.event(ClientEvent::Queued(as_shown(message)));
         }
         self.pump(now);
     }
@@ -400,6 +404,7 @@ impl Session {
         frames.extend(self.requests.pump(now));
         self.out.extend(frames.into_iter().map(Output::Send));
         self.send_presence();
+        self.send_cancellations();
         self.subscribe();
     }
 

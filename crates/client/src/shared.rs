@@ -3,6 +3,7 @@
 
 use crate::device::Device;
 use crate::feeds::Feeds;
+use crate::files::Spool;
 use crate::inbox::StartPositions;
 use crate::log_entries::LogEntries;
 use crate::presence::{Presence, PresenceRequests};
@@ -19,6 +20,7 @@ use rustchat_net::security::Security;
 use std::collections::BTreeMap;
 use std::io;
 use std::panic::RefUnwindSafe;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use tokio::sync::{Notify, mpsc, oneshot, watch};
 use tokio_util::sync::CancellationToken;
@@ -30,6 +32,7 @@ const WARNINGS: usize = 64;
 pub(super) struct ClientShared {
     pub queue: Mutex<SendQueue>,
     pub device: Mutex<Device>,
+    pub spool: Arc<Spool>,
     /// Delivery and read markers that the driver has not taken yet.
     pub marks: Mutex<BTreeMap<ConversationId, MarkerPair>>,
     /// Positions at which messages continue, until the driver has taken them.
@@ -51,6 +54,7 @@ pub(super) struct ClientShared {
     pub wake: Notify,
     /// Notified when messages get an outcome, or when the outbox opens.
     pub moved: Notify,
+    pub file_written: Notify,
     pub reconnect: AtomicBool,
     /// The latest connection that became ready is read-only.
     pub is_read_only: AtomicBool,
@@ -160,6 +164,17 @@ impl ClientShared {
         fresh
     }
 
+    /// Removes the copies of the files that have left the outbox, and ends their uploads.
+    pub(super) fn release_files(&self, session: &mut Session) {
+        let removed = self.queue().take_removed_files();
+        for file in removed {
+            self.spool.remove(file.upload);
+            if file.is_withdrawn {
+                session.cancel_upload(file.upload);
+            }
+        }
+    }
+
     /// Adjusts the outbox to the server, which knows `last` send numbers of this device. Waiting
     /// messages get the next numbers before the program learns of the connection.
     pub(super) fn settle(&self, last: u64, session: &Session) -> Result<(), ClientError> {
@@ -184,6 +199,10 @@ impl ClientShared {
 
     pub(super) fn fail(&self, why: ClientError) {
         *self.failure.lock() = Some(why);
+    }
+
+    pub(super) fn check_running(&self) -> Result<(), ClientError> {
+        if self.ended.is_cancelled() { Err(self.why_ended()) } else { Ok(()) }
     }
 
     pub(super) fn why_ended(&self) -> ClientError {

@@ -1,6 +1,8 @@
 //! Messages that wait to be sent, as a program sees them.
 
+use crate::FileError;
 use rustchat_chat::command::Target;
+use rustchat_chat::files::FileInfo;
 use rustchat_chat::message::Body;
 use rustchat_chat::refusal::Refusal;
 
@@ -61,6 +63,43 @@ impl WaitingMessage {
         state: WaitingState,
     ) -> Self {
         Self { id, to, body, written_ms, state }
+    }
+}
+
+/// Result of [`Client::write_file`](super::Client::write_file).
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct WrittenFile {
+    pub id: LocalId,
+    pub info: FileInfo,
+}
+
+/// The file of a [`WaitingMessage`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct WaitingFile {
+    /// That of its message.
+    pub id: LocalId,
+    pub to: Recipient,
+    pub info: FileInfo,
+    /// Bytes that a majority has on disk, as far as this process knows.
+    pub stored: u64,
+    /// Why its message has [failed](WaitingState::Failed). Says more than the refusal there.
+    pub failure: Option<FileError>,
+}
+
+#[cfg(feature = "testing")]
+#[doc(hidden)]
+impl WaitingFile {
+    #[must_use]
+    pub const fn new(
+        id: LocalId,
+        to: Recipient,
+        info: FileInfo,
+        stored: u64,
+        failure: Option<FileError>,
+    ) -> Self {
+        Self { id, to, info, stored, failure }
     }
 }
 

@@ -1,9 +1,10 @@
 //! Starts a client: takes its device, decides where messages begin, and spawns its tasks.
 
-use super::{Client, QuestionSender, lookup};
+use super::{Client, QuestionSender, lookup, uploads};
 use crate::device::{Device, Known};
 use crate::driver::Driver;
 use crate::event_queue::EventQueue;
+use crate::files::Spool;
 use crate::inbox::StartPositions;
 use crate::log_entries::LogEntries;
 use crate::presence::PresenceRequests;
@@ -61,6 +62,7 @@ impl Client {
             recent,
             log_entries: LogEntries::default(),
             feeds: crate::feeds::Feeds::default(),
+            spool: Arc::new(Spool::open(device.spool_directory(), outbox.uploads())),
             start_positions: Mutex::new(positions),
             queue: Mutex::new(SendQueue::new(outbox)),
             device: Mutex::new(device),
@@ -72,6 +74,7 @@ impl Client {
             failure: Mutex::default(),
             wake: Notify::new(),
             moved: Notify::new(),
+            file_written: Notify::new(),
             reconnect: AtomicBool::new(false),
             is_read_only: AtomicBool::new(false),
             marks_by_hand: AtomicBool::new(false),
@@ -88,6 +91,7 @@ impl Client {
         let turns = Arc::new(Semaphore::new(limits::CLIENT_REQUESTS));
         let questions = QuestionSender { shared: shared.clone(), asked, turns };
         tasks.spawn(lookup::run(questions.clone()));
+        tasks.spawn(uploads::run(questions.clone()));
         if is_persistent {
             tasks.spawn(save_periodically(shared.clone()));
         }

@@ -11,14 +11,15 @@ use rustchat_chat::refusal::Refusal;
 use rustchat_os::clock::now_ms;
 use tokio::sync::watch;
 
-/// The name of a user or room in the form in which it is stored.
-fn folded(name: &str) -> Result<String, ClientError> {
+/// The recipient in the form in which it is stored.
+pub(super) fn folded(to: Recipient) -> Result<Recipient, ClientError> {
+    let Recipient::Named(name) = &to else { return Ok(to) };
     let folded = if name.starts_with('#') {
         RoomName::fold(name).map(|room| room.to_string()).map_err(|_| Refusal::RoomNameInvalid)
     } else {
         FullName::fold(name).map(|user| user.to_string()).map_err(|_| Refusal::NameInvalid)
     };
-    folded.map_err(ClientError::Refused)
+    folded.map(Recipient::Named).map_err(ClientError::Refused)
 }
 
 impl Client {
@@ -56,10 +57,7 @@ impl Client {
         to: impl Into<Recipient>,
         bodies: Vec<Body>,
     ) -> Result<Vec<LocalId>, ClientError> {
-        let to = match to.into() {
-            Recipient::Named(name) => Recipient::Named(folded(&name)?),
-            known @ Recipient::Known(_) => known,
-        };
+        let to = folded(to.into())?;
         let fits = |body: &Body| (1..=limits::BODY_BYTES).contains(&body.data.len());
         if !bodies.iter().all(fits) {
             return Err(ClientError::Refused(Refusal::BodySize));
@@ -68,13 +66,11 @@ impl Client {
     }
 
     /// Runs work that blocks on the disk outside the async threads.
-    async fn on_disk<T: Send + 'static>(
+    pub(super) async fn on_disk<T: Send + 'static>(
         &self,
         work: impl FnOnce(&mut SendQueue) -> Result<T, ClientError> + Send + 'static,
     ) -> Result<T, ClientError> {
-        if self.shared.ended.is_cancelled() {
-            return Err(self.shared.why_ended());
-        }
+        self.shared.check_running()?;
         let shared = self.shared.clone();
         let done = rustchat_os::threads::spawn_blocking(move || work(&mut shared.queue()));
         let done = done.await.unwrap_or(Err(ClientError::Closed));

@@ -4,9 +4,12 @@ use crate::waiting::{LocalId, Recipient, WaitingMessage, WaitingState};
 use crate::{Outgoing, journal};
 use bytes::{Buf, BufMut, Bytes};
 use rustchat_chat::command::Target;
+use rustchat_chat::files::{FileInfo, FileRefusal, UploadId};
 use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, MessageId, UserId};
 use rustchat_chat::message::Body;
 use rustchat_chat::refusal::Refusal;
+use rustchat_wire::additions::{Notice, ServerFrame};
+use rustchat_wire::client::{decode_server_frame, encode_notice};
 
 /// The records of the file `unsent` of 0.2.0 have their kind plus this in the outbox.
 const UNSENT_KINDS: u8 = 16;
@@ -38,6 +41,26 @@ pub(super) enum Record {
     Became(LocalId, WaitingState),
     /// No message has this ID any more, and none gets it.
     Gone(LocalId),
+    /// A message with a file was written, and is held. One record, so neither is there alone.
+    File(WaitingMessage, Attachment),
+    /// The file of a held message was refused.
+    FileRefused(LocalId, FileRefusal),
+}
+
+/// The file of a written message.
+#[derive(Clone, Debug)]
+pub(crate) struct Attachment {
+    pub upload: UploadId,
+    pub info: FileInfo,
+    /// Bytes that the cluster has confirmed since the message's state last changed.
+    pub stored: u64,
+    pub refusal: Option<FileRefusal>,
+}
+
+impl Attachment {
+    pub(crate) const fn new(upload: UploadId, info: FileInfo) -> Self {
+        Self { upload, info, stored: 0, refusal: None }
+    }
 }
 
 impl Record {
@@ -61,11 +84,19 @@ impl Record {
                 out.put_u64(*number);
                 put_target(out, *to);
             }
+            Self::File(message, file) => {
+                out.put_u8(6);
+                put_attachment(out, file);
+                put_written(out, message);
+            }
+            Self::FileRefused(id, refusal) => {
+                put_head(out, 7, id.0);
+                let notice = Notice::UploadRefused { request: 0, refusal: *refusal };
+                out.put_slice(&encode_notice(&notice));
+            }
             Self::Written(message) => {
-                put_head(out, UNSENT_KINDS + 2, message.id.0);
-                out.put_u64(message.written_ms);
-                put_recipient(out, &message.to);
-                put_body(out, &message.body);
+                out.put_u8(UNSENT_KINDS + 2);
+                put_written(out, message);
             }
             Self::Became(id, state) => {
                 put_head(out, UNSENT_KINDS + 3, id.0);
@@ -96,6 +127,11 @@ impl Record {
                 number: b.try_get_u64().ok()?,
                 to: take_target(&mut b)?,
             },
+            6 => {
+                let file = take_attachment(&mut b)?;
+                Self::File(take_message(LocalId(b.try_get_u64().ok()?), b)?, file)
+            }
+            7 => Self::FileRefused(LocalId(b.try_get_u64().ok()?), take_file_refusal(b)?),
             kind => take_written(kind.checked_sub(UNSENT_KINDS)?, b)?,
         })
     }
@@ -109,6 +145,27 @@ impl Record {
 fn put_head(out: &mut Vec<u8>, kind: u8, number: u64) {
     out.put_u8(kind);
     out.put_u64(number);
+}
+
+fn put_written(out: &mut Vec<u8>, message: &WaitingMessage) {
+    out.put_u64(message.id.0);
+    out.put_u64(message.written_ms);
+    put_recipient(out, &message.to);
+    put_body(out, &message.body);
+}
+
+fn put_attachment(out: &mut Vec<u8>, Attachment { upload, info, .. }: &Attachment) {
+    out.put_slice(&upload.0);
+    out.put_u64(info.size);
+    out.put_slice(&info.sha256);
+    out.put_u32(info.width);
+    out.put_u32(info.height);
+    put_name(out, &info.name);
+}
+
+fn put_name(out: &mut Vec<u8>, name: &str) {
+    out.put_u8(u8::try_from(name.len()).unwrap_or(u8::MAX));
+    out.put_slice(name.as_bytes());
 }
 
 fn put_state(out: &mut Vec<u8>, state: WaitingState) {
@@ -129,10 +186,7 @@ fn put_recipient(out: &mut Vec<u8>, to: &Recipient) {
             out.put_u8(0);
             put_target(out, *target);
         }
-        Recipient::Named(name) => {
-            out.put_u8(u8::try_from(name.len()).unwrap_or(u8::MAX));
-            out.put_slice(name.as_bytes());
-        }
+        Recipient::Named(name) => put_name(out, name),
     }
 }
 
@@ -168,16 +222,43 @@ fn take_written(kind: u8, mut b: Bytes) -> Option<Record> {
     Some(match kind {
         // Kind 1 begins the file `unsent` with the last ID that was assigned.
         1 | 4 => Record::Gone(id),
-        2 => Record::Written(WaitingMessage {
-            id,
-            written_ms: b.try_get_u64().ok()?,
-            to: take_recipient(&mut b)?,
-            body: take_body(b)?,
-            state: WaitingState::Held,
-        }),
+        2 => Record::Written(take_message(id, b)?),
         3 => Record::Became(id, take_state(b)?),
         _ => return None,
     })
+}
+
+fn take_message(id: LocalId, mut b: Bytes) -> Option<WaitingMessage> {
+    Some(WaitingMessage {
+        id,
+        written_ms: b.try_get_u64().ok()?,
+        to: take_recipient(&mut b)?,
+        body: take_body(b)?,
+        state: WaitingState::Held,
+    })
+}
+
+fn take_attachment(b: &mut Bytes) -> Option<Attachment> {
+    let upload = UploadId(sixteen(b)?);
+    let mut info = FileInfo::default();
+    info.size = b.try_get_u64().ok()?;
+    b.try_copy_to_slice(&mut info.sha256).ok()?;
+    info.width = b.try_get_u32().ok()?;
+    info.height = b.try_get_u32().ok()?;
+    let length = b.try_get_u8().ok()?;
+    info.name = take_name(b, length.into())?;
+    Some(Attachment::new(upload, info))
+}
+
+fn take_file_refusal(b: Bytes) -> Option<FileRefusal> {
+    match decode_server_frame(b).ok()? {
+        ServerFrame::Added(Notice::UploadRefused { refusal, .. }) => Some(refusal),
+        _ => None,
+    }
+}
+
+fn take_name(b: &mut Bytes, length: usize) -> Option<String> {
+    if length > b.len() { None } else { String::from_utf8(b.split_to(length).to_vec()).ok() }
 }
 
 fn take_state(mut b: Bytes) -> Option<WaitingState> {
@@ -196,8 +277,7 @@ fn take_state(mut b: Bytes) -> Option<WaitingState> {
 fn take_recipient(b: &mut Bytes) -> Option<Recipient> {
     match usize::from(b.try_get_u8().ok()?) {
         0 => take_target(b).map(Recipient::Known),
-        length if length > b.len() => None,
-        length => String::from_utf8(b.split_to(length).to_vec()).ok().map(Recipient::Named),
+        length => take_name(b, length).map(Recipient::Named),
     }
 }
 

@@ -10,7 +10,7 @@
 //! 0.2.0 ended between its two files. It is held again once it is certain that no server has it.
 
 use super::record::Record;
-use super::{Outbox, log_failure};
+use super::{Outbox, RemovedFile, log_failure};
 use crate::Outgoing;
 use crate::waiting::{LocalId, Recipient, WaitingMessage, WaitingState, Withdrawal};
 use rustchat_chat::command::Target;
@@ -112,10 +112,13 @@ impl Outbox {
         self.note_states(self.held().filter(|m| select(m)).map(failed).collect());
     }
 
-    /// Records that the message with this send number was refused. Its text is kept.
+    /// Records that the message with this send number was refused. Its text is kept. A file whose
+    /// upload the cluster no longer has is uploaded again.
     pub(crate) fn refuse(&mut self, number: u64, why: Refusal) {
-        let failed = |m: &WaitingMessage| Record::Became(m.id, WaitingState::Failed(why));
-        self.note_states(self.with_number(number).map(failed).into_iter().collect());
+        let Some(id) = self.with_number(number).map(|message| message.id) else { return };
+        let is_upload_gone = why == Refusal::MessageLost && self.files.contains_key(&id);
+        let state = if is_upload_gone { WaitingState::Held } else { WaitingState::Failed(why) };
+        self.note_states(vec![Record::Became(id, state)]);
     }
 
     /// Records that the cluster has accepted messages for a room of another one. They stay here
@@ -138,7 +141,7 @@ impl Outbox {
         self.accepted.len() < before
     }
 
-    fn note_states(&mut self, records: Vec<Record>) {
+    pub(super) fn note_states(&mut self, records: Vec<Record>) {
         if !records.is_empty() {
             log_failure(self.note(records));
         }
@@ -216,6 +219,10 @@ impl Outbox {
     pub(super) fn set(&mut self, id: LocalId, state: WaitingState) {
         let Some(message) = self.written.get_mut(&id) else { return };
         message.state = state;
+        if let Some(file) = self.files.get_mut(&id) {
+            file.stored = 0;
+            file.refusal = None;
+        }
         self.ids.extend(number_of(message).map(|number| (number, id)));
         self.held.remove(&id);
         self.accepted.remove(&id);
@@ -231,7 +238,12 @@ impl Outbox {
         self.last_id = self.last_id.max(id.0);
         self.held.remove(&id);
         self.accepted.remove(&id);
-        self.written_bytes -= self.written.remove(&id).map_or(0, |m| m.body.data.len());
+        let Some(message) = self.written.remove(&id) else { return };
+        self.written_bytes -= message.body.data.len();
+        if let Some(file) = self.files.remove(&id) {
+            let is_withdrawn = number_of(&message).is_none();
+            self.removed_files.push(RemovedFile { upload: file.upload, is_withdrawn });
+        }
     }
 }
 

@@ -3,7 +3,10 @@
 use super::{Output, Session};
 use crate::feeds::{FeedTracker, Feeds};
 use crate::requests::{Answer, Reply};
-use rustchat_wire::additions::Notice;
+use rustchat_chat::files::UploadId;
+use rustchat_chat::limits;
+use rustchat_wire::additions::{Notice, Request};
+use rustchat_wire::files::HAS_FILES;
 
 impl Session {
     /// Asks servers for details and the directory, and puts them into `feeds`.
@@ -25,13 +28,34 @@ impl Session {
             Notice::IrcServers { request, servers, unknown } => {
                 self.on_added_answer(request, Answer::IrcServers { servers, unknown });
             }
-            Notice::Uploaded { .. } | Notice::UploadRefused { .. } | Notice::File { .. } => {}
+            Notice::Uploaded { request, stored } => {
+                self.on_added_answer(request, Answer::Uploaded(Ok(stored)));
+            }
+            Notice::UploadRefused { request, refusal } => {
+                self.on_added_answer(request, Answer::Uploaded(Err(refusal)));
+            }
+            Notice::File { request, part } => self.on_added_answer(request, Answer::File(part)),
         }
     }
 
     fn on_added_answer(&mut self, request: u32, answer: Answer) {
         if let Some(Reply::To(handle, result)) = self.requests.answered(request, answer) {
             self.out.push_back(Output::Reply(handle, result));
+        }
+    }
+
+    /// Frees the space of an upload, as soon as a server can do that. If the request is lost, the
+    /// upload expires.
+    pub(crate) fn cancel_upload(&mut self, upload: UploadId) {
+        if self.cancelled_uploads.len() < limits::DEVICE_UPLOADS {
+            self.cancelled_uploads.push(upload);
+        }
+        self.send_cancellations();
+    }
+
+    pub(super) fn send_cancellations(&mut self) {
+        if self.takes_messages() && self.features & HAS_FILES != 0 {
+            self.requests.added.extend(self.cancelled_uploads.drain(..).map(Request::CancelUpload));
         }
     }
 

@@ -1,0 +1,166 @@
+//! A file that a program wants to send, and how it becomes a copy with a description.
+
+use super::spool::{Draft, Spool};
+use super::{FileError, position};
+use crate::ClientError;
+use bytes::Bytes;
+use imagesize::ImageType;
+use ring::digest::{Context, SHA256};
+use rustchat_chat::files::{FileInfo, FileRefusal};
+use rustchat_chat::ids::MessageId;
+use rustchat_chat::limits;
+use rustchat_chat::message::Body;
+use std::fs::File;
+use std::io::{self, BufRead, BufReader, Read, Seek, Write};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use tokio_util::sync::CancellationToken;
+
+const BUFFER_BYTES: usize = 64 * 1024;
+const TOO_LARGE: FileError =
+    FileError::Refused(FileRefusal::TooLarge { limit: limits::LARGEST_FILE });
+
+/// A file for [`Client::write_file`](crate::Client::write_file), which reads it.
+#[must_use]
+pub struct NewFile {
+    source: Source,
+    name: String,
+    caption: String,
+    reply_to: Option<MessageId>,
+}
+
+enum Source {
+    Path(PathBuf),
+    Reader(Box<dyn Read + Send>),
+}
+
+/// A file that is ready for the outbox.
+pub(crate) struct Copied {
+    pub draft: Draft,
+    pub info: FileInfo,
+    pub text: Body,
+}
+
+impl NewFile {
+    /// The file at this path, under the path's last name.
+    pub fn from_path(path: impl Into<PathBuf>) -> Self {
+        let path = path.into();
+        let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
+        Self::new(&name, Source::Path(path))
+    }
+
+    pub fn from_bytes(name: &str, bytes: impl Into<Bytes>) -> Self {
+        Self::from_reader(name, io::Cursor::new(bytes.into()))
+    }
+
+    /// All that `reader` returns. It may block.
+    pub fn from_reader(name: &str, reader: impl Read + Send + 'static) -> Self {
+        Self::new(name, Source::Reader(Box::new(reader)))
+    }
+
+    fn new(name: &str, source: Source) -> Self {
+        Self { source, name: name.to_owned(), caption: String::new(), reply_to: None }
+    }
+
+    /// Sends the file under this name, as [`safe_name`](crate::safe_name) returns it.
+    pub fn named(self, name: &str) -> Self {
+        Self { name: name.to_owned(), ..self }
+    }
+
+    /// The message has this text before the line that names the file.
+    pub fn caption(self, caption: &str) -> Self {
+        Self { caption: caption.to_owned(), ..self }
+    }
+
+    pub fn reply_to(self, message: MessageId) -> Self {
+        Self { reply_to: Some(message), ..self }
+    }
+
+    /// Copies the file, durably. Blocks, and gives up once the client has `ended`.
+    pub(crate) fn copy_into(
+        self,
+        spool: &Arc<Spool>,
+        ended: &CancellationToken,
+    ) -> Result<Copied, FileError> {
+        let (path, reader) = match self.source {
+            Source::Path(path) => (path.clone(), open(&path)?),
+            Source::Reader(reader) => (PathBuf::from(&self.name), reader),
+        };
+        let not_written = |why| spool.not_written(&why);
+        let mut draft = spool.create().map_err(not_written)?;
+        let mut reader = BufReader::with_capacity(BUFFER_BYTES, reader);
+        let mut size = 0;
+        loop {
+            let data = match reader.fill_buf() {
+                Ok([]) => break,
+                Ok(data) => data,
+                Err(why) if why.kind() == io::ErrorKind::Interrupted => continue,
+                Err(why) => return Err(FileError::reading(&path, &why)),
+            };
+            let length = data.len();
+            size += length as u64;
+            if size > limits::LARGEST_FILE {
+                return Err(TOO_LARGE);
+            }
+            if ended.is_cancelled() {
+                return Err(ClientError::Closed.into());
+            }
+            draft.file.write_all(data).map_err(not_written)?;
+            reader.consume(length);
+        }
+        if size == 0 {
+            return Err(FileError::Empty);
+        }
+        let info = finish(&draft.file, &self.name, size).map_err(not_written)?;
+        let text = info.text_with(&self.caption);
+        if Body::of_upload(draft.upload, &text, None).data.len() > limits::BODY_BYTES {
+            return Err(FileError::CaptionTooLong);
+        }
+        spool.sync(&draft).map_err(not_written)?;
+        Ok(Copied { draft, info, text: Body { refers_to: self.reply_to, ..Body::text(text) } })
+    }
+}
+
+fn open(path: &Path) -> Result<Box<dyn Read + Send>, FileError> {
+    let file = File::open(path).map_err(|why| FileError::reading(path, &why))?;
+    if file.metadata().is_ok_and(|known| known.len() > limits::LARGEST_FILE) {
+        return Err(TOO_LARGE);
+    }
+    Ok(Box::new(file))
+}
+
+/// Removes the position from a photo, and describes the result.
+fn finish(mut file: &File, name: &str, size: u64) -> io::Result<FileInfo> {
+    let mut info = FileInfo::new(name, size, [0; 32]);
+    file.rewind()?;
+    let format = imagesize::reader_type(BufReader::new(file)).ok();
+    file.rewind()?;
+    match format {
+        Some(ImageType::Jpeg) => position::remove_from_jpeg(file)?,
+        Some(ImageType::Png) => position::remove_from_png(file)?,
+        Some(ImageType::Webp) => position::remove_from_webp(file)?,
+        _ => {}
+    }
+    if matches!(format, Some(ImageType::Jpeg | ImageType::Png | ImageType::Webp | ImageType::Gif)) {
+        file.rewind()?;
+        (info.width, info.height) = dimensions(file).unwrap_or_default();
+    }
+    file.rewind()?;
+    let mut reader = BufReader::with_capacity(BUFFER_BYTES, file);
+    let mut hash = Context::new(&SHA256);
+    while let data @ [_, ..] = reader.fill_buf()? {
+        hash.update(data);
+        let length = data.len();
+        reader.consume(length);
+    }
+    info.sha256.copy_from_slice(hash.finish().as_ref());
+    Ok(info)
+}
+
+/// Width and height; `None` if the image is damaged.
+fn dimensions(image: &File) -> Option<(u32, u32)> {
+    let size = imagesize::reader_size(BufReader::new(image)).ok()?;
+    let width = u32::try_from(size.width).ok()?;
+    let height = u32::try_from(size.height).ok()?;
+    (width > 0 && height > 0).then_some((width, height))
+}

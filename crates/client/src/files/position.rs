@@ -1,0 +1,215 @@
+//! Removes from a photo where it was taken: the GPS directory of EXIF, and the coordinates in XMP.
+//! They are overwritten in place, so no offset changes, and the rest stays, such as the orientation.
+
+use std::fs::File;
+use std::io::{self, BufRead, BufReader, Read, Seek};
+use std::os::unix::fs::FileExt;
+
+const EXIF_START: &[u8] = b"Exif\0\0";
+/// Begins both the main segment of XMP in a JPEG and its extensions.
+const XMP_START: &[u8] = b"http://ns.adobe.com/";
+/// The keyword of XMP in a PNG, and the flag that says that it is not compressed.
+const PNG_XMP_START: &[u8] = b"XML:com.adobe.xmp\0\0";
+/// Bytes of a chunk of metadata that are read into memory. No camera writes as many.
+const METADATA_BYTES: u32 = 4 << 20;
+
+/// Searches all of the file instead of following its segments, because phones append further images
+/// with metadata of their own. Compressed pixels never contain a marker.
+pub(super) fn remove_from_jpeg(file: &File) -> io::Result<()> {
+    const APP1: u8 = 0xe1;
+    let mut reader = BufReader::new(file);
+    until_end(|| {
+        reader.skip_until(0xff)?;
+        if reader.fill_buf()?.first().ok_or(io::ErrorKind::UnexpectedEof)? != &APP1 {
+            return Ok(());
+        }
+        let [_, high, low] = read_array(&mut reader)?;
+        let length = u16::from_be_bytes([high, low]).saturating_sub(2);
+        let start: [u8; 4] = read_array(&mut reader)?;
+        reader.seek_relative(-4)?;
+        if EXIF_START.starts_with(&start) {
+            edit(&mut reader, length.into(), clear_exif)?;
+        } else if XMP_START.starts_with(&start) {
+            edit(&mut reader, length.into(), clear_xmp)?;
+        }
+        Ok(())
+    })
+}
+
+pub(super) fn remove_from_png(file: &File) -> io::Result<()> {
+    let mut reader = BufReader::new(file);
+    reader.seek_relative(8)?;
+    until_end(|| {
+        let length = u32::from_be_bytes(read_array(&mut reader)?);
+        let kind = read_array(&mut reader)?;
+        let changed = match &kind {
+            b"eXIf" => edit(&mut reader, length, clear_exif)?,
+            b"iTXt" => edit(&mut reader, length, |text| {
+                if text.starts_with(PNG_XMP_START) {
+                    clear_xmp(text);
+                }
+            })?,
+            _ => reader.seek_relative(length.into()).map(|()| None)?,
+        };
+        read_array::<4>(&mut reader)?;
+        let Some(data) = changed else { return Ok(()) };
+        let checksum = crc32fast::hash(&[&kind[..], &data].concat());
+        file.write_all_at(&checksum.to_be_bytes(), reader.stream_position()? - 4)
+    })
+}
+
+pub(super) fn remove_from_webp(file: &File) -> io::Result<()> {
+    let mut reader = BufReader::new(file);
+    reader.seek_relative(12)?;
+    until_end(|| {
+        let kind = read_array(&mut reader)?;
+        let length = u32::from_le_bytes(read_array(&mut reader)?);
+        match &kind {
+            b"EXIF" => drop(edit(&mut reader, length, clear_exif)?),
+            b"XMP " => drop(edit(&mut reader, length, clear_xmp)?),
+            _ => reader.seek_relative(length.into())?,
+        }
+        // Chunks are padded to an even length.
+        reader.seek_relative((length % 2).into())
+    })
+}
+
+/// Repeats a step until it meets the end of the file.
+fn until_end(mut step: impl FnMut() -> io::Result<()>) -> io::Result<()> {
+    loop {
+        match step() {
+            Err(why) if why.kind() == io::ErrorKind::UnexpectedEof => return Ok(()),
+            result => result?,
+        }
+    }
+}
+
+fn read_array<const N: usize>(reader: &mut impl Read) -> io::Result<[u8; N]> {
+    let mut bytes = [0; N];
+    reader.read_exact(&mut bytes).map(|()| bytes)
+}
+
+/// Edits the next `length` bytes of the file. Returns them if they have changed.
+fn edit(
+    reader: &mut BufReader<&File>,
+    length: u32,
+    clear: impl FnOnce(&mut [u8]),
+) -> io::Result<Option<Vec<u8>>> {
+    if length > METADATA_BYTES {
+        return reader.seek_relative(length.into()).map(|()| None);
+    }
+    let mut before = Vec::new();
+    reader.by_ref().take(length.into()).read_to_end(&mut before)?;
+    let mut after = before.clone();
+    clear(&mut after);
+    if after == before {
+        return Ok(None);
+    }
+    let offset = reader.stream_position()? - after.len() as u64;
+    reader.get_ref().write_all_at(&after, offset)?;
+    Ok(Some(after))
+}
+
+fn clear_exif(data: &mut [u8]) {
+    let start = if data.starts_with(EXIF_START) { EXIF_START.len() } else { 0 };
+    Tiff(&mut data[start..]).clear_gps();
+}
+
+/// The structure of EXIF: directories of entries, each with a tag, a type, a count, and a value or
+/// its offset.
+struct Tiff<'a>(&'a mut [u8]);
+
+impl Tiff<'_> {
+    const HEADER: usize = 8;
+    const ENTRY: usize = 12;
+    const GPS_TAG: usize = 0x8825;
+    /// Twice as many entries as the standard has tags for. It bounds the work for a hostile file.
+    const GPS_ENTRIES: usize = 64;
+
+    fn number(&self, at: usize, bytes: usize) -> Option<usize> {
+        let digits = self.0.get(at..)?.get(..bytes)?.iter();
+        let append = |number: usize, digit: &u8| (number << 8) | usize::from(*digit);
+        match self.0.first_chunk()? {
+            b"MM" => Some(digits.fold(0, append)),
+            b"II" => Some(digits.rev().fold(0, append)),
+            _ => None,
+        }
+    }
+
+    /// The offsets of a directory's entries.
+    fn entries(&self, directory: usize) -> impl Iterator<Item = usize> + use<> {
+        let count = self.number(directory, 2).unwrap_or(0).min(self.0.len() / Self::ENTRY);
+        (0..count).map(move |index| directory + 2 + index * Self::ENTRY)
+    }
+
+    /// Leaves an empty directory. `None` if there is none.
+    fn clear_gps(&mut self) -> Option<()> {
+        let mut main = self.entries(self.number(4, 4)?);
+        let pointer = main.find(|entry| self.number(*entry, 2) == Some(Self::GPS_TAG))?;
+        let directory = self.number(pointer + 8, 4)?;
+        let count = self.number(directory, 2)?;
+        for entry in self.entries(directory).take(Self::GPS_ENTRIES) {
+            if let Some((offset, length)) = self.value_outside(entry) {
+                self.zero(offset, length);
+            }
+        }
+        self.zero(directory, 2 + count * Self::ENTRY);
+        Some(())
+    }
+
+    /// The offset and length of a value that does not fit into its entry.
+    fn value_outside(&self, entry: usize) -> Option<(usize, usize)> {
+        let unit: usize = match self.number(entry + 2, 2)? {
+            3 | 8 => 2,
+            4 | 9 | 11 => 4,
+            5 | 10 | 12 => 8,
+            _ => 1,
+        };
+        let length = unit.saturating_mul(self.number(entry + 4, 4)?);
+        (length > 4).then_some((self.number(entry + 8, 4)?, length))
+    }
+
+    fn zero(&mut self, offset: usize, length: usize) {
+        if offset >= Self::HEADER {
+            self.0.iter_mut().skip(offset).take(length).for_each(|byte| *byte = 0);
+        }
+    }
+}
+
+/// Blanks the values of properties such as `exif:GPSLatitude`, as attributes or as elements.
+fn clear_xmp(xml: &mut [u8]) {
+    let in_name = |byte: &u8| byte.is_ascii_alphanumeric() || b":-_/".contains(byte);
+    let mut at = 0;
+    while at < xml.len() {
+        let start = at;
+        at += xml[at..].iter().take_while(|byte| in_name(byte)).count();
+        if is_position(&xml[start..at]) {
+            let is_element = xml[..start].ends_with(b"<");
+            at += blank_value(&mut xml[at..], is_element).unwrap_or(0);
+        }
+        at += 1;
+    }
+}
+
+fn is_position(name: &[u8]) -> bool {
+    let name = String::from_utf8_lossy(name).to_ascii_lowercase();
+    let Some((prefix, local)) = name.split_once(':') else { return false };
+    !prefix.starts_with('/')
+        && (local.starts_with("gps") || local.ends_with("latitude") || local.ends_with("longitude"))
+}
+
+/// Blanks the value that follows a name. Returns how many bytes it has searched.
+fn blank_value(rest: &mut [u8], is_element: bool) -> Option<usize> {
+    let (value, end) = match rest.trim_ascii_start() {
+        [b'>', value @ ..] if is_element => (value, b'<'),
+        [b'=', quoted @ ..] => match quoted.trim_ascii_start() {
+            [quote @ (b'"' | b'\''), value @ ..] => (value, *quote),
+            _ => return None,
+        },
+        _ => return None,
+    };
+    let start = rest.len() - value.len();
+    let length = value.iter().take_while(|byte| **byte != end).count();
+    rest[start..start + length].fill(b' ');
+    Some(start + length - 1)
+}

@@ -1,0 +1,108 @@
+//! Written messages with a file. Such a message is its text, and is held until a majority has the
+//! file. Only the body that gets its send number names the upload.
+//!
+//! How far an upload is, is not recorded: the cluster says that to each process.
+
+use super::Outbox;
+use super::record::{Attachment, Record};
+use crate::FileError;
+use crate::waiting::{LocalId, Recipient, WaitingFile, WaitingMessage, WaitingState};
+use rustchat_chat::files::{FileRefusal, UploadId};
+use rustchat_chat::message::Body;
+use rustchat_chat::refusal::Refusal;
+use std::io;
+
+/// A file that has left the outbox.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct RemovedFile {
+    pub upload: UploadId,
+    /// It has no message, so the cluster may still keep space for it.
+    pub is_withdrawn: bool,
+}
+
+impl Outbox {
+    /// Adds a message with a file. It is on disk when this returns.
+    pub(crate) fn write_file(
+        &mut self,
+        to: Recipient,
+        body: Body,
+        written_ms: u64,
+        file: Attachment,
+    ) -> io::Result<LocalId> {
+        let id = LocalId(self.last_id + 1);
+        let message = WaitingMessage { id, to, body, written_ms, state: WaitingState::Held };
+        self.commit(vec![Record::File(message, file)], true).map(|()| id)
+    }
+
+    pub(crate) fn file(&self, id: LocalId) -> Option<&Attachment> {
+        self.files.get(&id)
+    }
+
+    pub(crate) fn uploads(&self) -> impl Iterator<Item = UploadId> {
+        self.files.values().map(|file| file.upload)
+    }
+
+    /// Whether the message has a file that the cluster does not have completely.
+    pub(crate) fn needs_upload(&self, id: LocalId) -> bool {
+        self.file(id).is_some_and(|file| file.stored < file.info.size)
+    }
+
+    pub(crate) fn waiting_files(&self) -> Vec<WaitingFile> {
+        let describe = |(&id, file): (&LocalId, &Attachment)| {
+            let message = self.written.get(&id)?;
+            let (stored, failure) = match message.state {
+                WaitingState::Held => (file.stored, None),
+                WaitingState::Sent { .. } | WaitingState::Accepted { .. } => (file.info.size, None),
+                WaitingState::Failed(Refusal::MessageLost) => (0, Some(FileError::CopyLost)),
+                WaitingState::Failed(why) => (0, Some(file.refusal.unwrap_or(why.into()).into())),
+            };
+            Some(WaitingFile {
+                id,
+                to: message.to.clone(),
+                info: file.info.clone(),
+                stored,
+                failure,
+            })
+        };
+        self.files.iter().filter_map(describe).collect()
+    }
+
+    /// Records how many bytes of an upload the cluster has.
+    pub(crate) fn record_stored(&mut self, id: LocalId, upload: UploadId, stored: u64) {
+        match self.files.get_mut(&id) {
+            Some(file) => file.stored = stored,
+            // It was withdrawn while a part was on its way, which may have begun the upload again.
+            None => self.removed_files.push(RemovedFile { upload, is_withdrawn: true }),
+        }
+    }
+
+    /// Fails a held file. [`Refusal::MessageLost`] means that its copy is lost.
+    pub(crate) fn fail_file(&mut self, id: LocalId, why: FileRefusal) {
+        if self.held.contains(&id) {
+            self.note_states(vec![Record::FileRefused(id, why)]);
+        }
+    }
+
+    /// Returns the files that have left the outbox since the last call.
+    pub(crate) fn take_removed_files(&mut self) -> Vec<RemovedFile> {
+        std::mem::take(&mut self.removed_files)
+    }
+
+    /// The body with which a written message is sent.
+    pub(super) fn body_to_send(&self, id: LocalId) -> Option<Body> {
+        let body = &self.written.get(&id)?.body;
+        let Some(file) = self.file(id) else { return Some(body.clone()) };
+        Some(Body::of_upload(file.upload, &String::from_utf8_lossy(&body.data), body.refers_to))
+    }
+
+    pub(super) fn refuse_file(&mut self, id: LocalId, why: FileRefusal) {
+        // `Refusal` cannot grow, so the message's state has the nearest one.
+        let nearest = match why {
+            FileRefusal::Other(refusal) => refusal,
+            FileRefusal::Invalid | FileRefusal::TooLarge { .. } => Refusal::BodySize,
+            _ => Refusal::OverQuota,
+        };
+        self.set(id, WaitingState::Failed(nearest));
+        self.files.entry(id).and_modify(|file| file.refusal = Some(why));
+    }
+}
