@@ -9,6 +9,7 @@ use super::output::output;
 use clap::{Args, Subcommand};
 use rustchat_chat::command::Command;
 use rustchat_chat::ids::LogIndex;
+use rustchat_chat::units::size_in_words;
 use rustchat_store::check::{self, DataLocation, Replay, Report};
 use rustchat_store::record::LogEntry;
 use rustchat_store::{StoreError, format};
@@ -27,7 +28,7 @@ pub struct StoreArgs {
 pub enum StoreCommand {
     /// Check the data for damage; changes nothing
     Check {
-        /// Also print the contents, one line per user, conversation and message
+        /// Also print the contents, one line per user, conversation, file and message
         #[arg(long)]
         dump: bool,
         /// Print one JSON document
@@ -95,6 +96,8 @@ fn document(report: &Report) -> Value {
         "cluster": report.identity.cluster.map(|cluster| cluster.to_string()),
         "conversations": report.conversations,
         "damage": report.broken,
+        "file_bytes": report.file_bytes,
+        "files": report.files,
         "held_slots": report.shards.held_by(report.identity.raft_id).len(),
         "log": { "first": first, "last": last },
         "messages": report.messages,
@@ -120,6 +123,10 @@ fn summary(out: &mut impl Write, report: &Report) -> io::Result<()> {
     writeln!(out, "conversations  {}", report.conversations)?;
     writeln!(out, "rooms          {}", report.rooms)?;
     writeln!(out, "messages       {}", report.messages)?;
+    if report.files > 0 {
+        let bytes = size_in_words(report.file_bytes);
+        writeln!(out, "files          {} ({bytes} on this server)", report.files)?;
+    }
     if let Some(part) = report.part() {
         writeln!(out, "history        {part}")?;
     }

@@ -274,7 +274,7 @@ fn released_clients_understand_a_refusal_at_the_quota() {
 }
 
 /// The files below a directory that contain this text.
-fn files_with(dir: &Path, text: &str) -> String {
+pub(crate) fn files_with(dir: &Path, text: &str) -> String {
     texts(&std::process::Command::new("grep").args(["-rlsF", text]).arg(dir).output().unwrap()).0
 }
 

@@ -25,7 +25,7 @@ use std::sync::Arc;
 /// Bytes of encoded entries that are read for one message to a follower; a single entry may be
 /// larger. It is small because several messages are in flight, each with a deadline.
 const READ_BYTES: usize = 256 * 1024;
-/// Entries that are requested from the store at a time.
+/// The most entries that are requested from the store at a time.
 const READ_ENTRIES: u64 = 32;
 
 /// The log; cheap to clone.
@@ -38,6 +38,8 @@ pub(super) struct LogStorage {
     /// Entries that an unavailable store did not accept: at most what is in flight until the node
     /// stops.
     unstored: Arc<Mutex<Vec<LogEntry>>>,
+    /// Average bytes of the entries that were read last. With files, a few fill a message.
+    entry_bytes: usize,
 }
 
 impl LogStorage {
@@ -48,12 +50,12 @@ impl LogStorage {
         stop: StopSignal,
         syncs: Timing,
     ) -> Self {
-        Self { store, log_size, stop, syncs, unstored: Arc::default() }
+        Self { store, log_size, stop, syncs, unstored: Arc::default(), entry_bytes: 0 }
     }
 
     /// Reads entries from `from` to `to` (exclusive), or until they add up to `max_bytes`.
     async fn read(
-        &self,
+        &mut self,
         from: LogIndex,
         to: LogIndex,
         max_bytes: usize,
@@ -62,8 +64,11 @@ impl LogStorage {
         let mut bytes = 0;
         let mut at = from;
         while at < to && bytes < max_bytes {
-            let page = to.min(at.saturating_add(READ_ENTRIES));
+            let count = (max_bytes - bytes).div_ceil(self.entry_bytes.max(1)) as u64;
+            let page = to.min(at.saturating_add(count.min(READ_ENTRIES)));
             let found = self.page(at, page).await?;
+            let found_bytes: usize = found.iter().map(|entry| entry.payload.len()).sum();
+            self.entry_bytes = found_bytes / found.len().max(1);
             let complete = found.len() as u64 == page.since(at);
             for entry in found {
                 if bytes >= max_bytes {

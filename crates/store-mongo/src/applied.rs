@@ -57,7 +57,7 @@ const PENDING: &str = "pending";
 /// The pending rows of rooms. In [`PENDING`], version 0.1.0 would report them as damage before it
 /// finds that the state has a newer format.
 const PENDING_ROOMS: &str = "pending_rooms";
-/// The pending row of shards, separate for the same reason.
+/// The pending rows of shards and shelves, separate for the same reason.
 const PENDING_SHARDS: &str = "pending_shards";
 
 fn row_document(row: &Row) -> Document {
@@ -203,7 +203,7 @@ pub(super) fn flush_fields(checkpoint: &Checkpoint, pending: &[Row]) -> Document
     let mut fields = checkpoint_fields(checkpoint);
     let field_of = |row: &Row| match row.table {
         Table::Rooms | Table::RoomMembers => PENDING_ROOMS,
-        Table::Shards => PENDING_SHARDS,
+        Table::Shards | Table::Shelves => PENDING_SHARDS,
         _ => PENDING,
     };
     for field in [PENDING, PENDING_ROOMS, PENDING_SHARDS] {

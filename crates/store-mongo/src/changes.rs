@@ -4,7 +4,7 @@
 use super::db::Db;
 use super::exports::{self, WRITTEN_IDS};
 use super::fence::PORTION;
-use super::fields::{EXPORTS, FieldReader, MESSAGES, int, ints};
+use super::fields::{CHUNK, EXPORTS, FieldReader, MESSAGES, int, ints};
 use super::messages;
 use super::validity::ValidRange;
 use bytes::Bytes;
@@ -213,7 +213,7 @@ impl Changes<'_> {
         positions: &[HistoryPosition],
     ) -> Result<Vec<Bytes>, StoreError> {
         let order = doc! { "_id": 1 };
-        let fields = doc! { "text": 0, "data": 0, "note": 0 };
+        let fields = doc! { "text": 0, "data": 0, "note": 0, CHUNK: 0 };
         let mut all = Vec::new();
         for positions in positions.chunks(IDS_PER_QUERY) {
             let keys: Vec<_> =

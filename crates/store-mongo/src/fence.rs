@@ -8,13 +8,15 @@
 //! of `applied` gives the number from which on documents are valid.
 
 use super::db::{Db, Updated};
-use super::fields::{NODE, NODE_KEY, WRITTEN, int, number};
+use super::fields::{CHUNK_SIZE, NODE, NODE_KEY, WRITTEN, by_chunk_bytes, int, number};
 use super::lease::{BootTime, Lease, taken_over};
 use mongodb::bson::{Bson, Document, doc};
 use rustchat_store::StoreError;
 
 /// Maximum number of documents deleted or changed by one command.
 pub(super) const PORTION: u32 = 1000;
+/// Bytes of chunks in the documents that one command changes: the server writes each one anew.
+const PORTION_BYTES: usize = 4 << 20;
 
 /// The number of the write that last changed a document; 0 if it was written by a version without
 /// write numbers.
@@ -166,9 +168,11 @@ pub(super) async fn consume<F>(
 where
     F: Future<Output = Result<(), StoreError>> + Send,
 {
+    let mut fields = fields.clone();
+    fields.insert(CHUNK_SIZE, 1);
     let mut before = Vec::new();
     loop {
-        let found = db.some(collection, filter, None, fields, PORTION).await?;
+        let found = db.some(collection, filter, None, &fields, PORTION).await?;
         if found.is_empty() {
             return Ok(());
         }
@@ -176,8 +180,10 @@ where
             // The change had no effect, so a later owner must have written these documents.
             return Err(taken_over(db.name()));
         }
-        before.clone_from(&found);
-        change(found).await?;
+        for part in Vec::from_iter(by_chunk_bytes(&found, PORTION_BYTES)) {
+            change(part.to_vec()).await?;
+        }
+        before = found;
     }
 }
 

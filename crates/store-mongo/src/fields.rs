@@ -51,6 +51,10 @@ pub(super) const SMALL: [&str; 11] =
 /// In every document: the number of the write that changed it last. See `fence`.
 pub(super) const WRITTEN: &str = "written";
 
+/// In the document of a chunk: its bytes, and their number.
+pub(super) const CHUNK: &str = "chunk";
+pub(super) const CHUNK_SIZE: &str = "chunk_size";
+
 /// The server's code for a duplicate `_id` or other unique key.
 pub(super) const DUPLICATE: u64 = 11000;
 
@@ -85,7 +89,7 @@ pub(super) fn date(ms: u64) -> Bson {
     Bson::DateTime(DateTime::from_millis(ms.cast_signed()))
 }
 
-/// Raw bytes; only for the log and the checkpoint.
+/// Raw bytes; only for the log, the checkpoint and chunks.
 pub(super) fn bytes(bytes: &[u8]) -> Bson {
     Bson::Binary(Binary { subtype: BinarySubtype::Generic, bytes: bytes.to_vec() })
 }
@@ -103,6 +107,23 @@ fn number_of(value: &Bson) -> Option<u64> {
         Bson::Double(n) if *n >= 0.0 && n.fract() == 0.0 => Some(*n as u64),
         _ => None,
     }
+}
+
+/// The bytes of a document's chunk, even if they were not read; 0 if it has none.
+pub(super) fn chunk_size(document: &Document) -> usize {
+    number(document, CHUNK_SIZE).unwrap_or(0) as usize
+}
+
+/// Splits documents into groups whose chunks have about `max_bytes`.
+pub(super) fn by_chunk_bytes(
+    documents: &[Document],
+    max_bytes: usize,
+) -> impl Iterator<Item = &[Document]> {
+    let mut bytes = 0;
+    documents.split_inclusive(move |document| {
+        bytes = chunk_size(document) + if bytes < max_bytes { bytes } else { 0 };
+        bytes >= max_bytes
+    })
 }
 
 /// Whether the field is true; false if it is missing.

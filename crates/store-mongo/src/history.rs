@@ -4,7 +4,7 @@
 use super::changes::{Changes, IDS_PER_QUERY};
 use super::db::Db;
 use super::exports;
-use super::fields::{EXPORTS, MESSAGES, int};
+use super::fields::{EXPORTS, MESSAGES, chunk_size, int};
 use super::messages::{self, MessagePosition};
 use super::store::Mongo;
 use super::validity::{ValidRange, may_be_partial, retry_if_corrupt};
@@ -25,6 +25,8 @@ use tokio::time::Instant;
 
 /// Approximate size of a message in a snapshot besides its text, in bytes.
 pub(super) const MESSAGE_BYTES: usize = 100;
+/// How far the end of a page's last value is first looked for. The database reads whole chunks.
+const CHUNKS_AHEAD: u64 = 4;
 
 #[async_trait]
 impl HistoryStore for Mongo {
@@ -214,9 +216,15 @@ async fn history(
 ) -> Result<Values<Seq>, StoreError> {
     let SeqRange { from, to } = seqs;
     let key = |seq| messages::key(conversation, seq);
-    let from_here = doc! { "_id": { "$gte": key(from), "$lte": key(Seq::MAX) } };
-    let until = past_the_page(to, max_bytes);
-    let (mut found, cut) = valid.find(db, MESSAGES, from_here, "_id", until).await?;
+    let read_upto = |end| {
+        let filter = doc! { "_id": messages::keys(conversation, SeqRange::new(from, end)) };
+        valid.find(db, MESSAGES, filter, "_id", past_the_page(to, max_bytes))
+    };
+    let end = if conversation.is_shelf() { to.saturating_add(CHUNKS_AHEAD) } else { Seq::MAX };
+    let (mut found, mut cut) = read_upto(end).await?;
+    if !cut && found.last().is_some_and(|last| last.get_str("_id").is_ok_and(|id| id == key(end))) {
+        (found, cut) = read_upto(Seq::MAX).await?;
+    }
     let Some(first) = found.first() else { return Ok((Vec::new(), false)) };
     let first = messages::position_of(first)?;
     if first.seq > to {
@@ -264,12 +272,13 @@ fn past_the_page(to: Seq, max_bytes: usize) -> impl FnMut(&Document) -> bool + S
         let next = value.replace(position.first).is_some_and(|before| before != position.first);
         let full = position.seq > to || bytes >= max_bytes;
         bytes += body_bytes(document);
-        next && full
+        (next && full) || position.first > to
     }
 }
 
 pub(super) fn body_bytes(document: &Document) -> usize {
-    document.get_str("text").or_else(|_| document.get_str("data")).map_or(0, str::len)
+    let text = document.get_str("text").or_else(|_| document.get_str("data"));
+    text.map_or_else(|_| chunk_size(document), str::len)
 }
 
 /// Combines documents into encoded values.

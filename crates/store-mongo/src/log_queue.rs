@@ -17,7 +17,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use tokio::sync::{mpsc, oneshot, watch};
 
 /// Number of entries read from the database at a time.
-const PAGE: u64 = 512;
+const PAGE: usize = 512;
 
 pub(super) struct Log {
     db: Arc<Db>,
@@ -71,8 +71,9 @@ pub(super) async fn open(
     recent.first = first(&db, bounds).await?;
     let mut from = recent.first;
     while from < durable {
-        let to = durable.min(from + PAGE);
-        for entry in read_entries(&db, from, to).await? {
+        let page = db.page(LOG, range(from, durable), PAGE).await?;
+        let to = from + page.len().max(1) as u64;
+        for entry in entries(&page, from, to)? {
             recent.log_bytes += entry.payload.len() as u64;
             recent.remember(entry);
         }
@@ -116,8 +117,14 @@ pub(super) async fn read_entries(
     from: LogIndex,
     to: LogIndex,
 ) -> Result<Vec<LogEntry>, StoreError> {
-    let range = doc! { "_id": { "$gte": int(from.0), "$lt": int(to.0) } };
-    let found = db.find(LOG, range).await?;
+    entries(&db.find(LOG, range(from, to)).await?, from, to)
+}
+
+fn range(from: LogIndex, to: LogIndex) -> Document {
+    doc! { "_id": { "$gte": int(from.0), "$lt": int(to.0) } }
+}
+
+fn entries(found: &[Document], from: LogIndex, to: LogIndex) -> Result<Vec<LogEntry>, StoreError> {
     let mut entries = Vec::with_capacity(found.len());
     for (document, index) in found.iter().zip(from.through(LogIndex::MAX)) {
         let read = FieldReader { collection: LOG, document };

@@ -8,7 +8,7 @@
 //! too: it is the sender's name as stored in the run.
 
 use super::directory::Directory;
-use super::fields::{self, FieldReader, date, int};
+use super::fields::{self, CHUNK, CHUNK_SIZE, FieldReader, bytes, date, int};
 use bytes::Bytes;
 use mongodb::bson::{Bson, Document, doc};
 use rustchat_chat::ids::{ConversationId, LogIndex, MessageId, Seq, SeqRange, UserId};
@@ -41,7 +41,11 @@ pub(super) fn documents(runs: &[Run], entry: LogIndex) -> Vec<Document> {
             if !run.sender_name.is_empty() {
                 document.insert("from", &run.sender_name);
             }
-            put_body(&mut document, body);
+            if run.conversation.is_shelf() && body.has_content() {
+                put_chunk(&mut document, body);
+            } else {
+                put_body(&mut document, body);
+            }
             document.extend(doc! {
                 "device": &device,
                 "group": int(run.group.into()),
@@ -68,8 +72,14 @@ pub(super) fn keys(conversation: ConversationId, seqs: SeqRange) -> Document {
     doc! { "$gte": key(conversation, seqs.from), "$lte": key(conversation, seqs.to) }
 }
 
-/// The fields that [`put_body`] writes.
-const BODY: [&str; 5] = ["text", "kind", "data", "note", "refers_to"];
+/// The fields that [`put_body`] and [`put_chunk`] write.
+const BODY: [&str; 7] = ["text", "kind", "data", "note", "refers_to", CHUNK, CHUNK_SIZE];
+
+fn put_chunk(document: &mut Document, body: &Body) {
+    document.insert("kind", int(body.kind.into()));
+    document.insert(CHUNK_SIZE, int(body.data.len() as u64));
+    document.insert(CHUNK, bytes(&body.data));
+}
 
 /// Stores text as text, also that of edits and reactions, and any other body as its kind and
 /// hexadecimal digits. For people, notes are added as text.
@@ -105,7 +115,7 @@ pub(super) fn new_body(body: &Body) -> Document {
 }
 
 /// Adds fields for people's queries: in a direct conversation the sender, the recipient and whether
-/// the message was read; in a room the room's name.
+/// the message was read; in a room the room's name. Chunks get none.
 pub(super) fn address(
     document: &mut Document,
     conversation: ConversationId,
@@ -114,6 +124,7 @@ pub(super) fn address(
 ) {
     document.extend(match names.other(conversation, sender) {
         Some(to) => doc! { "from": names.name(sender), "read": false, "to": names.name(to) },
+        None if conversation.is_shelf() => return,
         None => doc! { "room": names.room(conversation) },
     });
 }
@@ -172,11 +183,12 @@ pub(super) fn sent_index(document: &Document) -> Result<SentIndex, StoreError> {
     })
 }
 
-/// Reads a body from the fields that [`put_body`] writes.
+/// Reads a body from the fields in [`BODY`].
 pub(super) fn body(read: &FieldReader<'_>) -> Result<Body, StoreError> {
     let kind = if read.has("kind") { read.small("kind")? } else { KIND_TEXT };
     let data = match read.document.get_str("text") {
         Ok(text) => Bytes::copy_from_slice(text.as_bytes()),
+        Err(_) if read.has(CHUNK_SIZE) => read.bytes(CHUNK)?,
         Err(_) => read.id("data", |text| hex::decode(text).ok()).map(Bytes::from)?,
     };
     let refers_to = match read.document.contains_key("refers_to") {

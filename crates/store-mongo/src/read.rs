@@ -1,27 +1,34 @@
 //! Reads in portions. Each has its own timeout, and portions that have arrived are kept if a later
-//! one fails. Their size adapts to the speed of the connection.
+//! one fails. Their size adapts to the speed of the connection. Nothing limits the bytes of an
+//! answer, so a page is first read without its chunks.
 
 use super::db::Db;
 use super::errors::{DatabaseError, classify};
+use super::fields::{CHUNK, by_chunk_bytes, chunk_size};
 use futures::TryStreamExt as _;
 use mongodb::bson::{Bson, Document, RawDocumentBuf, doc};
 use mongodb::options::Hint;
 use rustchat_chat::limits::STORE_ATTEMPT;
 use rustchat_store::StoreError;
+use std::collections::BTreeMap;
 use tokio::time::Instant;
 
 /// Number of documents in the first portion of a read, when their size is unknown.
 const FIRST: usize = 101;
 /// Maximum number of documents in a portion.
 const MAX_DOCUMENTS: usize = 2000;
+/// A portion ends early after this many bytes: large log entries may follow small ones.
+const MAX_BYTES: usize = 16 << 20;
+/// A page ends early after this many bytes of chunks or log entries.
+const PAGE_BYTES: usize = 4 << 20;
 
 /// The documents of a portion and their size.
 #[derive(Default)]
 struct Portion {
     documents: Vec<Document>,
     bytes: usize,
-    /// The number of documents requested in the successful attempt.
-    asked: usize,
+    /// No more documents match.
+    is_last: bool,
 }
 
 /// Where a read continues: at this value of the ordering field, without the documents already seen.
@@ -63,21 +70,55 @@ impl ResumePoint {
 impl Db {
     /// Returns documents that `filter` matches, ordered by the field `by`, up to and including the
     /// first for which `until` returns true. Also returns whether there was one. `filter` may
-    /// restrict `by` only by a range, and an index must begin with `by`.
+    /// restrict `by` only by a range, and an index must begin with `by`. Chunks are left out.
     pub(super) async fn find_until(
         &self,
         collection: &str,
         filter: Document,
         by: &str,
+        until: impl FnMut(&Document) -> bool + Send,
+    ) -> Result<(Vec<Document>, bool), StoreError> {
+        self.scan(collection, filter, by, &doc! { CHUNK: 0 }, until).await
+    }
+
+    /// Reads the documents with chunks again, whole. One that was deleted meanwhile stays without
+    /// its chunk, which makes its row incomplete.
+    pub(super) async fn with_chunks(
+        &self,
+        collection: &str,
+        found: Vec<Document>,
+    ) -> Result<Vec<Document>, StoreError> {
+        let id = |document: &Document| document.get_str("_id").unwrap_or_default().to_owned();
+        let mut whole = BTreeMap::new();
+        for part in Vec::from_iter(by_chunk_bytes(&found, self.pace.bytes())) {
+            let ids: Vec<_> = part.iter().filter(|one| chunk_size(one) > 0).map(id).collect();
+            if !ids.is_empty() {
+                let read = self.find(collection, doc! { "_id": { "$in": ids } }).await?;
+                whole.extend(read.into_iter().map(|document| (id(&document), document)));
+            }
+        }
+        let complete =
+            |one: Document| one.get_str("_id").ok().and_then(|id| whole.remove(id)).unwrap_or(one);
+        Ok(found.into_iter().map(complete).collect())
+    }
+
+    /// Like [`Self::find_until`], with the fields that this projection leaves.
+    async fn scan(
+        &self,
+        collection: &str,
+        filter: Document,
+        by: &str,
+        fields: &Document,
         mut until: impl FnMut(&Document) -> bool + Send,
     ) -> Result<(Vec<Document>, bool), StoreError> {
         let mut found = Vec::new();
         let mut next = ResumePoint::default();
         let mut count = FIRST;
         loop {
-            let portion = self.portion(collection, &filter, by, &next, count).await?;
-            let all = portion.documents.len() < portion.asked;
-            let size = portion.bytes / portion.documents.len().max(1);
+            let portion = self.portion(collection, &filter, by, fields, &next, count).await?;
+            // The server reads the chunks, although it does not send them.
+            let bytes = portion.bytes.max(portion.documents.iter().map(chunk_size).sum());
+            let size = bytes / portion.documents.len().max(1);
             count = (self.pace.bytes() / size.max(1)).clamp(1, MAX_DOCUMENTS);
             for document in portion.documents {
                 if !next.pass(&document, by) {
@@ -89,7 +130,7 @@ impl Db {
                     return Ok((found, true));
                 }
             }
-            if all {
+            if portion.is_last {
                 return Ok((found, false));
             }
         }
@@ -101,6 +142,7 @@ impl Db {
         collection: &str,
         filter: &Document,
         by: &str,
+        fields: &Document,
         next: &ResumePoint,
         count: usize,
     ) -> Result<Portion, StoreError> {
@@ -116,18 +158,23 @@ impl Db {
                 let most = u32::try_from(asked).unwrap_or(u32::MAX);
                 let cursor = collection
                     .find(filter)
+                    .projection(fields.clone())
                     .sort(doc! { by: 1 })
                     .limit(most.into())
                     .batch_size(most)
                     .max_time(STORE_ATTEMPT);
                 let mut cursor = cursor.await.map_err(classify)?;
-                let mut portion = Portion { asked, ..Portion::default() };
+                let mut portion = Portion::default();
                 while let Some(document) = cursor.try_next().await.map_err(classify)? {
                     portion.bytes += document.as_bytes().len();
                     let document = Document::try_from(&*document);
                     let document = document.map_err(|e| DatabaseError::Retry(e.to_string()))?;
                     portion.documents.push(document);
+                    if portion.bytes >= MAX_BYTES && portion.documents.len() > next.seen.len() {
+                        break;
+                    }
                 }
+                portion.is_last = portion.documents.len() < asked && portion.bytes < MAX_BYTES;
                 self.pace.learn(portion.bytes, start.elapsed());
                 Ok(portion)
             }
@@ -141,10 +188,10 @@ impl Db {
         collection: &str,
         filter: Document,
     ) -> Result<Vec<Document>, StoreError> {
-        Ok(self.find_until(collection, filter, "_id", |_| false).await?.0)
+        Ok(self.scan(collection, filter, "_id", &doc! {}, |_| false).await?.0)
     }
 
-    /// The first `count` documents that `filter` matches, ordered by `_id`.
+    /// The first `count` documents that `filter` matches, ordered by `_id`; fewer large ones.
     pub(super) async fn page(
         &self,
         collection: &str,
@@ -152,11 +199,15 @@ impl Db {
         count: usize,
     ) -> Result<Vec<Document>, StoreError> {
         let mut seen = 0;
-        let until = |_: &Document| {
+        let mut bytes = 0;
+        let until = |document: &Document| {
             seen += 1;
-            seen >= count
+            bytes +=
+                chunk_size(document) + document.get_binary_generic("payload").map_or(0, Vec::len);
+            seen >= count || bytes >= PAGE_BYTES
         };
-        Ok(self.find_until(collection, filter, "_id", until).await?.0)
+        let (found, _) = self.find_until(collection, filter, "_id", until).await?;
+        self.with_chunks(collection, found).await
     }
 
     /// Some fields of at most `count` documents that `filter` matches, ordered by `sort`, which

@@ -2,8 +2,8 @@
 //! incomplete rows.
 
 use super::db::Db;
-use super::fields::{CONVERSATIONS, FieldReader, ROOMS, WRITTEN, int};
-use super::{fence, messages, shards, space};
+use super::fields::{CONVERSATIONS, FILES, FieldReader, ROOMS, WRITTEN, int};
+use super::{fence, files, messages, shards, space};
 use mongodb::bson::{Document, doc};
 use rustchat_chat::ids::{LogIndex, SeqRange};
 use rustchat_store::StoreError;
@@ -47,7 +47,7 @@ impl ValidRange {
             found.pop();
         }
         found.retain(|document| self.includes(document));
-        Ok((found, cut))
+        Ok((db.with_chunks(collection, found).await?, cut))
     }
 }
 
@@ -62,11 +62,15 @@ pub(super) async fn may_be_partial(db: &Db, documents: &[Document]) -> Result<bo
     if !shards::complete_slots(db).await?.overlaps(last.conversation, seqs) {
         return Ok(true);
     }
-    for collection in [CONVERSATIONS, ROOMS] {
+    for collection in [CONVERSATIONS, ROOMS, FILES] {
         let id = doc! { "_id": last.conversation.to_string() };
         if let Some(document) = &db.one(collection, id, doc! {}).await? {
-            let space = space::read_history(&FieldReader { collection, document })?;
-            return Ok(last.seq <= space.removed_upto);
+            let read = FieldReader { collection, document };
+            let removed_upto = match collection {
+                FILES => files::read(&read)?.removed_upto,
+                _ => space::read_history(&read)?.removed_upto,
+            };
+            return Ok(last.seq <= removed_upto);
         }
     }
     Ok(false)

@@ -8,6 +8,7 @@ pub mod check;
 mod compare;
 pub mod deletions;
 pub mod exports;
+pub mod files;
 pub mod history;
 pub mod log;
 pub mod random;
@@ -61,6 +62,9 @@ macro_rules! conformance_suite {
                 shards::copies_lose_what_was_deleted_since,
                 shards::copies_wait_for_their_entries_and_are_swept,
                 shards::rows_on_a_border_and_common_rows_are_not_shed,
+                files::chunks_come_in_pages_and_survive_a_restart,
+                files::removed_files_are_gone,
+                files::files_arrive_with_a_snapshot,
                 snapshots::a_snapshot_adds_to_history,
                 snapshots::a_snapshot_replaces_history,
                 snapshots::an_unfinished_snapshot_leaves_nothing,

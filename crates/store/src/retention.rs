@@ -4,7 +4,7 @@
 use super::history_row::HistoryRow;
 use super::record::{Row, Table};
 use super::tables::unreadable;
-use super::{Cleared, Extent, Removal, StoreError, UpkeepStore, deletions};
+use super::{Cleared, Extent, Removal, StoreError, UpkeepStore, deletions, shards};
 use rustchat_chat::ids::{ConversationId, LogIndex, MessageId, Seq, SeqRange};
 use rustchat_chat::message::{KIND_EDIT, Run};
 use rustchat_chat::state::{SAFEGUARDS_FORMAT, State};
@@ -25,10 +25,12 @@ struct Cut {
     is_exported: bool,
 }
 
-/// The messages that a state has removed.
+/// The messages and the chunks of files that a state has removed.
 #[derive(Debug, Default)]
 pub struct Removals {
     cuts: BTreeMap<ConversationId, Cut>,
+    /// Not all cuts are of shelves.
+    has_messages: bool,
     /// Version 0.2.0 hashes a conversation with a cut without the texts of its edits.
     hides_edits: bool,
 }
@@ -38,24 +40,51 @@ impl Removals {
         let has_exports = state.links().any(|link| link.exported.position > 0);
         let cut = state.histories().filter(|(.., space)| space.removed_upto > Seq::ZERO);
         let cuts = cut.map(|(id, _, space)| {
-            let members = state.conversation(id).map(|direct| &direct.row.members);
-            let is_local = members.is_some_and(|all| all.iter().all(|one| state.is_local(*one)));
+            let members = || state.conversation(id).map(|direct| &direct.row.members);
+            let is_local = id.is_shelf()
+                || members().is_some_and(|all| all.iter().all(|one| state.is_local(*one)));
             (id, Cut { upto: space.removed_upto, is_exported: has_exports && !is_local })
         });
-        Self { cuts: cuts.collect(), hides_edits: state.meta().format < SAFEGUARDS_FORMAT }
+        let cuts: BTreeMap<_, _> = cuts.collect();
+        Self {
+            has_messages: cuts.keys().any(|id| !id.is_shelf()),
+            cuts,
+            hides_edits: state.meta().format < SAFEGUARDS_FORMAT,
+        }
     }
 
-    /// Strips a row of everything that depends on the progress of the removal. Once anything was
-    /// removed, exports are left out: their hash chain is checked instead.
+    /// A page of [`crate::SnapshotStore::export`] as it is after a sweep, except for its exports.
+    ///
+    /// # Errors
+    /// `Corrupt` if a row cannot be read.
+    pub fn swept(&self, mut rows: Vec<Row>) -> Result<Vec<Row>, StoreError> {
+        let mut dropped = Vec::new();
+        for row in rows.iter_mut().filter(|row| row.table == Table::History) {
+            let Some(cut) = self.cut_of(row) else { continue };
+            let mut history = HistoryRow::decode(row.value.clone())?;
+            if history.last <= cut.upto {
+                dropped.push(history);
+            } else if !clear_upto(&mut history.runs, cut.upto).is_empty() {
+                row.value = stored::encode_runs(&history.runs, history.index);
+            }
+        }
+        Ok(shards::without(&dropped, rows))
+    }
+
+    fn cut_of(&self, row: &Row) -> Option<&Cut> {
+        self.cuts.get(&shards::conversation_of(row)?)
+    }
+
+    /// Strips a row of everything that depends on the progress of the removal. Once a message was
+    /// removed, indexes and exports are left out: the hash chain of exports is checked instead.
     ///
     /// # Errors
     /// `Corrupt` if the row cannot be read.
     pub fn comparable(&self, row: Row) -> Result<Option<Row>, StoreError> {
-        if self.cuts.is_empty() || row.table != Table::History {
-            return Ok(self.cuts.is_empty().then_some(row));
+        if row.table != Table::History {
+            return Ok((!self.has_messages && self.cut_of(&row).is_none()).then_some(row));
         }
-        let (conversation, _) = stored::parse_history_key(&row.key).map_err(unreadable)?;
-        let Some(cut) = self.cuts.get(&conversation) else { return Ok(Some(row)) };
+        let Some(cut) = self.cut_of(&row) else { return Ok(Some(row)) };
         let (mut runs, index) = stored::decode_runs(row.value).map_err(unreadable)?;
         if runs.last().is_none_or(|run| run.last() <= cut.upto) {
             return Ok(None);
@@ -127,6 +156,7 @@ impl Sweeper {
         store.persist().await?;
         for (id, cut) in &removals.cuts {
             while self.swept.get(id).is_none_or(|swept| *swept < cut.upto) {
+                store.reclaim_if_due().await?;
                 let step = async {
                     let _removing = upkeep.remove().await?;
                     Some(self.step(store, *id, *cut).await)

@@ -2,8 +2,10 @@
 
 #![allow(clippy::expect_used, clippy::panic, reason = "a test fails by panicking")]
 
+mod files;
 mod shards;
 
+pub use files::{chunks, noise};
 pub use shards::shed_all;
 
 use super::record::{Checkpoint, LogEntry, LogId, Row, Table};
@@ -401,7 +403,7 @@ impl Sample {
     /// An entry that sets limits, and removes the messages of each conversation up to the seq that
     /// `upto` returns for its last seq.
     pub fn cut(&mut self, upto: impl Fn(ConversationId, u64) -> u64) -> SampleEntry {
-        let histories = self.state.histories().map(|(conversation, last, _)| {
+        let histories = self.state.message_histories().map(|(conversation, last, _)| {
             let remove_upto = Seq(upto(conversation, last.0));
             HistoryAdjustment { conversation, remove_upto, bytes: 7, notes: 1 }
         });

@@ -114,6 +114,12 @@ pub trait UpkeepStore: HistoryStore {
         Ok(true)
     }
 
+    /// Called before a removal, without its lock. Frees space now if that could later need more
+    /// than the disk has.
+    async fn reclaim_if_due(&self) -> Result<(), StoreError> {
+        Ok(())
+    }
+
     /// Like [`UpkeepStore::reclaim`], but leaves no old version of a row in any file of this
     /// machine. Also closes the open log file, so that a purge up to the current last entry deletes
     /// every file that has entries now.

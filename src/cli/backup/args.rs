@@ -3,6 +3,7 @@
 use crate::cli::connect_args::AdminArgs;
 use crate::cli::data_location::{DataLocationArgs, StoreLocationArgs};
 use clap::{Args, Subcommand};
+use rustchat_server::backup::BackupRequest;
 use std::path::PathBuf;
 
 #[derive(Clone, Debug, Args)]
@@ -99,6 +100,9 @@ pub struct CreateArgs {
     /// holders of some history are down, or if a stopped server cannot apply the rest of its log
     #[arg(long)]
     pub stale_ok: bool,
+    /// Leave out the files that were sent; their messages stay
+    #[arg(long)]
+    pub without_files: bool,
     /// Print one JSON document
     #[arg(long)]
     pub json: bool,
@@ -116,6 +120,10 @@ pub struct CreateArgs {
 }
 
 impl CreateArgs {
+    pub(super) const fn request(&self) -> BackupRequest {
+        BackupRequest { stale_ok: self.stale_ok, without_files: self.without_files }
+    }
+
     pub(super) const fn is_of_stopped(&self) -> bool {
         let StoreLocationArgs { data, store, store_file, .. } = &self.location;
         self.stopped || data.is_some() || store.is_some() || store_file.is_some()

@@ -19,7 +19,7 @@ use crate::cli::runtime::wait_for;
 use rustchat_chat::ids::NodeId;
 use rustchat_os::priority::lower_priority_moderately;
 use rustchat_server::admin::api::{BACKUP, Empty, Request, ResultCode};
-use rustchat_server::backup::{of_stopped, up_to_poison};
+use rustchat_server::backup::{BackupRequest, of_stopped};
 use rustchat_server::mongo;
 use rustchat_store::check::DataLocation;
 use rustchat_store::{Store, embedded};
@@ -41,7 +41,7 @@ pub(super) fn run(args: &CreateArgs) -> Outcome {
     let end = if args.is_of_stopped() {
         let (location, node_id) = stopped(args)?;
         let _owner = KeepOwner::of_data(&location);
-        wait_for(from_stopped(&location, node_id, args.stale_ok, &mut target))?
+        wait_for(from_stopped(&location, node_id, args.request(), &mut target))?
     } else {
         // The server is usually on this machine.
         lower_priority_moderately();
@@ -164,11 +164,11 @@ pub(super) async fn open_stopped(
 async fn from_stopped(
     location: &DataLocation,
     node_id: NodeId,
-    stale_ok: bool,
+    request: BackupRequest,
     target: &mut BackupFile,
 ) -> Outcome {
     let store = open_stopped(location, node_id).await?;
-    let written = write(Arc::clone(&store), stale_ok, target).await;
+    let written = write(Arc::clone(&store), request, target).await;
     let closed = store.close().await;
     written?;
     closed?;
@@ -177,10 +177,10 @@ async fn from_stopped(
 
 async fn write(
     store: Arc<dyn Store>,
-    stale_ok: bool,
+    request: BackupRequest,
     target: &mut BackupFile,
 ) -> Result<(), Failure> {
-    let mut source = if stale_ok { up_to_poison(store).await? } else { of_stopped(store).await? };
+    let mut source = of_stopped(store, request).await?;
     while let Some(bytes) = source.next().await? {
         target.write(&bytes)?;
     }
@@ -206,7 +206,7 @@ async fn from_running(
     let addresses = endpoints(&admin).await?;
     let mut unavailable = None;
     for address in &addresses {
-        match fetch::fetch(address, args.stale_ok, target).await {
+        match fetch::fetch(address, args.request(), target).await {
             Ok(true) => return Ok(Some(address.clone())),
             Ok(false) => {}
             // This server is cut off or waits for its database; another one may be fine.

@@ -6,14 +6,17 @@ use crate::cli::operate::http::{self, Endpoint};
 use crate::cli::outcome::{Failure, Kind};
 use rustchat_server::admin::api::cluster::BackupQuery;
 use rustchat_server::admin::api::{Answer, BACKUP, Request};
+use rustchat_server::backup::BackupRequest;
 
 /// Downloads a backup into `to`. Returns `false` if no connection is possible.
 pub(super) async fn fetch(
     server: &Endpoint,
-    stale: bool,
+    BackupRequest { stale_ok, without_files }: BackupRequest,
     to: &mut BackupFile,
 ) -> Result<bool, Failure> {
-    let request = Request::get(BACKUP, &BackupQuery { stale: stale.then(|| "1".to_owned()) });
+    let flag = |is_set: bool| is_set.then(|| "1".to_owned());
+    let query = BackupQuery { stale: flag(stale_ok), without_files: flag(without_files) };
+    let request = Request::get(BACKUP, &query);
     let broke = |why: Error| match why {
         Error::After(why) => Failure::text(Kind::Again, format!("{server}: {why}")),
         other => other.failure(server),

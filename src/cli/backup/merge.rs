@@ -29,20 +29,31 @@ pub(super) fn run(files: &[PathBuf], read: &ReadArgs, args: &DataLocationArgs) -
         let into = Arc::clone(&store);
         let merged = spawn_blocking(move || merge(into, &backups, &identities)).await;
         let closed = store.close().await;
-        let Merged { added, missing } = merged.map_err(std::io::Error::other)??;
+        let Merged { added, missing, added_files, missing_files } =
+            merged.map_err(std::io::Error::other)??;
         closed?;
         if read.json {
-            let node = node_id.to_string();
-            return print_json_line(json!({ "added": added, "missing": missing, "node": node }));
+            return print_json_line(json!({
+                "added": added, "added_files": added_files, "missing": missing,
+                "missing_files": missing_files, "node": node_id.to_string(),
+            }));
         }
-        print_line(&format!("added {added} messages to server {node_id}"))?;
-        if missing == 0 {
+        print_line(&format!("added {} to server {node_id}", in_words(added, added_files)))?;
+        if missing == 0 && missing_files == 0 {
             return print_line("the history is whole");
         }
         print_line(&format!(
-            "{missing} messages are still missing: merge any other backup before other servers join"
+            "{} are still missing: merge any other backup before other servers join",
+            in_words(missing, missing_files)
         ))
     })
+}
+
+fn in_words(messages: u64, files: u64) -> String {
+    match files {
+        0 => format!("{messages} messages"),
+        _ => format!("{messages} messages and {files} files"),
+    }
 }
 
 fn merge(

@@ -5,6 +5,7 @@ use crate::cli::output::{output, warn};
 use rustchat_chat::shards::SLOTS;
 use rustchat_chat::text::printable;
 use rustchat_chat::time::rfc3339;
+use rustchat_chat::units::size_in_words;
 use rustchat_server::backup::Checked;
 use serde_json::{Value, json};
 use std::io::Write;
@@ -38,10 +39,15 @@ fn part(Checked { head, .. }: &Checked) -> Option<String> {
 
 pub(super) fn summary(checked: &Checked) -> String {
     let Checked { head, counts } = checked;
-    format!(
+    let summary = format!(
         "cluster {} at entry {}: {} users, {} conversations, {} messages",
         head.cluster, head.applied.index, counts.users, counts.conversations, counts.messages
-    )
+    );
+    match counts.files {
+        _ if head.without_files => format!("{summary}, without files"),
+        0 => summary,
+        files => format!("{summary}, {files} files ({})", size_in_words(counts.file_bytes)),
+    }
 }
 
 pub(super) fn document(file: &Path, Checked { head, counts }: &Checked) -> Value {
@@ -53,6 +59,7 @@ pub(super) fn document(file: &Path, Checked { head, counts }: &Checked) -> Value
         "seat": head.node_id.to_string(), "stale": head.stale, "store": head.store,
         "version": head.version, "partial": head.is_partial(),
         "missing_slots": head.missing_slots, "incomplete_slots": head.incomplete_slots,
+        "without_files": head.without_files,
     })
 }
 
@@ -78,6 +85,11 @@ pub(super) fn print(checked: &Checked) -> Outcome {
     writeln!(out, "conversations  {}", counts.conversations)?;
     writeln!(out, "rooms          {}", counts.rooms)?;
     writeln!(out, "messages       {}", counts.messages)?;
+    if head.without_files {
+        writeln!(out, "files          left out")?;
+    } else if counts.files > 0 {
+        writeln!(out, "files          {} ({})", counts.files, size_in_words(counts.file_bytes))?;
+    }
     if let Some(part) = part(checked) {
         writeln!(out, "history        {part}")?;
     }

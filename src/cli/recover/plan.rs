@@ -43,6 +43,10 @@ pub(super) struct PlannedMember {
 /// A server's part of a sharded history.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct HeldHistory {
+    /// The cluster's files in each slot; empty without any. The few that reach into a second slot
+    /// count there, too.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub files: Vec<u64>,
     /// The cluster's messages in each slot, as far as the server has applied them.
     pub messages: Vec<u64>,
     /// The slots that it holds at the end of its log.
@@ -60,22 +64,36 @@ impl HeldHistory {
             }
         }
         let mut messages = vec![0; SLOTS];
+        let mut files = Vec::new();
         for (id, last, space) in survey.state.histories() {
             for range in ranges(SeqRange::new(space.removed_upto + 1, last)) {
-                messages[usize::from(slot_of(id, range.from))] += range.count();
+                let slot = usize::from(slot_of(id, range.from));
+                if id.is_shelf() {
+                    files.resize(SLOTS, 0);
+                    files[slot] += 1;
+                } else {
+                    messages[slot] += range.count();
+                }
             }
         }
         let slots = shards.held_by(survey.identity.raft_id).iter().collect();
-        shards.is_sharded().then_some(Self { messages, slots })
+        shards.is_sharded().then_some(Self { files, messages, slots })
     }
 
     /// The size of these slots, for people.
     pub(super) fn describe(&self, slots: Slots) -> String {
-        let sum = |slots: Slots| {
-            let counts = slots.iter().filter_map(|slot| self.messages.get(usize::from(slot)));
-            counts.copied().fold(0, u64::saturating_add)
+        let share = |counts: &[u64]| {
+            let sum = |slots: Slots| {
+                let counts = slots.iter().filter_map(|slot| counts.get(usize::from(slot)));
+                counts.copied().fold(0, u64::saturating_add)
+            };
+            format!("{} of {}", sum(slots), sum(Slots::ALL))
         };
-        format!("{} of {SLOTS} slots ({} of {} messages)", slots.len(), sum(slots), sum(Slots::ALL))
+        let files = match self.files.as_slice() {
+            [] => String::new(),
+            files => format!(", {} files", share(files)),
+        };
+        format!("{} of {SLOTS} slots ({} messages{files})", slots.len(), share(&self.messages))
     }
 }
 

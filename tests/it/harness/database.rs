@@ -49,8 +49,12 @@ impl Documents {
     }
 
     pub fn empty(&self, collection: &str) {
+        self.delete(collection, doc! {});
+    }
+
+    pub fn delete(&self, collection: &str, filter: Document) {
         let collection = self.database.collection::<Document>(collection);
-        self.runtime.block_on(async { collection.delete_many(doc! {}).await }).unwrap();
+        self.runtime.block_on(async { collection.delete_many(filter).await }).unwrap();
     }
 
     pub fn drop_all(&self) {

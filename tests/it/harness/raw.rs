@@ -8,8 +8,12 @@ use bytes::Bytes;
 use rustchat::chat::command::Target;
 use rustchat::chat::ids::{ClusterId, ConversationId, DeviceId, UserId};
 use rustchat::chat::message::Body;
+use rustchat::chat::refusal::Refusal;
 use rustchat::limits;
-use rustchat::wire::client::{decode_server, encode_client};
+use rustchat::wire::additions::{Notice, Request, ServerFrame};
+use rustchat::wire::client::{
+    decode_server, decode_server_frame, encode_added_request, encode_client,
+};
 use rustchat::wire::framing::{Decoder, encode_frame};
 use rustchat::wire::message::{
     Ack, Challenge, ClientMsg, Credentials, Cursor, Hello, PublicKey, Purpose, Ready, SendRun,
@@ -241,13 +245,32 @@ impl Raw {
 
     pub fn try_receive(&mut self) -> std::io::Result<ServerMsg> {
         loop {
-            if let Some(frame) = self.decoder.next().expect("a valid frame") {
-                let message = decode_server(frame).expect("a valid message");
-                self.is_answered |= !matches!(message, ServerMsg::Cluster(_));
-                if self.is_answered {
-                    return Ok(message);
+            let message = decode_server(self.next_frame()?).expect("a valid message");
+            self.is_answered |= !matches!(message, ServerMsg::Cluster(_));
+            if self.is_answered {
+                return Ok(message);
+            }
+        }
+    }
+
+    /// Sends a request, and returns the next notice or refusal.
+    pub fn ask(&mut self, request: &Request) -> Result<Notice, Refusal> {
+        self.stream.write_all(&encode_frame(&encode_added_request(request))).unwrap();
+        loop {
+            match decode_server_frame(self.next_frame().unwrap()).unwrap() {
+                ServerFrame::Added(notice) => return Ok(notice),
+                ServerFrame::Released(ServerMsg::Refused { refusal, .. }) => {
+                    return Err(refusal);
                 }
-                continue;
+                ServerFrame::Released(_) => {}
+            }
+        }
+    }
+
+    fn next_frame(&mut self) -> std::io::Result<Bytes> {
+        loop {
+            if let Some(frame) = self.decoder.next().expect("a valid frame") {
+                return Ok(frame);
             }
             let mut buffer = [0; 16 * 1024];
             let count = self.stream.read(&mut buffer)?;

@@ -23,25 +23,25 @@ const REFUSED: i32 = 5;
 const UNAVAILABLE: i32 = 69;
 
 #[track_caller]
-fn has(text: &str, part: &str) {
+pub fn has(text: &str, part: &str) {
     assert!(text.contains(part), "no {part:?} in {text}");
 }
 
-fn path(cluster: &Sharded, name: &str) -> String {
+pub fn path(cluster: &Sharded, name: &str) -> String {
     cluster.home().join(name).to_str().unwrap().to_owned()
 }
 
-fn run(cluster: &Sharded, words: &[&str]) -> Output {
+pub fn run(cluster: &Sharded, words: &[&str]) -> Output {
     cluster.program().args(words).output().unwrap()
 }
 
-fn create(cluster: &Sharded, node_id: u32, file: &str, more: &[&str]) -> Output {
+pub fn create(cluster: &Sharded, node_id: u32, file: &str, more: &[&str]) -> Output {
     let admin = cluster.admin(node_id).to_string();
     cluster.rustchat(&[&["backup", "create", "--node", &admin, "--out", file], more].concat())
 }
 
 /// Makes a whole backup, as soon as the server has a leader.
-fn whole(cluster: &Sharded, node_id: u32, name: &str) -> String {
+pub fn whole(cluster: &Sharded, node_id: u32, name: &str) -> String {
     let file = path(cluster, name);
     wait_until(SOON, "a backup", || {
         let output = create(cluster, node_id, &file, &[]);
@@ -50,7 +50,7 @@ fn whole(cluster: &Sharded, node_id: u32, name: &str) -> String {
     file
 }
 
-fn of_stopped(cluster: &mut Sharded, node_id: u32) -> String {
+pub fn of_stopped(cluster: &mut Sharded, node_id: u32) -> String {
     let file = path(cluster, &format!("n{node_id}.backup"));
     has(&ends(&cluster.node(node_id).tool(&["backup", "create", "--out", &file]), 0), "partial");
     file
@@ -58,13 +58,13 @@ fn of_stopped(cluster: &mut Sharded, node_id: u32) -> String {
 
 /// Restores a backup on server 1.
 #[track_caller]
-fn restore(cluster: &mut Sharded, file: &str, more: &[&str], code: i32) -> String {
+pub fn restore(cluster: &mut Sharded, file: &str, more: &[&str], code: i32) -> String {
     let options = [&["--successor", "--move-aside"], more].concat();
     ends(&cluster.node(1).restore(file, &options), code)
 }
 
 #[track_caller]
-fn merge(cluster: &mut Sharded, node_id: u32, files: &[&str], code: i32) -> String {
+pub fn merge(cluster: &mut Sharded, node_id: u32, files: &[&str], code: i32) -> String {
     ends(&cluster.node(node_id).tool(&[&["backup", "merge"], files].concat()), code)
 }
 

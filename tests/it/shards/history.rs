@@ -80,8 +80,14 @@ impl History {
     /// A session of alice on exactly this server. It replaces her previous one.
     #[track_caller]
     pub fn connect(&self, cluster: &Cluster, node_id: u32) -> Raw {
+        self.connect_with(cluster, node_id, ROOMS | EDITS)
+    }
+
+    /// The same as a client with these feature bits.
+    #[track_caller]
+    pub fn connect_with(&self, cluster: &Cluster, node_id: u32, features: u64) -> Raw {
         wait_until(SOON, &format!("alice logs in at server {node_id}"), || {
-            let mut raw = Raw::connect_with(cluster.address(node_id), DEVICE, ROOMS | EDITS);
+            let mut raw = Raw::connect_with(cluster.address(node_id), DEVICE, features);
             let name = "alice".to_owned();
             let token = self.token.clone();
             raw.try_send(&ClientMsg::Token { name, token, signature: Bytes::new() }).ok()?;

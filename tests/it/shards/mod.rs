@@ -1,7 +1,7 @@
 //! Clusters whose servers each hold a part of the history.
 
 mod backlog;
-mod backups;
+pub mod backups;
 mod cluster;
 mod disks;
 mod failures;
@@ -14,8 +14,9 @@ mod reads;
 mod snapshots;
 mod upgrade;
 
-use cluster::Sharded;
-use history::History;
+pub use cluster::Sharded;
+pub use history::History;
+pub use snapshots::caught_up;
 use std::time::Duration;
 
-const SOON: Duration = Duration::from_secs(30);
+pub const SOON: Duration = Duration::from_secs(30);

@@ -5,7 +5,7 @@ use super::api::cluster::BackupQuery;
 use super::caller::Operator;
 use super::reply::{AdminError, Reply};
 use super::state::AdminState;
-use crate::backup::{BackupError, stream};
+use crate::backup::{BackupError, BackupRequest, stream};
 use crate::gather::Holder;
 use axum::body::Body;
 use axum::extract::{Query, State};
@@ -24,8 +24,10 @@ pub(super) async fn send(
         let why = "this server is not ready yet";
         return (StatusCode::SERVICE_UNAVAILABLE, why).into_response();
     };
-    let stale = query.stale.is_some_and(|stale| stale != "0");
-    match stream(&Holder::of(&admin.server), stale).await {
+    let is_set = |flag: Option<String>| flag.is_some_and(|flag| flag != "0");
+    let request =
+        BackupRequest { stale_ok: is_set(query.stale), without_files: is_set(query.without_files) };
+    match stream(&Holder::of(&admin.server), request).await {
         Ok(source) => {
             operator.mark_long();
             let kind = [(header::CONTENT_TYPE, "application/octet-stream")];

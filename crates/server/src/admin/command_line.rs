@@ -72,8 +72,10 @@ fn of_get(uri: &Uri) -> Option<Line> {
     }
     Some(match uri.path() {
         api::BACKUP => {
-            let is_stale = query::<BackupQuery>(uri)?.stale.is_some();
-            Line::new("backup create").flag("--stale-ok", is_stale)
+            let BackupQuery { stale, without_files } = query(uri)?;
+            Line::new("backup create")
+                .flag("--stale-ok", stale.is_some())
+                .flag("--without-files", without_files.is_some())
         }
         api::HOOKS => Line::new("hook list"),
         api::INVITATIONS => Line::new("invite list"),

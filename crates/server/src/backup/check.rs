@@ -49,7 +49,7 @@ pub fn inspect(
         match reader.piece()? {
             (PieceKind::Rows, payload) => {
                 let rows = decode_rows(payload)?;
-                rows.iter().try_for_each(|row| count(&mut counted, row))?;
+                rows.iter().try_for_each(|row| count(&mut counted, &head, row))?;
                 take(&head, rows)?;
             }
             (PieceKind::Counts, payload) => {
@@ -111,7 +111,7 @@ impl Contents {
                     if let Some(what) = contradiction(&self.state, &write) {
                         return Err(damaged(what));
                     }
-                    self.state.load(write);
+                    self.state.load(head.restored(write));
                 }
             }
         }

@@ -5,6 +5,7 @@ use rustchat_chat::shards::{Slot, Slots};
 use rustchat_chat::state::{
     ADMIN_FORMAT, EDITS_FORMAT, ROOMS_FORMAT, SAFEGUARDS_FORMAT, SHARDS_FORMAT,
 };
+use rustchat_chat::write::Write;
 use rustchat_store::record::{Checkpoint, LogId};
 use rustchat_wire::raft::Membership;
 use serde::{Deserialize, Serialize};
@@ -73,6 +74,10 @@ pub struct Header {
     pub store: String,
     /// The version of the program that made the backup.
     pub version: String,
+    /// The chunks of all files are left out. The state still has their rows, so that the log can be
+    /// replayed on it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub without_files: bool,
 }
 
 /// The document after the rows. Keys are sorted.
@@ -80,6 +85,12 @@ pub struct Header {
 pub struct Counts {
     pub conversations: u64,
     pub devices: u64,
+    /// Bytes of the chunks of files.
+    #[serde(default)]
+    pub file_bytes: u64,
+    /// Includes the open uploads.
+    #[serde(default)]
+    pub files: u64,
     /// Rows of history and of its indexes.
     pub history_rows: u64,
     /// Includes the notes in rooms.
@@ -97,6 +108,14 @@ pub struct Counts {
 impl Header {
     pub fn is_partial(&self) -> bool {
         !self.missing_slots.is_empty()
+    }
+
+    /// A row of the state, without a file that the backup has left out.
+    pub(super) fn restored(&self, mut write: Write) -> Write {
+        if let (true, Write::Shelf(shelf)) = (self.without_files, &mut write) {
+            shelf.clear();
+        }
+        write
     }
 
     /// The slots for which the backup has every message that the cluster had.

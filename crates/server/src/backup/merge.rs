@@ -16,7 +16,7 @@ use rustchat_store::record::{Row, Table};
 use rustchat_store::shards::Adoption;
 use rustchat_store::{SnapshotPage, Store, StoreError};
 use rustchat_wire::{WireError, log, stored};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::Read;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
@@ -29,11 +29,13 @@ const BUFFER: usize = 64 << 20;
 #[derive(Debug, Default)]
 struct Gaps(BTreeMap<(ConversationId, Seq), Seq>);
 
-/// How many messages a merge added, and how many are still missing.
+/// How many messages and files a merge added, and how many are still missing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Merged {
     pub added: u64,
     pub missing: u64,
+    pub added_files: u64,
+    pub missing_files: u64,
 }
 
 /// A merge into one store. It may be interrupted and repeated. Its methods must be called within a
@@ -93,7 +95,13 @@ impl Gaps {
     }
 
     fn messages(&self) -> u64 {
-        self.0.iter().map(|((_, first), last)| SeqRange::new(*first, *last).count()).sum()
+        let gaps = self.0.iter().filter(|((id, _), _)| !id.is_shelf());
+        gaps.map(|((_, first), last)| SeqRange::new(*first, *last).count()).sum()
+    }
+
+    fn files(&self) -> u64 {
+        let shelves = self.0.keys().map(|(id, _)| id).filter(|id| id.is_shelf());
+        shelves.collect::<BTreeSet<_>>().len() as u64
     }
 
     fn slots(&self) -> Slots {
@@ -123,7 +131,7 @@ impl Merge {
     }
 
     /// Checks that the backup is of an earlier position in this server's log. In any other backup,
-    /// the same seqs may belong to other messages.
+    /// the same seqs may belong to other messages, or to the chunks of other files.
     pub fn accepts(&self, head: &Header) -> Result<(), BackupError> {
         let meta = self.state.meta();
         let cluster = ClusterId::parse(&head.cluster);
@@ -235,8 +243,12 @@ impl Merge {
             wait(recovery::append_alone(&*self.store, item, at_ms))?;
             apply_log(&self.store)?;
         }
-        let missing = left.messages();
-        Ok(Merged { added: self.gaps.messages().saturating_sub(missing), missing })
+        Ok(Merged {
+            added: self.gaps.messages().saturating_sub(left.messages()),
+            missing: left.messages(),
+            added_files: self.gaps.files().saturating_sub(left.files()),
+            missing_files: left.files(),
+        })
     }
 }
 

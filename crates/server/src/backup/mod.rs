@@ -26,12 +26,20 @@ pub use check::{Checked, check, inspect};
 pub use merge::{Merge, Merged};
 pub(super) use online::stream;
 pub use restore::{NewCluster, restore};
-pub use stopped::{of_stopped, up_to_poison};
+pub use stopped::of_stopped;
 
 use super::gather::GatherError;
 use rustchat_chat::shards::{SLOTS, Slots};
 use rustchat_store::StoreError;
 use std::io;
+
+/// What the administrator asks of a backup.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct BackupRequest {
+    /// Back up what can be had: without a majority or some holders, or up to a poison entry.
+    pub stale_ok: bool,
+    pub without_files: bool,
+}
 
 /// Why a backup cannot be made, read or restored.
 #[derive(Debug, thiserror::Error)]

@@ -1,20 +1,23 @@
 //! Backs up a running node, with the parts of the history that other servers hold.
 
-use super::BackupError;
 use super::source::{BackupOptions, History, Source};
+use super::{BackupError, BackupRequest};
 use crate::gather::{Holder, Merger, View};
 use rustchat_chat::limits;
 use rustchat_chat::shards::Slots;
 use rustchat_os::clock::now_ms;
 
-/// Backs up a running node at an index that a majority has confirmed to be current. With `stale`,
-/// backs up what the node can reach, without a majority or some holders. The node keeps running.
+/// Backs up a running node at an index that a majority has confirmed to be current, unless the
+/// request accepts a stale one. The node keeps running.
 ///
 /// # Errors
 /// `NoQuorum` if no majority answers, or if the node does not catch up within
 /// [`limits::READ_TIME`]. `NoHolder` if a part of the history is on no running server. `Refused` if
 /// the node is not running, or the cluster is not founded yet.
-pub(crate) async fn stream(own: &Holder, stale: bool) -> Result<Source, BackupError> {
+pub(crate) async fn stream(
+    own: &Holder,
+    BackupRequest { stale_ok: stale, without_files }: BackupRequest,
+) -> Result<Source, BackupError> {
     if !stale {
         let index = own.node.read_barrier().await.map_err(|_| BackupError::NoQuorum)?;
         if !own.node.wait_applied(index, limits::READ_TIME).await {
@@ -29,6 +32,13 @@ pub(crate) async fn stream(own: &Holder, stale: bool) -> Result<Source, BackupEr
         return Err(BackupError::NoHolder(missing));
     }
     let incomplete = view.shards.incomplete;
-    let about = BackupOptions { at_ms: now_ms(), offline: false, stale, missing, incomplete };
+    let about = BackupOptions {
+        at_ms: now_ms(),
+        offline: false,
+        stale,
+        missing,
+        incomplete,
+        without_files,
+    };
     Source::new(&*own.store, &view.checkpoint, view.state, History::Gathered(history), &about)
 }

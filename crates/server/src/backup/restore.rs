@@ -61,7 +61,10 @@ pub fn restore(
     })?;
     let hash = unhex(&checked.head.hash).ok_or_else(|| damaged("its hash is unreadable"))?;
     if super::succession::is_copy(new.id) {
-        state.iter_mut().try_for_each(lift_retention)?;
+        state.iter_mut().try_for_each(|row| rewrite(row, without_retention))?;
+    }
+    for row in state.iter_mut().filter(|row| row.table == Table::Shelves) {
+        rewrite(row, |write| checked.head.restored(write))?;
     }
     collapse(&mut state, checked.head.slots())?;
     let meta = rename(&mut state, new)?;
@@ -88,15 +91,22 @@ fn collapse(state: &mut [Row], slots: Slots) -> Result<(), BackupError> {
 }
 
 /// Turns retention off in a copy, which is made to look at old messages.
-fn lift_retention(row: &mut Row) -> Result<(), BackupError> {
-    let mut write = stored::write_of(row).map_err(damaged)?;
+fn without_retention(mut write: Write) -> Write {
     match &mut write {
-        Write::Meta(meta) => meta.space.retention = Retention::default(),
+        Write::Meta(meta) => {
+            meta.space.retention = Retention::default();
+            meta.space.files.max_age_s = 0;
+        }
         Write::Room(room) => room.space.retention = Retention::default(),
-        _ => return Ok(()),
+        _ => {}
     }
-    if let Some(lifted) = stored::rows(LogIndex::ZERO, &write).pop() {
-        *row = lifted;
+    write
+}
+
+fn rewrite(row: &mut Row, change: impl FnOnce(Write) -> Write) -> Result<(), BackupError> {
+    let write = change(stored::write_of(row).map_err(damaged)?);
+    if let Some(changed) = stored::rows(LogIndex::ZERO, &write).pop() {
+        *row = changed;
     }
     Ok(())
 }

@@ -1,20 +1,22 @@
 //! Turns a store, and the state at one applied index, into the bytes of a backup. It works a piece
 //! at a time, so memory does not grow with the history, and the store remains in use meanwhile.
 
-use super::BackupError;
 use super::file::{PieceKind, Writer, encode_rows};
 use super::manifest::{self, Counts, Header};
+use super::{BackupError, damaged};
 use crate::gather::{Merger, Pinned};
 use bytes::Bytes;
 use futures::Stream;
+use rustchat_chat::files::Shelf;
 use rustchat_chat::ids::LogIndex;
 use rustchat_chat::limits;
 use rustchat_chat::shards::Slots;
+use rustchat_chat::state::State;
 use rustchat_chat::write::{Meta, Write};
 use rustchat_os::background;
 use rustchat_store::record::{Checkpoint, Row, Table};
 use rustchat_store::shards::history_values;
-use rustchat_store::{SnapshotPage, Store, clear_deleted};
+use rustchat_store::{Removals, SnapshotPage, Store, clear_deleted};
 use rustchat_wire::peer::export::ExportKey;
 use rustchat_wire::stored;
 use std::io;
@@ -33,6 +35,7 @@ pub(crate) struct BackupOptions {
     pub missing: Slots,
     /// Slots in which the cluster has lost messages.
     pub incomplete: Slots,
+    pub without_files: bool,
 }
 
 /// Where the messages come from.
@@ -67,6 +70,8 @@ pub struct Source {
     counts: Counts,
     /// The first piece.
     head: Header,
+    /// The chunks to leave out. A store may still have those of removed files.
+    removals: Removals,
     step: Stage,
     state: std::vec::IntoIter<Row>,
 }
@@ -110,8 +115,14 @@ impl Source {
             stale: about.stale,
             store: store.kind().to_owned(),
             version: env!("CARGO_PKG_VERSION").to_owned(),
+            without_files: about.without_files,
         };
+        let mut shelves = State::default();
+        for row in state.iter().filter(|row| row.table == Table::Shelves) {
+            shelves.load(head.restored(stored::write_of(row).map_err(damaged)?));
+        }
         Ok(Self {
+            removals: Removals::of(&shelves),
             writer: Writer::new(),
             counts: Counts::default(),
             head,
@@ -134,7 +145,8 @@ impl Source {
                     self.step = Stage::State;
                     return Ok(Some(self.state_piece()?));
                 };
-                rows.iter().try_for_each(|row| count(&mut self.counts, row))?;
+                let rows = self.removals.swept(rows)?;
+                rows.iter().try_for_each(|row| count(&mut self.counts, &self.head, row))?;
                 Ok(Some(self.writer.piece(PieceKind::Rows, &encode_rows(rows))))
             }
             Stage::State => Ok(Some(self.state_piece()?)),
@@ -148,7 +160,7 @@ impl Source {
         let mut bytes = 0;
         while bytes < limits::SNAPSHOT_PAGE {
             let Some(row) = self.state.next() else { break };
-            count(&mut self.counts, &row)?;
+            count(&mut self.counts, &self.head, &row)?;
             bytes += row.key.len() + row.value.len();
             rows.push(row);
         }
@@ -194,15 +206,26 @@ pub(super) fn meta_of(row: &Row) -> Option<Meta> {
 /// Adds a row to the counts.
 ///
 /// # Errors
-/// A row of history cannot be read.
-pub(super) fn count(counts: &mut Counts, row: &Row) -> Result<(), BackupError> {
+/// A row of history or of a shelf cannot be read.
+pub(super) fn count(counts: &mut Counts, head: &Header, row: &Row) -> Result<(), BackupError> {
     match row.table {
         Table::History => {
-            let (runs, _) = stored::decode_runs(row.value.clone()).map_err(super::damaged)?;
-            counts.messages += runs.iter().map(rustchat_chat::message::Run::count).sum::<u64>();
+            for run in stored::decode_runs(row.value.clone()).map_err(damaged)?.0 {
+                if run.conversation.is_shelf() {
+                    let chunks = run.bodies.iter().filter(|body| body.has_content());
+                    counts.file_bytes += chunks.map(|body| body.data.len() as u64).sum::<u64>();
+                } else {
+                    counts.messages += run.count();
+                }
+            }
             counts.history_rows += 1;
         }
         Table::SentIndex | Table::HistoryIndex | Table::Exports => counts.history_rows += 1,
+        Table::Shelves => {
+            let write = head.restored(stored::write_of(row).map_err(damaged)?);
+            counts.files += u64::from(matches!(write, Write::Shelf(Shelf { file: Some(_), .. })));
+            counts.state_rows += 1;
+        }
         table => {
             counts.state_rows += 1;
             counts.users += u64::from(table == Table::Users);

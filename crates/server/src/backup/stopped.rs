@@ -1,7 +1,7 @@
 //! Backs up a stopped server's store.
 
-use super::BackupError;
 use super::source::{BackupOptions, History, Source};
+use super::{BackupError, BackupRequest};
 use crate::hub::Hub;
 use crate::replica::Replica;
 use crate::state_reader::StateReader;
@@ -20,24 +20,22 @@ use std::sync::Arc;
 ///
 /// # Errors
 /// The store cannot be read, or the cluster is not founded yet.
-pub async fn of_stopped(store: Arc<dyn Store>) -> Result<Source, BackupError> {
-    catch_up_and_back_up(store, false).await
-}
-
-/// Like [`of_stopped`], but a poison entry ends the backup instead of failing it.
-pub async fn up_to_poison(store: Arc<dyn Store>) -> Result<Source, BackupError> {
-    catch_up_and_back_up(store, true).await
-}
-
-async fn catch_up_and_back_up(
+pub async fn of_stopped(
     store: Arc<dyn Store>,
-    ends_at_poison: bool,
+    BackupRequest { stale_ok, without_files }: BackupRequest,
 ) -> Result<Source, BackupError> {
-    let (replica, state) = catch_up(&store, ends_at_poison).await?;
+    let (replica, state) = catch_up(&store, stale_ok).await?;
     let shards = state.read(|r| r.state.shards().clone());
     let missing = !shards.held_by(store.identity().raft_id);
     let incomplete = shards.incomplete;
-    let about = BackupOptions { at_ms: now_ms(), offline: true, stale: true, missing, incomplete };
+    let about = BackupOptions {
+        at_ms: now_ms(),
+        offline: true,
+        stale: true,
+        missing,
+        incomplete,
+        without_files,
+    };
     let complete = !missing - incomplete;
     let history = History::Stored { store: Arc::clone(&store), complete, after: None };
     Source::new(&*store, &replica.checkpoint(), replica.state_rows(), history, &about)

@@ -1,6 +1,8 @@
 //! Backups of a node that keeps running, and detection of every kind of damage.
 
-use super::{BackupError, Checked, NewCluster, check, inspect, of_stopped, restore, stream};
+use super::{
+    BackupError, BackupRequest, Checked, NewCluster, check, inspect, of_stopped, restore, stream,
+};
 use crate::gather::Holder;
 use crate::hub::Hub;
 use crate::replica::Replica;
@@ -8,14 +10,17 @@ use async_trait::async_trait;
 use rand::SeedableRng;
 use rand::rngs::StdRng;
 use rustchat_chat::command::{ChangeRoom, Command, Requester, RoomAction};
+use rustchat_chat::files::FileLimits;
 use rustchat_chat::ids::{ChangeId, ClusterId, ConversationId, LogIndex, NodeId};
-use rustchat_chat::state::ROOMS_FORMAT;
+use rustchat_chat::space::SpaceCommand;
+use rustchat_chat::state::{ROOMS_FORMAT, State};
 use rustchat_chat::write::RoomRole;
 use rustchat_chat::{limits, scripts};
 use rustchat_raft::{Committed, Machine, Node, NodeConfig, RaftConfig};
 use rustchat_store::memory::Memory;
 use rustchat_store::prelude::*;
 use rustchat_store::record::{Checkpoint, LogEntry, LogId, Row, Table};
+use rustchat_store::samples::{Sample, noise, take_all};
 use rustchat_store::{Store, StoreError};
 use rustchat_wire::log::encode_command;
 use rustchat_wire::raft::{Batch, Membership, Payload};
@@ -204,7 +209,7 @@ async fn a_node_is_backed_up_at_one_index_while_it_goes_on() {
     let mut last = LogIndex::ZERO;
     loop {
         let ended = busy.is_finished();
-        let source = stream(&holder, false).await.unwrap();
+        let source = stream(&holder, BackupRequest::default()).await.unwrap();
         let backup = gather(source).await;
         let checked = check(&backup[..]).unwrap();
         assert!(checked.head.applied.index >= last, "never older than the one before");
@@ -220,10 +225,11 @@ async fn a_node_is_backed_up_at_one_index_while_it_goes_on() {
     // The backup includes everything that was acknowledged before it was requested.
     let index = node.read_barrier().await.unwrap();
     assert!(node.wait_applied(index, DEADLINE).await);
-    let backup = gather(stream(&holder, false).await.unwrap()).await;
+    let backup = gather(stream(&holder, BackupRequest::default()).await.unwrap()).await;
     assert!(rows_of(&backup).0.head.applied.index >= index);
     node.shutdown().await;
-    let stopped = gather(of_stopped(Arc::clone(&store) as _).await.unwrap()).await;
+    let stopped =
+        gather(of_stopped(Arc::clone(&store) as _, BackupRequest::default()).await.unwrap()).await;
     assert_eq!(rows_of(&stopped).1, rows_of(&backup).1, "the same, running or stopped");
     assert!(rows_of(&stopped).0.head.offline);
 }
@@ -257,7 +263,10 @@ async fn the_whole_log_of_a_killed_node_is_backed_up_only_if_it_is_the_only_vote
         (vec![vec![1], vec![1, 2]], 2),
     ];
     for (voters, applied) in cases {
-        let backup = gather(of_stopped(killed(voters.clone()).await).await.unwrap()).await;
+        let backup = gather(
+            of_stopped(killed(voters.clone()).await, BackupRequest::default()).await.unwrap(),
+        )
+        .await;
         assert_eq!(rows_of(&backup).0.head.applied.index, LogIndex(applied), "{voters:?}");
     }
 }
@@ -266,9 +275,9 @@ async fn the_whole_log_of_a_killed_node_is_backed_up_only_if_it_is_the_only_vote
 async fn without_a_majority_only_a_stale_backup_is_made() {
     let store = Arc::new(Memory::new(NodeId(1)));
     let (node, holder) = node(2, 3, &store).await;
-    let refused = stream(&holder, false).await;
+    let refused = stream(&holder, BackupRequest::default()).await;
     assert!(matches!(refused, Err(BackupError::NoQuorum)));
-    let nothing = stream(&holder, true).await;
+    let nothing = stream(&holder, BackupRequest { stale_ok: true, without_files: false }).await;
     assert!(matches!(nothing, Err(BackupError::Refused(_))), "there is no cluster yet");
     node.shutdown().await;
 }
@@ -281,7 +290,7 @@ async fn a_restored_node_leads_a_cluster_of_its_own_with_everything() {
     submit(&old, commands(60)).await;
     let index = old.read_barrier().await.unwrap();
     assert!(old.wait_applied(index, DEADLINE).await);
-    let backup = gather(stream(&holder, false).await.unwrap()).await;
+    let backup = gather(stream(&holder, BackupRequest::default()).await.unwrap()).await;
     old.shutdown().await;
 
     let fresh = Arc::new(Memory::new(NodeId(1)));
@@ -296,7 +305,7 @@ async fn a_restored_node_leads_a_cluster_of_its_own_with_everything() {
     leads(&node).await;
     let index = node.read_barrier().await.unwrap();
     assert!(node.wait_applied(index, DEADLINE).await);
-    let again = gather(stream(&holder, false).await.unwrap()).await;
+    let again = gather(stream(&holder, BackupRequest::default()).await.unwrap()).await;
     node.shutdown().await;
     let (before, rows) = rows_of(&backup);
     for table in [Table::Links, Table::Exports, Table::Rooms, Table::RoomMembers] {
@@ -320,7 +329,7 @@ async fn small() -> Vec<u8> {
     submit(&node, commands(40)).await;
     let index = node.read_barrier().await.unwrap();
     assert!(node.wait_applied(index, DEADLINE).await);
-    let backup = gather(stream(&holder, false).await.unwrap()).await;
+    let backup = gather(stream(&holder, BackupRequest::default()).await.unwrap()).await;
     node.shutdown().await;
     backup
 }
@@ -347,4 +356,39 @@ fn a_newer_backup_is_refused_whatever_its_header_has() {
     let head = br#"{"format": 999, "applied": "elsewhere"}"#;
     let backup = super::file::Writer::new().piece(super::file::PieceKind::Head, head);
     assert!(matches!(check(&backup[..]), Err(BackupError::Refused(_))));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_backup_has_only_the_files_that_its_state_has_and_that_were_asked_for() {
+    let [deleted, cancelled, kept] = [1, 2, 3].map(|seed| noise(seed, 100));
+    let store = Arc::new(Memory::new(NodeId(1)));
+    let mut sample = Sample::new();
+    let mut entries = vec![sample.found()];
+    entries.extend(sample.send_file(&deleted, 1));
+    entries.push(sample.delete(1));
+    entries.extend(sample.replace_file(&cancelled, &kept));
+    let limits = FileLimits { max_age_s: 60, ..FileLimits::default() };
+    entries
+        .push(sample.step(&[Command::Space(SpaceCommand::SetFileLimits { settings: 0, limits })]));
+    take_all(&*store, entries).await;
+    store.purge(sample.checkpoint.applied.unwrap()).await.unwrap();
+    for (without_files, files) in [(false, 1), (true, 0)] {
+        let request = BackupRequest { stale_ok: false, without_files };
+        let backup = gather(of_stopped(Arc::clone(&store) as _, request).await.unwrap()).await;
+        let has = |data| memchr::memmem::find(&backup, data).is_some();
+        assert_eq!([has(&deleted), has(&cancelled), has(&kept)], [false, false, !without_files]);
+        let counts = check(&backup[..]).unwrap().counts;
+        assert_eq!((counts.messages, counts.files, counts.file_bytes), (3, files, files * 100));
+
+        let copy = Arc::new(Memory::new(NodeId(1)));
+        let id = super::succession::copy();
+        let new = NewCluster { id, name: "west".into(), own: node_config(5, 1), skip: 0 };
+        let into = Arc::clone(&copy);
+        let restore = move || restore(&backup[..], into.as_ref(), &new).unwrap();
+        rustchat_os::threads::spawn_blocking(restore).await.unwrap();
+        let mut state = State::default();
+        copy.load().await.unwrap().into_iter().for_each(|row| state.load(row));
+        assert_eq!(state.file_usage().1, files * 100);
+        assert_eq!(state.meta().space.files.max_age_s, 0);
+    }
 }

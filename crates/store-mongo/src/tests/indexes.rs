@@ -84,6 +84,7 @@ async fn live(database: &Database) -> BTreeMap<String, Query> {
         take(&store, sample.tell(&["four", "five"])).await.unwrap();
         take_all(&store, sample.deletions()).await;
         if first {
+            take_all(&store, sample.send_file(&"a file".into(), 1)).await;
             store.persist().await.unwrap();
             take(&store, sample.rename_room("operations")).await.unwrap();
         }

@@ -5,6 +5,7 @@ mod ahead;
 mod check;
 mod commands;
 mod conformance;
+mod files;
 mod indexes;
 mod killed;
 mod late;

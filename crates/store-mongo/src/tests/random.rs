@@ -1,6 +1,7 @@
 //! Random lives of the store: its process ends between any two writes, and writes arrive late.
 
 use crate::Mongo;
+use crate::fields::CHUNK;
 use crate::testing::{Database, doc};
 use async_trait::async_trait;
 use futures::TryStreamExt as _;
@@ -9,7 +10,7 @@ use rand::Rng;
 use rand::rngs::StdRng;
 use rustchat_chat::scripts::seeds;
 use rustchat_store::Store;
-use rustchat_store::conformance::random::{Rig, live};
+use rustchat_store::conformance::random::{Rig, live, live_with_files};
 use rustchat_testing::late_proxy::LateProxy;
 use rustchat_testing::long::usual_or_long;
 use rustchat_testing::mongod;
@@ -77,7 +78,8 @@ impl Rig for Connected {
         for name in database.list_collection_names().await.unwrap() {
             let mut all = database.collection::<Document>(&name).find(doc! {}).await.unwrap();
             while let Some(document) = all.try_next().await.unwrap() {
-                let document = document.to_string();
+                let chunk = document.get_binary_generic(CHUNK).cloned().unwrap_or_default();
+                let document = format!("{document} {}", String::from_utf8_lossy(&chunk));
                 if let Some(text) = texts.iter().find(|text| document.contains(*text)) {
                     return Some(format!("{text} in {name}: {document}"));
                 }
@@ -87,7 +89,7 @@ impl Rig for Connected {
     }
 }
 
-fn lives(count: u64, has_late_writes: bool) {
+fn lives(count: u64, has_late_writes: bool, live: impl AsyncFn(&mut dyn Rig, &mut StdRng)) {
     let runtime = tokio::runtime::Runtime::new().unwrap();
     let database = Database::fresh();
     seeds(count, |rng| {
@@ -109,11 +111,17 @@ fn lives(count: u64, has_late_writes: bool) {
 #[test]
 #[ignore = "needs a MongoDB server: tests/all"]
 fn the_store_survives_a_random_life() {
-    lives(usual_or_long(4, 200), false);
+    lives(usual_or_long(4, 200), false, live);
 }
 
 #[test]
 #[ignore = "needs a MongoDB server: tests/all"]
 fn the_store_survives_a_random_life_with_late_writes() {
-    lives(usual_or_long(2, 100), true);
+    lives(usual_or_long(2, 100), true, live);
+}
+
+#[test]
+#[ignore = "needs a MongoDB server: tests/all"]
+fn the_store_survives_a_life_with_files_and_late_writes() {
+    lives(usual_or_long(2, 100), true, live_with_files);
 }

@@ -29,7 +29,7 @@ use rustchat_wire::stored;
 use std::io::Write as Out;
 
 /// Checks a stopped server's data and prints what it holds, one line for each user, conversation,
-/// room and message:
+/// room, file and message:
 ///
 /// `message ID conversation ID seq N from USER text TEXT`
 ///
@@ -60,6 +60,8 @@ pub fn check(
         conversations: 0,
         rooms: 0,
         messages: 0,
+        files: 0,
+        file_bytes: 0,
         shards: state.shards().clone(),
         replay: None,
         broken: head.broken.clone(),
@@ -113,8 +115,14 @@ fn scan_history(
             }
             for run in stored::decode_runs(row.value).map_err(tables::unreadable)?.0 {
                 history.take(&run);
-                // A row that also has later messages keeps placeholders for the removed ones.
                 let first = state.removed_upto(run.conversation) + 1;
+                if run.conversation.is_shelf() {
+                    let chunks = run.messages().filter(|(seq, _)| *seq >= first);
+                    report.file_bytes +=
+                        chunks.map(|(_, body)| body.data.len() as u64).sum::<u64>();
+                    continue;
+                }
+                // A row that also has later messages keeps placeholders for the removed ones.
                 let removed = run.messages().take_while(|(seq, _)| *seq < first);
                 let gone = removed.take_while(|(_, body)| body.is_deleted()).count();
                 let run = run.part(gone, usize::MAX);

@@ -3,6 +3,7 @@
 use super::{Decode, Report};
 use crate::record::{LogBounds, LogEntry, LogId};
 use crate::{Identity, StoreError};
+use rustchat_chat::files::Shelf;
 use rustchat_chat::ids::LogIndex;
 use rustchat_chat::link::{Imported, Link, Stop, Trust};
 use rustchat_chat::message::{Body, KIND_DELETION, KIND_EDIT, KIND_REACTION, KIND_TEXT, Run};
@@ -56,7 +57,7 @@ pub(super) fn end(out: &mut dyn Out, report: &Report) -> io::Result<()> {
     }
 }
 
-/// Prints users, conversations, rooms, other clusters and slots; counts the first three.
+/// Prints users, conversations, rooms, files, other clusters and slots; counts the first four.
 pub(super) fn state(out: &mut dyn Out, report: &mut Report, state: &State) -> io::Result<()> {
     for row in state.rows() {
         match row {
@@ -75,6 +76,10 @@ pub(super) fn state(out: &mut dyn Out, report: &mut Report, state: &State) -> io
             Write::Room(row) => {
                 report.rooms += 1;
                 room(out, state, &row)?;
+            }
+            Write::Shelf(shelf) => {
+                report.files += u64::from(shelf.file.is_some());
+                file(out, state, &shelf)?;
             }
             Write::Link(row) if !row.is_free() => link(out, &row)?,
             Write::Shards(map) => {
@@ -115,6 +120,20 @@ fn room(out: &mut dyn Out, state: &State, room: &Room) -> io::Result<()> {
         room.last_seq,
         list(members.collect()),
         literal(&room.topic)
+    )
+}
+
+fn file(out: &mut dyn Out, state: &State, shelf: &Shelf) -> io::Result<()> {
+    let Some(file) = &shelf.file else { return Ok(()) };
+    writeln!(
+        out,
+        "file {} shelf {} from {} bytes {} sha256 {} name {}",
+        file.message.map_or_else(|| "-".to_owned(), |id| id.to_string()),
+        shelf.id,
+        name(state, file.user),
+        file.info.size,
+        hex::encode(file.info.sha256),
+        literal(&file.info.name)
     )
 }
 
@@ -195,7 +214,9 @@ pub(super) fn pending(
         let (at_ms, commands) = decode(entry)?;
         let applied = state.apply(at_ms, &commands);
         for write in applied.writes {
-            if let Write::History { runs, .. } = write {
+            if let Write::History { conversation, runs } = write
+                && !conversation.is_shelf()
+            {
                 for one in &runs {
                     run(out, state, one, false)?;
                 }

@@ -31,6 +31,10 @@ pub struct Report {
     pub rooms: u64,
     /// The number of messages, including the notes in rooms.
     pub messages: u64,
+    /// The cluster's files and open uploads.
+    pub files: u64,
+    /// The bytes of these that this server has.
+    pub file_bytes: u64,
     pub shards: ShardMap,
     /// Log entries that the state has not applied yet.
     pub pending: u64,

@@ -40,19 +40,20 @@ impl Seqs {
         let wrong = state.histories().find_map(|(id, last, space)| {
             let seen = self.0.get(&id).unwrap_or(&none);
             let cut = space.removed_upto;
+            let what = if id.is_shelf() { "the file on shelf" } else { "conversation" };
             let first_missing = |seqs: SeqRange| {
                 let parts = ranges(SeqRange::new(seqs.from.max(cut.next()), seqs.to)).take(SLOTS);
                 parts.map(|part| part.from).find(|seq| slots.contains(slot_of(id, *seq)))
             };
             if let Some(seq) = seen.gaps.values().copied().filter_map(first_missing).min() {
-                return Some(format!("conversation {id} has no seq {seq}"));
+                return Some(format!("{what} {id} has no seq {seq}"));
             }
             if let Some(seq) = seen.repeated {
-                return Some(format!("conversation {id} has seq {seq} twice"));
+                return Some(format!("{what} {id} has seq {seq} twice"));
             }
             let has = seen.last.max(cut);
             let is_wrong = has > last || first_missing(SeqRange::new(has.next(), last)).is_some();
-            is_wrong.then(|| format!("conversation {id} ends at seq {has}, not {last}"))
+            is_wrong.then(|| format!("{what} {id} ends at seq {has}, not {last}"))
         });
         wrong.or_else(|| {
             let id = self.0.keys().find(|id| state.last_seq(**id).is_none())?;

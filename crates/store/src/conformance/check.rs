@@ -2,7 +2,7 @@
 
 use crate::check::{Replay, Report, StoppedStore, check};
 use crate::record::LogEntry;
-use crate::samples::{SECRET, Sample, SampleEntry, take};
+use crate::samples::{SECRET, Sample, SampleEntry, noise, take};
 use crate::{Store, StoreError};
 use rustchat_chat::command::Command;
 use std::io::{self, Write as Out};
@@ -84,13 +84,17 @@ pub async fn shows_nothing_deleted(store: impl Store, open: impl OpenStopped) {
     let mut sample = Sample::new();
     let mut steps = sample.secrets();
     steps.extend(sample.deletions());
+    steps.extend(sample.replace_file(&SECRET.into(), &noise(1, 70_000)));
     let story = Scenario::of(&store, sample, steps).await;
     drop(store);
     rustchat_os::threads::spawn_blocking(move || {
         let mut out = Vec::new();
         let report = story.dump(&*open().unwrap(), &mut out).unwrap();
         assert_eq!((report.broken, report.replay), (None, Some(Replay::Whole)));
+        assert_eq!((report.files, report.file_bytes), (1, 70_000));
         let text = String::from_utf8(out).unwrap();
+        assert_eq!(text.matches("\nmessage ").count() as u64, report.messages);
+        assert!(text.contains(" from alice bytes 70000 ") && !text.contains(" kind "), "{text}");
         assert!(!text.contains(SECRET), "{text}");
         let id = format!("{}-{}-0-1", "01".repeat(16), "01".repeat(16));
         for part in [" from alice deleted\n", &format!(" from alice deletes {id}\n")] {

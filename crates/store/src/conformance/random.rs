@@ -70,11 +70,20 @@ impl Rig for Arc<Memory> {
 
 /// Runs one life. A failure panics, and prints the steps before it.
 pub async fn live(rig: &mut dyn Rig, rng: &mut StdRng) {
+    run(rig, rng, false).await;
+}
+
+/// Like [`live`], and many of the messages have files.
+pub async fn live_with_files(rig: &mut dyn Rig, rng: &mut StdRng) {
+    run(rig, rng, true).await;
+}
+
+async fn run(rig: &mut dyn Rig, rng: &mut StdRng, has_files: bool) {
     // Each life leaves out some steps, so that the others meet more often.
     let weights = Step::ALL.map(|(step, weight)| (step, weight * rng.random_range(0..4)));
     let crash_rate = rng.random_range(0.05..0.4);
     let mut server = Server {
-        cluster: Cluster::new(rng).await,
+        cluster: Cluster::new(rng, has_files).await,
         store: Some(rig.open().await),
         rig,
         rng,

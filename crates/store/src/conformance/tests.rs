@@ -2,7 +2,7 @@
 
 use super::Backend;
 use super::compare::exported;
-use super::random::live;
+use super::random::{live, live_with_files};
 use super::retention::{history, sweep};
 use super::shards::values;
 use crate::memory::Memory;
@@ -154,4 +154,21 @@ async fn a_copied_late_edit_loses_its_text_unless_the_deletion_is_cut_off() {
 fn a_store_in_memory_survives_a_random_life() {
     let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
     seeds(usual_or_long(8, 1000), |rng| runtime.block_on(live(&mut memory(), rng)));
+}
+
+#[test]
+fn a_store_in_memory_survives_a_life_with_files() {
+    let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
+    seeds(usual_or_long(4, 500), |rng| runtime.block_on(live_with_files(&mut memory(), rng)));
+}
+
+#[test]
+fn exports_and_indexes_are_compared_after_a_file_is_removed() {
+    let mut sample = Sample::new();
+    let rows = sample.secrets().into_iter().flat_map(|entry| entry.rows);
+    sample.replace_file(&"one".into(), &"other".into());
+    let removals = Removals::of(&sample.state);
+    for row in rows {
+        assert_eq!(removals.comparable(row.clone()).unwrap(), Some(row));
+    }
 }

@@ -14,7 +14,7 @@ pub fn copy_aside(dir: &Path) -> Result<PathBuf, StoreError> {
     files::make_private();
     let lock = dir::lock(dir)?;
     let to = aside::free_path(dir, aside::BEFORE_RECOVERY)?;
-    dir::copy(dir, &to)?;
+    dir::copy(dir, &to, |from, to| std::fs::hard_link(from, to))?;
     sync_all(&to)?;
     to.parent().map_or(Ok(()), files::sync)?;
     // The copy has the permissions of the original.

@@ -220,9 +220,12 @@ pub(super) fn check_owner(
     }
 }
 
-/// Copies a directory for inspection. Large files that never change are hard-linked if the file
-/// system supports it.
-pub(super) fn copy(from: &Path, to: &Path) -> io::Result<()> {
+/// Copies a directory. Large files that never change are shared by `link`, unless that fails.
+pub(super) fn copy(
+    from: &Path,
+    to: &Path,
+    link: fn(&Path, &Path) -> io::Result<()>,
+) -> io::Result<()> {
     files::make_dir(to)?;
     let fixed = from.file_name().is_some_and(|name| name == "tables" || name == "blobs");
     for file in fs::read_dir(from)? {
@@ -230,8 +233,8 @@ pub(super) fn copy(from: &Path, to: &Path) -> io::Result<()> {
         let from = file.path();
         let to = to.join(file.file_name());
         if file.file_type()?.is_dir() {
-            copy(&from, &to)?;
-        } else if !fixed || fs::hard_link(&from, &to).is_err() {
+            copy(&from, &to, link)?;
+        } else if !fixed || link(&from, &to).is_err() {
             fs::copy(&from, &to)?;
         }
     }

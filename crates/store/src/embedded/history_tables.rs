@@ -25,6 +25,8 @@ pub(super) const MEMTABLE: u64 = 4 << 20;
 /// Maximum bytes of message rows in memory before they are written out. Larger than for other rows,
 /// because messages are most of the data.
 const HISTORY_MEMTABLE: u64 = 8 << 20;
+/// Bytes in a file of long values. Small, because the removal of one value rewrites its file.
+const BLOB_FILE: u64 = 2 * HISTORY_MEMTABLE;
 
 const UPTO: [u8; 1] = [0];
 /// Present once `index` has all deletions.
@@ -71,6 +73,7 @@ impl History {
                 // Any file of long values is rewritten once one of them is removed.
                 .with_kv_separation(Some(
                     KvSeparationOptions::default()
+                        .file_target_size(BLOB_FILE)
                         .age_cutoff(1.0)
                         .staleness_threshold(f32::MIN_POSITIVE),
                 ))

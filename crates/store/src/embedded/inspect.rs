@@ -56,7 +56,9 @@ fn inspect_locked(dir: &Path, lock: dir::Lock) -> Result<StoppedDirectory, Store
     let damage = damage.map(|damage| format!("{}: {}", damage.path.display(), damage.what));
     let broken_promise = LogExtent::of_scan(&log, &promises).check_promises(&promises).err();
     let scratch = Scratch::new();
-    dir::copy(&dir.join(STATE), &scratch.0)?;
+    // The temporary directory may be on another, small disk.
+    let link = |from: &Path, to: &Path| std::os::unix::fs::symlink(std::path::absolute(from)?, to);
+    dir::copy(&dir.join(STATE), &scratch.0, link)?;
     let state = StateTables::open(&scratch.0)?;
     let applied = state.checkpoint().applied;
     let there = applied.and_then(|applied| log.entries.get(&applied.index));

@@ -5,7 +5,7 @@ use super::damage::open;
 use super::dir::STATE;
 use super::journal::{end_of_batches, journals};
 use crate::Store;
-use crate::conformance::random::{Rig, live};
+use crate::conformance::random::{Rig, live, live_with_files};
 use async_trait::async_trait;
 use rand::Rng;
 use rand::rngs::StdRng;
@@ -77,5 +77,14 @@ fn the_store_survives_a_random_life() {
     seeds(usual_or_long(3, 200), |rng| {
         let mut directory = Directory { temp: tempfile::tempdir().unwrap(), synced: 0 };
         runtime.block_on(live(&mut directory, rng));
+    });
+}
+
+#[test]
+fn the_store_survives_a_life_with_files() {
+    let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
+    seeds(usual_or_long(1, 100), |rng| {
+        let mut directory = Directory { temp: tempfile::tempdir().unwrap(), synced: 0 };
+        runtime.block_on(live_with_files(&mut directory, rng));
     });
 }

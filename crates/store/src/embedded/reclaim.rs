@@ -4,7 +4,7 @@
 use super::failure::failed;
 use super::history_tables::History;
 use crate::StoreError;
-use fjall::Keyspace;
+use fjall::{AbstractTree as _, Keyspace};
 use rustchat_os::background::blocking_step;
 use std::io;
 use std::time::{Duration, Instant};
@@ -19,9 +19,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(10);
 pub(super) fn compact(state: &Keyspace, history: &History, free: u64) -> Result<bool, StoreError> {
     let runs = history.runs();
     let index = &history.index;
-
-    // The new files are written before the old ones are deleted, and must not fill the disk.
-    if free / 2 < runs.disk_space().max(index.disk_space()) {
+    let fits = |keyspace| fits(rewritten_bytes(keyspace), free);
+    if !fits(runs) || !fits(index) {
         return Ok(false);
     }
     flush(runs)?;
@@ -31,9 +30,37 @@ pub(super) fn compact(state: &Keyspace, history: &History, free: u64) -> Result<
     let again = (runs.blob_file_count() > 0).then_some(runs);
     for keyspace in [runs, index].into_iter().chain(again) {
         release(state)?;
+        if !fits(keyspace) {
+            return Ok(false);
+        }
         blocking_step(|| keyspace.major_compact()).map_err(failed)?;
     }
     release(state).map(|()| true)
+}
+
+/// The new files are written before the old ones are deleted, and must not fill the disk.
+const fn fits(rewritten: u64, free: u64) -> bool {
+    rewritten <= free / 2
+}
+
+/// What a compaction writes: all tables, and the long values that share a file with an unused one.
+fn rewritten_bytes(keyspace: &Keyspace) -> u64 {
+    let version = keyspace.tree.current_version();
+    let mut unused = version.gc_stats().clone();
+    unused.prune(&version.blob_files);
+    let affected = version.blob_files.iter().filter(|file| unused.contains_key(&file.id()));
+    let affected = affected.filter_map(|file| file.path().metadata().ok()).map(|file| file.len());
+    let tables = keyspace.disk_space().saturating_sub(version.blob_files.on_disk_size());
+    tables + affected.sum::<u64>().saturating_sub(unused.stale_bytes())
+}
+
+/// Whether a compaction should come before more chunks are removed. Each of the `removals` since
+/// the last one may have touched another file of long values. `fjall` rewrites all of these at
+/// once, also in compactions of its own, which do not look at the free space.
+pub(super) fn is_due(runs: &Keyspace, removals: u64, free: u64) -> bool {
+    let files = runs.blob_file_count() as u64;
+    let file_bytes = runs.tree.current_version().blob_files.on_disk_size() / files.max(1);
+    removals > 0 && !fits(files.min(removals + 1) * file_bytes, free)
 }
 
 /// Lets `fjall` forget old versions of rows and delete old files, which it does with each flush.
@@ -57,4 +84,44 @@ pub(super) fn flush(keyspace: &Keyspace) -> Result<(), StoreError> {
         std::thread::park_timeout(POLL_INTERVAL);
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::prelude::*;
+    use crate::samples::{Sample, noise, take, take_all};
+    use crate::{Removals, Sweeper, embedded};
+    use rustchat_chat::ids::NodeId;
+
+    const FILE: u64 = 256 << 10;
+
+    #[tokio::test]
+    async fn freeing_a_file_needs_space_only_for_its_neighbours() {
+        let temp = tempfile::tempdir().unwrap();
+        let store = embedded::open(&temp.path().join("data"), NodeId(1), None).unwrap();
+        let state = &store.inner.state;
+        let runs = state.shared.with(|open| Ok(open.history.runs().clone())).unwrap();
+        let mut sample = Sample::new();
+        take(&store, sample.found()).await.unwrap();
+        // Four files of long values, each with the chunks of two messages.
+        for seed in 0..8 {
+            take_all(&store, sample.send_file(&noise(seed, FILE as usize), 1)).await;
+            if seed % 2 == 1 {
+                store.persist().await.unwrap();
+                flush(&runs).unwrap();
+            }
+        }
+        assert!(!is_due(&runs, 0, 0) && !is_due(&runs, 1, 9 * FILE) && is_due(&runs, 2, 9 * FILE));
+        assert!(!is_due(&runs, 1000, 17 * FILE), "all of them can be rewritten");
+        for number in [1, 2, 3] {
+            take(&store, sample.delete(number)).await.unwrap();
+        }
+        assert!(Sweeper::default().sweep(&store, &Removals::of(&sample.state)).await.unwrap());
+        assert!(!state.reclaim(FILE).unwrap());
+        assert!(state.reclaim(3 * FILE).unwrap());
+        let files = std::fs::read_dir(runs.path().join("blobs")).unwrap();
+        let bytes: u64 = files.map(|file| file.unwrap().metadata().unwrap().len()).sum();
+        assert_eq!(bytes / FILE, 5);
+    }
 }

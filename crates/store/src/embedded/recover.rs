@@ -89,6 +89,7 @@ fn open_locked(
             gauge: Gauge::start(dir)?,
             received: Default::default(),
             upkeep: Default::default(),
+            chunk_removals: Default::default(),
         }),
     })
 }

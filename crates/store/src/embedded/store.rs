@@ -11,6 +11,7 @@ use std::io;
 use std::panic::AssertUnwindSafe;
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::sync::atomic::AtomicU64;
 use tokio::sync::watch;
 
 pub struct Embedded {
@@ -27,6 +28,8 @@ pub(super) struct Inner {
     pub(super) gauge: Gauge,
     pub(super) received: Received,
     pub(super) upkeep: Upkeep,
+    /// Removals of chunks since their space was last reclaimed.
+    pub(super) chunk_removals: AtomicU64,
     /// Damage found while reading; [`crate::Lifecycle::failed`] reports it.
     pub(super) damage: watch::Sender<Option<String>>,
 }

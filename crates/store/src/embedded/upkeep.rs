@@ -7,10 +7,11 @@ use super::store::Embedded;
 use super::write_buffer::number;
 use super::{reclaim, scrub};
 use crate::record::Row;
-use crate::{Lifecycle as _, Removal, StoreError, Upkeep, UpkeepStore};
+use crate::{Extent, Lifecycle as _, Removal, StoreError, Upkeep, UpkeepStore};
 use async_trait::async_trait;
 use fjall::{OwnedWriteBatch, PersistMode};
 use rustchat_os::background;
+use std::sync::atomic::Ordering;
 
 #[async_trait]
 impl UpkeepStore for Embedded {
@@ -23,22 +24,42 @@ impl UpkeepStore for Embedded {
     }
 
     async fn remove(&self, removal: Removal) -> Result<(), StoreError> {
+        let (Extent::Upto(id, _) | Extent::Spans { conversation: id, .. }) = removal.extent;
+        if id.is_shelf() && !removal.keys.is_empty() {
+            self.inner.chunk_removals.fetch_add(1, Ordering::Relaxed);
+        }
         self.blocking(move |inner| inner.state.remove(&removal)).await
     }
 
     async fn reclaim(&self) -> Result<bool, StoreError> {
-        let free = self.disk().map_or(u64::MAX, |(disk, _)| disk.free);
+        self.inner.chunk_removals.store(0, Ordering::Relaxed);
+        let free = self.free_bytes();
         self.in_background(move |inner| inner.state.reclaim(free)).await
     }
 
+    async fn reclaim_if_due(&self) -> Result<(), StoreError> {
+        let removals = self.inner.chunk_removals.load(Ordering::Relaxed);
+        let runs = self.inner.state.shared.with(|open| Ok(open.history.runs().clone()))?;
+        if reclaim::is_due(&runs, removals, self.free_bytes()) {
+            self.reclaim().await?;
+        }
+        Ok(())
+    }
+
     async fn scrub(&self) -> Result<bool, StoreError> {
-        let free = self.disk().map_or(u64::MAX, |(disk, _)| disk.free);
+        let free = self.free_bytes();
         if !self.in_background(move |inner| inner.state.scrub(free)).await? {
             return Ok(false);
         }
         // Not at a low priority, because appends wait meanwhile.
         while !background::step(self.on_pool(|inner| inner.log.fill())).await? {}
         Ok(true)
+    }
+}
+
+impl Embedded {
+    fn free_bytes(&self) -> u64 {
+        self.disk().map_or(u64::MAX, |(disk, _)| disk.free)
     }
 }
 
@@ -75,7 +96,7 @@ impl StateTables {
     }
 
     /// The disk has `free` bytes.
-    fn reclaim(&self, free: u64) -> Result<bool, StoreError> {
+    pub(super) fn reclaim(&self, free: u64) -> Result<bool, StoreError> {
         let shared = &self.shared;
         let _compacting = shared.compacting.lock();
         let (state, history) =

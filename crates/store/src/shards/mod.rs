@@ -93,7 +93,7 @@ fn outside(slots: Slots, rows: &[Row]) -> Result<Vec<HistoryRow>, StoreError> {
     Ok(outside)
 }
 
-fn without(dropped: &[HistoryRow], mut rows: Vec<Row>) -> Vec<Row> {
+pub(super) fn without(dropped: &[HistoryRow], mut rows: Vec<Row>) -> Vec<Row> {
     let keys: BTreeSet<_> = dropped.iter().flat_map(HistoryRow::keys).collect();
     if !keys.is_empty() {
         rows.retain(|row| !keys.contains(&(row.table, row.key.clone())));
@@ -107,7 +107,7 @@ pub fn history_values(rows: &mut [Row]) -> Vec<&mut Bytes> {
 }
 
 /// The conversation of a row of the history or its indexes.
-fn conversation_of(row: &Row) -> Option<ConversationId> {
+pub(super) fn conversation_of(row: &Row) -> Option<ConversationId> {
     Some(match row.table {
         Table::History => stored::parse_history_key(&row.key).ok()?.0,
         Table::HistoryIndex => stored::parse_history_index_key(&row.key).ok()?.1,

@@ -36,6 +36,7 @@ pub async fn shed(
     if from > to || slots.contains(slot_of(conversation, from)) {
         return Ok(Shed::Step { next: from.max(to.next()), bytes: 0 });
     }
+    store.reclaim_if_due().await?;
     let Some(_removing) = store.upkeep().remove().await else { return Ok(Shed::Pinned) };
     // Rows of later entries are kept: they belong to a snapshot, or are being committed.
     let applied = store.checkpoint().applied.map_or(LogIndex::ZERO, |id| id.index);

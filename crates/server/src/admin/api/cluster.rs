@@ -84,6 +84,7 @@ pub struct AuditQuery {
 pub struct BackupQuery {
     /// Back up what this server has, even if no majority can confirm that it is current.
     pub stale: Option<String>,
+    pub without_files: Option<String>,
 }
 
 #[derive(Debug, Deserialize, Serialize)]

@@ -9,6 +9,7 @@ use rand::Rng;
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
 use rustchat_chat::command::Command;
+use rustchat_chat::files::FileCommand;
 use rustchat_chat::ids::NodeId;
 use rustchat_chat::message::{Body, KIND_DELETION};
 use rustchat_chat::shards::{RANGE_MESSAGES, ShardCommand, Slot, Slots};
@@ -20,10 +21,17 @@ use std::rc::Rc;
 pub(super) const SERVER: u64 = 1;
 /// Part of every text.
 pub(super) const WORD: &str = "text";
+/// The content of the uploads that get no message.
+const CANCELLED: &str = "a cancelled upload";
 
 /// The text of the message with this number.
 fn text(number: u64) -> String {
     format!("{WORD} <{number}>")
+}
+
+/// The content of the file of the message with this number.
+fn file(number: u64) -> String {
+    format!("file <{number}>")
 }
 
 /// A committed entry, and the cluster after it.
@@ -55,11 +63,12 @@ pub(super) struct Cluster {
     sent: [Vec<u64>; PLACES],
     /// The place that gets most messages.
     busiest: usize,
+    has_files: bool,
     pub(super) timeline: Vec<String>,
 }
 
 impl Cluster {
-    pub(super) async fn new(rng: &mut StdRng) -> Self {
+    pub(super) async fn new(rng: &mut StdRng, has_files: bool) -> Self {
         let mut sample = Sample::new();
         let mut entries = sample.secrets();
         let format = if rng.random_bool(0.8) { FORMAT } else { SHARDS_FORMAT };
@@ -69,12 +78,13 @@ impl Cluster {
             entries.push(sample.send(&["near the end of a slot"]));
         }
         // Every server stores the messages of the last two places, which are exported.
-        let busiest = *[0, 0, 1, 1, 2, 3].choose(rng).unwrap();
+        let busiest = if has_files { 0 } else { *[0, 0, 1, 1, 2, 3].choose(rng).unwrap() };
         let mut cluster = Self {
             sample,
             log: Vec::new(),
             sent: Default::default(),
             busiest,
+            has_files,
             timeline: Vec::new(),
         };
         cluster.commit("begin", entries).await;
@@ -125,6 +135,9 @@ impl Cluster {
 
     /// Texts, or changes of recent messages, whether these still exist or not.
     pub(super) async fn talk(&mut self, rng: &mut StdRng) {
+        if self.has_files && rng.random_bool(0.4) {
+            return self.send_file(rng).await;
+        }
         let place = if rng.random_bool(0.7) { self.busiest } else { rng.random_range(0..PLACES) };
         let mut bodies = Vec::new();
         let count = if rng.random_bool(0.6) { 1 } else { rng.random_range(2..5) };
@@ -143,6 +156,17 @@ impl Cluster {
             bodies.push(body);
         }
         self.say(place, bodies).await;
+    }
+
+    async fn send_file(&mut self, rng: &mut StdRng) {
+        let number = self.sample.number() + 1;
+        let data = file(number).into();
+        let entries = match rng.random_range(0..4) {
+            0 => self.sample.replace_file(&CANCELLED.into(), &data),
+            per_entry => self.sample.send_file(&data, per_entry),
+        };
+        self.sent[0].push(number);
+        self.commit(&format!("file <{number}>"), entries).await;
     }
 
     /// Deletes the last messages.
@@ -166,8 +190,12 @@ impl Cluster {
     /// Retention cuts off all but the last few messages.
     pub(super) async fn cut(&mut self, rng: &mut StdRng) {
         let kept = if rng.random() { 0 } else { rng.random_range(1..10) };
-        let entry = self.sample.cut(|_, last| last.saturating_sub(kept));
-        self.commit(&format!("cut all but {kept}"), vec![entry]).await;
+        let mut entries = vec![self.sample.cut(|_, last| last.saturating_sub(kept))];
+        let expired: Vec<_> = self.sample.state.expired_files(0).collect();
+        if !expired.is_empty() {
+            entries.push(self.sample.step(&[Command::Files(FileCommand::Expire(expired))]));
+        }
+        self.commit(&format!("cut all but {kept}"), entries).await;
     }
 
     /// Plans other slots for the server, and mostly releases the rest.
@@ -190,11 +218,14 @@ impl Cluster {
         self.commit(what, vec![entry]).await;
     }
 
-    /// The texts that were deleted or removed.
+    /// The texts and files that were deleted or removed.
     pub(super) async fn gone_texts(&self) -> Vec<String> {
         let store = self.now().swept().await;
-        let all = (1..=self.sample.number()).map(text);
-        all.filter(|text| !store.contains_bytes(text.as_bytes())).collect()
+        let numbers = || 1..=self.sample.number();
+        let texts = numbers().map(text).filter(|text| !store.contains_bytes(text.as_bytes()));
+        let files =
+            numbers().filter(|n| self.sample.state.file_of(self.sample.message(*n)).is_none());
+        texts.chain(files.map(file)).chain([CANCELLED.to_owned()]).collect()
     }
 }
 
