@@ -9,6 +9,10 @@
     python3 rustchat_client.py --ca keys/cluster.crt --user carol --state carol.json rooms
     python3 rustchat_client.py --ca keys/cluster.crt --user carol --state carol.json \
         send '#ops' < lines
+    python3 rustchat_client.py --ca keys/cluster.crt --user carol --state carol.json \
+        send-file '#ops' trace.log
+    python3 rustchat_client.py --ca keys/cluster.crt --user carol --state carol.json \
+        fetch-file MESSAGE-ID > trace.log
 
 It finds the leader over UDP, checks that it belongs to the cluster whose certificate it has,
 follows its redirect, registers or logs in, and then sends the lines of standard input, or prints
@@ -17,6 +21,7 @@ is described in proto/client.proto and proto/discovery.proto.
 """
 
 import argparse
+import hashlib
 import json
 import os
 import secrets
@@ -34,6 +39,10 @@ VERSION = 1
 CHAT = 1
 KNOWS_ROOMS = 2  # a feature bit of the Hello; without it, the server sends no rooms
 TEXT, NOTE = 1, 2  # kinds of bodies
+FILE = int.from_bytes(b"file", "big")  # the kind of a body that sends an upload
+HAS_FILES = 1024  # a feature bit of the Welcome
+FILE_PART = 256 * 1024
+OVERLOADED = 10  # the code of a temporary refusal
 MEMBER, OWNER = 2, 4  # roles in a room; a moderator is 3
 QUESTION_BYTES = 512
 REDIRECTS = 5
@@ -115,6 +124,14 @@ def save_state(path, device, token):
     os.replace(new, path)
 
 
+class Refused(SystemExit):
+    """Ends the program with the server's reason, unless it is caught."""
+
+    def __init__(self, frame):
+        super().__init__("refused: " + (frame.text or "code %d" % frame.code))
+        self.is_temporary = frame.code == OVERLOADED
+
+
 class Connection:
     """Frames over TLS: four bytes of length, big-endian, then one protobuf message."""
 
@@ -191,6 +208,7 @@ class Chat:
                 device=self.device, placed=placed))
             kind, frame = conn.receive()
             if kind == "welcome":
+                self.features = frame.features
                 return conn
             if kind != "redirect":
                 raise SystemExit("the server answered the hello with %s: %s" % (kind, frame))
@@ -215,8 +233,8 @@ class Chat:
         """The next frame of one kind; pushes that arrive first are queued."""
         while True:
             kind, frame = self.conn.receive()
-            if kind == "refused":
-                raise SystemExit("refused: " + (frame.text or "code %d" % frame.code))
+            if kind in ("refused", "upload_refused"):
+                raise Refused(frame)
             if kind in ("busy", "go_away"):
                 raise SystemExit("the server says %s: try again" % kind)
             if kind == "conversations":
@@ -261,15 +279,74 @@ class Chat:
 
     def send(self, to, lines):
         """Sends the lines to a user or room; returns when all are committed by a majority."""
+        bodies = [self.pb.Body(kind=TEXT, data=line.encode()) for line in lines]
+        self._commit(self._target(to), bodies)
+        print(json.dumps({"committed": len(lines), "to": to}), flush=True)
+
+    def send_file(self, to, path):
+        """Uploads a file, and then sends the message that has it."""
         target = self._target(to)
+        upload = secrets.token_bytes(16)
+        with open(path, "rb") as f:
+            digest = hashlib.sha256()
+            for part in iter(lambda: f.read(FILE_PART), b""):
+                digest.update(part)
+            info = self.pb.FileInfo(
+                name=os.path.basename(path), size=f.tell(), sha256=digest.digest())
+            # The first part is empty, so a refusal comes before any byte is sent.
+            stored, data = 0, b""
+            while True:
+                part = self.pb.Upload(
+                    request=1, id=upload, info=info, offset=stored, data=data, **target)
+                stored = self._ask_about_file("uploaded", upload=part).stored
+                if stored == info.size:
+                    break
+                f.seek(stored)
+                data = f.read(FILE_PART)
+        # A caption would follow the ID. The server adds the line that names the file.
+        self._commit(target, [self.pb.Body(kind=FILE, data=upload)])
+        print(json.dumps({"committed": 1, "to": to}), flush=True)
+
+    def fetch_file(self, message_id, out):
+        """Writes the file of a message, whose ID is as `tail` prints it."""
+        origin, device, group, number = message_id.split("-")
+        message = self.pb.MessageId(origin=bytes.fromhex(origin), device=bytes.fromhex(device),
+                                    group=int(group, 16), number=int(number))
+        digest, offset = hashlib.sha256(), 0
+        while True:
+            wanted = self.pb.FileRange(message=message, offset=offset, length=FILE_PART)
+            fetch = self.pb.FetchFile(request=1, range=wanted)
+            part = self._ask_about_file("fetched_file", fetch_file=fetch).part
+            if not part.data:
+                raise SystemExit("this message has no file")
+            out.write(part.data)
+            digest.update(part.data)
+            offset += len(part.data)
+            if offset >= part.info.size:
+                break
+        if digest.digest() != part.info.sha256:
+            raise SystemExit("the file does not match its SHA-256")
+
+    def _ask_about_file(self, wanted, **request):
+        if not self.features & HAS_FILES:
+            raise SystemExit("this server is too old for files")
+        while True:
+            self.conn.send(**request)
+            try:
+                return self._until(wanted)
+            except Refused as refused:
+                if not refused.is_temporary:
+                    raise
+                time.sleep(0.5)
+
+    def _commit(self, target, bodies):
         first = 1 + max([s.last_number for s in self.ready.sends if s.group == 0] or [0])
         acked, sent = first - 1, first
-        while acked < first + len(lines) - 1:
+        while acked < first + len(bodies) - 1:
             window = acked + min(self.ready.window, 512)
-            batch = lines[sent - first:max(window - first + 1, 0)]
+            batch = bodies[sent - first:max(window - first + 1, 0)]
             if batch:
-                bodies = [self.pb.Body(kind=TEXT, data=line.encode()) for line in batch]
-                run = self.pb.SendRun(group=0, first_number=sent, bodies=bodies, **target)
+                run = self.pb.SendRun(group=0, first_number=sent, bodies=batch, **target)
                 self.conn.send(send=self.pb.Send(runs=[run], confirmed=acked))
                 sent += len(batch)
             ack = self._next_ack()
@@ -281,7 +358,6 @@ class Chat:
                     raise SystemExit("message %d was refused: code %d"
                                      % (outcome.first_number, outcome.refusal))
             acked = max(acked, ack.upto)
-        print(json.dumps({"committed": len(lines), "to": to}), flush=True)
 
     def _next_ack(self):
         return self._until("ack")
@@ -316,6 +392,8 @@ class Chat:
             print(json.dumps({
                 "conversation": "%x" % run.conversation,
                 "seq": seq,
+                "id": "%s-%s-%x-%d" % (
+                    run.origin.hex(), run.device.hex(), run.group, run.first_number + offset),
                 "from": run.sender_name or self.names.get(run.sender.SerializeToString(), "?"),
                 "text": body.data.decode("utf-8", "replace"),
                 "at": at.isoformat(timespec="milliseconds").replace("+00:00", "Z"),
@@ -341,6 +419,10 @@ def main():
     parser.add_argument("--server", help="HOST:PORT instead of discovery")
     commands = parser.add_subparsers(dest="command", required=True)
     commands.add_parser("send", help="lines of standard input").add_argument("to")
+    send_file = commands.add_parser("send-file")
+    send_file.add_argument("to")
+    send_file.add_argument("path")
+    commands.add_parser("fetch-file", help="to standard output").add_argument("id")
     commands.add_parser("tail").add_argument("--count", type=int)
     commands.add_parser("rooms", help="lists them")
     args = parser.parse_args()
@@ -359,6 +441,10 @@ def main():
     chat = Chat(pb, where, args, password)
     if args.command == "send":
         chat.send(args.to, sys.stdin.read().splitlines())
+    elif args.command == "send-file":
+        chat.send_file(args.to, args.path)
+    elif args.command == "fetch-file":
+        chat.fetch_file(args.id, sys.stdout.buffer)
     elif args.command == "rooms":
         for room in chat.rooms():
             print(json.dumps({"room": "#" + room.title, "topic": room.room.topic,

@@ -8,6 +8,7 @@ use super::config::ConfigArgs;
 pub use super::connect_args::{AdminArgs, ConnectArgs, SeekArgs, TargetArgs, TrustArgs};
 pub use super::dash::DashArgs;
 pub use super::demo::DemoArgs;
+use super::download::DownloadArgs;
 pub use super::events::{EventsArgs, KindName};
 use super::export::ExportArgs;
 use super::keys::KeysArgs;
@@ -51,6 +52,8 @@ pub enum Command {
     Search(SearchArgs),
     /// Write a conversation to a file, with the cluster's events between its messages
     Export(ExportArgs),
+    /// Save the file of a message
+    Download(DownloadArgs),
     /// List your devices, or rename or revoke one
     #[command(alias = "device")]
     Devices(DevicesArgs),

@@ -4,6 +4,7 @@ use super::connect_args::ConnectArgs;
 use clap::{ArgGroup, Args};
 use rustchat_chat::ids::MessageId;
 use rustchat_chat::units::duration;
+use std::path::PathBuf;
 use std::time::Duration;
 
 #[derive(Clone, Debug, Args)]
@@ -46,6 +47,16 @@ pub struct ChatArgs {
     /// With --send: send all of standard input as one message, line breaks included
     #[arg(long, requires = "send")]
     pub whole: bool,
+    /// With --send: send this file instead of lines; - for standard input
+    #[arg(long, value_name = "PATH", requires = "send")]
+    #[arg(conflicts_with_all = ["whole", "edit", "delete", "react", "tail"])]
+    pub file: Option<PathBuf>,
+    /// With --file: the name that others see [default: the file's own, or stdin]
+    #[arg(long, value_name = "NAME", requires = "file")]
+    pub name: Option<String>,
+    /// With --file: a text to go with it
+    #[arg(long, value_name = "TEXT", requires = "file")]
+    pub caption: Option<String>,
     /// With --send: reply to the message with this ID, as --json prints it
     #[arg(long, value_name = "ID", value_parser = message_id, requires = "send")]
     pub reply_to: Option<MessageId>,
@@ -64,6 +75,6 @@ pub struct ChatArgs {
     pub within: Option<Duration>,
 }
 
-fn message_id(text: &str) -> Result<MessageId, String> {
+pub(super) fn message_id(text: &str) -> Result<MessageId, String> {
     MessageId::parse(text).ok_or_else(|| format!("{text:?} is not the ID of a message"))
 }

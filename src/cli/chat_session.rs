@@ -6,18 +6,20 @@ use super::connect_args::ConnectArgs;
 use super::first_login;
 use super::outcome::{Failure, Kind};
 use super::output::{file, warn};
-use rustchat_chat::ids::{ConversationId, UserId};
+use rustchat_chat::ids::{ConversationId, MessageId, UserId};
 use rustchat_chat::message::Run;
 use rustchat_chat::name::{FullName, RoomName};
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::text::{printable, printable_json};
 use rustchat_chat::write::Kind as ConversationKind;
 use rustchat_client::{
-    Client, ClientConfig, ClientError, ClientEvent, Connection, ConversationInfo, StartOptions,
+    Client, ClientConfig, ClientError, ClientEvent, Connection, ConversationInfo, FileError,
+    StartOptions,
 };
-use rustchat_report::message_object::MessageObject;
+use rustchat_report::message_object::{FileObject, MessageObject, naming_files};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io::{self, Write};
+use std::pin::pin;
 use std::time::Duration;
 use tokio::sync::mpsc::Receiver;
 
@@ -27,6 +29,9 @@ pub(super) const RETRY_DELAY: Duration = Duration::from_secs(1);
 /// Attempts to connect after which no server counts as answering. A single one may fail because a
 /// server has just died.
 const OFFLINE_ATTEMPTS: u32 = 2;
+
+/// Bytes of messages that may be received ahead while a command waits for something else.
+const DEFERRED_BYTES: usize = 64 << 20;
 
 /// What a command does if no server lets it in.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -46,10 +51,11 @@ pub(super) struct ScriptClient {
     /// Set in place of a login: the texts on this machine, the newest first.
     pub saved: Option<Vec<Run>>,
     events: Receiver<ClientEvent>,
-    /// Whether all events in `first` were returned.
+    /// Whether all events from before the login were returned.
     live: bool,
-    /// Events received before the login was complete.
-    first: VecDeque<ClientEvent>,
+    /// Events received before the login was complete, or while waiting for something else.
+    deferred: VecDeque<ClientEvent>,
+    deferred_bytes: usize,
     conversations: BTreeMap<ConversationId, ConversationInfo>,
     last_warning: Option<String>,
     /// The server's warnings that were printed. Each is printed once.
@@ -137,7 +143,8 @@ impl ScriptClient {
             saved: None,
             events,
             live: false,
-            first: VecDeque::new(),
+            deferred: VecDeque::new(),
+            deferred_bytes: 0,
             conversations: BTreeMap::new(),
             last_warning: None,
             warned: BTreeSet::new(),
@@ -168,7 +175,7 @@ impl ScriptClient {
                     }
                 }
                 ClientEvent::Connection(_) => {}
-                event => session.first.push_back(event),
+                event => session.defer(event),
             }
         }
         Err(ClientError::Closed)
@@ -187,7 +194,7 @@ impl ScriptClient {
     /// Returns the next event. Remembers conversations, and reports connection problems on standard
     /// error.
     pub(super) async fn next(&mut self) -> Result<ClientEvent, Failure> {
-        let event = match self.first.pop_front() {
+        let event = match self.next_deferred() {
             Some(event) => event,
             None => {
                 self.live = true;
@@ -200,13 +207,70 @@ impl ScriptClient {
 
     /// Returns the next event if one is available.
     pub(super) fn try_next(&mut self) -> Result<Option<ClientEvent>, Failure> {
-        let event = self.first.pop_front();
+        let event = self.next_deferred();
         self.live |= event.is_none();
         let event = event.or_else(|| self.events.try_recv().ok());
         if let Some(event) = &event {
             self.on_event(event)?;
         }
         Ok(event)
+    }
+
+    fn defer(&mut self, event: ClientEvent) {
+        self.deferred_bytes += bytes_of(&event);
+        self.deferred.push_back(event);
+    }
+
+    fn next_deferred(&mut self) -> Option<ClientEvent> {
+        self.deferred.pop_front().inspect(|event| self.deferred_bytes -= bytes_of(event))
+    }
+
+    /// Waits for `work`. The client stops reading from its server unless its events are taken.
+    pub(super) async fn ignoring_events<T>(
+        &mut self,
+        work: impl Future<Output = T>,
+    ) -> Result<T, Failure> {
+        let mut work = pin!(work);
+        loop {
+            tokio::select! {
+                done = &mut work => return Ok(done),
+                event = self.next() => drop(event?),
+            }
+        }
+    }
+
+    /// The files of a run's messages, as far as the cluster confirms them.
+    pub(super) async fn files_of(&mut self, run: &Run) -> BTreeMap<MessageId, FileObject> {
+        let mut files = BTreeMap::new();
+        for message in naming_files(run) {
+            match self.file_of(message).await {
+                Ok(file) => files.extend(file.map(|file| (message, file))),
+                Err(why) => warn(&format!("cannot describe the file of {message}: {why}")),
+            }
+        }
+        files
+    }
+
+    /// The answer may come after many messages, which are kept for [`ScriptClient::next`].
+    async fn file_of(&mut self, message: MessageId) -> Result<Option<FileObject>, Failure> {
+        let client = self.client.clone();
+        let mut asking = pin!(async {
+            loop {
+                match client.file_info(message).await {
+                    // A message is printed only once, so it waits for a server.
+                    Err(FileError::Client(ClientError::Timeout)) => {}
+                    Err(FileError::NoMessage) => return Ok(None),
+                    answer => return answer,
+                }
+            }
+        });
+        while self.deferred_bytes < DEFERRED_BYTES {
+            tokio::select! {
+                info = &mut asking => return Ok(info?.as_ref().map(FileObject::of)),
+                Some(event) = self.events.recv() => self.defer(event),
+            }
+        }
+        Err(Failure::text(Kind::Again, "too many messages wait to be printed"))
     }
 
     fn on_event(&mut self, event: &ClientEvent) -> Result<(), Failure> {
@@ -312,6 +376,15 @@ impl ScriptClient {
     pub(super) fn is_named(&self, info: &ConversationInfo, name: &str) -> bool {
         self.addressee(info.id, self.me) == name
     }
+}
+
+fn bytes_of(event: &ClientEvent) -> usize {
+    let bodies = match event {
+        ClientEvent::Messages(run) => &run.bodies[..],
+        _ => &[],
+    };
+    size_of_val(event)
+        + bodies.iter().map(|body| size_of_val(body) + body.data.len()).sum::<usize>()
 }
 
 fn room_name(info: &ConversationInfo) -> Option<String> {

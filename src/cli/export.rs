@@ -3,18 +3,17 @@
 use super::chat_session::{self, ScriptClient};
 use super::connect_args::ConnectArgs;
 use super::outcome::{End, Failure, Kind, Outcome};
-use super::output::output;
+use super::output::{output, warn};
 use super::signals::Signals;
 use clap::{Args, ValueEnum};
 use jiff::tz::TimeZone;
 use rustchat_chat::text::printable;
-use rustchat_client::export::{ExportError, ExportRequest, export, export_to};
+use rustchat_client::export::{ExportError, ExportRequest, export, export_to, export_with_files};
 use rustchat_client::{Client, StartOptions, point_in_time};
 use rustchat_os::clock::now_ms;
 use rustchat_report::transcript::Format;
 use std::io::{self, Write};
 use std::path::PathBuf;
-use std::pin::pin;
 
 #[derive(Clone, Debug, Args)]
 #[command(mut_arg("register", |arg| arg.hide(true)))]
@@ -41,6 +40,9 @@ pub struct ExportArgs {
     /// Write to this new file [default: standard output]
     #[arg(long, alias = "out", value_name = "FILE")]
     pub output: Option<PathBuf>,
+    /// Also save the files of the messages in this new directory, and link to them
+    #[arg(long, value_name = "DIR", requires = "output")]
+    pub files: Option<PathBuf>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -53,7 +55,7 @@ pub enum FormatName {
     Text,
 }
 
-/// Exits with 1 if events may be missing, because a server does not answer.
+/// Exits with 1 if files are missing, or events may be, because a server does not answer.
 pub(super) async fn run(args: &ExportArgs) -> Outcome {
     let conversation = chat_session::full_name("the conversation", &args.conversation)?;
     let from_ms = time("--since", args.since.as_deref())?.unwrap_or(0);
@@ -97,19 +99,16 @@ async fn write(args: &ExportArgs, request: ExportRequest, started: &mut Option<C
     let request = ExportRequest { own_name: session.name.clone(), ..request };
     let client = session.client.clone();
     let writing = async {
-        match &args.output {
-            Some(file) => export_to(&client, &request, file).await,
-            None => export(&client, &request, &mut output()).await,
+        match (&args.output, &args.files) {
+            (Some(file), Some(dir)) => export_with_files(&client, &request, file, dir).await,
+            (Some(file), None) => export_to(&client, &request, file).await,
+            (None, _) => export(&client, &request, &mut output()).await,
         }
     };
-    let mut writing = pin!(writing);
-    let exported = loop {
-        tokio::select! {
-            exported = &mut writing => break exported.map_err(|why| failure(args, why))?,
-            // The client stops reading unless its events are drained.
-            event = session.next() => drop(event?),
-        }
-    };
+    let exported = session.ignoring_events(writing).await?.map_err(|why| failure(args, why))?;
+    for (message, why) in &exported.missing_files {
+        warn(&format!("the file of {message} is missing: {why}"));
+    }
     for server in &exported.silent {
         let name = printable(server);
         // Ignored: if standard error is closed, the exit code still reports it.
@@ -118,7 +117,8 @@ async fn write(args: &ExportArgs, request: ExportRequest, started: &mut Option<C
             "rustchat: {name} does not answer: events that only it knows are missing"
         ));
     }
-    Ok(if exported.silent.is_empty() { End::Done } else { End::Degraded })
+    let is_complete = exported.silent.is_empty() && exported.missing_files.is_empty();
+    Ok(if is_complete { End::Done } else { End::Degraded })
 }
 
 /// Converts an export error. An existing file is a refusal, as in `backup create`.

@@ -22,6 +22,7 @@ mod dash;
 mod data_location;
 mod data_owner;
 mod demo;
+mod download;
 mod effective_config;
 mod events;
 mod export;
@@ -41,6 +42,7 @@ mod runtime;
 mod search;
 mod selftest;
 mod send;
+mod send_file;
 mod send_progress;
 mod serve;
 mod service;
@@ -73,11 +75,15 @@ pub fn run(command: Command) -> Outcome {
 fn execute(command: Command) -> Outcome {
     match command {
         Command::Serve(args) => serve_until_done(serve::run(&args)),
-        Command::Chat(args) if args.send.is_some() => until_done(send::run(&args), Duration::ZERO),
+        Command::Chat(args) if args.send.is_some() => match &args.file {
+            Some(path) => until_done(send_file::run(&args, path), Duration::ZERO),
+            None => until_done(send::run(&args), Duration::ZERO),
+        },
         Command::Chat(args) if args.tail.is_some() => until_done(tail::run(&args), Duration::ZERO),
         Command::Chat(args) => wait_for(chat::run(&args)),
         Command::Search(args) => until_done(search::run(&args), Duration::ZERO),
         Command::Export(args) => until_done(export::run(&args), Duration::ZERO),
+        Command::Download(args) => wait_for(download::run(&args)),
         Command::Irc(command) => wait_for(interruptible(account::irc::run(&command))),
         Command::Devices(args) => wait_for(interruptible(account::devices::run(&args))),
         Command::Logout(args) => wait_for(interruptible(account::logout::run(&args))),

@@ -126,7 +126,25 @@ impl From<rustchat_client::export::ExportError> for Failure {
         match error {
             E::Client(error) => error.into(),
             E::Write(error) => error.into(),
+            E::File(error) => error.into(),
         }
+    }
+}
+
+impl From<rustchat_client::FileError> for Failure {
+    fn from(error: rustchat_client::FileError) -> Self {
+        use rustchat_client::{FileError as E, FileRefusal};
+        use std::io::ErrorKind::{IsADirectory, NotFound};
+        let kind = match &error {
+            E::Client(error) => return error.clone().into(),
+            E::Refused(FileRefusal::Other(Refusal::OldServers)) => Kind::Again,
+            E::Refused(_) | E::Exists(_) | E::ThirdCluster => Kind::Refused,
+            E::Empty | E::CaptionTooLong | E::NoMessage | E::NoFile => Kind::Usage,
+            E::Read { kind: NotFound | IsADirectory, .. } => Kind::Usage,
+            E::Lost | E::Damaged => Kind::Data,
+            _ => Kind::Io,
+        };
+        Self::text(kind, printable(&error.to_string()))
     }
 }
 

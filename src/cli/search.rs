@@ -14,6 +14,7 @@ use rustchat_chat::message::Run;
 use rustchat_chat::search::Pattern;
 use rustchat_client::{Client, ClientError, SearchPart, SearchQuery, StartOptions};
 use rustchat_os::clock::now_ms;
+use std::collections::BTreeMap;
 use std::io::Write;
 
 /// Maximum number of results that a server returns.
@@ -82,7 +83,9 @@ async fn search(
         match part.unwrap_or(Err(ClientError::Closed.into()))? {
             SearchPart::Found { runs, .. } => {
                 let mut out = output();
-                runs.iter().try_for_each(|run| tail::print(&mut out, &session, run, json))?;
+                for run in &runs {
+                    tail::describe_and_print(&mut out, &mut session, run, json).await?;
+                }
                 out.flush()?;
                 if out.is_unread() {
                     return Ok(End::Done);
@@ -109,7 +112,7 @@ fn search_saved(session: &ScriptClient, saved: &[Run], query: &SearchQuery, json
     });
     let shown: Vec<_> = found.by_ref().take(query.limit as usize).collect();
     let mut out = output();
-    shown.iter().try_for_each(|run| tail::print(&mut out, session, run, json))?;
+    shown.iter().try_for_each(|run| tail::print(&mut out, session, run, &BTreeMap::new(), json))?;
     out.flush()?;
     if found.next().is_some() {
         warn(MORE);

@@ -5,7 +5,7 @@ use super::chat_args::ChatArgs;
 use super::chat_session::{self, ScriptClient};
 use super::lines::{Batch, Lines, Piece};
 use super::outcome::{End, Failure, Kind, Outcome};
-use super::output::output;
+use super::output::{output, warn};
 use super::send_progress::Progress;
 use super::signals::Signals;
 use rustchat_chat::command::Target;
@@ -14,12 +14,13 @@ use rustchat_chat::message::Body;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::time::rfc3339;
 use rustchat_client::{
-    Client, ClientError, ClientEvent, FoundUser, Outgoing, Recipient, WaitingMessage, WaitingState,
+    Client, ClientError, ClientEvent, FoundUser, Outgoing, Recipient, WaitingFile, WaitingMessage,
+    WaitingState,
 };
 use rustchat_report::message_object::{MessageObject, text_of};
 use rustchat_tui::chat::emoji;
 use std::collections::BTreeMap;
-use std::io::{self, Write};
+use std::io::Write;
 use std::time::{Duration, Instant};
 use tokio::io::AsyncRead;
 use tokio::time::timeout;
@@ -45,13 +46,24 @@ pub(super) async fn run(args: &ChatArgs) -> Outcome {
     let mut signals = Signals::new()?;
     let mut started = None;
     let mut sending = None;
+    let mut time_is_up = std::pin::pin!(chat_session::time_is_up(args.within));
     let stopped = tokio::select! {
         result = send(args, &to, &mut started, &mut sending) => Err(result),
         () = signals.next() => Ok((false, "stopped by a signal".to_owned())),
-        time = chat_session::time_is_up(args.within) => Ok((true, format!("not done within {time:?}"))),
+        time = &mut time_is_up => Ok((true, format!("not done within {time:?}"))),
     };
     let result = match stopped {
-        Err(result) => result,
+        Err(result) => {
+            if let (Ok(_), Some(Sending { session, .. })) = (&result, &mut sending) {
+                let client = session.client.clone();
+                tokio::select! {
+                    _ = session.ignoring_events(earlier_files(&client)) => {}
+                    () = signals.next() => {}
+                    _ = time_is_up => {}
+                }
+            }
+            result
+        }
         Ok((timed_out, why)) => {
             let reading = sending.as_ref().filter(|sending| sending.reading);
             let known = reading.map(|sending| sending.progress.clone());
@@ -84,7 +96,8 @@ async fn send(
     sending: &mut Option<Sending>,
 ) -> Outcome {
     let session = ScriptClient::start_client(args, started).await?;
-    let waiting = session.client.unfinished();
+    let files = session.client.uploads().iter().filter(|file| is_uploading(file)).count();
+    let waiting = session.client.unfinished().saturating_sub(files as u64);
     if waiting > 0 {
         let text = "messages of an earlier run are still in the outbox and are sent first";
         warn(&format!("{waiting} {text}"));
@@ -124,13 +137,16 @@ async fn save_input(client: &Client, to: &str, args: &ChatArgs, progress: &mut P
 }
 
 /// Waits until earlier messages to the same recipient are on their way, so that they go first.
+/// Texts do not wait for files.
 async fn earlier_first(client: &Client, to: &str, target: Target) {
+    let files = client.uploads();
     let is_earlier = |message: &WaitingMessage| {
         let same = match &message.to {
             Recipient::Known(known) => *known == target,
             Recipient::Named(name) => name == to,
         };
         same && message.state == WaitingState::Held
+            && !files.iter().any(|file| file.id == message.id)
     };
     let mut changes = client.changes();
     let sent = async {
@@ -141,6 +157,37 @@ async fn earlier_first(client: &Client, to: &str, target: Target) {
         }
     };
     drop(timeout(EARLIER_SENDS_TIMEOUT, sent).await);
+}
+
+const fn is_uploading(file: &WaitingFile) -> bool {
+    file.failure.is_none() && file.stored < file.info.size
+}
+
+/// Waits for the files of earlier runs while they make progress. Otherwise short runs would never
+/// complete them.
+async fn earlier_files(client: &Client) {
+    let mut changes = client.changes();
+    let mut files = client.uploads();
+    for file in files.iter().filter(|file| is_uploading(file)) {
+        warn(&format!("sending {} of an earlier run", file.info.name));
+    }
+    while client.unfinished() > 0 && files.iter().any(|file| file.failure.is_none()) {
+        let progress = async {
+            while client.unfinished() > 0
+                && client.uploads() == files
+                && changes.changed().await.is_ok()
+            {}
+        };
+        if timeout(EARLIER_SENDS_TIMEOUT, progress).await.is_err() {
+            return;
+        }
+        let before = std::mem::replace(&mut files, client.uploads());
+        for file in files.iter().filter(|file| !before.contains(file)) {
+            if let Some(why) = &file.failure {
+                warn(&format!("{} was not sent, and stays in the chat: {why}", file.info.name));
+            }
+        }
+    }
 }
 
 /// Converts the input into message bodies. Fails if an edit or a reaction needs more than one
@@ -163,11 +210,6 @@ fn bodies(args: &ChatArgs, pieces: &[Piece]) -> Result<Vec<Body>, Failure> {
         })
     };
     pieces.iter().map(body).collect()
-}
-
-fn warn(text: &str) {
-    // Ignored: if standard error is closed, there is nowhere left to report to.
-    drop(writeln!(io::stderr().lock(), "rustchat: {text}"));
 }
 
 struct Sending {

@@ -7,13 +7,13 @@ use super::outcome::{End, Failure, Kind, Outcome};
 use super::output::{output, reader_closed};
 use super::pipe;
 use super::signals::Signals;
-use rustchat_chat::ids::{ConversationId, Seq};
+use rustchat_chat::ids::{ConversationId, MessageId, Seq};
 use rustchat_chat::message::{KIND_NOTE, Run};
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::time::rfc3339;
 use rustchat_chat::write::RoomRole;
 use rustchat_client::{Client, ClientError, ClientEvent, ConversationInfo};
-use rustchat_report::message_object::{MessageObject, note_of, text_of};
+use rustchat_report::message_object::{FileObject, MessageObject, note_of, text_of};
 use std::collections::BTreeMap;
 use std::io::{self, Write};
 use std::pin::pin;
@@ -194,7 +194,7 @@ async fn print_all(
                     if !is_hidden && let Some(mut run) = before.new_in(run) {
                         remaining -= limit(&mut run, remaining);
                         last = run.last();
-                        print(&mut text, session, &run, args.json)?;
+                        describe_and_print(&mut text, session, &run, args.json).await?;
                     }
                     printed.insert(conversation, last);
                 }
@@ -317,11 +317,23 @@ fn mark_read(client: &Client, printed: &BTreeMap<ConversationId, Seq>) -> Result
     Ok(())
 }
 
+/// Like [`print`], after asking the server for the files that `json` describes.
+pub(super) async fn describe_and_print(
+    out: &mut impl Write,
+    session: &mut ScriptClient,
+    run: &Run,
+    json: bool,
+) -> io::Result<()> {
+    let files = if json { session.files_of(run).await } else { BTreeMap::new() };
+    print(out, session, run, &files, json)
+}
+
 /// Prints the messages of a run, and with `json` also changes of the room.
 pub(super) fn print(
     out: &mut impl Write,
     session: &ScriptClient,
     run: &Run,
+    files: &BTreeMap<MessageId, FileObject>,
     json: bool,
 ) -> io::Result<()> {
     let from = session.sender(run);
@@ -340,6 +352,7 @@ pub(super) fn print(
         let message = MessageObject {
             at: at.clone(),
             conversation: conversation.clone(),
+            file: files.get(&run.id(offset)),
             from: &from,
             id: run.id(offset).to_string(),
             note,

@@ -1,7 +1,7 @@
 //! The protocol can be used from another language: the Python example chats with this project's
 //! client.
 
-use crate::harness::{Cluster, Person, program, texts, wait_until};
+use crate::harness::{Cluster, Person, ends, noise, program, texts, wait_until};
 use crate::rooms;
 use serde_json::{Value, json};
 use std::os::unix::fs::PermissionsExt;
@@ -133,6 +133,31 @@ fn the_client_in_python_lists_rooms_and_joins_one_to_write_there() {
     let printed = read(&python(&["tail", "--count", "1"], ""));
     assert_eq!((&printed["room"], &printed["from"]), (&json!("#ops"), &json!("alice")));
     assert_eq!(printed["text"], "three");
+}
+
+#[test]
+#[ignore = "needs Python's protobuf: tests/all"]
+fn the_client_in_python_sends_and_fetches_files() {
+    let cluster = Cluster::start(1);
+    cluster.newest_format();
+    let descriptors = descriptors(&cluster);
+    let alice = cluster.person("alice");
+    let carol = cluster.person("carol");
+    alice.register();
+    let python = |words: &[&str]| output(client(&cluster, &carol, &descriptors, words), "");
+    let content = noise(600_000);
+    ends(&python(&["--register", "send-file", "alice", &carol.file("core", &content)]), 0);
+    let heard = alice.tail().wait_for(1, Duration::from_secs(15));
+    assert_eq!(heard[0].text, "[file: core, 585.9 KiB]");
+    assert!(alice.fetch_file(&heard[0].id) == content);
+    let refused = ends(&python(&["send-file", "alice", &carol.file("empty", b"")]), 1);
+    assert!(refused.contains("refused: a file is not empty"), "{refused}");
+
+    let content = noise(300_000);
+    alice.send_file("carol", "trace", &content);
+    let printed: Value = serde_json::from_slice(&python(&["tail", "--count", "1"]).stdout).unwrap();
+    let fetched = python(&["fetch-file", printed["id"].as_str().unwrap()]);
+    assert!(fetched.status.success() && fetched.stdout == content, "{}", texts(&fetched).1);
 }
 
 /// Servers disconnect clients that are silent for a minute, and sockets have a timeout of their

@@ -1,8 +1,8 @@
 //! Exports a conversation as a timeline, together with the cluster's own events.
 
 use super::shared::OwnServer;
-use super::{Client, ClientError, FoundUser, SearchError, SearchPart, SearchQuery};
-use rustchat_chat::ids::{ConversationId, Seq};
+use super::{Client, ClientError, FileError, FoundUser, SearchError, SearchPart, SearchQuery};
+use rustchat_chat::ids::{ConversationId, MessageId, Seq};
 use rustchat_chat::limits;
 use rustchat_chat::message::Run;
 use rustchat_chat::refusal::Refusal;
@@ -10,12 +10,13 @@ use rustchat_net::survey::{ask_all, read_back};
 use rustchat_os::clock::now_ms;
 use rustchat_report::NodeReport;
 use rustchat_report::event_words::EventLine;
+use rustchat_report::message_object::{FileObject, naming_files};
 use rustchat_report::story::Story;
 use rustchat_report::timeline::Timeline;
 use rustchat_report::transcript::{Format, Transcript};
-use std::fs::{self, File};
+use std::fs::{self, DirBuilder, File};
 use std::io::{self, BufWriter, Write};
-use std::os::unix::fs::OpenOptionsExt;
+use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
 use std::path::Path;
 use std::time::Duration;
 
@@ -43,6 +44,8 @@ pub struct Exported {
     pub events: u64,
     /// Servers that do not answer. Events that only they know are missing.
     pub silent: Vec<String>,
+    /// Messages whose files cannot be had now.
+    pub missing_files: Vec<(MessageId, FileError)>,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -51,6 +54,8 @@ pub enum ExportError {
     Client(#[from] ClientError),
     #[error("cannot write: {0}")]
     Write(#[from] io::Error),
+    #[error(transparent)]
+    File(#[from] FileError),
 }
 
 /// Writes the pinned messages, and then the timeline, the oldest entries first.
@@ -58,6 +63,16 @@ pub async fn export(
     client: &Client,
     request: &ExportRequest,
     out: &mut impl Write,
+) -> Result<Exported, ExportError> {
+    write_timeline(client, request, out, None).await
+}
+
+/// Saves the messages' files in `directory`, if there is one.
+async fn write_timeline(
+    client: &Client,
+    request: &ExportRequest,
+    out: &mut impl Write,
+    directory: Option<FileDirectory<'_>>,
 ) -> Result<Exported, ExportError> {
     let Scope { id, visible_from, other } = find(client, &request.conversation).await?;
     // Timestamps never decrease unless the other user belongs to another cluster.
@@ -67,7 +82,12 @@ pub async fn export(
     let mut events = events.into_iter().filter(|event| times.contains(&event.at_ms)).peekable();
     let mut transcript = Transcript::new(request.format, &request.conversation);
     out.write_all(transcript.head(request.from_ms, request.to_ms.min(now_ms())).as_bytes())?;
+    let is_wanted = directory.is_some() || request.format == Format::Json;
+    let mut files = Files { client, is_wanted, directory, missing: Vec::new() };
     let pins = client.pins(id).await?;
+    for run in &pins {
+        files.add(run, &mut transcript).await?;
+    }
     let pins = pins.iter().map(|run| (run, author(run, other.as_ref(), &request.own_name)));
     out.write_all(transcript.pins(pins).as_bytes())?;
     let mut exported = Exported { silent, ..Exported::default() };
@@ -91,6 +111,7 @@ pub async fn export(
                 exported.events += 1;
             }
             let author = author(run, other.as_ref(), &request.own_name);
+            files.add(run, &mut transcript).await?;
             out.write_all(transcript.run(run, author).as_bytes())?;
             let changes = run.bodies.iter().filter(|body| body.is_change()).count() as u64;
             exported.messages += run.count() - changes;
@@ -103,7 +124,7 @@ pub async fn export(
         }
     }
     out.flush()?;
-    Ok(exported)
+    Ok(Exported { missing_files: files.missing, ..exported })
 }
 
 /// Like [`export`], into a new file that only this user can read. Deletes the file if the export
@@ -113,14 +134,100 @@ pub async fn export_to(
     request: &ExportRequest,
     file: &Path,
 ) -> Result<Exported, ExportError> {
+    write_file(client, request, file, None).await
+}
+
+/// Like [`export_to`], and saves the messages' files in a new directory that only this user can
+/// read. The timeline links to them.
+pub async fn export_with_files(
+    client: &Client,
+    request: &ExportRequest,
+    file: &Path,
+    directory: &Path,
+) -> Result<Exported, ExportError> {
+    DirBuilder::new().mode(0o700).create(directory).map_err(|why| match why.kind() {
+        io::ErrorKind::AlreadyExists => FileError::Exists(directory.to_owned()),
+        _ => FileError::writing(directory, &why),
+    })?;
+    let directory = FileDirectory { path: directory, timeline: file };
+    let exported = write_file(client, request, file, Some(directory)).await;
+    if exported.is_err() {
+        drop(fs::remove_dir_all(directory.path));
+    }
+    exported
+}
+
+async fn write_file(
+    client: &Client,
+    request: &ExportRequest,
+    file: &Path,
+    directory: Option<FileDirectory<'_>>,
+) -> Result<Exported, ExportError> {
     let named = |why: io::Error| io::Error::new(why.kind(), format!("{}: {why}", file.display()));
     let new = File::options().write(true).create_new(true).mode(0o600).open(file).map_err(named)?;
-    let exported = export(client, request, &mut BufWriter::new(new)).await;
+    let exported = write_timeline(client, request, &mut BufWriter::new(new), directory).await;
     if exported.is_err() {
         // A partial file could be mistaken for a complete one.
         drop(fs::remove_file(file));
     }
     exported
+}
+
+#[derive(Clone, Copy)]
+struct FileDirectory<'a> {
+    path: &'a Path,
+    timeline: &'a Path,
+}
+
+impl FileDirectory<'_> {
+    /// Relative if the file is below the timeline's directory, so that both can be moved together.
+    fn link_to(self, file: &Path) -> Option<String> {
+        let file = std::path::absolute(file).ok()?;
+        let timeline = std::path::absolute(self.timeline).ok()?;
+        Some(file.strip_prefix(timeline.parent()?).unwrap_or(&file).display().to_string())
+    }
+}
+
+/// Finds the files of the exported messages.
+struct Files<'a> {
+    client: &'a Client,
+    /// Otherwise the line that names a file is all that the timeline has of it.
+    is_wanted: bool,
+    directory: Option<FileDirectory<'a>>,
+    missing: Vec<(MessageId, FileError)>,
+}
+
+impl Files<'_> {
+    async fn add(&mut self, run: &Run, transcript: &mut Transcript) -> Result<(), FileError> {
+        if !self.is_wanted {
+            return Ok(());
+        }
+        for message in naming_files(run) {
+            // A pinned message comes twice.
+            if transcript.files.contains_key(&message) {
+                continue;
+            }
+            match self.fetch(message).await {
+                Ok(file) => drop(transcript.files.insert(message, file)),
+                Err(FileError::NoFile | FileError::NoMessage) => {}
+                Err(
+                    why @ (FileError::Write { .. }
+                    | FileError::Client(ClientError::Timeout | ClientError::Closed)),
+                ) => return Err(why),
+                Err(why) => self.missing.push((message, why)),
+            }
+        }
+        Ok(())
+    }
+
+    async fn fetch(&self, message: MessageId) -> Result<FileObject, FileError> {
+        let download = self.client.download(message).await?;
+        let mut file = FileObject::of(download.info());
+        if let Some(directory) = self.directory {
+            file.path = directory.link_to(&download.save(directory.path).await?);
+        }
+        Ok(file)
+    }
 }
 
 struct Scope {

@@ -34,6 +34,18 @@ pub(crate) fn item(lead: &str, text: &str) -> String {
     item.lines.join(&format!("\n{INDENT}")) + "\n"
 }
 
+/// A further line of an item, which links to a file or shows it.
+pub(crate) fn file_link(name: &str, path: &str, is_image: bool) -> String {
+    let encoded = |byte: u8| match byte {
+        b'/' | b'.' | b'-' | b'_' => char::from(byte).to_string(),
+        _ if byte.is_ascii_alphanumeric() => char::from(byte).to_string(),
+        _ => format!("%{byte:02X}"),
+    };
+    let url: String = path.bytes().map(encoded).collect();
+    let mark = if is_image { "!" } else { "" };
+    format!("{INDENT}{mark}[{}]({url})\n", escaped(name))
+}
+
 struct Item {
     /// Never empty: the first has the lead.
     lines: Vec<String>,

@@ -1,7 +1,10 @@
 //! A message as JSON, with the keys that scripts rely on: in `chat --json`, searches and exports.
 
-use rustchat_chat::ids::Seq;
-use rustchat_chat::message::{Body, KIND_DELETION, KIND_EDIT, KIND_NOTE, KIND_REACTION, KIND_TEXT};
+use rustchat_chat::files::{FileInfo, FileLine};
+use rustchat_chat::ids::{MessageId, Seq};
+use rustchat_chat::message::{
+    Body, KIND_DELETION, KIND_EDIT, KIND_NOTE, KIND_REACTION, KIND_TEXT, Run,
+};
 use serde::Serialize;
 
 /// One message. The keys are sorted.
@@ -17,6 +20,8 @@ pub struct MessageObject<'a> {
     /// ID of the message whose text this one replaces.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub edits: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub file: Option<&'a FileObject>,
     /// The sender's name; empty if an administrator changed the room.
     pub from: &'a str,
     /// Message ID, the same on all servers and clients.
@@ -39,6 +44,48 @@ pub struct MessageObject<'a> {
     pub text: Option<&'a str>,
     /// Name of the other user, or of the room.
     pub to: &'a str,
+}
+
+/// The file of a message. The keys are sorted.
+#[derive(Clone, Debug, Serialize)]
+pub struct FileObject {
+    /// In pixels; only for an image.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub height: Option<u32>,
+    pub name: String,
+    /// Where it was saved.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub path: Option<String>,
+    /// In hexadecimal.
+    pub sha256: String,
+    /// In bytes.
+    pub size: u64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub width: Option<u32>,
+}
+
+impl FileObject {
+    #[must_use]
+    pub fn of(info: &FileInfo) -> Self {
+        let is_image = info.width > 0 && info.height > 0;
+        Self {
+            height: is_image.then_some(info.height),
+            name: info.name.clone(),
+            path: None,
+            sha256: hex::encode(info.sha256),
+            size: info.size,
+            width: is_image.then_some(info.width),
+        }
+    }
+}
+
+/// The messages of a run whose texts name a file. Only a server knows whether they have one.
+#[must_use]
+pub fn naming_files(run: &Run) -> Vec<MessageId> {
+    let names_file =
+        |body: &Body| body.kind == KIND_TEXT && text_of(body).and_then(FileLine::of).is_some();
+    let found = (0..).zip(&run.bodies).filter(|(_, body)| names_file(body));
+    found.map(|(offset, _)| run.id(offset)).collect()
 }
 
 impl MessageObject<'_> {
@@ -74,7 +121,6 @@ pub fn text_of(body: &Body) -> Option<&str> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use rustchat_chat::ids::MessageId;
 
     #[test]
     fn changes_name_their_message() {

@@ -4,7 +4,7 @@
 use super::event_words::EventLine;
 use super::format::time;
 use super::markdown::{self, escaped};
-use super::message_object::{MessageObject, note_of, text_of};
+use super::message_object::{FileObject, MessageObject, note_of, text_of};
 use super::note_text::sentence;
 use rustchat_chat::ids::MessageId;
 use rustchat_chat::markup;
@@ -60,6 +60,8 @@ pub struct Transcript {
     known: BTreeMap<MessageId, QuotedMessage>,
     /// IDs of the messages in `known`, oldest first, for eviction.
     order: VecDeque<MessageId>,
+    /// Describes or links the files of the messages that follow.
+    pub files: BTreeMap<MessageId, FileObject>,
 }
 
 /// An event of the cluster as JSON.
@@ -87,7 +89,7 @@ impl Transcript {
     pub fn new(format: Format, title: &str) -> Self {
         let known = BTreeMap::new();
         let order = VecDeque::new();
-        Self { format, title: title.to_owned(), known, order }
+        Self { format, title: title.to_owned(), known, order, files: BTreeMap::new() }
     }
 
     /// The heading of the transcript. The times are in milliseconds of UNIX time.
@@ -152,6 +154,7 @@ impl Transcript {
         MessageObject {
             at: at(run.at_ms),
             conversation: run.conversation.to_string(),
+            file: self.files.get(&run.id(offset)),
             from: author,
             id: run.id(offset).to_string(),
             note: note_of(body),
@@ -167,6 +170,20 @@ impl Transcript {
         if self.format == Format::Json {
             return json(&self.object(run, offset, body, author).referring(body));
         }
+        let link = self.files.get(&run.id(offset)).and_then(|file| self.link(file));
+        self.in_words(run, body, author) + &link.unwrap_or_default()
+    }
+
+    /// The last line of an entry whose file was saved.
+    fn link(&self, file: &FileObject) -> Option<String> {
+        let path = file.path.as_ref()?;
+        Some(match self.format {
+            Format::Markdown => markdown::file_link(&file.name, path, file.width.is_some()),
+            _ => format!("    saved as {}\n", printable(path)),
+        })
+    }
+
+    fn in_words(&self, run: &Run, body: &Body, author: &str) -> String {
         let of = body.refers_to.map(|id| self.reference(id)).unwrap_or_default();
         if body.kind == KIND_NOTE {
             let note = Note::of(body);

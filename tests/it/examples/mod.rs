@@ -80,8 +80,10 @@ fn people(shell: &mut Shell, west: &Cluster) {
 }
 
 fn chat(shell: &mut Shell) {
+    shell.line("echo 'no space left' > trace.log", &[0]);
     shell.open("chat").wait_for(SOON, "the deploy is done");
-    shell.run("search, export, irc add, irc list, irc revoke, devices list");
+    shell.set("4be1…-0-7", json(shell, "search trace.log")["id"].as_str().unwrap());
+    shell.run("download, search, export, irc add, irc list, irc revoke, devices list");
     let other = "devices --user alice --state other";
     let devices = json(shell, other)["devices"].take();
     let own = devices.as_array().unwrap().iter().find(|device| device["this"] == true).unwrap();

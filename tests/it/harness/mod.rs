@@ -6,6 +6,7 @@ mod channel;
 mod cluster;
 #[cfg(feature = "mongodb")]
 mod database;
+mod files;
 pub mod help;
 pub mod inside;
 mod node;
@@ -22,6 +23,7 @@ pub use crate::support::wait::{wait_until, watch};
 pub use cluster::{Cluster, LEADER, NodeStatus, Setup};
 #[cfg(feature = "mongodb")]
 pub use database::Documents;
+pub use files::noise;
 pub use node::{PROGRAM, copy, program, program_at};
 pub use person::{ChatProcess, Guard, Person, PrintedMessage, ends, texts};
 pub use proxy::UNWATCHED_PORT;

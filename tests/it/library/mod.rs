@@ -9,6 +9,7 @@ mod uses;
 
 mod conversation;
 mod example;
+mod files;
 mod paths;
 mod v0_1_0;
 mod v0_2_0;

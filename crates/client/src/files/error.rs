@@ -29,6 +29,8 @@ pub enum FileError {
     Exists(PathBuf),
     #[error("this machine has lost its copy of the file: send the file again")]
     CopyLost,
+    #[error("you can read no message with this ID; it may have been deleted")]
+    NoMessage,
     #[error("this message has no file, or its file was removed")]
     NoFile,
     #[error("the servers that held this file have lost it: ask its sender for it")]

@@ -12,7 +12,7 @@ use rustchat_chat::limits;
 use rustchat_chat::message::Body;
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, Read, Seek, Write};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::Arc;
 use tokio_util::sync::CancellationToken;
 
@@ -76,14 +76,29 @@ impl NewFile {
         Self { reply_to: Some(message), ..self }
     }
 
+    /// Finds what is wrong with a path without reading it, so before there is a client.
+    #[doc(hidden)]
+    pub fn check(&self) -> Result<(), FileError> {
+        let Source::Path(path) = &self.source else { return Ok(()) };
+        let known = path.metadata().map_err(|why| FileError::reading(path, &why))?;
+        if known.is_dir() {
+            return Err(FileError::reading(path, &io::ErrorKind::IsADirectory.into()));
+        }
+        if known.len() > limits::LARGEST_FILE { Err(TOO_LARGE) } else { Ok(()) }
+    }
+
     /// Copies the file, durably. Blocks, and gives up once the client has `ended`.
     pub(crate) fn copy_into(
         self,
         spool: &Arc<Spool>,
         ended: &CancellationToken,
     ) -> Result<Copied, FileError> {
-        let (path, reader) = match self.source {
-            Source::Path(path) => (path.clone(), open(&path)?),
+        self.check()?;
+        let (path, reader): (_, Box<dyn Read>) = match self.source {
+            Source::Path(path) => {
+                let file = File::open(&path).map_err(|why| FileError::reading(&path, &why))?;
+                (path, Box::new(file))
+            }
             Source::Reader(reader) => (PathBuf::from(&self.name), reader),
         };
         let not_written = |why| spool.not_written(&why);
@@ -119,14 +134,6 @@ impl NewFile {
         spool.sync(&draft).map_err(not_written)?;
         Ok(Copied { draft, info, text: Body { refers_to: self.reply_to, ..Body::text(text) } })
     }
-}
-
-fn open(path: &Path) -> Result<Box<dyn Read + Send>, FileError> {
-    let file = File::open(path).map_err(|why| FileError::reading(path, &why))?;
-    if file.metadata().is_ok_and(|known| known.len() > limits::LARGEST_FILE) {
-        return Err(TOO_LARGE);
-    }
-    Ok(Box::new(file))
 }
 
 /// Removes the position from a photo, and describes the result.

@@ -151,6 +151,7 @@ async fn fetch(questions: &QuestionSender, range: FileRange) -> Result<FilePart,
         Ok(_) => Err(ClientError::Refused(Refusal::Protocol).into()),
         // A cluster with such a server has no files.
         Err(ClientError::Refused(Refusal::OldServers)) => Ok(FilePart::default()),
+        Err(ClientError::Refused(Refusal::NoSuchMessage)) => Err(FileError::NoMessage),
         Err(ClientError::Refused(Refusal::MessageLost)) => Err(FileError::Lost),
         Err(ClientError::Refused(Refusal::ThirdCluster)) => Err(FileError::ThirdCluster),
         Err(error) => Err(error.into()),

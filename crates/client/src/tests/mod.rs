@@ -2,9 +2,11 @@
 
 mod devices;
 mod driver;
+mod files;
 mod frames;
 mod login;
 mod outbox;
+mod photos;
 mod presence;
 mod recent;
 mod released;

@@ -1,0 +1,119 @@
+//! Tests what is sent of an image.
+
+use super::for_seeds;
+use crate::files::Spool;
+use crate::{FileInfo, NewFile};
+use rand::rngs::StdRng;
+use rand::{Rng, SeedableRng};
+use std::sync::Arc;
+use tokio_util::sync::CancellationToken;
+
+const LATITUDE: &[u8; 24] = b"three rational numbers..";
+
+/// The copy that would be uploaded.
+fn sent(content: &[u8]) -> (FileInfo, Vec<u8>) {
+    let spool = Arc::new(Spool::open(None, std::iter::empty()));
+    let file = NewFile::from_bytes("photo", content.to_vec());
+    let copied = file.copy_into(&spool, &CancellationToken::new()).unwrap();
+    let copy = spool.read(copied.draft.upload, 0..copied.info.size).unwrap();
+    assert_eq!(copied.info.sha256, ring::digest::digest(&ring::digest::SHA256, &copy).as_ref());
+    (copied.info, copy.into())
+}
+
+/// EXIF with an orientation, and with a GPS directory that has a latitude or is zeroed.
+fn exif(is_big_endian: bool, has_position: bool) -> Vec<u8> {
+    let short = |n: u16| if is_big_endian { n.to_be_bytes() } else { n.to_le_bytes() }.to_vec();
+    let long = |n: u32| if is_big_endian { n.to_be_bytes() } else { n.to_le_bytes() }.to_vec();
+    let entry = |tag, kind, count, value| [short(tag), short(kind), long(count), value].concat();
+    let order = if is_big_endian { b"MM" } else { b"II" }.to_vec();
+    let orientation = entry(0x112, 3, 1, [short(6), short(0)].concat());
+    let main = [short(2), orientation, entry(0x8825, 4, 1, long(38)), long(0)].concat();
+    let north = entry(1, 2, 2, b"N\0\0\0".to_vec());
+    let mut gps = [short(2), north, entry(2, 5, 3, long(68)), long(0), LATITUDE.into()].concat();
+    if !has_position {
+        gps.fill(0);
+    }
+    [order, short(42), long(8), main, gps].concat()
+}
+
+fn xmp(has_position: bool) -> Vec<u8> {
+    let at = if has_position { "52,31N" } else { "      " };
+    let attributes =
+        format!("exif:GPSLatitude=\"{at}\" tiff:Orientation='6' dji:Longitude = '{at}'");
+    format!("<rdf:D {attributes}><exif:GPSLongitude>{at}</exif:GPSLongitude>kept</rdf:D>").into()
+}
+
+/// JPEG, PNG and WebP of 3 × 2 pixels, without the pixels.
+fn photos(has_position: bool) -> [Vec<u8>; 3] {
+    let segment = |marker: u8, parts: &[&[u8]]| {
+        let data = parts.concat();
+        [&[0xff, marker][..], &(data.len() as u16 + 2).to_be_bytes(), &data].concat()
+    };
+    let jpeg = |is_big_endian| {
+        let exif = segment(0xe1, &[b"Exif\0\0", &exif(is_big_endian, has_position)]);
+        let xmp = segment(0xe1, &[b"http://ns.adobe.com/xap/1.0/\0", &xmp(has_position)]);
+        let frame = segment(0xc0, &[&[8, 0, 2, 0, 3, 1, 1, 0x11, 0]]);
+        [vec![0xff, 0xd8], exif, xmp, frame, vec![0xff, 0xd9]].concat()
+    };
+    let chunk = |parts: &[&[u8]]| {
+        let data = parts.concat();
+        let checksum = crc32fast::hash(&data).to_be_bytes();
+        [&(data.len() as u32 - 4).to_be_bytes()[..], &data, &checksum].concat()
+    };
+    let png = [
+        b"\x89PNG\r\n\x1a\n".to_vec(),
+        chunk(&[b"IHDR", &[0, 0, 0, 3, 0, 0, 0, 2, 8, 0, 0, 0, 0]]),
+        chunk(&[b"eXIf", &exif(true, has_position)]),
+        chunk(&[b"iTXt", b"XML:com.adobe.xmp\0\0\0\0\0", &xmp(has_position)]),
+        chunk(&[b"IEND"]),
+    ];
+    let riff = |kind: &[u8], data: &[u8]| {
+        [kind, &(data.len() as u32).to_le_bytes(), data, &[0][..data.len() % 2]].concat()
+    };
+    let webp = [
+        b"WEBP".to_vec(),
+        riff(b"VP8X", &[12, 0, 0, 0, 2, 0, 0, 1, 0, 0]),
+        riff(b"ODD ", b"1"),
+        riff(b"EXIF", &exif(false, has_position)),
+        riff(b"XMP ", &xmp(has_position)),
+    ];
+    // Phones append a second image.
+    [[jpeg(true), jpeg(false)].concat(), png.concat(), riff(b"RIFF", &webp.concat())]
+}
+
+#[test]
+fn a_photo_loses_its_position_and_nothing_else() {
+    for (photo, expected) in photos(true).iter().zip(photos(false)) {
+        let (info, copy) = sent(photo);
+        assert_eq!((info.width, info.height), (3, 2));
+        assert_eq!(copy, expected);
+        assert_eq!(sent(&expected).1, expected);
+    }
+}
+
+#[test]
+fn other_files_stay_as_they_are_even_with_a_photo_inside() {
+    let archive = [b"an archive: ".to_vec(), photos(true).concat()].concat();
+    let svg = b"<svg width='3' height='2' exif:GPSLatitude='52'/>".to_vec();
+    for content in [archive, svg, vec![0xff]] {
+        let (info, copy) = sent(&content);
+        assert_eq!((info.width, info.height), (0, 0));
+        assert_eq!(copy, content);
+    }
+}
+
+#[test]
+fn a_damaged_image_is_sent_with_its_size() {
+    for_seeds(3000, |seed| {
+        let mut rng = StdRng::seed_from_u64(seed);
+        let mut photo = photos(true)[seed as usize % 3].clone();
+        for _ in 0..rng.random_range(1..8) {
+            let at = rng.random_range(0..photo.len());
+            photo[at] = [0, 0xff, rng.random()][rng.random_range(0..3)];
+        }
+        if rng.random() {
+            photo.truncate(rng.random_range(1..photo.len()));
+        }
+        assert_eq!(sent(&photo).1.len(), photo.len());
+    });
+}
