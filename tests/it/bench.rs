@@ -301,3 +301,23 @@ fn a_stream_reaches_an_irc_client_over_tls() {
     assert!(report["deliveries"] == 2000 && report["idle_clients"] == 20, "{report}");
     assert!(report["tls"] == true && report["bytes_per_client"].is_u64(), "{report}");
 }
+
+#[test]
+fn files_are_stored_while_others_chat() {
+    let (code, files) = example("files", &["--rate=200", "--min-pace=1e9", "--max-slowdown=1e9"]);
+    assert_eq!((code, &files["job"]), (Some(1), &"files".into()), "a bound was missed");
+    assert!(files["verdict"]["why"][0].as_str().unwrap().contains("file_rate"), "{files}");
+    for (phase, count) in [(&files["in_turn"], 2.0), (&files["at_once"], 3.0)] {
+        let bytes = number(phase, "bytes_per_s") * number(phase, "seconds");
+        assert!((bytes - count * 600.0 * 1024.0).abs() < 0.01, "{files}");
+        assert!(number(&phase["messages"], "count") > 0.0, "{files}");
+    }
+    let p99 = number(&files, "slowdown") * number(&files["quiet"], "p99_ms");
+    assert!((p99 - number(&files["in_turn"]["messages"], "p99_ms")).abs() < 1e-6, "{files}");
+    for (peak, size) in [(&files["small"], 1 << 10), (&files["large"], 2 << 20)] {
+        let servers = peak["resident"]["server_bytes"].as_array().unwrap();
+        let all = servers.iter().chain([&peak["resident"]["client_bytes"]]);
+        assert_eq!(all.filter(|bytes| bytes.as_u64() > Some(0)).count(), 4, "{files}");
+        assert!(peak["size"] == size && number(peak, "download_bytes_per_s") > 0.0, "{files}");
+    }
+}

@@ -39,8 +39,12 @@ pub(super) fn account(name: String) -> Account {
 
 /// Logs in with a new device, whose state is kept in memory only.
 pub(super) async fn log_in(finding: &Finding, account: Account) -> anyhow::Result<BenchClient> {
-    let name = account.name.clone();
-    let config = ClientConfig { finding: finding.clone(), account, state_dir: None, device: None };
+    start(ClientConfig { finding: finding.clone(), account, state_dir: None, device: None }).await
+}
+
+/// Starts a client, and waits for its login.
+pub(super) async fn start(config: ClientConfig) -> anyhow::Result<BenchClient> {
+    let name = config.account.name.clone();
     let (client, mut events) = Client::start(config)?;
     let ready = ready(&mut events).await;
     let Login { user, node_id, server } = ready.with_context(|| format!("{name} cannot log in"))?;

@@ -5,7 +5,7 @@
 //! - [`rooms`]: several such measurements with the members of one room.
 //! - [`search`]: searches among the messages of such a measurement.
 //! - [`irc`]: idle IRC clients, and a stream to one.
-//! - Long jobs (connections, links, failover, history, shards): [`trials`].
+//! - Long jobs (connections, links, failover, history, shards, files): [`trials`].
 //! - Shared: `clients`, `sending` and `count` for messages, `figures` and `verdict` for reports.
 
 mod bad_logins;

@@ -3,9 +3,9 @@
 
 pub(super) mod args;
 mod cluster;
-mod files;
 mod job;
 mod load_args;
+mod open_files;
 mod trials;
 
 use super::outcome::{End, Failure, Kind, Outcome};
@@ -84,7 +84,7 @@ async fn in_room(args: &MessagesArgs, room: &RoomArgs, window: u64) -> anyhow::R
         per_second: room.rate,
         seconds: room.seconds,
     };
-    files::allow(room.most_connected(), "--connected")?;
+    open_files::allow(room.most_connected(), "--connected")?;
     let (cluster, plan) = on_cluster(cluster, plan(Job::Stream, ROOMS, load, window)?).await?;
     let report = rooms::run(&plan, &room).await;
     cluster.end().await?;
@@ -102,7 +102,7 @@ async fn searching(args: &MessagesArgs, search: SearchPlan, window: u64) -> anyh
 }
 
 async fn over_irc(args: &IrcArgs) -> anyhow::Result<End> {
-    files::allow(args.clients, "--clients")?;
+    open_files::allow(args.clients, "--clients")?;
     let plain = args.insecure_plain;
     let stores = vec![StoreUrl::Embedded; 3];
     let layout = Layout { cluster: CLUSTER.to_owned(), plain, irc: true, ..Layout::default() };

@@ -30,7 +30,7 @@ pub(super) async fn execute(
 }
 
 /// The answer to a request, if it is done.
-pub(super) async fn ask<T: DeserializeOwned>(
+pub(in crate::cli) async fn ask<T: DeserializeOwned>(
     admin: &AdminArgs,
     request: &Request,
 ) -> Result<Answer<T>, Failure> {

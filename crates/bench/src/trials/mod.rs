@@ -4,6 +4,7 @@
 mod cluster_control;
 pub mod connections;
 pub mod failover;
+pub mod files;
 pub mod history;
 pub mod links;
 mod numbers;

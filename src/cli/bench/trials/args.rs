@@ -2,6 +2,7 @@
 
 use crate::cli::bench::load_args::{LoadArgs, WindowArgs, bound};
 use clap::{Args, Subcommand, value_parser};
+use rustchat_chat::units;
 
 #[derive(Clone, Debug, Subcommand)]
 pub enum TrialArgs {
@@ -21,6 +22,8 @@ pub enum TrialArgs {
     /// Five servers with capacities 4, 4, 2, 1, 1: disk and speed with three copies of the history
     /// and with five, pages from other servers, and the cost of adding a sixth
     Shards(ShardsArgs),
+    /// Store files while others chat: their speed, the delay of messages, elections and memory
+    Files(FilesArgs),
 }
 
 #[derive(Clone, Debug, Args)]
@@ -190,6 +193,46 @@ pub struct ShardsArgs {
     /// factor
     #[arg(long, value_name = "FACTOR", value_parser = bound)]
     pub max_slowdown: Option<f64>,
+    /// Print one JSON object
+    #[arg(long)]
+    pub json: bool,
+}
+
+#[derive(Clone, Debug, Args)]
+pub struct FilesArgs {
+    #[command(flatten)]
+    pub own: OwnServersArgs,
+    /// Size of each file that is stored while others chat
+    #[arg(long, value_name = "SIZE", default_value = "25MiB", value_parser = units::size)]
+    pub size: u64,
+    /// Number of files to store one after another
+    #[arg(long, value_name = "N", default_value_t = 6, value_parser = value_parser!(u32).range(1..=1000))]
+    pub files: u32,
+    /// Number of files to store at once, each by another user
+    #[arg(long, value_name = "N", default_value_t = 20, value_parser = value_parser!(u32).range(1..=100))]
+    pub at_once: u32,
+    /// Size of the first file for which memory is measured
+    #[arg(long, value_name = "SIZE", default_value = "10MiB", value_parser = units::size)]
+    pub small: u64,
+    /// Size of the second one
+    #[arg(long, value_name = "SIZE", default_value = "100MiB", value_parser = units::size)]
+    pub large: u64,
+    /// Messages per second that others send
+    #[arg(long, value_name = "N", default_value_t = 1000, value_parser = value_parser!(u32).range(1..=1_000_000))]
+    pub rate: u32,
+    /// How long to measure them without files, in seconds
+    #[arg(long, value_name = "SECONDS", default_value_t = 20, value_parser = value_parser!(u64).range(1..=86_400))]
+    pub seconds: u64,
+    /// Exit with 1 if one file after another is stored at less than this fraction of `file_rate`.
+    /// With any bound, an election fails the job, too
+    #[arg(long, value_name = "PART", value_parser = bound)]
+    pub min_pace: Option<f64>,
+    /// Exit with 1 if those files raise the 99th percentile of messages by more than this factor
+    #[arg(long, value_name = "FACTOR", value_parser = bound)]
+    pub max_slowdown: Option<f64>,
+    /// Exit with 1 if a process needs this many MiB more for the large file than for the small one
+    #[arg(long, value_name = "MIB", value_parser = bound)]
+    pub max_growth: Option<f64>,
     /// Print one JSON object
     #[arg(long)]
     pub json: bool,

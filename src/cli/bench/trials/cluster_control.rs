@@ -7,6 +7,8 @@ use async_trait::async_trait;
 use rustchat_bench::trials::{ClusterControl, DiskUse};
 use rustchat_chat::ids::NodeId;
 use rustchat_server::admin::api::cluster::{OrderKind, OrderRequest};
+use rustchat_server::admin::api::{Empty, RETENTION, Request};
+use serde_json::json;
 use std::fs::Metadata;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
@@ -67,6 +69,14 @@ impl ClusterControl for Servers {
         let value = |line: &str| line.strip_prefix(series)?.trim().parse::<u64>().ok();
         Ok(pages.iter().filter_map(|page| page.lines().find_map(value)).sum())
     }
+}
+
+/// Lets the servers accept any number of files of this size.
+pub(super) async fn allow_files(servers: &Servers, size: u64) -> anyhow::Result<()> {
+    let admin = AdminArgs { nodes: Some(servers.conf()), ..AdminArgs::default() };
+    let request =
+        Request::post(RETENTION, &json!({ "file_bytes": size, "files_max_bytes": "none" }));
+    api::ask::<Empty>(&admin, &request).await.map(drop).map_err(|failure| failure.error)
 }
 
 async fn order(nodes: PathBuf, request: &OrderRequest) -> anyhow::Result<()> {

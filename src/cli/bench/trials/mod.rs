@@ -5,17 +5,17 @@ pub(super) mod args;
 mod cluster_control;
 
 use super::cluster::{start, wait_until_ready};
-use super::files;
 use super::job::{plan, progress, show};
+use super::open_files;
 use crate::cli::outcome::End;
 use crate::config::StoreUrl;
 use crate::demo::servers::{CLUSTER, Layout, Servers};
 use args::{
-    ConnectionsArgs, FailoverArgs, HistoryArgs, LinksArgs, OwnServersArgs, PresenceArgs,
+    ConnectionsArgs, FailoverArgs, FilesArgs, HistoryArgs, LinksArgs, OwnServersArgs, PresenceArgs,
     ShardsArgs, TrialArgs,
 };
 use rustchat_bench::Job;
-use rustchat_bench::trials::{connections, failover, history, links, presence, shards};
+use rustchat_bench::trials::{connections, failover, files, history, links, presence, shards};
 use rustchat_chat::ids::NodeId;
 use rustchat_client::Finding;
 use rustchat_net::security::Security;
@@ -33,6 +33,7 @@ pub(super) async fn run(args: &TrialArgs) -> anyhow::Result<End> {
         TrialArgs::Failover(args) => failover(args).await,
         TrialArgs::History(args) => history(args).await,
         TrialArgs::Shards(args) => shards(args).await,
+        TrialArgs::Files(args) => files(args).await,
     }
 }
 
@@ -111,8 +112,31 @@ async fn shards(args: &ShardsArgs) -> anyhow::Result<End> {
     show(args.json, &report, &report.text(), report.verdict.as_ref())
 }
 
+async fn files(args: &FilesArgs) -> anyhow::Result<End> {
+    let (servers, finding) = start_cluster(&args.own).await?;
+    cluster_control::allow_files(&servers, args.size.max(args.small).max(args.large)).await?;
+    let plan = files::Plan {
+        size: args.size,
+        files: args.files,
+        at_once: args.at_once,
+        memory_sizes: [args.small, args.large],
+        per_second: args.rate,
+        quiet: Duration::from_secs(args.seconds),
+        directory: servers.dir().to_owned(),
+        finding,
+        progress: progress(args.json),
+        bounds: files::Bounds {
+            min_pace: args.min_pace,
+            max_slowdown: args.max_slowdown,
+            max_growth_mib: args.max_growth,
+        },
+    };
+    let report = files::run(&plan).await?;
+    show(args.json, &report, &report.text(), report.verdict.as_ref())
+}
+
 async fn connections(args: &ConnectionsArgs) -> anyhow::Result<End> {
-    files::allow(args.clients, "--clients")?;
+    open_files::allow(args.clients, "--clients")?;
     let (mut servers, finding) = start_cluster(&args.own).await?;
     let plan = connections::Plan {
         clients: args.clients,
@@ -129,7 +153,7 @@ async fn connections(args: &ConnectionsArgs) -> anyhow::Result<End> {
 }
 
 async fn presence(args: &PresenceArgs) -> anyhow::Result<End> {
-    files::allow(args.clients, "--clients")?;
+    open_files::allow(args.clients, "--clients")?;
     let (mut servers, finding) = start_cluster(&args.own).await?;
     let plan = presence::Plan {
         clients: args.clients,

@@ -1,8 +1,9 @@
 //! Adds a server while a client sends at a fixed rate.
 
 use super::cluster::{Cluster, copied_bytes, share, wait_for_copies};
-use super::report::{Growth, Latency};
+use super::report::Growth;
 use crate::progress::print_line;
+use crate::trials::numbers::Latency;
 use crate::trials::probe::Probe;
 use anyhow::Context;
 use rustchat_chat::ids::NodeId;

@@ -1,10 +1,11 @@
 //! Reads in turn a page that the client's server holds, and one that it gets from another server.
 
-use super::report::{Latency, Pages};
+use super::report::Pages;
 use crate::progress::Progress;
 use crate::trials::history::Plan;
 use crate::trials::history::load::Reader;
 use crate::trials::history::pages::time_page;
+use crate::trials::numbers::Latency;
 use anyhow::Context;
 use hdrhistogram::Histogram;
 use rand::seq::IndexedRandom;

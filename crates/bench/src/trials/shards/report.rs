@@ -1,12 +1,11 @@
 //! The report of the job with a sharded history, as JSON or text, and its bounds.
 
 use super::cluster::{CAPACITIES, COPIES, share};
-use crate::figures::{ms_at, secured};
+use crate::figures::secured;
 use crate::trials::DiskUse;
 use crate::trials::history::Plan;
-use crate::trials::numbers::{MIB, mib, nearest_rank};
+use crate::trials::numbers::{Latency, MIB, mib, nearest_rank};
 use crate::verdict::{Verdict, above};
-use hdrhistogram::Histogram;
 use serde::Serialize;
 
 /// The limits that the results must meet.
@@ -69,13 +68,6 @@ pub struct Rates {
 }
 
 #[derive(Clone, Copy, Debug, Serialize)]
-pub struct Latency {
-    pub count: u64,
-    pub p50_ms: f64,
-    pub p99_ms: f64,
-}
-
-#[derive(Clone, Copy, Debug, Serialize)]
 pub struct Pages {
     /// Pages that the client's server holds.
     pub local: Latency,
@@ -108,16 +100,6 @@ impl Rates {
         let mut sorted = each_per_s.clone();
         sorted.sort_by(f64::total_cmp);
         Self { median_per_s: nearest_rank(&sorted, 50).copied().unwrap_or(0.0), each_per_s }
-    }
-}
-
-impl Latency {
-    pub(super) fn of(ns: &Histogram<u64>) -> Self {
-        Self { count: ns.len(), p50_ms: ms_at(ns, 0.5), p99_ms: ms_at(ns, 0.99) }
-    }
-
-    fn text(&self) -> String {
-        format!("p50 {:.2} ms, p99 {:.2} ms", self.p50_ms, self.p99_ms)
     }
 }
 
