@@ -7,7 +7,7 @@ use crate::config::ConfigError;
 use crate::config::chat_settings::ChatSettings;
 use rustchat_tui::chat::ChatOptions;
 use rustchat_tui::chat::settings::{
-    Clock, Notifications, NotifyMethod, Panes, PresenceChoice, Reading, Settings, When,
+    Clock, Graphics, Notifications, NotifyMethod, Panes, PresenceChoice, Reading, Settings, When,
 };
 use rustchat_tui::keymap::Keymap;
 use rustchat_tui::theme::Theme;
@@ -62,6 +62,7 @@ fn read(args: &ChatArgs, own: &ChatSettings) -> Result<Settings, Vec<ConfigError
         theme: args.theme.clone().or(theme),
         clock: or_record(&mut errors, own.get("time", Clock::new)).unwrap_or_default(),
         mouse,
+        images: or_record(&mut errors, own.get("images", Graphics::parse)).flatten(),
         panes,
         reading,
         notifications,

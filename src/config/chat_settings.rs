@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use toml::de::DeValue;
 
 /// All keys and their types, except those of the table `[keys]`.
-pub(super) const KEYS: [(&str, Kind); 20] = [
+pub(super) const KEYS: [(&str, Kind); 21] = [
     ("user", Kind::Text),
     ("server", Kind::List),
     ("cluster", Kind::Text),
@@ -25,6 +25,7 @@ pub(super) const KEYS: [(&str, Kind); 20] = [
     ("members", Kind::Switch),
     ("bare", Kind::Switch),
     ("mouse", Kind::Switch),
+    ("images", Kind::Text),
     ("plain", Kind::Switch),
     ("notify.via", Kind::List),
     ("notify.when", Kind::Text),

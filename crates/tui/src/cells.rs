@@ -56,6 +56,19 @@ pub(crate) fn clip(text: &str, max: usize) -> String {
     out
 }
 
+/// Printable text without its first `columns` cells. Half of a wide character becomes a space.
+#[must_use]
+pub(crate) fn skip(text: &str, columns: usize) -> String {
+    let mut rest = graphemes(text);
+    let mut skipped = 0;
+    while skipped < columns
+        && let Some((_, width)) = rest.next()
+    {
+        skipped += width;
+    }
+    " ".repeat(skipped.saturating_sub(columns)) + &rest.map(|(it, _)| it).collect::<String>()
+}
+
 /// Aligns the text to the right in `max` cells; longer text is clipped.
 #[must_use]
 pub(crate) fn right(text: &str, max: usize) -> String {

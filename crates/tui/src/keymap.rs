@@ -54,6 +54,10 @@ pub(crate) enum Action {
     Mentions,
     /// Selects a message.
     Select,
+    /// Attaches the files that the input names, a long text, or the clipboard's image.
+    Attach,
+    /// Shows the selected file, or else the last one.
+    View,
     /// Opens the input in the user's editor.
     Compose,
     /// Toggles the bare view, which shows only the messages, for selecting with the mouse.
@@ -102,6 +106,12 @@ pub(crate) const BINDINGS: &[Binding] = &[
     bind(Action::Rooms, &["f2", "ctrl+r"], "list rooms, to join them"),
     bind(Action::Search, &["ctrl+s", "f3"], "search all messages; again: close"),
     bind(Action::Select, &["ctrl+o", "alt+k", "alt+j"], "select a message: copy, links, details"),
+    bind(
+        Action::Attach,
+        &["ctrl+v", "alt+v"],
+        "attach a copied image, a pasted path or a long text",
+    ),
+    bind(Action::View, &["alt+o", "f12"], "show the last file: a text or an image"),
     bind(Action::Bare, &["f5", "alt+l"], "toggle: only messages, to select with the mouse"),
     bind(Action::Sidebar, &["f7"], "hide or show the list of conversations"),
     bind(Action::Members, &["f8"], "show or hide the members"),
@@ -155,6 +165,8 @@ const NAMES: &[(&str, Action)] = &[
     ("rooms", Action::Rooms),
     ("search", Action::Search),
     ("select", Action::Select),
+    ("attach", Action::Attach),
+    ("view", Action::View),
     ("bare", Action::Bare),
     ("sidebar", Action::Sidebar),
     ("members", Action::Members),

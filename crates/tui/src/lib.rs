@@ -5,7 +5,6 @@
 //! keys, themes, the line editor, and the width of text.
 
 mod backend;
-mod background;
 mod cells;
 pub mod chat;
 pub mod dash;
@@ -13,5 +12,6 @@ mod editor;
 mod input;
 pub mod keymap;
 mod paint;
+mod queries;
 mod terminal;
 pub mod theme;

@@ -72,14 +72,14 @@ pub(crate) fn fix_joined_graphemes(buf: &mut Buffer, before: &Buffer) {
     let mut old = before.chunks(width);
     for row in buf.content.chunks_mut(width) {
         let old = old.next().unwrap_or_default();
-        let joined = |row: &[Cell]| row.iter().any(|cell| is_joined(cell.symbol()));
+        let joined = |row: &[Cell]| row.iter().any(is_joined);
         let doubtful = joined(row) || joined(old);
         if !doubtful {
             continue;
         }
         let changed = *row != *old;
         for (x, cell) in row.iter_mut().enumerate() {
-            if is_joined(cell.symbol())
+            if is_joined(cell)
                 && cells::width_apart(cell.symbol()) > width - x
                 && let Some(first) = cell.symbol().chars().next()
             {
@@ -92,8 +92,10 @@ pub(crate) fn fix_joined_graphemes(buf: &mut Buffer, before: &Buffer) {
     }
 }
 
-fn is_joined(symbol: &str) -> bool {
-    symbol.chars().nth(1).is_some()
+/// The cells of an image have a forced width.
+fn is_joined(cell: &Cell) -> bool {
+    cell.symbol().chars().nth(1).is_some()
+        && !matches!(cell.diff_option, CellDiffOption::ForcedWidth(_))
 }
 
 /// Replaces the program's own lines and symbols with ASCII characters. Text of users stays as it
@@ -116,9 +118,9 @@ pub(crate) fn ascii(buf: &mut Buffer) {
             "←" => "<",
             "→" => ">",
             "▁" => "_",
-            "▂" => ".",
+            "▂" | "░" => ".",
             "▃" => "-",
-            "▄" => "=",
+            "▄" | "▀" => "=",
             "▅" => "+",
             "▆" => "*",
             "▇" => "%",

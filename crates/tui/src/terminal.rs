@@ -23,6 +23,7 @@ use std::sync::Once;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 use tokio::signal::unix::{Signal, SignalKind, signal};
+use tokio::sync::{Semaphore, oneshot};
 
 /// True while a [`Screen`] holds the terminal. Restoring twice would also leave the shell's own
 /// alternate screen.
@@ -32,6 +33,8 @@ static TITLED: AtomicBool = AtomicBool::new(false);
 /// True if the screen wants mouse events.
 static MOUSE: AtomicBool = AtomicBool::new(false);
 static HOOK: Once = Once::new();
+/// The name of the thread of [`contained`].
+const CONTAINED: &str = "decoder";
 
 /// Without this, the mouse wheel sends arrow keys, which change the input.
 const WHEEL_AS_ARROWS_OFF: &str = "\x1b[?1007s\x1b[?1007l";
@@ -69,8 +72,10 @@ impl Screen {
         HOOK.call_once(|| {
             let before = std::panic::take_hook();
             std::panic::set_hook(Box::new(move |panic| {
-                restore();
-                before(panic);
+                if std::thread::current().name() != Some(CONTAINED) {
+                    restore();
+                    before(panic);
+                }
             }));
         });
         let guard = Restore;
@@ -287,6 +292,28 @@ fn restore() {
     drop(out.flush());
 }
 
+/// Runs long work on bytes from other people, on a thread of its own and one at a time. Returns
+/// `None` if it panics, and the screen stays.
+pub(crate) async fn contained<T: Send + 'static>(
+    work: impl FnOnce() -> T + Send + 'static,
+) -> Option<T> {
+    static TURN: Semaphore = Semaphore::const_new(1);
+    let turn = TURN.acquire().await.ok()?;
+    let (sender, result) = oneshot::channel();
+    let thread = std::thread::Builder::new().name(CONTAINED.to_owned());
+    let run = move || {
+        drop(sender.send(work()));
+        drop(turn);
+    };
+    thread.spawn(run).ok()?;
+    result.await.ok()
+}
+
+/// Wraps a sequence, so that tmux passes it on to its terminal.
+pub(crate) fn through_tmux(sequence: &str) -> String {
+    format!("\x1bPtmux;{}\x1b\\", sequence.replace('\x1b', "\x1b\x1b"))
+}
+
 fn block_on_writes() -> io::Result<()> {
     let out = rustix::stdio::stdout();
     let flags = rustix::fs::fcntl_getfl(out)?;
@@ -369,6 +396,8 @@ mod tests {
     fn a_panic_restores_the_terminal_before_printing() {
         if std::env::var_os(PANICS).is_some() {
             let mut screen = Screen::open().unwrap();
+            let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
+            assert_eq!(runtime.block_on(contained(|| -> u8 { panic!("a hostile image") })), None);
             screen.draw(|_| {}).unwrap();
             panic!("the reason");
         }

@@ -1,8 +1,11 @@
 //! Everything that an update asks the program to do.
 
 use super::model::ChatKey;
+use super::model::files::Upload;
 use super::model::list::Collection;
 use super::model::memory::Memory;
+use super::model::viewer::Canvas;
+use image::RgbImage;
 use rustchat_chat::command::{Attribute, RoomAction};
 use rustchat_chat::ids::{ConversationId, MessageId, Seq};
 use rustchat_chat::message::Body;
@@ -10,6 +13,7 @@ use rustchat_chat::write::{RoomRole, UnreadMark};
 use rustchat_client::export::ExportRequest;
 use rustchat_client::{LocalId, PresenceSettings, Recipient, SearchQuery};
 use std::path::PathBuf;
+use std::sync::Arc;
 
 /// What the program does after an update.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -107,6 +111,8 @@ pub(crate) enum Effect {
     },
     /// Search or export messages.
     Search(SearchEffect),
+    /// Send, save or show a file.
+    File(FileEffect),
     /// Report how far the user has read.
     Mark {
         conversation: ConversationId,
@@ -232,4 +238,56 @@ pub(crate) enum SearchEffect {
     Stop,
     /// Write a conversation to a new file.
     Export { order: ExportRequest, file: PathBuf },
+}
+
+/// What the program does with files.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum FileEffect {
+    /// Store files in the outbox and send them.
+    Upload {
+        chat: ChatKey,
+        to: Recipient,
+        upload: Upload,
+    },
+    /// List the paths that begin with `path`.
+    Complete {
+        /// The input before the cursor. Returned with the answer.
+        input: String,
+        path: String,
+    },
+    /// Find out whether this text names files.
+    Examine(String),
+    /// Find the files that `text` names, or else read an image from the clipboard.
+    Attach {
+        chat: ChatKey,
+        text: String,
+        image_name: String,
+    },
+    Save {
+        message: MessageId,
+        to: Destination,
+    },
+    /// Save this machine's copy of a file that is not sent.
+    SaveUnsent {
+        id: LocalId,
+        to: Destination,
+    },
+    /// Load this message's file for the viewer, and stop loading the previous one.
+    View(Option<MessageId>),
+    /// Make a picture of this message's image.
+    Draw {
+        message: MessageId,
+        pixels: Arc<RgbImage>,
+        canvas: Canvas,
+    },
+}
+
+/// Where a file is saved.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Destination {
+    /// A new file or a directory. It may begin with `~`.
+    Path(String),
+    Downloads,
+    /// As `Downloads`, and the desktop opens it.
+    Desktop,
 }

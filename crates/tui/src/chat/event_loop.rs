@@ -6,7 +6,7 @@ use super::effects::runner::EffectRunner;
 use super::input::update::{settle, update};
 use super::model::Model;
 use super::model::timers::TICK_MS;
-use super::msg::Msg;
+use super::msg::{FileMsg, Msg};
 use rustchat_chat::ids::{ConversationId, Seq, UserId};
 use rustchat_chat::limits;
 use rustchat_client::{Client, ClientError, ClientEvent, Connection, Details, Person, Presence};
@@ -53,7 +53,11 @@ impl<'a> Reports<'a> {
         let Self { client, events, waiting, presence, people, details } = self;
         let event = async { Some(events.as_mut()?.recv().await) };
         let msg = tokio::select! {
-            Ok(()) = waiting.changed() => Msg::Waiting(client.waiting()),
+            Ok(()) = waiting.changed() => {
+                // In this order, a message that has failed finds the reason with its file.
+                let messages = client.waiting();
+                return vec![Msg::File(FileMsg::Uploads(client.uploads())), Msg::Waiting(messages)];
+            }
             Ok(()) = presence.changed() => Msg::Presence(presence.borrow_and_update().clone()),
             Ok(()) = people.changed() => Msg::People(people.borrow_and_update().clone()),
             Ok(()) = details.changed() => Msg::Details(details.borrow_and_update().clone()),

@@ -1,18 +1,21 @@
 //! Everything that can happen to the chat: keys, client events, time, and the answers to effects.
 
 use super::effect::RoomsFor;
-use super::model::ChatKey;
+use super::model::files::{Progress, Upload};
 use super::model::list::Collection;
-use super::settings::Settings;
+use super::model::viewer::{Picture, Viewed};
+use super::model::{Attachment, ChatKey};
+use super::settings::{Graphics, Settings};
 use crossterm::event::{KeyEvent, MouseEvent};
 use rustchat_chat::ids::{ConversationId, MessageId, Seq, UserId};
 use rustchat_chat::message::{Body, Run};
 use rustchat_client::{
     ClientError, ClientEvent, Details, FoundUser, LocalId, Person, Presence, Saved, SearchError,
-    SearchPart, WaitingMessage,
+    SearchPart, WaitingFile, WaitingMessage,
 };
 use rustchat_wire::message::{ConversationInfo, Member};
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 /// Input of `update`.
 #[derive(Clone, Debug)]
@@ -106,6 +109,7 @@ pub(crate) enum Msg {
     },
     /// The answer to `Effect::Search`.
     Search(SearchMsg),
+    File(FileMsg),
     /// Who is online and who is writing now.
     Presence(Presence),
     /// The directory as it is now.
@@ -154,4 +158,46 @@ pub(crate) enum SearchMsg {
     },
     /// The status text of an export, or why it failed.
     Exported(Result<String, String>),
+}
+
+/// The answers to `FileEffect`, and what else concerns files.
+#[derive(Clone, Debug)]
+pub(crate) enum FileMsg {
+    /// Files could not be stored in the outbox, and are not sent.
+    NotStored {
+        chat: ChatKey,
+        upload: Upload,
+        why: String,
+    },
+    /// All own files that wait.
+    Uploads(Vec<WaitingFile>),
+    Completions {
+        input: String,
+        paths: Vec<String>,
+    },
+    /// A pasted text names these files.
+    Examined(Attachment),
+    Attachment {
+        chat: ChatKey,
+        result: Result<Attachment, String>,
+    },
+    Saving {
+        message: MessageId,
+        progress: Progress,
+    },
+    /// Where the file went, or why it was not saved.
+    Saved {
+        message: MessageId,
+        result: Result<String, String>,
+    },
+    Content {
+        message: MessageId,
+        content: Viewed,
+    },
+    Picture {
+        message: MessageId,
+        result: Result<Arc<Picture>, String>,
+    },
+    /// The terminal has said which it is.
+    Graphics(Graphics),
 }

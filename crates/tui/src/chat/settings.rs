@@ -110,6 +110,51 @@ impl Default for Notifications {
     }
 }
 
+/// How a terminal shows images.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Graphics {
+    Kitty,
+    Iterm2,
+    Sixel,
+    /// Two coloured halves of each cell, which any terminal can show.
+    #[default]
+    Blocks,
+}
+
+impl Graphics {
+    /// Parses the value of `images`; `None` for `auto`.
+    ///
+    /// # Errors
+    /// The value is unknown.
+    pub fn parse(text: &str) -> Result<Option<Self>, String> {
+        match text {
+            "auto" => Ok(None),
+            "kitty" => Ok(Some(Self::Kitty)),
+            "iterm2" => Ok(Some(Self::Iterm2)),
+            "sixel" => Ok(Some(Self::Sixel)),
+            "blocks" => Ok(Some(Self::Blocks)),
+            _ => Err(format!("{text:?} is unknown; choose auto, kitty, iterm2, sixel or blocks")),
+        }
+    }
+
+    /// What suits a terminal that gives this name. tmux gives its own, and gets half blocks: other
+    /// images could stay on the screen when its window changes.
+    pub(crate) fn of_terminal(name: &str) -> Self {
+        let name = name.to_lowercase();
+        let mut parts = name.split([' ', '(', '.']);
+        let program = parts.next();
+        let version: Vec<u32> = parts.map_while(|part| part.parse().ok()).collect();
+        match program {
+            // Earlier versions cannot place an image in cells.
+            Some("kitty") if version.as_slice() >= [0, 28].as_slice() => Self::Kitty,
+            Some("ghostty") => Self::Kitty,
+            Some("iterm2" | "wezterm" | "mintty") => Self::Iterm2,
+            Some("foot" | "contour" | "mlterm") => Self::Sixel,
+            _ => Self::Blocks,
+        }
+    }
+}
+
 /// Everything that can be changed while the chat runs.
 #[derive(Clone, Debug, Default)]
 pub struct Settings {
@@ -119,6 +164,8 @@ pub struct Settings {
     pub clock: Clock,
     /// The mouse scrolls and chooses conversations, instead of selecting text.
     pub mouse: bool,
+    /// `None` picks what suits the terminal.
+    pub images: Option<Graphics>,
     pub panes: Panes,
     pub reading: Reading,
     pub notifications: Notifications,
@@ -213,6 +260,20 @@ mod tests {
         assert!(NotifyMethod::list("bel").unwrap_err().contains("choose from bell, title"));
         assert_eq!(When::parse("unfocused").unwrap(), When::Unfocused);
         assert!(When::parse("always").is_err());
+    }
+
+    #[test]
+    fn a_terminal_gets_only_images_that_it_can_show_and_erase() {
+        for (name, graphics) in [
+            ("kitty(0.35.2)", Graphics::Kitty),
+            ("kitty(0.26.5)", Graphics::Blocks),
+            ("iTerm2 3.5.0", Graphics::Iterm2),
+            ("foot(1.16.2)", Graphics::Sixel),
+            ("tmux 3.4", Graphics::Blocks),
+            ("", Graphics::Blocks),
+        ] {
+            assert_eq!(Graphics::of_terminal(name), graphics, "{name}");
+        }
     }
 
     #[test]

@@ -4,6 +4,7 @@ mod attention;
 mod catch_up;
 mod completion;
 mod costs;
+mod files;
 mod hostile;
 mod intents;
 mod look;

@@ -5,19 +5,21 @@ use super::notifications::NotifyMethods;
 use super::programs;
 use super::runner::EffectRunner;
 use crate::backend::usable;
-use crate::background::{AnswerFilter, Background, QUESTION};
 use crate::chat::effect::{DisplayChange, Notification};
 use crate::chat::model::Model;
-use crate::chat::msg::Msg;
-use crate::chat::settings::Reload;
+use crate::chat::model::viewer::{Picture, Viewer};
+use crate::chat::msg::{FileMsg, Msg};
+use crate::chat::settings::{Graphics, Reload};
 use crate::chat::view;
 use crate::input::Input;
+use crate::queries::{Answer, AnswerFilter, Background, Query};
 use crate::terminal::Screen;
 use crate::theme::Theme;
 use crossterm::event::Event;
 use std::io;
 use std::path::Path;
 use std::process::Stdio;
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::process::Command;
 
@@ -43,6 +45,10 @@ pub(crate) struct Display {
     theme_name: Option<String>,
     background: Option<Background>,
     answers: AnswerFilter,
+    /// The terminal has said which it is.
+    is_identified: bool,
+    /// The image on the screen.
+    picture: Option<Arc<Picture>>,
     notify_methods: NotifyMethods,
     reload: Option<Reload>,
 }
@@ -64,6 +70,8 @@ impl Display {
             theme_name: None,
             background: None,
             answers: AnswerFilter::default(),
+            is_identified: false,
+            picture: None,
             notify_methods: notify_methods(),
             reload,
         };
@@ -86,9 +94,32 @@ impl Display {
             input.resume()?;
             model.size = self.screen.size();
         }
+        self.prepare_picture(model);
         let theme = &self.theme;
         let model = &*model;
         self.screen.draw(|frame| view::draw(model, theme, frame))
+    }
+
+    /// Asks the terminal what it can show once a file is opened, and erases an image that is no
+    /// longer shown: text that is drawn over it would not.
+    fn prepare_picture(&mut self, model: &Model) {
+        let viewer = model.overlays.viewer();
+        if viewer.is_some() && model.settings.images.is_none() && !self.is_identified {
+            self.ask(Query::Name);
+        }
+        let picture = viewer.and_then(Viewer::picture);
+        if picture.map(Arc::as_ptr) != self.picture.as_ref().map(Arc::as_ptr) {
+            if let Some(shown) = std::mem::replace(&mut self.picture, picture.cloned()) {
+                self.screen.write(&shown.erase);
+            }
+            self.screen.clear();
+        }
+    }
+
+    fn ask(&mut self, query: Query) {
+        if self.notify_methods.is_modern() {
+            self.screen.write(self.answers.ask(query));
+        }
     }
 
     /// Lends the terminal to the user's editor. Messages are still sent and received meanwhile.
@@ -97,15 +128,23 @@ impl Display {
         self.screen.lend();
     }
 
-    /// Converts a terminal event, unless it is part of the answer to the background colour query.
+    /// Converts a terminal event, unless it is part of the answer to a query.
     pub(crate) fn messages(&mut self, event: Event) -> Vec<Msg> {
-        let (events, background) = self.answers.take(event);
-        if background.is_some() {
-            self.background = background;
-            let theme_name = self.theme_name.take();
-            self.set_theme(theme_name);
+        let (events, answer) = self.answers.take(event);
+        let mut messages: Vec<_> = events.into_iter().filter_map(to_msg).collect();
+        match answer {
+            Some(Answer::Background(background)) => {
+                self.background = Some(background);
+                let theme_name = self.theme_name.take();
+                self.set_theme(theme_name);
+            }
+            Some(Answer::Name(name)) => {
+                self.is_identified = true;
+                messages.push(Msg::File(FileMsg::Graphics(Graphics::of_terminal(&name))));
+            }
+            None => {}
         }
-        events.into_iter().filter_map(to_msg).collect()
+        messages
     }
 
     /// Sets the theme. If it depends on the background colour and the environment does not specify
@@ -116,9 +155,8 @@ impl Display {
             ("auto", Some(Background::Dark)) => "dark",
             (name, _) => name,
         };
-        if name == "auto" && self.notify_methods.is_modern() && !self.answers.is_asked {
-            self.answers.is_asked = true;
-            self.screen.write(QUESTION);
+        if name == "auto" {
+            self.ask(Query::Background);
         }
         if let Ok(theme) = Theme::choose(Some(name), variable) {
             self.theme = theme;

@@ -1,9 +1,13 @@
 //! The I/O of the chat screen: the client, the terminal, files and other programs.
 
+mod disk;
 pub(super) mod display;
+mod downloads;
+mod images;
 pub(super) mod memory_file;
 pub(super) mod notifications;
 mod programs;
 mod rooms;
 pub(super) mod runner;
 mod search;
+mod uploads;

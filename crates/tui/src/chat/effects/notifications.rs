@@ -3,6 +3,7 @@
 use crate::chat::effect::Notification;
 use crate::chat::settings::NotifyMethod;
 use crate::chat::text::clipboard;
+use crate::terminal::through_tmux;
 
 /// The available notification methods, detected from the environment.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -75,10 +76,7 @@ impl NotifyMethods {
             // Some terminals read a text that begins with a digit as another OSC 9 command.
             false => format!("\x1b]9;{title}: {text}\x07"),
         };
-        out.push_str(&match self.has_tmux {
-            true => format!("\x1bPtmux;{}\x1b\\", sequence.replace('\x1b', "\x1b\x1b")),
-            false => sequence,
-        });
+        out.push_str(&if self.has_tmux { through_tmux(&sequence) } else { sequence });
         out
     }
 }

@@ -1,14 +1,15 @@
-//! Other programs that the chat screen starts: the browser, the clipboard of the desktop, and the
-//! user's editor. No text or link passes through a shell.
+//! Other programs that the chat screen starts: the desktop's browser, viewers and clipboard, and
+//! the user's editor. No text, link or name passes through a shell.
 
 use rustchat_chat::limits;
+use std::ffi::OsStr;
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, ErrorKind, Read, Write};
 use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
-use std::process::Stdio;
+use std::process::{ExitStatus, Stdio};
 use std::time::Duration;
-use tokio::io::AsyncWriteExt;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::process::Command;
 use tokio::time::timeout;
 
@@ -29,7 +30,22 @@ const COPIERS: [(&str, &str, &[&str]); 3] = [
     ("DISPLAY", "xsel", &["--clipboard", "--input"]),
 ];
 
-fn env(name: &str) -> Option<String> {
+/// Timeout for a program that reads an image, which its owner may have to encode first.
+const IMAGE_TIMEOUT: Duration = Duration::from_secs(10);
+/// Maximum size of that image, in bytes.
+const MAX_IMAGE_BYTES: u64 = 256 << 20;
+/// As [`COPIERS`], for the programs that print the clipboard as a PNG.
+const PASTERS: [(&str, &str, &[&str]); 2] = [
+    ("WAYLAND_DISPLAY", "wl-paste", &["--type", "image/png"]),
+    ("DISPLAY", "xclip", &["-selection", "clipboard", "-target", "image/png", "-out"]),
+];
+const MACOS_PASTERS: [Program; 2] =
+    [("pngpaste", &["-"]), ("osascript", &["-e", "the clipboard as «class PNGf»"])];
+
+/// A name and arguments.
+type Program = (&'static str, &'static [&'static str]);
+
+pub(super) fn env(name: &str) -> Option<String> {
     std::env::var(name).ok().filter(|value| !value.is_empty())
 }
 
@@ -51,25 +67,82 @@ pub(super) async fn open_link(link: String) -> Result<String, String> {
     let Some(program) = opener(env) else {
         return Err("There is no desktop to open links on: copy them instead".to_owned());
     };
-    let mut command = Command::new(program);
-    command.arg(&link).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
-    // A separate process group keeps Ctrl+C in this terminal from killing the browser.
-    command.process_group(0);
-    match command.status().await {
+    match open_by(program, link.as_ref()).await {
         Ok(status) if status.success() => Ok(String::new()),
         Ok(_) => Err(format!("{program} could not open the link: copy it instead")),
         Err(why) => Err(format!("{program} cannot be started ({why}): copy the link instead")),
     }
 }
 
-/// The programs that may reach the clipboard of this desktop.
-fn copiers() -> Vec<(&'static str, &'static [&'static str])> {
-    if cfg!(target_os = "macos") {
-        let none: &[&str] = &[];
-        return vec![("pbcopy", none)];
+/// Opens a file with the desktop's program for it. That may not return until the user closes it.
+///
+/// # Errors
+/// Says why it was not opened.
+pub(super) async fn open_file(path: &Path) -> Result<(), String> {
+    let program = opener(env).ok_or("Not opened: there is no desktop here. /view shows it")?;
+    match open_by(program, path.as_ref()).await {
+        Ok(status) if status.success() => Ok(()),
+        Ok(_) => Err(format!("{program} could not open the file")),
+        Err(why) => Err(format!("Not opened: {program} cannot be started ({why})")),
     }
-    let here = COPIERS.iter().filter(|(variable, ..)| env(variable).is_some());
+}
+
+async fn open_by(program: &str, argument: &OsStr) -> io::Result<ExitStatus> {
+    let mut command = Command::new(program);
+    command.arg(argument).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
+    // A separate process group keeps Ctrl+C in this terminal from killing the program.
+    command.process_group(0).status().await
+}
+
+/// Those of the programs whose desktop this is.
+fn here(all: &[(&str, &'static str, &'static [&'static str])]) -> Vec<Program> {
+    let here = all.iter().filter(|(variable, ..)| env(variable).is_some());
     here.map(|(_, program, arguments)| (*program, *arguments)).collect()
+}
+
+/// The programs that may reach the clipboard of this desktop.
+fn copiers() -> Vec<Program> {
+    if cfg!(target_os = "macos") { vec![("pbcopy", &[])] } else { here(&COPIERS) }
+}
+
+/// The image in the desktop's clipboard, as a PNG.
+///
+/// # Errors
+/// Says why there is none, and what to do instead.
+pub(super) async fn copied_image() -> Result<Vec<u8>, String> {
+    let pasters = if cfg!(target_os = "macos") { MACOS_PASTERS.to_vec() } else { here(&PASTERS) };
+    let mut why = match pasters.first() {
+        Some((program, _)) => format!("Reading an image from the clipboard needs {program}"),
+        None => "There is no desktop with a clipboard here, as over SSH".to_owned(),
+    };
+    for paster in pasters {
+        match timeout(IMAGE_TIMEOUT, image_by(paster)).await {
+            Ok(Ok(Some(image))) => return Ok(image),
+            Ok(Err(error)) if error.kind() == ErrorKind::NotFound => {}
+            _ => "The clipboard has no image".clone_into(&mut why),
+        }
+    }
+    Err(format!("{why}. /upload PATH sends a file"))
+}
+
+async fn image_by((program, arguments): Program) -> io::Result<Option<Vec<u8>>> {
+    let mut command = Command::new(program);
+    command.args(arguments).stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::null());
+    let mut child = command.kill_on_drop(true).spawn()?;
+    let mut printed = Vec::new();
+    if let Some(output) = child.stdout.take() {
+        output.take(MAX_IMAGE_BYTES).read_to_end(&mut printed).await?;
+    }
+    Ok(if child.wait().await?.success() { png_in(printed) } else { None })
+}
+
+/// `osascript` prints hexadecimal digits, and `xclip` prints a text if it has no image.
+fn png_in(printed: Vec<u8>) -> Option<Vec<u8>> {
+    let bytes = match printed.strip_prefix("«data PNGf".as_bytes()) {
+        Some(rest) => hex::decode(rest.trim_ascii_end().strip_suffix("»".as_bytes())?).ok()?,
+        None => printed,
+    };
+    bytes.starts_with(b"\x89PNG").then_some(bytes)
 }
 
 /// Whether this machine has a desktop with a clipboard.
@@ -185,6 +258,12 @@ mod tests {
         if !cfg!(target_os = "macos") {
             assert_eq!(opener(env("SSH_TTY")), None);
         }
+    }
+
+    #[test]
+    fn only_a_png_counts_as_a_copied_image() {
+        assert_eq!(png_in("«data PNGf89504E470D»\n".into()).unwrap(), b"\x89PNG\r");
+        assert_eq!(png_in("a password".into()), None);
     }
 
     #[test]

@@ -2,14 +2,15 @@
 //! each query runs in its own task, and results come back as messages.
 
 use super::memory_file::MemoryFile;
-use super::programs;
 use super::rooms::{self, change_room, invite};
 use super::search::{export, search};
-use crate::chat::effect::{Effect, SearchEffect};
+use super::{downloads, programs, uploads};
+use crate::chat::effect::{Effect, FileEffect, SearchEffect};
 use crate::chat::model::ChatKey;
+use crate::chat::model::files::Upload;
 use crate::chat::model::list::Collection;
 use crate::chat::model::memory::Memory;
-use crate::chat::msg::Msg;
+use crate::chat::msg::{FileMsg, Msg};
 use rustchat_chat::limits;
 use rustchat_chat::message::{Body, KIND_DELETION};
 use rustchat_chat::refusal::Refusal;
@@ -30,7 +31,12 @@ const MENTIONS: usize = 100;
 struct Outgoing {
     chat: ChatKey,
     to: Recipient,
-    bodies: Vec<Body>,
+    content: Content,
+}
+
+enum Content {
+    Bodies(Vec<Body>),
+    Files(Upload),
 }
 
 pub(crate) struct EffectRunner {
@@ -43,6 +49,8 @@ pub(crate) struct EffectRunner {
     stop: CancellationToken,
     /// Number of the search that is running; 0 for none.
     search: watch::Sender<u32>,
+    /// A change ends the viewer's download.
+    viewer: watch::Sender<()>,
 }
 
 impl EffectRunner {
@@ -59,13 +67,17 @@ impl EffectRunner {
         });
         let texts = Some(texts);
         let search = watch::Sender::new(0);
-        (Self { client, texts, answers, sender, memory, tasks, stop, search }, receiver)
+        let viewer = watch::Sender::new(());
+        (Self { client, texts, answers, sender, memory, tasks, stop, search, viewer }, receiver)
     }
 
     /// Starts an effect. One that cannot start is answered at once.
     pub(crate) fn apply(&self, effect: Effect) -> Option<Msg> {
         match effect {
-            Effect::Write { chat, to, bodies } => return self.write(chat, to, bodies),
+            Effect::Write { chat, to, bodies } => {
+                return self.write(chat, to, Content::Bodies(bodies));
+            }
+            Effect::File(effect) => return self.file(effect),
             Effect::Withdraw { ids, edit } => {
                 self.ask(move |client| withdraw(client, ids, edit));
             }
@@ -208,11 +220,54 @@ impl EffectRunner {
         });
     }
 
-    fn write(&self, chat: ChatKey, to: Recipient, bodies: Vec<Body>) -> Option<Msg> {
-        let sent = self.texts.as_ref()?.try_send(Outgoing { chat, to, bodies });
-        let Outgoing { chat, bodies, .. } = sent.err()?.into_inner();
+    fn file(&self, effect: FileEffect) -> Option<Msg> {
+        let answers = self.answers.clone();
+        match effect {
+            FileEffect::Upload { chat, to, upload } => {
+                return self.write(chat, to, Content::Files(upload));
+            }
+            FileEffect::Complete { input, path } => self.ask(|_| uploads::complete(input, path)),
+            FileEffect::Examine(text) => self.spawn(async move {
+                if let Some(attachment) = uploads::examine(text).await {
+                    drop(answers.send(Msg::File(FileMsg::Examined(attachment))).await);
+                }
+            }),
+            FileEffect::Attach { chat, text, image_name } => {
+                self.ask(|_| uploads::attach(chat, text, image_name));
+            }
+            FileEffect::Save { message, to } => {
+                self.spawn(downloads::save(self.client.clone(), message, to, answers));
+            }
+            FileEffect::SaveUnsent { id, to } => {
+                self.ask(|client| downloads::save_unsent(client, id, to));
+            }
+            FileEffect::View(message) => {
+                self.viewer.send_replace(());
+                let loading = downloads::view(self.client.clone(), message?, answers);
+                let mut replaced = self.viewer.subscribe();
+                self.spawn(async move {
+                    tokio::select! {
+                        () = loading => {}
+                        _ = replaced.changed() => {}
+                    }
+                });
+            }
+            FileEffect::Draw { message, pixels, canvas } => {
+                self.ask(|_| downloads::draw(message, pixels, canvas));
+            }
+        }
+        None
+    }
+
+    fn write(&self, chat: ChatKey, to: Recipient, content: Content) -> Option<Msg> {
+        let sent = self.texts.as_ref()?.try_send(Outgoing { chat, to, content });
         let why = ClientError::Refused(Refusal::Overloaded);
-        Some(Msg::NotSent { chat, texts: texts(&bodies), why })
+        Some(match sent.err()?.into_inner().content {
+            Content::Bodies(bodies) => Msg::NotSent { chat, texts: texts(&bodies), why },
+            Content::Files(upload) => {
+                Msg::File(FileMsg::NotStored { chat, upload, why: why.to_string() })
+            }
+        })
     }
 
     fn ask<F: Future<Output = Msg> + Send + 'static>(&self, question: impl FnOnce(Client) -> F) {
@@ -263,9 +318,16 @@ async fn write_all(
     mut written: mpsc::Receiver<Outgoing>,
     answers: mpsc::Sender<Msg>,
 ) {
-    while let Some(Outgoing { chat, to, bodies }) = written.recv().await {
-        if let Err(why) = client.write_many(to, bodies.clone()).await {
-            drop(answers.send(Msg::NotSent { chat, texts: texts(&bodies), why }).await);
+    while let Some(Outgoing { chat, to, content }) = written.recv().await {
+        let failure = match content {
+            Content::Bodies(bodies) => {
+                let why = client.write_many(to, bodies.clone()).await.err();
+                why.map(|why| Msg::NotSent { chat, texts: texts(&bodies), why })
+            }
+            Content::Files(upload) => uploads::write(&client, chat, to, upload).await,
+        };
+        if let Some(msg) = failure {
+            drop(answers.send(msg).await);
         }
     }
 }

@@ -1,5 +1,6 @@
 //! Runs searches and exports through the client.
 
+use super::disk;
 use crate::chat::msg::{Msg, SearchMsg};
 use rustchat_client::export::{ExportRequest, export_to};
 use rustchat_client::{Client, SearchQuery};
@@ -31,10 +32,9 @@ pub(super) async fn search(
     }
 }
 
-/// Writes a conversation to a new file. Expands a leading `~`, because no shell is involved.
+/// Writes a conversation to a new file.
 pub(super) async fn export(client: Client, order: ExportRequest, file: PathBuf) -> Msg {
-    let home = file.strip_prefix("~").ok().zip(std::env::var_os("HOME"));
-    let file = home.map_or_else(|| file.clone(), |(rest, home)| PathBuf::from(home).join(rest));
+    let file = disk::expand(file);
     let written = export_to(&client, &order, &file).await;
     Msg::Search(SearchMsg::Exported(match written {
         Ok(done) => {

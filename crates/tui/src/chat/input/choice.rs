@@ -21,7 +21,10 @@ pub(super) fn press(model: &mut Model, key: KeyEvent, action: Option<Action>) ->
     let last = choice.words.len().saturating_sub(1);
     choice.selected = match (action, choice.selected) {
         (Some(Action::Send), Some(_)) => {
-            model.editor_mut().end_word();
+            // The path may go on in a directory.
+            if !choice.in_input().ends_with('/') {
+                model.editor_mut().end_word();
+            }
             return true;
         }
         (Some(Action::Escape), _) => {

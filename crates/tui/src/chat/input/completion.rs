@@ -1,11 +1,11 @@
-//! Completes the word before the cursor: a command, its argument, a name or an emoji.
+//! Completes the word before the cursor: a command, its argument, a name, a path or an emoji.
 
 use super::choice;
-use crate::chat::effect::{Effect, RoomsFor};
+use crate::chat::effect::{Effect, FileEffect, RoomsFor};
 use crate::chat::model::commands::{self, Arg, COMMANDS};
 use crate::chat::model::overlay::{Layer, Word};
 use crate::chat::model::{Chat, Model};
-use crate::chat::text::emoji;
+use crate::chat::text::{emoji, paths};
 use rustchat_chat::ids::UserId;
 use rustchat_chat::markup;
 use rustchat_chat::name::EVERYBODY;
@@ -56,6 +56,11 @@ impl<'a> Typed<'a> {
 
 /// Handles Tab.
 pub(super) fn complete(model: &mut Model, effects: &mut Vec<Effect>) {
+    if let Some(typed) = typed_path(model) {
+        let input = model.editor().before_cursor().to_owned();
+        let path = paths::first(typed).0;
+        return effects.push(Effect::File(FileEffect::Complete { input, path }));
+    }
     let typed = Typed::of(model);
     if let Some(name) = typed.word.strip_prefix(':').filter(|name| !name.is_empty()) {
         let found = emoji::beginning(&name.to_lowercase());
@@ -102,10 +107,10 @@ fn candidates(model: &Model, typed: &Typed<'_>) -> Vec<Word> {
         let directory = model.colleagues().map(|person| person.name.clone());
         model.chats.iter().flat_map(people).chain(peers).chain(directory)
     };
-    let rooms = || own_rooms(model).filter(|_| !typed.has_sign);
+    let rooms = || (!typed.has_sign).then(|| own_rooms(model)).into_iter().flatten();
     match typed.argument() {
         Some(Arg::Word(words)) => typed.matching(words.iter().map(|word| (*word).to_owned())),
-        Some(Arg::Room) => Vec::new(),
+        Some(Arg::Room | Arg::Path) => Vec::new(),
         Some(_) if typed.word.starts_with(EVERYBODY) => {
             let cluster = |name: String| Some(format!("{EVERYBODY}@{}", name.split_once('@')?.1));
             typed.matching(users().chain(own_rooms(model)).filter_map(cluster))
@@ -128,6 +133,49 @@ pub(super) fn complete_room(model: &mut Model, mut rooms: Vec<String>) {
         rooms.iter_mut().for_each(|name| name.replace_range(..1, ""));
     }
     finish(model, typed.matching(rooms));
+}
+
+/// The path before the cursor, as it is typed.
+fn typed_path(model: &Model) -> Option<&str> {
+    let (name, rest) = model.editor().before_cursor().split_once(' ')?;
+    let takes_path = commands::parse(name)?.0.args == [Arg::Path] && model.editor().is_command();
+    let path = rest.trim_start();
+    (takes_path && paths::first(path).1.is_empty()).then_some(path)
+}
+
+/// Handles the answer to [`FileEffect::Complete`], unless the user has typed on.
+pub(super) fn complete_path(model: &mut Model, input: &str, found: &[String]) {
+    let Some(typed) = typed_path(model) else { return };
+    if model.editor().before_cursor() != input {
+        return;
+    }
+    let length = typed.len();
+    let known = paths::first(typed).0.len();
+    let common = common_beginning(found.iter().map(String::as_str));
+    match found {
+        [] => model.show_info("No file begins like this"),
+        [path] if !path.ends_with('/') => {
+            model.editor_mut().replace_before(length, &paths::escaped(path));
+            model.editor_mut().end_word();
+        }
+        _ if common.len() > known => {
+            model.editor_mut().replace_before(length, &paths::escaped(common))
+        }
+        _ => {
+            let name = common.rfind('/').map_or(0, |at| at + 1);
+            let word =
+                |path: &String| Word { text: paths::escaped(path), shown: path[name..].to_owned() };
+            choice::open(model, length, found.iter().map(word).collect());
+        }
+    }
+}
+
+fn common_beginning<'a>(texts: impl Iterator<Item = &'a str>) -> &'a str {
+    let shared = |a: &'a str, b: &'a str| {
+        let same = a.bytes().zip(b.bytes()).take_while(|(a, b)| a == b).count();
+        &a[..a.floor_char_boundary(same)]
+    };
+    texts.reduce(shared).unwrap_or_default()
 }
 
 fn own_rooms(model: &Model) -> impl Iterator<Item = String> {
@@ -170,16 +218,15 @@ fn complete_emoji(model: &mut Model, length: usize, found: &[(&str, &str)]) {
 /// may choose.
 fn finish(model: &mut Model, words: Vec<Word>) {
     let length = Typed::of(model).word.len();
-    let Some((first, others)) = words.split_first() else { return };
-    let mut common = first.text.clone();
-    while others.iter().any(|other| !other.text.starts_with(&common)) {
-        common.pop();
+    if words.is_empty() {
+        return;
     }
-    if others.is_empty() {
-        model.editor_mut().replace_before(length, &common);
+    let common = common_beginning(words.iter().map(|word| word.text.as_str()));
+    if words.len() == 1 {
+        model.editor_mut().replace_before(length, common);
         model.editor_mut().end_word();
     } else if common.len() > length {
-        model.editor_mut().replace_before(length, &common);
+        model.editor_mut().replace_before(length, common);
     } else {
         choice::open(model, length, words);
     }

@@ -3,15 +3,17 @@
 
 use super::sending::write;
 use crate::chat::effect::Effect;
+use crate::chat::model::files::caption;
 use crate::chat::model::overlay::{Confirmation, Layer, Overlay};
 use crate::chat::model::selection::end_selection;
-use crate::chat::model::{At, Chat, ChatKey, Intent, IntentKind, Message, Model};
+use crate::chat::model::{At, Chat, ChatKey, IntentKind, Message, Model};
 use crate::chat::text::{emoji, long};
 use crate::chat::view::hints::{self, intent_summary};
 use rustchat_chat::ids::MessageId;
 use rustchat_chat::limits;
 use rustchat_chat::message::{Body, KIND_DELETION, KIND_EDIT, KIND_REACTION};
 use rustchat_chat::write::RoomRole;
+use rustchat_client::LocalId;
 
 /// Shown after an edit, because the screen itself shows only the last version.
 const EDITED: &str = "Edited. Earlier versions stay in exports; only /delete removes a text";
@@ -60,8 +62,21 @@ pub(super) fn edit(model: &mut Model, at: At) -> Result<(), String> {
         return Err("Only the author can edit a message".to_owned());
     }
     let id = message.id;
-    let text = chat.text_of(message).unwrap_or_default().to_owned();
+    let text = caption(chat.text_of(message).unwrap_or_default()).to_owned();
     begin(model, IntentKind::Edit, id, &text);
+    Ok(())
+}
+
+/// Withdraws a message of the open conversation, and puts it into the input.
+pub(super) fn edit_unsent(
+    model: &Model,
+    id: LocalId,
+    effects: &mut Vec<Effect>,
+) -> Result<(), String> {
+    if model.uploads.contains_key(&id) {
+        return Err("A caption can be edited once its file is sent. /discard cancels it".to_owned());
+    }
+    effects.push(Effect::Withdraw { ids: vec![id], edit: model.open });
     Ok(())
 }
 
@@ -135,6 +150,11 @@ pub(super) fn enter(model: &mut Model, text: &str, effects: &mut Vec<Effect>) ->
     let Some((key, intent)) = model.current().and_then(|c| Some((c.key, c.intent.clone()?))) else {
         return false;
     };
+    let text = &match model.current().and_then(Chat::edited_file_line) {
+        Some(line) if text.trim().is_empty() => line.to_owned(),
+        Some(line) => format!("{text}\n{line}"),
+        None => text.to_owned(),
+    };
     let done = match intent.kind {
         IntentKind::Reply => return false,
         IntentKind::React => send_reaction(model, key, intent.message, text, effects),
@@ -142,8 +162,8 @@ pub(super) fn enter(model: &mut Model, text: &str, effects: &mut Vec<Effect>) ->
             let chat = model.current();
             let before =
                 chat.and_then(|chat| chat.text_of(chat.known(chat.seq_of(intent.message)?)?));
-            if before != Some(text) {
-                write(model, key, vec![Body::edit(text, intent.message)], effects);
+            if before != Some(text.as_str()) {
+                write(model, key, vec![Body::edit(text.as_str(), intent.message)], effects);
                 model.show_info(EDITED);
             }
             Ok(())
@@ -167,12 +187,13 @@ pub(super) fn enter(model: &mut Model, text: &str, effects: &mut Vec<Effect>) ->
 /// Converts texts from the input to bodies. If a reply is in progress or a thread is open, the
 /// first body is a reply.
 pub(super) fn messages(model: &mut Model, key: ChatKey, texts: Vec<String>) -> Vec<Body> {
-    let is_answer = |intent: &mut Intent| intent.kind == IntentKind::Reply;
-    let answered = model.chat_mut(key).and_then(|chat| {
-        let intended = chat.intent.take_if(is_answer).map(|intent| intent.message);
-        intended.or(chat.thread.as_ref().map(|thread| thread.root))
-    });
-    answers(texts, answered)
+    answers(texts, model.chat_mut(key).and_then(take_answered))
+}
+
+/// The message that the next one answers. Ends a reply in progress.
+pub(super) fn take_answered(chat: &mut Chat) -> Option<MessageId> {
+    let intended = chat.intent.take_if(|intent| intent.kind == IntentKind::Reply);
+    intended.map(|intent| intent.message).or(chat.thread.as_ref().map(|thread| thread.root))
 }
 
 /// Converts texts to bodies, of which the first one replies to `message`.
@@ -192,7 +213,7 @@ pub(super) fn restore(model: &mut Model, key: ChatKey, body: &Body) -> bool {
     let Some(message) = body.refers_to else { return false };
     let text = String::from_utf8_lossy(&body.data);
     match body.kind {
-        KIND_EDIT => chat.intend(IntentKind::Edit, message, &text),
+        KIND_EDIT => chat.intend(IntentKind::Edit, message, caption(&text)),
         KIND_REACTION => chat.intend(IntentKind::React, message, &text),
         KIND_DELETION => {}
         _ => {

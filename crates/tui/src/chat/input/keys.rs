@@ -3,7 +3,7 @@
 use super::sending::{self, is_bundle_offered, write};
 use super::{
     catch_up, choice, commands, completion, intent, list, lookups, message_keys, navigation, rooms,
-    search, selection, switcher, targets,
+    search, selection, switcher, targets, uploads, viewer,
 };
 use crate::chat::effect::Effect;
 use crate::chat::model::list::Collection;
@@ -31,6 +31,7 @@ pub(super) fn press(model: &mut Model, key: KeyEvent, effects: &mut Vec<Effect>)
     let passes = match model.overlays.front() {
         Some(&Overlay::Help { first_line }) => in_help(model, first_line, key, action),
         Some(Overlay::List(_)) => list::press(model, key, action, effects),
+        Some(Overlay::Viewer(_)) => viewer::press(model, key, action, effects),
         _ => true,
     };
     if !passes || model.overlays.has(Layer::Search) && !search::press(model, action, effects) {
@@ -137,6 +138,12 @@ fn act(model: &mut Model, action: Action, effects: &mut Vec<Effect>) {
         Action::Mentions => catch_up::open_list(model, Collection::Mentions, effects),
         Action::Search => search::open(model),
         Action::Select => selection::start(model),
+        Action::Attach => uploads::attach(model, effects),
+        Action::View => {
+            if let Err(why) = viewer::command(model, "", effects) {
+                model.show_info(why);
+            }
+        }
         Action::Bare => navigation::toggle_bare(model),
         Action::Sidebar => {
             let panes = &mut model.settings.panes;
@@ -151,9 +158,10 @@ fn act(model: &mut Model, action: Action, effects: &mut Vec<Effect>) {
     }
 }
 
-/// Returns the input to writing an ordinary message. Returns false if there was no intent.
+/// Removes the attachment, or else the intent. Returns false if there was neither.
 fn forget_intent(model: &mut Model) -> bool {
-    !model.overlays.has(Layer::Search) && model.current_mut().is_some_and(Chat::forget_intent)
+    !model.overlays.has(Layer::Search)
+        && model.current_mut().is_some_and(|chat| chat.detach() || chat.forget_intent())
 }
 
 fn change(model: &mut Model, edit: Edit) {
@@ -185,7 +193,6 @@ fn ask_quit(model: &mut Model, effects: &mut Vec<Effect>) {
 pub(super) fn line(model: &mut Model, text: &str, previous_ms: u64, effects: &mut Vec<Effect>) {
     model.overlays.close(Layer::FullScreen);
     model.jump = None;
-    end_selection(model);
     let goes_on = model.editor().text().ends_with('\n');
     if is_command(text) && !goes_on {
         sending::set_aside(model);
@@ -194,6 +201,7 @@ pub(super) fn line(model: &mut Model, text: &str, previous_ms: u64, effects: &mu
         model.editor_mut().clear();
         targets::fix(model);
     }
+    end_selection(model);
     let editor = model.editor_mut();
     if let Some(begin) = text.strip_suffix('\\') {
         return editor.insert_text(&format!("{begin}\n"));
@@ -211,7 +219,8 @@ pub(super) fn line(model: &mut Model, text: &str, previous_ms: u64, effects: &mu
 /// Handles Enter: runs a command or sends the text. On an error, the text stays.
 fn enter(model: &mut Model, effects: &mut Vec<Effect>) {
     let text = model.editor().as_typed();
-    if text.trim().is_empty() {
+    let has_file = |chat: &Chat| chat.attached().is_some() || chat.edited_file_line().is_some();
+    if text.trim().is_empty() && (model.is_plain || !model.current().is_some_and(has_file)) {
         if model.is_plain && forget_intent(model) {
             return model.show_info("Cancelled. Your next line is an ordinary message");
         }
@@ -253,7 +262,7 @@ fn enter(model: &mut Model, effects: &mut Vec<Effect>) {
         model.show_error(why);
         return;
     }
-    if intent::enter(model, body(&text), effects) {
+    if intent::enter(model, body(&text), effects) || uploads::enter(model, body(&text), effects) {
         return;
     }
     let texts = match sending::parts(model, body(&text)) {

@@ -2,8 +2,8 @@
 //! Any other character goes back to writing, so that a sentence typed by mistake does not run as a
 //! series of commands.
 
-use super::{attributes, catch_up, inspect, intent, navigation, selection};
-use crate::chat::effect::{DisplayChange, Effect};
+use super::{attributes, catch_up, downloads, inspect, intent, navigation, selection, viewer};
+use crate::chat::effect::{Destination, DisplayChange, Effect};
 use crate::chat::model::commands::{MESSAGE_KEYS, MessageVerb};
 use crate::chat::model::overlay::{Confirmation, Layer, Overlay};
 use crate::chat::model::selection::end_selection;
@@ -91,7 +91,10 @@ pub(super) fn press(
             model.overlays.open(Overlay::Help { first_line });
         }
         (None, Some(_)) => {
-            match MESSAGE_KEYS.iter().find(|known| keymap::typed(key) == Some(known.key)) {
+            let known = MESSAGE_KEYS.iter().find(|known| keymap::typed(key) == Some(known.key));
+            let has_file = model.has_file(at);
+            let needs_file = |verb| matches!(verb, MessageVerb::View | MessageVerb::Save);
+            match known.filter(|known| has_file || !needs_file(known.verb)) {
                 Some(known) => {
                     handler(known.verb)(model, at, effects);
                     if let Some(chat) = model.current_mut()
@@ -117,7 +120,9 @@ fn handler(verb: MessageVerb) -> Run {
     match verb {
         MessageVerb::Copy => copy,
         MessageVerb::CopyLink => copy_link,
-        MessageVerb::OpenLink => open_link,
+        MessageVerb::Open => open_link_or_file,
+        MessageVerb::View => view,
+        MessageVerb::Save => |model, at, effects| save(model, at, Destination::Downloads, effects),
         MessageVerb::Reply => reply,
         MessageVerb::Edit => edit,
         MessageVerb::Delete => delete,
@@ -181,15 +186,28 @@ fn copy_link(model: &mut Model, at: At, effects: &mut Vec<Effect>) {
     });
 }
 
-fn open_link(model: &mut Model, at: At, effects: &mut Vec<Effect>) {
+fn open_link_or_file(model: &mut Model, at: At, effects: &mut Vec<Effect>) {
     let Some(chat) = model.current() else { return };
     let text = chat.text_at(at).unwrap_or_default();
     let number = chat.selected().map_or(0, |selection| selection.link).max(1);
     let link = links::find(text).get(number - 1).and_then(|link| text.get(link.clone()));
     match link.map(str::to_owned) {
         Some(link) => open(model, link, effects),
+        None if chat.file_at(at).is_some() => save(model, at, Destination::Desktop, effects),
         None => model.show_info("That message has no link"),
     }
+}
+
+fn view(model: &mut Model, at: At, _: &mut Vec<Effect>) {
+    match model.current().and_then(|chat| chat.file_at(at)) {
+        Some(file) => viewer::open(model, file),
+        None => model.show_info("That file has not been sent yet"),
+    }
+}
+
+fn save(model: &mut Model, at: At, to: Destination, effects: &mut Vec<Effect>) {
+    let done = downloads::save_at(model, at, to, effects);
+    explain(model, done);
 }
 
 /// Opens a link that the user has chosen.
@@ -213,8 +231,7 @@ fn edit(model: &mut Model, at: At, effects: &mut Vec<Effect>) {
         At::Committed(_) => intent::edit(model, at),
         At::Unsent(id) => {
             end_selection(model);
-            effects.push(Effect::Withdraw { ids: vec![id], edit: model.open });
-            Ok(())
+            intent::edit_unsent(model, id, effects)
         }
     };
     explain(model, done);

@@ -4,8 +4,9 @@ use super::{message_keys, navigation};
 use crate::chat::effect::Effect;
 use crate::chat::model::Model;
 use crate::chat::model::overlay::{Layer, Overlay};
+use crate::chat::model::viewer::Viewed;
 use crate::chat::view::help;
-use crate::chat::view::layout::Layout;
+use crate::chat::view::layout::{Layout, viewer_area};
 use crate::chat::view::sidebar::Sidebar;
 use crate::chat::view::timeline::Frame;
 use crossterm::event::{MouseButton, MouseEvent, MouseEventKind};
@@ -35,7 +36,13 @@ fn sidebar_at(model: &Model, at: Position) -> Option<Rect> {
 fn wheel(model: &mut Model, at: Position, lines: i16) {
     let last_page = help::last_page(model);
     let is_in_sidebar = sidebar_at(model, at).is_some();
+    let page = viewer_area(model).as_size();
     match model.overlays.front_mut() {
+        Some(Overlay::Viewer(viewer)) => {
+            if let Viewed::Text(pager) = &mut viewer.content {
+                pager.scroll(lines.into(), page);
+            }
+        }
         Some(Overlay::Help { first_line }) => {
             *first_line = first_line.saturating_add_signed(lines).min(last_page);
         }

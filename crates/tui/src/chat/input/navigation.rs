@@ -64,10 +64,15 @@ pub(super) fn open_at_start(model: &mut Model) {
     }
     let is_ready = model.ready();
     let mut rooms = model.chats.iter().filter(|chat| chat.role().is_some_and(RoomRole::is_present));
-    let room = rooms.next().filter(|_| rooms.next().is_none());
+    let room = match (rooms.next(), rooms.next()) {
+        (only, None) if is_ready => only,
+        _ => None,
+    };
     let last = model.last_open().filter(|chat| chat.is_joined() && !chat.is_closed);
     // A draft without a conversation would be hidden.
-    if let Some(chat) = last.or(room.filter(|_| is_ready)).filter(|_| model.home.is_empty()) {
+    if model.home.is_empty()
+        && let Some(chat) = last.or(room)
+    {
         open(model, chat.key);
         // The login may have brought unread messages since it was opened.
         show_unread(model);

@@ -1,7 +1,7 @@
 //! The command `/queue`: lists the uncommitted own messages of all conversations, and edits or
 //! withdraws them.
 
-use super::navigation;
+use super::{intent, navigation};
 use crate::chat::effect::Effect;
 use crate::chat::model::list::{Entry, List, ListKind, QueuedMessage};
 use crate::chat::model::overlay::{Layer, Overlay};
@@ -76,10 +76,13 @@ fn withdraw(
     edits: bool,
     effects: &mut Vec<Effect>,
 ) {
-    if edits {
-        navigation::open(model, chat);
+    if !edits {
+        return effects.push(Effect::Withdraw { ids: vec![id], edit: None });
     }
-    effects.push(Effect::Withdraw { ids: vec![id], edit: edits.then_some(chat) });
+    navigation::open(model, chat);
+    if let Err(why) = intent::edit_unsent(model, id, effects) {
+        model.show_info(why);
+    }
 }
 
 /// All queued messages, in the order in which they were written.

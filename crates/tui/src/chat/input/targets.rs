@@ -1,7 +1,7 @@
 //! Fixes the targets of a command when it is begun, so that a message that arrives meanwhile is
 //! never hit.
 
-use crate::chat::model::commands::words;
+use crate::chat::model::commands::{self, Verb};
 use crate::chat::model::targets::{self, Usual};
 use crate::chat::model::{Chat, Model};
 use crate::chat::view::hints::command_summary;
@@ -16,6 +16,7 @@ pub(super) fn fix(model: &mut Model) {
     let Some(chat) = model.current_mut() else { return };
     if !chat.editor.is_command() {
         chat.targets_upto = None;
+        chat.selected_before = chat.selected().map(|selection| selection.at);
     } else if chat.targets_upto.is_none() {
         chat.targets_upto = Some(last_shown(chat));
         // An earlier error would cover the target.
@@ -34,10 +35,10 @@ fn last_shown(chat: &Chat) -> Seq {
 /// time of the line before.
 pub(super) fn confirm_line(model: &mut Model, previous_ms: u64) -> Result<(), String> {
     let typed = model.editor().as_typed();
-    let (name, rest) = words(&typed);
-    let acts_at_once = match name.to_ascii_lowercase().as_str() {
-        "/open" | "/pin" => true,
-        "/reply" | "/react" => {
+    let Some((command, rest)) = commands::parse(&typed) else { return Ok(()) };
+    let acts_at_once = match command.verb {
+        Verb::Open | Verb::Pin => true,
+        Verb::Reply | Verb::React => {
             targets::find(model, rest, Usual::OfOthers).is_ok_and(|(_, text)| !text.is_empty())
         }
         _ => false,

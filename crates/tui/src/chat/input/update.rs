@@ -4,8 +4,8 @@
 use super::commands::preferences;
 use super::events::{self, members, pages, waiting};
 use super::{
-    attributes, catch_up, inspect, jump, keys, list, lookups, mouse, navigation, notify, presence,
-    rooms, search, targets,
+    attributes, catch_up, completion, downloads, inspect, jump, keys, list, lookups, mouse,
+    navigation, notify, presence, rooms, search, targets, uploads, viewer,
 };
 use crate::chat::effect::Effect;
 use crate::chat::model::activity::Viewing;
@@ -13,7 +13,7 @@ use crate::chat::model::overlay::Layer;
 use crate::chat::model::selection::end_selection;
 use crate::chat::model::unread::{UNREAD_SHOWN, expire_mutes_and_marks};
 use crate::chat::model::{Model, Scroll, outage};
-use crate::chat::msg::Msg;
+use crate::chat::msg::{FileMsg, Msg};
 use crate::chat::text::{clipboard, long};
 use crate::chat::view::layout::Layout;
 use crate::chat::view::timeline::Frame;
@@ -51,7 +51,7 @@ pub(crate) fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
         }
         Msg::Paste(text) => {
             model.activity.touched = true;
-            on_input(model, |model| paste(model, &text));
+            on_input(model, |model| paste(model, &text, &mut effects));
         }
         Msg::Resize(columns, rows) => model.size = (columns, rows),
         Msg::Focus(focused) => {
@@ -79,6 +79,7 @@ pub(crate) fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
         Msg::Rooms { search, purpose, result } => list::on_rooms(model, &search, &purpose, result),
         Msg::Members { room, result } => list::on_members(model, room, result),
         Msg::Search(msg) => search::on_msg(model, msg),
+        Msg::File(msg) => on_file(model, msg),
         Msg::Warning(text) => events::on_warning(model, text),
         Msg::Presence(presence) => model.presence = presence,
         Msg::People(people) => model.people = people,
@@ -97,6 +98,23 @@ pub(crate) fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
         Msg::Composed(result) => composed(model, result),
     }
     effects
+}
+
+fn on_file(model: &mut Model, msg: FileMsg) {
+    match msg {
+        FileMsg::NotStored { chat, upload, why } => uploads::not_stored(model, chat, upload, &why),
+        FileMsg::Uploads(all) => model.uploads = all.into_iter().map(|it| (it.id, it)).collect(),
+        FileMsg::Completions { input, paths } => completion::complete_path(model, &input, &paths),
+        FileMsg::Examined(attachment) => uploads::offer(model, &attachment),
+        FileMsg::Attachment { chat, result } => uploads::on_attachment(model, chat, result),
+        FileMsg::Saving { message, progress } => {
+            model.downloads.entry(message).and_modify(|download| download.progress = progress);
+        }
+        FileMsg::Saved { message, result } => downloads::on_saved(model, message, result),
+        FileMsg::Content { message, content } => viewer::on_content(model, message, content),
+        FileMsg::Picture { message, result } => viewer::on_picture(model, message, result),
+        FileMsg::Graphics(graphics) => model.graphics = graphics,
+    }
 }
 
 /// Handles a key, a line or a paste. A question can be answered only by the next one of these, and
@@ -144,10 +162,16 @@ fn composed(model: &mut Model, result: Result<String, String>) {
     touch(model);
 }
 
-/// Text that is far too long is rejected: editing it would be slow.
-fn paste(model: &mut Model, text: &str) {
+/// Text that is far too long is attached as a file or rejected: editing it would be slow.
+fn paste(model: &mut Model, text: &str, effects: &mut Vec<Effect>) {
+    if viewer::paste(model, text) {
+        return;
+    }
     let bytes = text.len().saturating_add(model.editor().text().len());
     if bytes > PASTE_BYTES {
+        if !long::fits(text) && uploads::attach_paste(model, text) {
+            return;
+        }
         let size = long::size(bytes);
         let most = long::size(PASTE_BYTES);
         model.show_error(format!("Not pasted: the message would have {size}, the limit is {most}"));
@@ -156,13 +180,17 @@ fn paste(model: &mut Model, text: &str) {
     end_selection(model);
     model.overlays.close(Layer::Choice);
     model.editor_mut().paste(text);
+    effects.extend(uploads::examine_paste(model));
     let text = model.editor().text();
     if !long::fits(text) {
         let size = long::size(text.len());
         let most = long::size(limits::BODY_BYTES);
         let parts = long::split(text).len();
+        let file =
+            uploads::offered_key(model).map(|key| format!(", or {key} attaches it as a file"));
+        let file = file.unwrap_or_default();
         model.show_error(format!(
-            "Too long: {size}, the limit is {most}. It can be sent as {parts} messages"
+            "Too long: {size}, the limit is {most}. It can be sent as {parts} messages{file}"
         ));
     }
 }
@@ -182,6 +210,7 @@ pub(crate) fn settle(model: &mut Model) -> Vec<Effect> {
     let mut effects = lookups::look_up(model);
     effects.extend(jump::settle(model));
     search::settle(model, &mut effects);
+    viewer::settle(model, &mut effects);
     effects.extend(list::request_offers(model).or_else(|| members::request(model)));
     effects.extend(pages::check_retention(model));
     expire_mutes_and_marks(model);

@@ -2,7 +2,8 @@
 //! have marked as unread. The server decides these, and reports them as details.
 
 use super::Model;
-use super::conversation::{Chat, ChatKey};
+use super::conversation::Chat;
+use super::parts::ChatKey;
 use rustchat_chat::ids::Seq;
 use rustchat_chat::limits;
 use rustchat_chat::write::{Notify, RoomRole, UnreadMark};

@@ -3,6 +3,7 @@
 use super::conversation::Chat;
 use super::message::At;
 use crate::chat::text::bundle;
+use rustchat_chat::files::FileLine;
 use rustchat_chat::ids::Seq;
 
 /// Maximum number of other messages between two parts.
@@ -36,12 +37,16 @@ pub(crate) fn parts(chat: &Chat, at: At) -> Vec<At> {
     seqs.into_iter().map(At::Committed).collect()
 }
 
-/// The text of a message, or the whole text of which it is a part.
+/// What is copied of a message: its text, or the whole text of which it is a part. Of a file it is
+/// the caption, or else the name.
 #[must_use]
 pub(crate) fn text(chat: &Chat, at: At) -> Option<String> {
     let parts = parts(chat, at);
     if parts.len() == 1 {
-        return chat.text_at(at).map(str::to_owned);
+        let text = chat.text_at(at)?;
+        let file =
+            FileLine::of(text).map(|it| if it.caption.is_empty() { it.name } else { it.caption });
+        return Some(file.unwrap_or(text).to_owned());
     }
     let texts = parts.into_iter().filter_map(|at| chat.text_at(at)?.split_once('\n'));
     Some(texts.map(|(_, part)| part).collect())

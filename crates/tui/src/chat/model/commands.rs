@@ -37,6 +37,9 @@ pub(crate) enum Verb {
     Role,
     Search,
     Export,
+    Upload,
+    View,
+    Save,
     Queue,
     Reply,
     Edit,
@@ -182,6 +185,15 @@ pub(crate) const COMMANDS: &[Command] = &[
         Verb::Search,
     ),
     command("export", "FILE", &[], "write this conversation to a new file", Verb::Export),
+    command("upload", "PATH [CAPTION]", &[Arg::Path], "send a file", Verb::Upload),
+    command("view", "", &[], "show the last file: a text or an image", Verb::View),
+    command(
+        "save",
+        "[PATH]",
+        &[Arg::Path],
+        "save the last file, by default in Downloads",
+        Verb::Save,
+    ),
     command("queue", "[edit|drop NUMBER]", &[], "list your queued messages", Verb::Queue),
     command("reply", "[N] [TEXT]", &[], "answer the last message, or the N-th last", Verb::Reply),
     command("edit", "[N]", &[], "edit your last message, or the N-th last", Verb::Edit),
@@ -210,7 +222,13 @@ pub(crate) const COMMANDS: &[Command] = &[
     ),
     command("copy", "[N]", &[], "copy the last message, or the N-th last", Verb::Copy),
     command("url", "[N]", &[], "copy the last link, or the N-th last", Verb::Url),
-    command("open", "[N]", &[], "open that link in the browser", Verb::Open),
+    command(
+        "open",
+        "[N|file]",
+        &[Arg::Word(&["file"])],
+        "open the last link or file on the desktop",
+        Verb::Open,
+    ),
     command("inspect", "[N]", &[], "details of the last message, or the N-th last", Verb::Inspect),
     command("go", "[NAME/]NUMBER", &[], "go to a message, such as #ops/812", Verb::Go),
     command("editor", "[TEXT]", &[], "write in your editor (VISUAL or EDITOR)", Verb::Editor),
@@ -244,11 +262,11 @@ pub(crate) fn find(word: &str) -> Option<&'static Command> {
     COMMANDS.iter().find(|command| command.name.eq_ignore_ascii_case(name))
 }
 
-/// Whether the text begins with a command that exists.
+/// The command with which the text begins, and what follows it.
 #[must_use]
-pub(crate) fn is_known(text: &str) -> bool {
-    let word = text.strip_prefix('/').and_then(|text| text.split(char::is_whitespace).next());
-    word.and_then(find).is_some()
+pub(crate) fn parse(text: &str) -> Option<(&'static Command, &str)> {
+    let (word, rest) = words(text.strip_prefix('/')?);
+    Some((find(word)?, rest))
 }
 
 /// The first word, and what follows it.
@@ -273,6 +291,8 @@ pub(crate) enum Arg {
     Room,
     /// A member of the open conversation.
     Member,
+    /// A file or a directory of this machine.
+    Path,
     /// One of these words.
     Word(&'static [&'static str]),
 }
@@ -282,7 +302,9 @@ pub(crate) enum Arg {
 pub(crate) enum MessageVerb {
     Copy,
     CopyLink,
-    OpenLink,
+    Open,
+    View,
+    Save,
     Reply,
     Edit,
     Delete,
@@ -308,7 +330,9 @@ const fn key(key: char, help: &'static str, verb: MessageVerb) -> MessageKey {
 pub(crate) const MESSAGE_KEYS: &[MessageKey] = &[
     key('y', "copy the text as it was written", MessageVerb::Copy),
     key('u', "copy the link; again: the next link", MessageVerb::CopyLink),
-    key('o', "open the link in the browser", MessageVerb::OpenLink),
+    key('o', "open the link in the browser, or the file on the desktop", MessageVerb::Open),
+    key('v', "show its file", MessageVerb::View),
+    key('s', "save its file in Downloads", MessageVerb::Save),
     key('r', "answer it with what you write next", MessageVerb::Reply),
     key('e', "edit it, if it is yours", MessageVerb::Edit),
     key('d', "delete it for everybody; Enter confirms", MessageVerb::Delete),

@@ -3,7 +3,11 @@
 use super::attention::{MarkSync, UnreadAgain};
 use super::edits::ChangesCache;
 use super::loaded::Loaded;
-use super::message::{At, Change, Content, Message, MessageState, Pending, Reach};
+use super::message::{At, Message, MessageState, Pending, Reach};
+use super::parts::{
+    Attachment, ChatKey, Intent, Notice, Notified, PageRequest, QuoteRequest, RetentionCheck,
+    Scroll, Selection, UnreadLine, UnresolvedName, UnsentCounts,
+};
 use super::room::Room;
 use super::thread::Thread;
 use crate::editor::Editor;
@@ -19,140 +23,6 @@ use std::collections::{BTreeMap, BTreeSet};
 const WAITED_MS: u64 = 60_000;
 /// Maximum number of committed own messages per conversation whose time of writing is kept.
 const WRITTEN: usize = 1_000;
-/// Messages kept per conversation. Beyond this, the oldest are unloaded and fetched again when
-/// needed.
-const LOADED: usize = 20_000;
-/// The same with edits, deletions and reactions. Unloading them would also unload the messages that
-/// are in view before them.
-const LOADED_WITH_CHANGES: usize = 10 * LOADED;
-
-/// How the text in the input is sent.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum IntentKind {
-    Reply,
-    Edit,
-    React,
-}
-
-/// A reply, an edit or a reaction that is being written.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Intent {
-    pub kind: IntentKind,
-    pub message: MessageId,
-    /// The draft that an edit or a reaction has replaced in the input.
-    pub draft: String,
-}
-
-/// A page that was requested.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct PageRequest {
-    /// Its last sequence number. Later messages in the answer are changes.
-    pub to: Seq,
-    /// The conversation's last sequence number at that time. The answer has all changes up to it.
-    pub as_of: Seq,
-}
-
-/// Servers do not report what retention removes, so the oldest loaded messages are requested again.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum RetentionCheck {
-    /// Nothing is loaded yet.
-    Unplanned,
-    /// Due at this Unix time in milliseconds.
-    At(u64),
-    /// The last answer has removed messages, so the next ones may be gone, too.
-    Again,
-}
-
-/// The request for a quoted message.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum QuoteRequest {
-    /// Waits for its answer; the conversation's last sequence number at the time of the request.
-    Open(Seq),
-    /// It has failed, and is not repeated before this Unix time in milliseconds.
-    Failed(u64),
-}
-
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Selection {
-    pub at: At,
-    /// Which of its links was copied last, from 1; 0 before the first.
-    pub link: usize,
-    /// The message's details, once the user has asked for them.
-    pub details: Vec<String>,
-    /// The message was selected by a search or a command, so typed characters still go to the
-    /// input.
-    pub is_found: bool,
-    /// A letter was pressed since the message was selected. It may have begun a word, so the next
-    /// letter cannot ask for a deletion.
-    pub has_typed: bool,
-}
-
-/// Identifies a conversation on this screen, even before it has a conversation ID.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct ChatKey(pub u32);
-
-/// A user or room known only by name.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct UnresolvedName {
-    /// In lower case; a room's begins with `#`.
-    pub name: String,
-    /// A lookup of the name is in progress.
-    pub asked: bool,
-    /// No user or room has this name.
-    pub missing: bool,
-}
-
-/// A line from the program in a conversation, such as a failover or the answer to a command.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Notice {
-    /// Sequence number of the message it follows.
-    pub after: Seq,
-    /// The newest unsent own message at that time; the notice stays below it, too.
-    pub below: Option<LocalId>,
-    /// When the last part was added. Unix time in milliseconds.
-    pub at_ms: u64,
-    /// Later related events are appended here.
-    pub parts: Vec<String>,
-    /// Whether later events may be appended.
-    pub folds: bool,
-}
-
-/// The line `── n new ──`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct UnreadLine {
-    /// The message below it.
-    pub first: Seq,
-    pub count: u64,
-}
-
-/// The state of a conversation when the user was last notified of it, or saw it.
-#[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Notified {
-    pub alerts: u64,
-    pub last_seq: Seq,
-}
-
-/// Counts of own messages that are not committed.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct UnsentCounts {
-    pub waiting: usize,
-    pub failed: usize,
-}
-
-/// Scroll position of the timeline.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Scroll {
-    /// Follows the last message.
-    Bottom,
-    /// The first visible line is `line` lines below the first line of message `seq`; negative means
-    /// above.
-    At {
-        /// Sequence number of a message, or `Seq::MAX` for the rows after the last one.
-        seq: Seq,
-        line: i64,
-    },
-}
-
 #[derive(Clone, Debug)]
 pub(crate) struct Chat {
     pub key: ChatKey,
@@ -218,6 +88,9 @@ pub(crate) struct Chat {
     pub editor: Editor,
     /// Set while the input holds a reply, an edit or a reaction.
     pub intent: Option<Intent>,
+    pub attachment: Option<Attachment>,
+    /// While the input holds a command: the message that was selected when it was begun.
+    pub selected_before: Option<At>,
     /// While the input holds a command: the last message when it was begun. Later messages of others
     /// are not its targets.
     pub targets_upto: Option<Seq>,
@@ -279,6 +152,8 @@ impl Chat {
             unfolded: BTreeSet::new(),
             editor: Editor::default(),
             intent: None,
+            attachment: None,
+            selected_before: None,
             targets_upto: None,
             arrived_ms: 0,
             removed_upto: Seq::ZERO,
@@ -439,128 +314,6 @@ impl Chat {
         let failed = self.pending.values().filter(|p| p.refused.is_some()).count();
         let waits = self.pending.values().filter(|p| p.refused.is_none() && !p.accepted);
         UnsentCounts { waiting: waits.count(), failed }
-    }
-
-    /// A loaded or detached message.
-    #[must_use]
-    pub(crate) fn known(&self, seq: Seq) -> Option<&Message> {
-        self.messages.get(&seq).or_else(|| self.detached.get(&seq))
-    }
-
-    /// Adds a message, or replaces it with its tombstone. Returns false if it was loaded already.
-    pub(crate) fn put(&mut self, me: Option<UserId>, seq: Seq, message: Message) -> bool {
-        if let Some(known) = self.messages.get(&seq) {
-            if message.is_tombstone() && !known.is_tombstone() {
-                self.messages.insert(seq, message);
-                self.changes_cache.clear();
-                self.recount(me);
-            }
-            return false;
-        }
-        if seq < self.first() {
-            return false;
-        }
-        self.detached.remove(&seq);
-        let is_deletion = message.content == Content::Change(Change::Deletion);
-        let deleted = message.about.filter(|_| is_deletion);
-        deleted.into_iter().for_each(|id| self.on_deletion(id));
-        if Some(message.sender) == me && !message.is_quiet() {
-            self.last_own = self.last_own.max(seq);
-        }
-        if let Some(thread) = &mut self.thread {
-            thread.offer(seq, &message);
-        }
-        let changed = [Some(seq), deleted.and_then(|id| self.seq_of(id))].into_iter().flatten();
-        let before = self.count_quiet(me, changed.clone());
-        self.index(seq, &message);
-        self.messages.insert(seq, message);
-        self.quiet = (self.quiet + self.count_quiet(me, changed)).saturating_sub(before);
-        self.last_seq = self.last_seq.max(seq);
-        true
-    }
-
-    /// Makes a new loaded or detached message findable by its ID, or that of its target.
-    pub(super) fn index(&mut self, seq: Seq, message: &Message) {
-        self.seqs_by_id.insert((message.displayed_id(), seq));
-        if message.is_change() || message.is_tombstone() {
-            self.changes_cache.clear();
-        }
-    }
-
-    /// How many of these messages are loaded and above `read`, but not unread. In a room, the
-    /// server has counted those up to `counted_to`.
-    fn count_quiet(&self, me: Option<UserId>, seqs: impl Iterator<Item = Seq>) -> u64 {
-        let counted_to = self.room.as_ref().map_or(Seq::ZERO, |room| room.counted_to);
-        let is_quiet = |seq: &Seq| {
-            self.messages.get(seq).is_some_and(|message| match self.is_never_unread(message) {
-                true => *seq > counted_to,
-                false => Some(message.sender) == me,
-            })
-        };
-        seqs.filter(|seq| *seq > self.read).filter(is_quiet).count() as u64
-    }
-
-    /// Whether the message counts as unread for nobody.
-    #[must_use]
-    pub(crate) fn is_never_unread(&self, message: &Message) -> bool {
-        message.is_quiet() || self.is_gone(message)
-    }
-
-    pub(crate) fn set_read(&mut self, me: Option<UserId>, read: Seq) {
-        if read <= self.read {
-            return;
-        }
-        if let Some(upto) = self.room.as_ref().map(|room| room.counted_to.min(read)) {
-            let passed =
-                self.messages.range(self.read.next()..).take_while(|(seq, _)| **seq <= upto);
-            let quiet = passed.filter(|(_, message)| self.is_never_unread(message)).count() as u64;
-            let mentions = self.mentions_after(self.read) - self.mentions_after(upto);
-            self.room.iter_mut().for_each(|room| room.subtract_read(quiet, mentions, read));
-        }
-        self.read = read;
-        self.recount(me);
-    }
-
-    /// Recomputes what depends on the user's ID.
-    pub(crate) fn identify(&mut self, me: UserId) {
-        let own = |(_, m): &(&Seq, &Message)| m.sender == me && !m.is_quiet();
-        self.last_own = self.messages.shown(..).rev().find(own).map_or(Seq::ZERO, |(&seq, _)| seq);
-        self.recount(Some(me));
-    }
-
-    /// Recomputes `quiet`.
-    pub(crate) fn recount(&mut self, me: Option<UserId>) {
-        let above = self.messages.range(self.read.next()..).map(|(seq, _)| *seq);
-        self.quiet = self.room.as_ref().map_or(0, |room| room.notes) + self.count_quiet(me, above);
-    }
-
-    /// Unloads the oldest messages above the limit, unless the user has scrolled up.
-    pub(crate) fn trim(&mut self, me: Option<UserId>) {
-        if self.scroll != Scroll::Bottom || self.thread.is_some() {
-            return;
-        }
-        // A quarter at once, so that this is rare.
-        let keep = if self.messages.shown_len() > LOADED {
-            self.messages.shown(..).nth(LOADED / 4)
-        } else if self.messages.len() > LOADED_WITH_CHANGES {
-            self.messages.range(..).nth(LOADED_WITH_CHANGES / 4)
-        } else {
-            None
-        };
-        if let Some((&keep, _)) = keep {
-            self.unload(keep);
-            self.recount(me);
-        }
-    }
-
-    /// Drops the messages before a sequence number.
-    pub(crate) fn unload(&mut self, first: Seq) {
-        self.messages.unload(first);
-        self.changes_cache.clear();
-        self.detached = self.detached.split_off(&first);
-        self.current_to = self.current_to.split_off(&first);
-        self.quote_requests.clear();
-        self.seqs_by_id.retain(|(_, seq)| *seq >= first);
     }
 
     /// Records the time of writing of an own message that was just committed.

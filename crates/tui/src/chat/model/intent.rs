@@ -1,7 +1,8 @@
 //! The reply, edit or reaction that a conversation's input holds, and the draft behind it.
 
-use super::conversation::{Chat, Intent, IntentKind};
+use super::conversation::Chat;
 use super::message::At;
+use super::parts::{Intent, IntentKind};
 use crate::editor::{escaped, unescaped};
 use rustchat_chat::ids::{MessageId, UserId};
 
@@ -26,9 +27,15 @@ impl Chat {
         true
     }
 
+    /// Whether the input holds an edit or a reaction.
+    #[must_use]
+    pub(crate) fn is_changing(&self) -> bool {
+        self.intent.as_ref().is_some_and(|intent| intent.kind != IntentKind::Reply)
+    }
+
     /// Cancels an edit or a reaction in progress, but not a reply.
     pub(crate) fn cancel_change(&mut self) {
-        if self.intent.as_ref().is_some_and(|intent| intent.kind != IntentKind::Reply) {
+        if self.is_changing() {
             self.forget_intent();
         }
     }

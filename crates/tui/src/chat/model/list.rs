@@ -1,7 +1,8 @@
 //! The list of conversations, and lists to choose from: rooms to join, members to write to,
 //! conversations, or queued messages.
 
-use super::conversation::{Chat, ChatKey};
+use super::conversation::Chat;
+use super::parts::ChatKey;
 use rustchat_chat::ids::{ConversationId, Seq, UserId};
 use rustchat_chat::note::role_word;
 use rustchat_chat::write::RoomRole;

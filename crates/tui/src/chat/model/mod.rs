@@ -7,16 +7,20 @@ pub(super) mod bundles;
 pub(super) mod commands;
 mod conversation;
 mod edits;
+pub(super) mod files;
 pub(super) mod intent;
 pub(super) mod list;
 pub(super) mod loaded;
+mod loading;
 pub(super) mod memory;
 mod message;
 pub(super) mod network;
 pub(super) mod notices;
 pub(super) mod outage;
 pub(super) mod overlay;
+pub(super) mod pager;
 mod pages;
+mod parts;
 pub(super) mod people;
 mod recall;
 pub(super) mod room;
@@ -27,17 +31,20 @@ pub(super) mod targets;
 mod thread;
 pub(super) mod timers;
 pub(super) mod unread;
+pub(super) mod viewer;
 
-pub(crate) use conversation::{
-    Chat, ChatKey, Intent, IntentKind, Notice, Notified, PageRequest, QuoteRequest, RetentionCheck,
-    Scroll, Selection, UnreadLine, UnresolvedName, UnsentCounts,
-};
+pub(crate) use conversation::Chat;
 pub(crate) use message::{At, Change, Content, Message, MessageState, Pending, Reach};
+pub(crate) use parts::{
+    Attachment, ChatKey, Intent, IntentKind, Notice, Notified, PageRequest, QuoteRequest,
+    RetentionCheck, Scroll, Selection, Source, UnreadLine, UnresolvedName, UnsentCounts,
+};
 
-use super::settings::Settings;
+use super::settings::{Graphics, Settings};
 use super::text::lines::LineCache;
 use crate::editor::Editor;
 use activity::{Activity, Notifier};
+use files::Download;
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, Zoned};
 use list::{Entry, QueuedMessage, SidebarScroll};
@@ -45,8 +52,8 @@ use memory::Memory;
 use network::Network;
 use overlay::{Layer, Overlays};
 use rustchat_chat::command::Target;
-use rustchat_chat::ids::{ConversationId, Seq, UserId};
-use rustchat_client::{Connection, Details, Person, Presence, Recipient};
+use rustchat_chat::ids::{ConversationId, MessageId, Seq, UserId};
+use rustchat_client::{Connection, Details, LocalId, Person, Presence, Recipient, WaitingFile};
 use search::Search;
 use std::collections::BTreeMap;
 
@@ -130,6 +137,12 @@ pub(crate) struct Model {
     /// The messages that `/queue` listed last. Their numbers stay valid while others are sent.
     pub queue_listed: Vec<QueuedMessage>,
     pub search: Search,
+    /// The unsent messages that have a file.
+    pub uploads: BTreeMap<LocalId, WaitingFile>,
+    pub downloads: BTreeMap<MessageId, Download>,
+    pub loading_for_viewer: Option<MessageId>,
+    /// What the terminal is known to show.
+    pub graphics: Graphics,
     /// Rooms for a user without conversations; `None` until they were requested.
     pub offers: Option<Vec<Entry>>,
     pub activity: Activity,
@@ -173,6 +186,10 @@ impl Model {
             overlays: Overlays::default(),
             queue_listed: Vec::new(),
             search: Search::default(),
+            uploads: BTreeMap::new(),
+            downloads: BTreeMap::new(),
+            loading_for_viewer: None,
+            graphics: Graphics::default(),
             offers: None,
             activity: Activity::new(now_ms),
             notifier: Notifier::default(),
@@ -312,6 +329,7 @@ impl Model {
             chat.cancel_change();
         }
         chat.pending.extend(from.pending);
+        chat.attachment = chat.attachment.take().or(from.attachment);
         if chat.editor.is_empty() {
             chat.editor = from.editor;
         } else if !from.editor.is_empty() {

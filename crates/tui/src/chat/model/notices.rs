@@ -1,7 +1,8 @@
 //! Lines from the program in a conversation. Related failover events share one line.
 
 use super::Model;
-use super::conversation::{Chat, Notice};
+use super::conversation::Chat;
+use super::parts::{Notice, Scroll};
 
 /// Events this close together share one notice, in milliseconds.
 const MERGE_WINDOW_MS: u64 = 60_000;
@@ -49,5 +50,18 @@ pub(crate) fn notice(chat: &mut Chat, now_ms: u64, part: &str, folds: bool) {
     chat.notices.push(Notice { after, below, at_ms: now_ms, parts, folds });
     if chat.notices.len() > NOTICES {
         chat.notices.remove(0);
+    }
+}
+
+/// Shows the answer to a command at the end of the open conversation.
+pub(crate) fn answer(model: &mut Model, text: String) {
+    let now_ms = model.now_ms;
+    match model.current_mut() {
+        Some(chat) => {
+            notice(chat, now_ms, &text, false);
+            // Scroll down to the answer.
+            chat.scroll = Scroll::Bottom;
+        }
+        None => model.show_info(text),
     }
 }

@@ -1,6 +1,7 @@
 //! What is open in front of the conversation and gets the keys first.
 
 use super::list::List;
+use super::viewer::Viewer;
 use rustchat_chat::ids::MessageId;
 use rustchat_client::LocalId;
 use std::collections::BTreeMap;
@@ -12,6 +13,7 @@ pub(crate) enum Overlay {
     },
     /// Rooms, members, conversations or queued messages.
     List(List),
+    Viewer(Viewer),
     /// The input holds the query. The results outlast the overlay, so they are in the model.
     Search,
     /// Words to complete the input with.
@@ -26,14 +28,14 @@ pub(crate) enum Layer {
     Confirmation,
     Choice,
     Search,
-    /// The help or a list, which hide everything else.
+    /// The help, a list or a file, which hide everything else.
     FullScreen,
 }
 
 impl Overlay {
     const fn layer(&self) -> Layer {
         match self {
-            Self::Help { .. } | Self::List(_) => Layer::FullScreen,
+            Self::Help { .. } | Self::List(_) | Self::Viewer(_) => Layer::FullScreen,
             Self::Search => Layer::Search,
             Self::Choice(_) => Layer::Choice,
             Self::Confirmation(_) => Layer::Confirmation,
@@ -71,6 +73,16 @@ impl Overlays {
     pub(crate) fn list(&self) -> Option<&List> {
         let Some(Overlay::List(list)) = self.front() else { return None };
         Some(list)
+    }
+
+    pub(crate) fn viewer(&self) -> Option<&Viewer> {
+        let Some(Overlay::Viewer(viewer)) = self.front() else { return None };
+        Some(viewer)
+    }
+
+    pub(crate) fn viewer_mut(&mut self) -> Option<&mut Viewer> {
+        let Some(Overlay::Viewer(viewer)) = self.front_mut() else { return None };
+        Some(viewer)
     }
 
     pub(crate) fn choice(&self) -> Option<&Choice> {

@@ -4,8 +4,9 @@
 //! a gap after it. A page therefore brings the later changes of its messages, and a message is
 //! loaded again if a gap has opened since.
 
-use super::conversation::{Chat, PageRequest, QuoteRequest};
+use super::conversation::Chat;
 use super::message::{Change, Content, Message};
+use super::parts::{PageRequest, QuoteRequest};
 use rustchat_chat::ids::{MessageId, Seq, UserId};
 use std::collections::BTreeSet;
 use std::ops::Range;

@@ -1,7 +1,8 @@
 //! Converts between the model and the state that is saved for the next start.
 
-use super::conversation::{Chat, ChatKey, UnresolvedName};
+use super::conversation::Chat;
 use super::memory::{HOME, Memory, SavedChat};
+use super::parts::{ChatKey, UnresolvedName};
 use super::{Model, Unsaved};
 use crate::chat::text::{bundle, long};
 use crate::editor::{Editor, is_command, unescaped};
@@ -201,9 +202,11 @@ impl Chat {
             answers: answers.map(|id| id.to_string()).unwrap_or_default(),
             sent: self.editor.history().to_vec(),
             muted_until_ms: self.muted_until_ms,
-            unread_again: Some(self.unread_again)
-                .filter(|_| self.mark_sync.is_local())
-                .unwrap_or_default(),
+            unread_again: if self.mark_sync.is_local() {
+                self.unread_again
+            } else {
+                Default::default()
+            },
         }
     }
 }

@@ -1,8 +1,9 @@
 //! Turns the runs that a server sends into the messages of a conversation.
 
 use super::Model;
-use super::conversation::{Chat, ChatKey};
+use super::conversation::Chat;
 use super::message::{Change, Content, Message};
+use super::parts::ChatKey;
 use super::room::Room;
 use rustchat_chat::ids::{Seq, UserId};
 use rustchat_chat::mentions::Mentions;

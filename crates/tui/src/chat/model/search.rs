@@ -78,7 +78,10 @@ impl Model {
             let Some(conversation) = chat.id else { continue };
             let place = chat.peer.map_or_else(|| chat.title.clone(), |peer| chat.name_of(peer));
             let found = chat.messages.range(..).rev().filter_map(|(seq, message)| {
-                let text = chat.text_of(message).filter(|_| !chat.is_deleted(message))?;
+                if chat.is_deleted(message) {
+                    return None;
+                }
+                let text = chat.text_of(message)?;
                 let text = pattern.matches(text.as_bytes(), &mut scratch).then_some(text)?;
                 let sender = message.sender;
                 let is_own = Some(sender) == self.me;

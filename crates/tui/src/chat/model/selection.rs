@@ -1,8 +1,9 @@
 //! Which messages can be selected, and in which order.
 
 use super::Model;
-use super::conversation::{Chat, Selection};
+use super::conversation::Chat;
 use super::message::{At, Message};
+use super::parts::Selection;
 use rustchat_chat::ids::Seq;
 use rustchat_client::LocalId;
 

@@ -1,9 +1,10 @@
-//! Finds the message or link that a command such as `/react` acts on.
+//! Finds the message, link or file that a command such as `/react` acts on.
 
 use super::Model;
 use super::commands::words;
 use super::conversation::Chat;
-use super::message::At;
+use super::files::NamedFile;
+use super::message::{At, Message};
 use crate::chat::text::links;
 use rustchat_chat::ids::Seq;
 
@@ -22,6 +23,22 @@ impl Chat {
     /// Whether the message was there when the command was begun, possibly as an unsent one.
     fn may_be_target(&self, seq: Seq) -> bool {
         self.targets_upto.is_none_or(|upto| seq <= upto) || self.written.contains_key(&seq)
+    }
+
+    /// The messages whose links and files a command counts; the newest first.
+    fn counted(&self) -> impl Iterator<Item = &Message> {
+        let messages = self.in_view(..).rev().filter(|(seq, _)| self.may_be_target(**seq));
+        messages.map(|(_, message)| message)
+    }
+
+    /// The links of a message; the last first.
+    fn links_of<'a>(&'a self, message: &'a Message) -> impl Iterator<Item = &'a str> {
+        let text = self.text_of(message).unwrap_or_default();
+        links::find(text).into_iter().rev().filter_map(|range| text.get(range))
+    }
+
+    fn selected_file(&self) -> Option<NamedFile> {
+        self.file_at(self.selected_before?)
     }
 
     /// The messages, or else the topics, that a command counts; the newest first.
@@ -65,16 +82,10 @@ pub(crate) fn find<'a>(
     Ok((at.ok_or("There is no such message here")?, text))
 }
 
-/// The `n`-th link of a conversation, counted from 1 and from the end.
-#[must_use]
-fn nth_last_link(chat: &Chat, n: usize) -> Option<&str> {
-    let messages = chat.in_view(..).rev().filter(|(seq, _)| chat.may_be_target(**seq));
-    let texts = messages.filter_map(|(_, message)| chat.text_of(message));
-    let mut links = texts.flat_map(|text| {
-        let found = links::find(text).into_iter().rev();
-        found.filter_map(move |range| text.get(range))
-    });
-    links.nth(n.checked_sub(1)?)
+/// What `/open` opens.
+pub(crate) enum Openable {
+    Link(String),
+    File(NamedFile),
 }
 
 /// The number after a command, which counts from the end; without one, 1.
@@ -89,6 +100,28 @@ pub(crate) fn number(rest: &str) -> Result<usize, String> {
 /// The link that a command's argument selects.
 pub(crate) fn link(model: &Model, rest: &str) -> Result<String, String> {
     let number = number(rest)?;
-    let link = model.current().and_then(|chat| nth_last_link(chat, number));
+    let links = |chat| Chat::counted(chat).flat_map(move |message| Chat::links_of(chat, message));
+    let link = model.current().and_then(|chat| links(chat).nth(number - 1));
     Ok(link.ok_or("There is no such link among the loaded messages")?.to_owned())
+}
+
+/// The file of the selected message, or else the last one.
+pub(crate) fn file(model: &Model) -> Result<NamedFile, String> {
+    let chat = model.current().ok_or("No conversation is open")?;
+    let last = || chat.counted().find_map(|message| chat.file_of(message));
+    Ok(chat.selected_file().or_else(last).ok_or("There is no file among the loaded messages")?)
+}
+
+/// What the argument of `/open` selects. Without one, a file counts if it is selected, or if no
+/// link follows it.
+pub(crate) fn openable(model: &Model, rest: &str) -> Result<Openable, String> {
+    let is_file_last = |chat: &Chat| {
+        let has_file = |message: &Message| chat.file_of(message).is_some();
+        let last = chat.counted().find(|it| has_file(it) || chat.links_of(it).next().is_some());
+        chat.selected_file().is_some() || last.is_some_and(has_file)
+    };
+    if rest == "file" || rest.is_empty() && model.current().is_some_and(is_file_last) {
+        return file(model).map(Openable::File);
+    }
+    link(model, rest).map(Openable::Link)
 }

@@ -1,7 +1,8 @@
 //! A message with all its replies. While a thread is open, the timeline shows nothing else.
 
-use super::conversation::{Chat, Scroll};
+use super::conversation::Chat;
 use super::message::Message;
+use super::parts::Scroll;
 use rustchat_chat::ids::{MessageId, Seq};
 use std::collections::BTreeSet;
 use std::ops::{Range, RangeBounds};

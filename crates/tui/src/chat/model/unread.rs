@@ -2,8 +2,9 @@
 
 use super::Model;
 use super::attention::UnreadAgain;
-use super::conversation::{Chat, ChatKey, UnreadLine};
+use super::conversation::Chat;
 use super::message::Message;
+use super::parts::{ChatKey, UnreadLine};
 use rustchat_chat::ids::{Seq, UserId};
 
 /// Unread messages shown when a conversation is opened. `/older` shows the others.

@@ -106,7 +106,9 @@ impl Printer {
         self.has_pasted = matches!(typed, Typed::Paste(_));
         let text = match typed {
             Typed::Paste(text) => return pasted(model, &text),
-            Typed::Line(text) if had_pasted && !text.is_empty() && !commands::is_known(&text) => {
+            Typed::Line(text)
+                if had_pasted && !text.is_empty() && commands::parse(&text).is_none() =>
+            {
                 return pasted(model, &text);
             }
             Typed::Line(text) => text,

@@ -301,7 +301,8 @@ fn a_text_that_is_too_long_is_sent_as_several_messages() {
     let line = "é".repeat(499);
     let text = vec![line.as_str(); 30].join("\n");
     b.msg(Msg::Paste(text.clone()));
-    assert_eq!(b.flash(), "Too long: 29.3 KB, the limit is 16 KB. It can be sent as 2 messages");
+    let offer = "It can be sent as 2 messages, or ctrl+v attaches it as a file";
+    assert_eq!(b.flash(), format!("Too long: 29.3 KB, the limit is 16 KB. {offer}"));
     b.keys("tab");
     assert_eq!(b.sent(), Vec::<String>::new(), "nothing was offered yet");
     assert!(b.screen().contains("│ 29.3 KB / 16 KB"), "{}", b.screen());
@@ -321,9 +322,9 @@ fn a_text_that_is_too_long_is_sent_as_several_messages() {
 }
 
 #[test]
-fn an_oversized_paste_is_refused() {
+fn an_oversized_paste_is_refused_without_a_conversation() {
     let mut b = Bench::new(80, 24, 0);
-    b.keys("ctrl+n draft");
+    b.keys("draft");
     b.msg(Msg::Paste("x".repeat(1_000_000)));
     assert_eq!(b.flash(), "Not pasted: the message would have 976.6 KB, the limit is 128 KB");
     assert_eq!(b.text(), "draft");

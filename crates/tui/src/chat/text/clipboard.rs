@@ -1,5 +1,6 @@
 //! The clipboard of the terminal, which also works over SSH.
 
+use crate::terminal::through_tmux;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 
@@ -17,7 +18,7 @@ pub(crate) fn clean(text: &str) -> String {
 #[must_use]
 pub(crate) fn command(text: &str, in_tmux: bool) -> String {
     let copy = format!("\x1b]52;c;{}\x07", STANDARD.encode(text));
-    let wrapped = format!("\x1bPtmux;\x1b{copy}\x1b\\");
+    let wrapped = through_tmux(&copy);
     if in_tmux { copy + &wrapped } else { copy }
 }
 

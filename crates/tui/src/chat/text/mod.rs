@@ -7,5 +7,6 @@ pub(super) mod lines;
 pub(super) mod long;
 pub(super) mod markdown;
 pub(super) mod notes;
+pub(super) mod paths;
 
 pub(super) use rustchat_chat::text::links;

@@ -2,17 +2,21 @@
 //! unread line) and the notices after it. Consecutive notes are one block. The tail is the block
 //! after the last message. Changes of messages have no block.
 
+use super::files;
 use super::hints::reactions;
 use super::row::{Author, Label, Row, Sign, TextRow};
 use super::timeline::{Frame, TAIL};
 use crate::cells;
+use crate::chat::model::files::Progress;
 use crate::chat::model::{At, Chat, Message, MessageState, Notice, Pending, Reach};
 use crate::chat::text::lines::{self, Format, LineKind, MarkedLine};
 use crate::chat::text::{emoji, notes};
+use crate::keymap::Action;
 use crate::theme::Role;
+use rustchat_chat::files::FileLine;
 use rustchat_chat::ids::{MessageId, Seq};
 use rustchat_chat::markup;
-use rustchat_client::LocalId;
+use rustchat_client::{LocalId, WaitingFile};
 use std::ops::Range;
 
 /// Messages of the same minute show the time once.
@@ -69,7 +73,8 @@ impl Frame<'_> {
         let before = chat.in_view(..seq).next_back();
         let mut rows = self.lead(chat, seq, message, before);
         let lead = rows.len();
-        let above = before.filter(|_| lead == 0).and_then(|above| self.above(chat, above, seq));
+        let above =
+            if lead == 0 { before.and_then(|above| self.above(chat, above, seq)) } else { None };
         let next = self.next(chat, seq);
         // A selected topic is shown like a message of the user who set it.
         if message.is_note() && !is_selected(chat, seq) {
@@ -158,16 +163,22 @@ impl Frame<'_> {
         };
         let author = Author { user: None, name: self.name.to_owned() };
         let failure = |why| vec![Label::new(format!("▸ not sent: {why}"), Role::Error)];
+        let bar = |file: &WaitingFile| {
+            let progress = Progress { done: file.stored, size: file.info.size };
+            vec![Label::new(files::bar(progress), Role::Queued)]
+        };
+        let label =
+            pending.refused.as_ref().map(failure).or_else(|| self.uploads.get(&id).map(bar));
         MessageView {
             at: At::Unsent(id),
             origin: Origin { author: Some(author), at_ms: pending.at_ms },
             above,
             // A change needs no quote, because its text describes it.
-            about: pending.about.filter(|_| !pending.is_change),
+            about: if pending.is_change { None } else { pending.about },
             text: &pending.text,
             sign: Some(Sign::State(state)),
             is_faint: pending.refused.is_some(),
-            labels: pending.refused.iter().map(failure).collect(),
+            labels: Vec::from_iter(label),
             receipt: None,
         }
     }
@@ -300,7 +311,8 @@ impl Frame<'_> {
         let end = if chat.is_joined() { chat.last_seq.next() } else { Seq::ZERO };
         let mut rows = self.gaps(chat, last.map(|(seq, _)| *seq), end);
         let lead = rows.len();
-        let mut above = last.filter(|_| lead == 0).and_then(|last| self.above(chat, last, TAIL));
+        let mut above =
+            if lead == 0 { last.and_then(|last| self.above(chat, last, TAIL)) } else { None };
         let mut above_ms = last.map(|(_, message)| message.at_ms);
         for (id, pending) in &chat.pending {
             // A waiting message may be days old.
@@ -339,8 +351,8 @@ impl Frame<'_> {
                 // Where the time stands beside the name, a long run still needs one now and then.
                 && (columns.name.is_some() || above.at_ms / QUARTER_MS == at_ms / QUARTER_MS)
         });
-        let sign = view.sign.filter(|_| self.bare);
-        let mut author = author.filter(|_| !continues || sign.is_some());
+        let sign = if self.bare { view.sign } else { None };
+        let mut author = if continues && sign.is_none() { None } else { author };
         let mut time = self.new_time(view.above.as_ref(), at_ms);
         let fits =
             |author: &Author| columns.name.is_some_and(|it| cells::width(&author.name) <= it);
@@ -386,7 +398,7 @@ impl Frame<'_> {
         texts.flat_map(|text| self.notice(&text)).collect()
     }
 
-    /// The quote of an answer, and the lines of the text as far as they are unfolded.
+    /// The quote of an answer, the text, and the line of its file.
     fn text_rows(&self, chat: &Chat, view: &MessageView<'_>, blank: &TextRow) -> Vec<TextRow> {
         let width = self.columns(chat).width;
         let mut rows = Vec::new();
@@ -394,10 +406,33 @@ impl Frame<'_> {
             let quoted = format!("> {}", chat.quoted(self.me, self.name, about));
             rows.push(TextRow { line: MarkedLine::quote(&quoted, width), ..blank.clone() });
         }
-        let action = markup::action(view.text).filter(|_| self.reading.markdown);
+        let Some(file) = FileLine::of(view.text) else {
+            rows.extend(self.lines(chat, view, view.text, blank));
+            return rows;
+        };
+        if !file.caption.is_empty() {
+            rows.extend(self.lines(chat, view, file.caption, blank));
+        }
+        let is_sent = matches!(view.at, At::Committed(_));
+        let select = if is_sent { self.keymap.first_key(Action::Select) } else { None };
+        rows.push(TextRow { labels: files::line(&file, select, width), ..blank.clone() });
+        rows
+    }
+
+    /// The lines of a message's text, as far as they are unfolded.
+    fn lines(
+        &self,
+        chat: &Chat,
+        view: &MessageView<'_>,
+        text: &str,
+        blank: &TextRow,
+    ) -> Vec<TextRow> {
+        let width = self.columns(chat).width;
+        let mut rows = Vec::new();
+        let action = if self.reading.markdown { markup::action(text) } else { None };
         let action = action.zip(view.origin.author.as_ref());
         let action = action.map(|(action, author)| format!("* {} {action}", author.name));
-        let text = action.as_deref().unwrap_or(view.text);
+        let text = action.as_deref().unwrap_or(text);
         let format = Format { width, link_width: self.width, reading: self.reading };
         let lines = self.cache.lines(text, format, self.name);
         let is_whole = !self.reading.folds || chat.unfolded.contains(&view.at);

@@ -1,6 +1,8 @@
 //! The rows below the messages: hints and errors, the status line, and the input.
 
-use super::hints::{command_summary, intent_summary, selection_summary, thread_summary};
+use super::hints::{
+    attachment_summary, command_summary, intent_summary, selection_summary, thread_summary,
+};
 use super::layout::{PROMPT, input_width, long_hint};
 use super::timeline::Window;
 use super::{Painter, status};
@@ -59,6 +61,7 @@ impl Painter<'_> {
         let text = text
             .or_else(|| selection_summary(model))
             .or_else(|| command_summary(model, &model.editor().as_typed()))
+            .or_else(|| attachment_summary(model))
             .or_else(|| intent_summary(model))
             .or_else(|| thread_summary(model));
         let Some(text) = text else { return rule.x };

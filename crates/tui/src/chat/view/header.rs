@@ -96,7 +96,7 @@ impl Painter<'_> {
         let end = paint::put_right(buf, right, area.y, &text, dim);
         let is_nameless =
             matches!(window.rows.first(), Some(Row::Text(row)) if row.author.is_none());
-        if let Some(author) = origin.author.filter(|_| is_nameless) {
+        if is_nameless && let Some(author) = origin.author {
             let free = Rect { width: end.saturating_sub(area.x + 1), ..area };
             let blank = Rect { width: coordinate(cells::width(&author.name) + 2), ..area };
             paint::fill(buf, blank.intersection(free), dim);

@@ -56,6 +56,7 @@ pub(super) fn lines(model: &Model) -> Vec<Line> {
         ("Main keys", main.map(binding).collect()),
         (SELECTION, selection),
         ("Commands", commands()),
+        ("A file that is shown", own(VIEWING)),
         ("More keys", others.map(binding).collect()),
         ("Your last message", own(SIGNS)),
         ("Other marks", own(MARKS)),
@@ -107,6 +108,14 @@ const SELECTING: &[(&str, &str)] = &[
     ("left  right", "scroll code sideways"),
     ("enter", "show a long message and its reactions in full, or fold them"),
     ("esc", "back to writing"),
+];
+const VIEWING: &[(&str, &str)] = &[
+    ("up  down  pgup  pgdn", "scroll (also k, j, b and space)"),
+    ("home  end", "start and end (also g and G)"),
+    ("left  right  w", "scroll sideways; wrap long lines, or not"),
+    ("/  n  N", "search; next and previous match"),
+    ("s  o", "save it; open it on the desktop"),
+    ("esc  q", "close"),
 ];
 const SIGNS: &[(&str, &str)] = &[
     (".", "waits on this machine"),

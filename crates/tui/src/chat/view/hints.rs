@@ -1,11 +1,12 @@
 //! Describes messages and what a key or command would do to them, for the line below the timeline.
 
+use super::files::short_name;
 use super::layout::RULE_MARGIN;
 use crate::cells;
-use crate::chat::model::commands::words;
-use crate::chat::model::targets::{self, Usual};
+use crate::chat::model::commands::{self, Verb};
+use crate::chat::model::files::NamedFile;
+use crate::chat::model::targets::{self, Openable, Usual};
 use crate::chat::model::{At, Chat, IntentKind, MessageState, Model};
-use crate::editor::is_command;
 use rustchat_chat::ids::UserId;
 
 /// Maximum width of the quoted message in the line above the input, in cells.
@@ -35,6 +36,14 @@ pub(crate) fn intent_summary(model: &Model) -> Option<String> {
     Some(format!("{what} {quoted}{back} cancels"))
 }
 
+/// Says what Enter does with the attachment.
+#[must_use]
+pub(super) fn attachment_summary(model: &Model) -> Option<String> {
+    let label = &model.current()?.attached()?.label;
+    let rest = " with your text · Esc cancels";
+    Some(format!("Enter sends {}{rest}", fitted(model, label, &format!("Enter sends {rest}"))))
+}
+
 /// The selected message in words, for the line below the messages.
 #[must_use]
 pub(super) fn selection_summary(model: &Model) -> Option<String> {
@@ -52,7 +61,12 @@ pub(super) fn selection_summary(model: &Model) -> Option<String> {
     };
     let time = model.settings.clock.text(&model.local(at_ms));
     let state = message_state(model, chat, at);
-    let keys = if selection.is_found { "" } else { " · y copies · t thread · ? all keys" };
+    let keys = match at {
+        _ if selection.is_found => "",
+        At::Unsent(_) if model.has_file(at) => " · x discards · s saves · ? all keys",
+        At::Committed(_) if model.has_file(at) => " · v shows · s saves · o opens · ? all keys",
+        _ => " · y copies · t thread · ? all keys",
+    };
     Some(format!("{who} {}: {state}{keys}", time.trim_start()))
 }
 
@@ -115,21 +129,27 @@ pub(crate) fn message_state(model: &Model, chat: &Chat, at: At) -> String {
 /// target.
 #[must_use]
 pub(crate) fn command_summary(model: &Model, typed: &str) -> Option<String> {
-    if !is_command(typed) {
-        return None;
-    }
-    let (name, rest) = words(typed.strip_prefix('/')?);
-    let (verb, usual) = match name.to_ascii_lowercase().as_str() {
-        "reply" => ("Answers", Usual::OfOthers),
-        "react" => ("Reacts to", Usual::OfOthers),
-        "edit" => ("Edits", Usual::Own),
-        "delete" => ("Deletes", Usual::OwnCommitted),
-        "copy" => ("Copies", Usual::Last),
-        "inspect" => ("Inspects", Usual::Last),
-        "pin" => ("Pins", Usual::Last),
-        "thread" => ("Shows the thread of", Usual::Last),
-        "url" => return Some(format!("Copies {}", targets::link(model, rest).ok()?)),
-        "open" => return Some(format!("Opens {}", targets::link(model, rest).ok()?)),
+    let (command, rest) = commands::parse(typed)?;
+    let with_file =
+        |verb, file: NamedFile| Some(format!("{verb} {}", short_name(&file.name, QUOTE)));
+    let (verb, usual) = match command.verb {
+        Verb::Reply => ("Answers", Usual::OfOthers),
+        Verb::React => ("Reacts to", Usual::OfOthers),
+        Verb::Edit => ("Edits", Usual::Own),
+        Verb::Delete => ("Deletes", Usual::OwnCommitted),
+        Verb::Copy => ("Copies", Usual::Last),
+        Verb::Inspect => ("Inspects", Usual::Last),
+        Verb::Pin => ("Pins", Usual::Last),
+        Verb::Thread => ("Shows the thread of", Usual::Last),
+        Verb::Url => return Some(format!("Copies {}", targets::link(model, rest).ok()?)),
+        Verb::Save => return with_file("Saves", targets::file(model).ok()?),
+        Verb::View => return with_file("Shows", targets::file(model).ok()?),
+        Verb::Open => {
+            return match targets::openable(model, rest).ok()? {
+                Openable::Link(link) => Some(format!("Opens {link}")),
+                Openable::File(file) => with_file("Opens", file),
+            };
+        }
         _ => return None,
     };
     let chat = model.current()?;

@@ -50,6 +50,17 @@ pub(crate) fn input_width(model: &Model) -> usize {
     usize::from(model.size.0.saturating_sub(PROMPT + 1))
 }
 
+/// Where a file is shown: all but the first and the last row. Empty if the terminal is too small.
+#[must_use]
+pub(crate) fn viewer_area(model: &Model) -> Rect {
+    let (w, h) = model.size;
+    if is_too_small(model) { Rect::ZERO } else { Rect::new(0, 1, w, h - 2) }
+}
+
+const fn is_too_small(model: &Model) -> bool {
+    model.size.0 < SMALLEST.0 || model.size.1 < SMALLEST.1
+}
+
 /// The rows of the current hint or error; none if it fits into the line below the messages.
 pub(super) fn long_hint(model: &Model) -> Vec<String> {
     let width = usize::from(model.size.0);
@@ -63,7 +74,7 @@ impl Layout {
     #[must_use]
     pub(crate) fn of(model: &Model) -> Option<Self> {
         let (w, h) = model.size;
-        if w < SMALLEST.0 || h < SMALLEST.1 {
+        if is_too_small(model) {
             return None;
         }
         let hint = cells::coordinate(long_hint(model).len().min(HINT)).min(h - 6);

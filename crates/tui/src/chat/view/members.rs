@@ -73,8 +73,9 @@ impl Painter<'_> {
                 Row::Member(member) => {
                     let name = names.shorten(&member.name, usize::from(area.width) - 2);
                     let x = paint::put(buf, area, at, &name, self.name_style(Some(member.user)));
-                    let mark = presence::mark(self.model, member.user)
-                        .filter(|_| is_small || self.model.people.contains_key(&member.user));
+                    let is_known = is_small || self.model.people.contains_key(&member.user);
+                    let mark =
+                        if is_known { presence::mark(self.model, member.user) } else { None };
                     let (mark, role) = mark.unwrap_or(("", Role::Text));
                     paint::put(buf, area, (x + 1, y), mark, self.style(role))
                 }

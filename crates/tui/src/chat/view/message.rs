@@ -52,7 +52,9 @@ impl Painter<'_> {
                 paint::put(buf, area, at(1), text, self.style(Role::System));
             }
             Row::Note { time, text } => {
-                if let Some(time) = time.as_ref().filter(|_| columns.text > 0) {
+                if columns.text > 0
+                    && let Some(time) = time
+                {
                     paint::put(buf, area, at(1), time, dim);
                     // No message has this sign, so none can look like a note.
                     paint::put(buf, area, at(columns.text - 2), "*", dim);

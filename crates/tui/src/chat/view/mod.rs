@@ -2,6 +2,7 @@
 //! makes it printable.
 
 mod blocks;
+mod files;
 mod footer;
 mod header;
 pub(super) mod help;
@@ -17,6 +18,7 @@ pub(super) mod search;
 pub(super) mod sidebar;
 pub(super) mod status;
 pub(super) mod timeline;
+mod viewer;
 mod welcome;
 
 use super::model::Model;
@@ -56,6 +58,7 @@ pub(super) fn draw(model: &Model, theme: &Theme, frame: &mut Frame<'_>) {
     match model.overlays.front() {
         Some(Overlay::Help { first_line }) => painter.help(buf, area, usize::from(*first_line)),
         Some(Overlay::List(list)) => painter.list(buf, area, list),
+        Some(Overlay::Viewer(viewer)) => painter.viewer(buf, area, viewer),
         _ => {}
     }
     if theme.ascii {

@@ -20,7 +20,7 @@ pub(super) fn text_width(columns: u16) -> u16 {
 
 impl Painter<'_> {
     /// Clears the screen except for a title and a footer, and returns the area between them.
-    fn overlay(&self, buf: &mut Buffer, area: Rect, title: &str, foot: &str) -> Rect {
+    pub(super) fn overlay(&self, buf: &mut Buffer, area: Rect, title: &str, foot: &str) -> Rect {
         paint::fill(buf, area, self.style(Role::Text));
         let line = self.style(Role::Rule);
         paint::rule(buf, area, area.y, title, line, self.style(Role::Title));

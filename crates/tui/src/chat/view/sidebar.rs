@@ -50,8 +50,8 @@ impl Sidebar {
         let mut top = model.sidebar.top;
         let is_open =
             |row: &Row| matches!(row, Row::Chat(at) if Some(model.chats[*at].key) == model.open);
-        if let Some(open) =
-            rows.iter().position(is_open).filter(|_| model.sidebar.scrolled_in != model.open)
+        if model.sidebar.scrolled_in != model.open
+            && let Some(open) = rows.iter().position(is_open)
         {
             // The first and the last row may say how much is hidden.
             top = top.min(open.saturating_sub(2)).max((open + 2).saturating_sub(height)).min(open);

@@ -1,6 +1,6 @@
 //! The status line: whether messages get through. It is quiet while they do.
 
-use super::presence;
+use super::{files, presence};
 use crate::cells;
 use crate::chat::model::network::{Outage, quorum};
 use crate::chat::model::{Model, UnsentCounts};
@@ -114,6 +114,7 @@ fn items(model: &Model) -> Vec<(String, Role)> {
         let role = if long::fits(model.editor().text()) { Role::Warning } else { Role::Error };
         out.push((long::counter(length), role));
     }
+    out.extend(files::downloads(model).map(|text| (text, Role::Queued)));
     let UnsentCounts { waiting, failed } = model.unsent();
     if failed > 0 {
         out.push((format!("{failed} failed"), Role::Error));

@@ -6,11 +6,12 @@ use crate::cells;
 use crate::chat::model::{At, Chat, Model, Scroll};
 use crate::chat::settings::{Clock, Reading};
 use crate::chat::text::lines::{LineCache, LineKind, MarkedLine};
+use crate::keymap::Keymap;
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, Zoned};
 use ratatui::layout::{Position, Rect};
 use rustchat_chat::ids::{Seq, UserId};
-use rustchat_client::Person;
+use rustchat_client::{LocalId, Person, WaitingFile};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -49,6 +50,8 @@ pub(crate) struct Frame<'a> {
     pub me: Option<UserId>,
     pub name: &'a str,
     pub people: &'a BTreeMap<UserId, Person>,
+    pub uploads: &'a BTreeMap<LocalId, WaitingFile>,
+    pub keymap: &'a Keymap,
     pub zone: &'a TimeZone,
     pub clock: &'a Clock,
     /// Cells in a row.
@@ -114,6 +117,8 @@ impl<'a> Frame<'a> {
             me: model.me,
             name: &model.name,
             people: &model.people,
+            uploads: &model.uploads,
+            keymap: &model.settings.keymap,
             zone: &model.zone,
             clock: &model.settings.clock,
             width: usize::from(area.width),
@@ -302,7 +307,7 @@ impl<'a> Frame<'a> {
         let mut rows = window.rows.iter().take_while(|row| !matches!(row, Row::Date(_)));
         rows.find(|row| matches!(row, Row::Name { .. } | Row::Text(_) | Row::Note { .. }))?;
         let (_, message) = chat.in_view(..=window.top.seq).next_back()?;
-        Some(self.origin(chat, message)).filter(|_| window.top.seq != TAIL)
+        (window.top.seq != TAIL).then(|| self.origin(chat, message))
     }
 
     /// How far the code in view can be scrolled sideways, in cells.

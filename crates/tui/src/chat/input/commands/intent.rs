@@ -9,7 +9,6 @@ use crate::chat::model::{At, Model};
 use crate::chat::view::hints;
 use rustchat_chat::ids::MessageId;
 use rustchat_chat::markup::ACTION;
-use rustchat_client::LocalId;
 
 /// Runs `/reply [N] [TEXT]`.
 pub(super) fn reply(
@@ -57,14 +56,9 @@ pub(super) fn edit(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> 
         return Err("/edit [N] takes no text: it puts the message into the input".to_owned());
     }
     match at {
-        At::Unsent(id) => withdraw(model, id, effects),
-        At::Committed(_) => intent::edit(model, at)?,
+        At::Unsent(id) => intent::edit_unsent(model, id, effects),
+        At::Committed(_) => intent::edit(model, at),
     }
-    Ok(())
-}
-
-fn withdraw(model: &Model, id: LocalId, effects: &mut Vec<Effect>) {
-    effects.push(Effect::Withdraw { ids: vec![id], edit: model.open });
 }
 
 /// Runs `/delete [topic] [N]`.

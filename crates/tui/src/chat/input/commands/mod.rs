@@ -9,13 +9,14 @@ pub(super) mod preferences;
 mod rooms;
 mod text;
 
+use super::intent::edit_unsent;
 use super::navigation::{self, open};
 use super::rooms::join;
-use super::{presence, queue, search, sending, switcher};
+use super::{downloads, presence, queue, search, sending, switcher, uploads, viewer};
 use crate::chat::effect::Effect;
 use crate::chat::model::commands::{Verb, find, names, words};
 use crate::chat::model::network::Outage;
-use crate::chat::model::notices::notice;
+use crate::chat::model::notices::answer;
 use crate::chat::model::overlay::{Layer, Overlay};
 use crate::chat::model::{Chat, Model, Scroll, UnsentCounts};
 use crate::chat::view::status;
@@ -81,6 +82,9 @@ fn handler(verb: Verb) -> Run {
         Verb::Role => rooms::role,
         Verb::Search => search::run,
         Verb::Export => search::export,
+        Verb::Upload => uploads::command,
+        Verb::View => viewer::command,
+        Verb::Save => downloads::command,
         Verb::Queue => queue::queue,
         Verb::Reply => intent::reply,
         Verb::Edit => edit,
@@ -211,7 +215,11 @@ fn discard(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> Result<(
         "" => waiting.pop().into_iter().collect(),
         _ => return Err("/discard [all]: the only argument is \"all\"".to_owned()),
     };
-    withdraw(model, ids, false, effects);
+    if ids.is_empty() {
+        model.show_info("No unsent messages here");
+    } else {
+        effects.push(Effect::Withdraw { ids, edit: None });
+    }
     Ok(())
 }
 
@@ -219,18 +227,8 @@ fn discard(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> Result<(
 fn edit(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> Result<(), String> {
     let last = pending(model, false).pop().or_else(|| pending(model, true).pop());
     match last {
-        Some(id) if rest.is_empty() => withdraw(model, vec![id], true, effects),
-        _ => intent::edit(model, rest, effects)?,
-    }
-    Ok(())
-}
-
-fn withdraw(model: &mut Model, ids: Vec<LocalId>, edit: bool, effects: &mut Vec<Effect>) {
-    if ids.is_empty() {
-        model.show_info("No unsent messages here");
-    } else {
-        let edit = if edit { model.open } else { None };
-        effects.push(Effect::Withdraw { ids, edit });
+        Some(id) if rest.is_empty() => edit_unsent(model, id, effects),
+        _ => intent::edit(model, rest, effects),
     }
 }
 
@@ -244,19 +242,6 @@ fn pending(model: &Model, failed: bool) -> Vec<LocalId> {
 fn show_status(model: &mut Model, _: &str, _: &mut Vec<Effect>) -> Result<(), String> {
     answer(model, sentence(model));
     Ok(())
-}
-
-/// Shows the answer to a command at the end of the open conversation.
-fn answer(model: &mut Model, text: String) {
-    let now_ms = model.now_ms;
-    match model.current_mut() {
-        Some(chat) => {
-            notice(chat, now_ms, &text, false);
-            // Scroll down to the answer.
-            chat.scroll = Scroll::Bottom;
-        }
-        None => model.show_info(text),
-    }
 }
 
 /// Describes the connection in one sentence.

@@ -1,9 +1,9 @@
 //! Slash commands for the directory: who somebody is, and what it says about the user.
 
-use super::answer;
 use super::rooms::user_name;
 use crate::chat::effect::Effect;
 use crate::chat::input::{attributes, switcher};
+use crate::chat::model::notices::answer;
 use crate::chat::model::people::AWAY;
 use crate::chat::model::{Chat, Model};
 use crate::chat::view::presence;

@@ -1,8 +1,8 @@
 //! Slash commands for reading and copying messages.
 
-use crate::chat::effect::Effect;
-use crate::chat::input::{inspect, jump, message_keys, navigation, selection, sending};
-use crate::chat::model::targets::{self, Usual};
+use crate::chat::effect::{Destination, Effect};
+use crate::chat::input::{downloads, inspect, jump, message_keys, navigation, selection, sending};
+use crate::chat::model::targets::{self, Openable, Usual};
 use crate::chat::model::{At, Chat, Model, bundles};
 use rustchat_chat::ids::Seq;
 
@@ -27,8 +27,10 @@ pub(super) fn url(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> R
 }
 
 pub(super) fn open(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> Result<(), String> {
-    let link = targets::link(model, rest)?;
-    message_keys::open(model, link, effects);
+    match targets::openable(model, rest)? {
+        Openable::Link(link) => message_keys::open(model, link, effects),
+        Openable::File(file) => downloads::save(model, file, Destination::Desktop, effects)?,
+    }
     Ok(())
 }
 

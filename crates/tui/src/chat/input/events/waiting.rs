@@ -37,6 +37,8 @@ pub(crate) fn on_waiting(model: &mut Model, all: Vec<WaitingMessage>, effects: &
             WaitingState::Failed(refusal) => Some(refusal),
             _ => None,
         };
+        let failure = model.uploads.get(&message.id).and_then(|file| file.failure.as_ref());
+        let why = refusal.map(|it| failure.map_or_else(|| it.to_string(), ToString::to_string));
         let Some(chat) = model.chat_mut(key) else { continue };
         let at_ms = if message.written_ms == 0 { now_ms } else { message.written_ms };
         let pending = Pending {
@@ -49,7 +51,7 @@ pub(crate) fn on_waiting(model: &mut Model, all: Vec<WaitingMessage>, effects: &
                 WaitingState::Sent { .. } | WaitingState::Accepted { .. }
             ),
             accepted: matches!(message.state, WaitingState::Accepted { .. }),
-            refused: refusal.map(|refusal| refusal.to_string()),
+            refused: why.clone(),
             gone_ms: None,
         };
         if !pending.is_change {
@@ -61,15 +63,15 @@ pub(crate) fn on_waiting(model: &mut Model, all: Vec<WaitingMessage>, effects: &
             continue;
         }
         let unresolved = chat.unresolved.as_ref().map(|unresolved| unresolved.name.clone());
-        match (refusal, unresolved) {
-            (Some(Refusal::NoSuchUser), Some(name)) => {
+        match (refusal.zip(why), unresolved) {
+            (Some((Refusal::NoSuchUser, _)), Some(name)) => {
                 lookups::missing(model, key, &format!("No user {name}"), effects);
             }
-            (Some(Refusal::NoSuchConversation), Some(name)) => {
+            (Some((Refusal::NoSuchConversation, _)), Some(name)) => {
                 lookups::missing(model, key, &no_room(&name), effects);
             }
-            (Some(refusal), _) => {
-                model.show_error(format!("A message was not sent: {refusal}; /retry or /discard"));
+            (Some((_, why)), _) => {
+                model.show_error(format!("A message was not sent: {why}; /retry or /discard"));
             }
             (None, _) => {}
         }
@@ -78,7 +80,7 @@ pub(crate) fn on_waiting(model: &mut Model, all: Vec<WaitingMessage>, effects: &
 
 /// The text of an unsent message, or what it changes. A reaction is removed by a deletion.
 fn waiting_text(chat: &Chat, body: &Body) -> Box<str> {
-    let deleted = body.refers_to.filter(|_| body.kind == KIND_DELETION);
+    let deleted = if body.kind == KIND_DELETION { body.refers_to } else { None };
     let deleted = deleted.and_then(|id| chat.messages.range(..).rev().find(|(_, it)| it.id == id));
     match deleted.map(|(_, message)| &message.content) {
         Some(Content::Change(Change::Reaction(text))) => format!("removed {text}").into(),

@@ -1,0 +1,172 @@
+//! Fetches files: to save them, to open them on the desktop, or to show them.
+
+use super::{disk, images, programs};
+use crate::chat::effect::Destination;
+use crate::chat::model::files::Progress;
+use crate::chat::model::pager::Pager;
+use crate::chat::model::viewer::{Canvas, Viewed};
+use crate::chat::msg::{FileMsg, Msg};
+use crate::terminal::contained;
+use image::RgbImage;
+use rustchat_chat::ids::MessageId;
+use rustchat_chat::units::size_in_words;
+use rustchat_client::{Client, LocalId};
+use std::borrow::Cow;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use tokio::io::AsyncReadExt;
+use tokio::sync::mpsc;
+
+/// Bytes of a file that the viewer holds.
+const VIEWED_BYTES: u64 = 32 << 20;
+/// Bytes at the beginning of a file by which its type is judged.
+const HEAD: usize = 8 * 1024;
+/// Said if a decoder fails in a way that it does not report.
+const UNREADABLE: &str = "This file cannot be read";
+
+/// Saves a file and reports its progress, and then opens it if that is wanted.
+pub(super) async fn save(
+    client: Client,
+    message: MessageId,
+    to: Destination,
+    answers: mpsc::Sender<Msg>,
+) {
+    let saving = async {
+        let path = prepare(&to).await?;
+        let download = client.download(message).await.map_err(|why| why.to_string())?;
+        let size = download.info().size;
+        let report = |done| {
+            let progress = Progress { done, size };
+            drop(answers.try_send(Msg::File(FileMsg::Saving { message, progress })));
+        };
+        download.save_with_progress(&path, report).await.map_err(|why| why.to_string())
+    };
+    let saved = saving.await;
+    let result = saved.as_deref().map(saved_to).map_err(String::clone);
+    drop(answers.send(Msg::File(FileMsg::Saved { message, result })).await);
+    if let (Ok(path), Destination::Desktop) = (saved, to)
+        && let Err(why) = open(&path).await
+    {
+        drop(answers.send(Msg::EffectDone(Err(format!("{}. {why}", saved_to(&path))))).await);
+    }
+}
+
+/// Saves this machine's copy of a file that is not sent.
+pub(super) async fn save_unsent(client: Client, id: LocalId, to: Destination) -> Msg {
+    let saving = async {
+        let path = prepare(&to).await?;
+        client.save_waiting_file(id, &path).await.map_err(|why| why.to_string())
+    };
+    Msg::EffectDone(saving.await.map(|path| saved_to(&path)))
+}
+
+fn saved_to(path: &Path) -> String {
+    format!("Saved to {}", path.display())
+}
+
+/// The absolute path of a new file, or of a directory that exists.
+async fn prepare(to: &Destination) -> Result<PathBuf, String> {
+    let (path, is_directory) = match to {
+        Destination::Path(path) => (disk::expand(path), path.ends_with('/')),
+        Destination::Downloads | Destination::Desktop => (disk::downloads(programs::env), true),
+    };
+    let failed = |why| format!("cannot create {}: {why}", path.display());
+    if is_directory {
+        tokio::fs::create_dir_all(&path).await.map_err(failed)?;
+    }
+    std::path::absolute(&path).map_err(failed)
+}
+
+async fn open(path: &Path) -> Result<(), String> {
+    let mut head = Vec::new();
+    let read =
+        async { tokio::fs::File::open(path).await?.take(HEAD as u64).read_to_end(&mut head).await };
+    read.await.map_err(|why| format!("Not opened: {why}"))?;
+    if !disk::is_only_shown(path, &head) {
+        return Err("Not opened: a file of this type could run as a program".to_owned());
+    }
+    programs::open_file(path).await
+}
+
+/// Loads a file for the viewer, and reports its progress.
+pub(super) async fn view(client: Client, message: MessageId, answers: mpsc::Sender<Msg>) {
+    let msg = |content| Msg::File(FileMsg::Content { message, content });
+    let report = |progress| drop(answers.try_send(msg(Viewed::Loading(progress))));
+    let content = load(&client, message, report).await.unwrap_or_else(Viewed::Nothing);
+    drop(answers.send(msg(content)).await);
+}
+
+/// Fetches no more than can be shown.
+async fn load(
+    client: &Client,
+    message: MessageId,
+    report: impl Fn(Progress),
+) -> Result<Viewed, String> {
+    let failed = |why| format!("Not loaded: {why}");
+    let mut download = client.download(message).await.map_err(failed)?;
+    let is_cut = download.info().size > VIEWED_BYTES;
+    let size = download.info().size.min(VIEWED_BYTES);
+    let mut bytes = Vec::new();
+    while (bytes.len() as u64) < size
+        && let Some(part) = download.next().await.map_err(failed)?
+    {
+        bytes.extend_from_slice(&part);
+        match images::format(&bytes) {
+            Some(_) if is_cut => {
+                return Err(format!("Images are shown up to {}", size_in_words(VIEWED_BYTES)));
+            }
+            None if !is_text(&bytes) => {
+                return Err("This is neither a text nor a PNG, JPEG, GIF or WebP image".to_owned());
+            }
+            _ => report(Progress { done: bytes.len() as u64, size }),
+        }
+    }
+    let decode = move || match images::format(&bytes) {
+        Some(format) => images::decode(&bytes, format).map(Viewed::Image),
+        None => Ok(Viewed::Text(Pager::new(&text(&bytes), is_cut))),
+    };
+    contained(decode).await.ok_or(UNREADABLE)?.map_err(|why| why.to_string())
+}
+
+/// The byte order mark of UTF-16, as Windows writes it.
+const UTF_16: &[u8] = b"\xff\xfe";
+
+fn is_text(bytes: &[u8]) -> bool {
+    bytes.starts_with(UTF_16) || !bytes[..bytes.len().min(HEAD)].contains(&0)
+}
+
+fn text(bytes: &[u8]) -> Cow<'_, str> {
+    let Some(units) = bytes.strip_prefix(UTF_16) else {
+        return String::from_utf8_lossy(bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(bytes));
+    };
+    let units = units.as_chunks().0.iter().copied().map(u16::from_le_bytes);
+    char::decode_utf16(units).map(|c| c.unwrap_or(char::REPLACEMENT_CHARACTER)).collect()
+}
+
+pub(super) async fn draw(message: MessageId, pixels: Arc<RgbImage>, canvas: Canvas) -> Msg {
+    let in_tmux = programs::env("TMUX").is_some();
+    let result =
+        match contained(move || images::draw(&pixels, canvas, images::cell(), in_tmux)).await {
+            Some(drawn) => drawn.map(Arc::new).map_err(|why| why.to_string()),
+            None => Err(UNREADABLE.to_owned()),
+        };
+    Msg::File(FileMsg::Picture { message, result })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn texts_are_known_by_their_content() {
+        for (bytes, shown) in [
+            (&b"\xef\xbb\xbfok"[..], "ok"),
+            (b"\xff\xfeo\0k\0", "ok"),
+            (b"caf\xe9 \x1b[2J", "caf\u{fffd} \x1b[2J"),
+        ] {
+            assert!(is_text(bytes));
+            assert_eq!(text(bytes), shown);
+        }
+        assert!(!is_text(b"\x7fELF\x02\x01\x01\0"));
+    }
+}

@@ -1,0 +1,204 @@
+//! Opens the full-screen view of a file, handles its keys, and requests what it lacks.
+
+use super::downloads;
+use crate::chat::effect::{Destination, Effect, FileEffect};
+use crate::chat::model::files::{NamedFile, Progress};
+use crate::chat::model::overlay::{Layer, Overlay};
+use crate::chat::model::pager::Pager;
+use crate::chat::model::viewer::{Canvas, Picture, Viewed, Viewer};
+use crate::chat::model::{Chat, Model, targets};
+use crate::chat::view::layout::viewer_area;
+use crate::editor::Edit;
+use crate::keymap::{self, Action};
+use crossterm::event::KeyEvent;
+use ratatui::layout::Size;
+use rustchat_chat::ids::MessageId;
+use std::sync::Arc;
+
+/// Runs `/view`.
+pub(super) fn command(model: &mut Model, rest: &str, _: &mut Vec<Effect>) -> Result<(), String> {
+    if model.is_plain {
+        return Err("/view needs a screen; /save saves the file".to_owned());
+    }
+    if !rest.is_empty() {
+        return Err("/view takes no text: it shows the selected file, or else the last".to_owned());
+    }
+    open(model, targets::file(model)?);
+    Ok(())
+}
+
+pub(super) fn open(model: &mut Model, file: NamedFile) {
+    let content = Viewed::Loading(Progress::default());
+    model.flash = None;
+    model.overlays.open(Overlay::Viewer(Viewer { file, content }));
+}
+
+/// Handles a key. Returns true if it has its usual meaning.
+pub(super) fn press(
+    model: &mut Model,
+    key: KeyEvent,
+    action: Option<Action>,
+    effects: &mut Vec<Effect>,
+) -> bool {
+    if matches!(action, Some(Action::Redraw | Action::Suspend)) {
+        return true;
+    }
+    model.flash = None;
+    let page = viewer_area(model).as_size();
+    let typed = keymap::typed(key);
+    let Some(viewer) = model.overlays.viewer_mut() else { return true };
+    let file = viewer.file.clone();
+    let done = match (&mut viewer.content, action, typed) {
+        (Viewed::Text(pager), ..) if pager.typed.is_some() => {
+            type_query(pager, action, typed, page)
+        }
+        (_, Some(Action::Escape | Action::Interrupt | Action::View), _) | (_, _, Some('q')) => {
+            model.overlays.close(Layer::FullScreen);
+            Ok(())
+        }
+        (_, _, Some('s')) => downloads::save(model, file, Destination::Downloads, effects),
+        (_, _, Some('o')) => downloads::save(model, file, Destination::Desktop, effects),
+        (Viewed::Text(pager), ..) => move_in(pager, action, typed, page),
+        _ => Ok(()),
+    };
+    if let Err(why) = done {
+        model.show_info(why);
+    }
+    false
+}
+
+fn move_in(
+    pager: &mut Pager,
+    action: Option<Action>,
+    typed: Option<char>,
+    page: Size,
+) -> Result<(), String> {
+    let rows = usize::from(page.height).cast_signed();
+    match (action, typed) {
+        (Some(Action::Up | Action::LineUp), _) | (_, Some('k')) => pager.scroll(-1, page),
+        (Some(Action::Down | Action::LineDown | Action::Send), _) | (_, Some('j')) => {
+            pager.scroll(1, page);
+        }
+        (Some(Action::PageUp), _) | (_, Some('b')) => pager.scroll(-rows, page),
+        (Some(Action::PageDown), _) | (_, Some(' ')) => pager.scroll(rows, page),
+        (Some(Action::Top | Action::Edit(Edit::LineStart)), _) | (_, Some('g')) => {
+            pager.go_to_start(page);
+        }
+        (Some(Action::Bottom | Action::End), _) | (_, Some('G')) => pager.go_to_end(page),
+        (Some(Action::CodeLeft | Action::Edit(Edit::Left)), _) => pager.shift(-1, page),
+        (Some(Action::CodeRight | Action::Edit(Edit::Right)), _) => pager.shift(1, page),
+        (_, Some('w')) => pager.toggle_wrapping(page),
+        (Some(Action::Search), _) | (_, Some('/')) => pager.typed = Some(String::new()),
+        (_, Some(c @ ('n' | 'N'))) => return find(pager, c == 'n', page),
+        _ => {}
+    }
+    Ok(())
+}
+
+fn type_query(
+    pager: &mut Pager,
+    action: Option<Action>,
+    typed: Option<char>,
+    page: Size,
+) -> Result<(), String> {
+    let Some(mut query) = pager.typed.take() else { return Ok(()) };
+    match action {
+        Some(Action::Escape | Action::Interrupt) => return Ok(()),
+        Some(Action::Send) => {
+            if !query.is_empty() {
+                pager.search_for(query);
+            }
+            return find(pager, true, page);
+        }
+        Some(Action::Edit(Edit::DeleteBack)) => {
+            query.truncate(query.floor_char_boundary(query.len().saturating_sub(1)))
+        }
+        Some(Action::Edit(Edit::CutToStart)) => query.clear(),
+        _ => query.extend(typed),
+    }
+    pager.typed = Some(query);
+    Ok(())
+}
+
+fn find(pager: &mut Pager, is_forward: bool, page: Size) -> Result<(), String> {
+    if pager.find(is_forward, page) {
+        return Ok(());
+    }
+    let side = if is_forward { "below" } else { "above" };
+    Err(match pager.query.as_str() {
+        "" => "/ searches".to_owned(),
+        query => format!("No \"{query}\" {side}"),
+    })
+}
+
+/// A paste goes to the query, if one is being typed. Returns false without a viewer.
+pub(super) fn paste(model: &mut Model, text: &str) -> bool {
+    const LONGEST_QUERY: usize = 200;
+    let Some(viewer) = model.overlays.viewer_mut() else { return false };
+    if let Viewed::Text(Pager { typed: Some(query), .. }) = &mut viewer.content {
+        query.extend(text.chars().take_while(|c| !c.is_control()).take(LONGEST_QUERY));
+    }
+    true
+}
+
+/// Handles the answers to [`FileEffect::View`].
+pub(super) fn on_content(model: &mut Model, message: MessageId, content: Viewed) {
+    if let Some(viewer) = model.overlays.viewer_mut()
+        && viewer.file.message == message
+        && matches!(viewer.content, Viewed::Loading(_))
+    {
+        viewer.content = content;
+    }
+}
+
+/// Handles the answer to [`FileEffect::Draw`].
+pub(super) fn on_picture(
+    model: &mut Model,
+    message: MessageId,
+    result: Result<Arc<Picture>, String>,
+) {
+    let Some(viewer) = model.overlays.viewer_mut().filter(|it| it.file.message == message) else {
+        return;
+    };
+    match (&mut viewer.content, result) {
+        (Viewed::Image(image), Ok(picture)) => {
+            image.picture = Some(picture);
+            image.is_requested = false;
+        }
+        (Viewed::Image(_), Err(why)) => viewer.content = Viewed::Nothing(why),
+        _ => {}
+    }
+}
+
+/// Closes the view of a deleted file, starts and stops its download, and fits an image to the
+/// screen.
+pub(super) fn settle(model: &mut Model, effects: &mut Vec<Effect>) {
+    if let Some(viewer) = model.overlays.viewer()
+        && model.current().is_none_or(|chat| is_deleted(chat, viewer.file.message))
+    {
+        model.overlays.close(Layer::FullScreen);
+        model.show_info("The message with that file was deleted");
+    }
+    let loading = model.overlays.viewer().filter(|it| matches!(it.content, Viewed::Loading(_)));
+    let loading = loading.map(|viewer| viewer.file.message);
+    if model.loading_for_viewer != loading {
+        model.loading_for_viewer = loading;
+        effects.push(Effect::File(FileEffect::View(loading)));
+    }
+    let graphics = model.settings.images.unwrap_or(model.graphics);
+    let canvas = Canvas { area: viewer_area(model), graphics };
+    let Some(Viewer { file, content: Viewed::Image(image) }) = model.overlays.viewer_mut() else {
+        return;
+    };
+    image.picture.take_if(|picture| picture.canvas != canvas);
+    if image.picture.is_none() && !image.is_requested && !canvas.area.is_empty() {
+        image.is_requested = true;
+        let pixels = Arc::clone(&image.pixels);
+        effects.push(Effect::File(FileEffect::Draw { message: file.message, pixels, canvas }));
+    }
+}
+
+/// Retention removes a message without a trace.
+fn is_deleted(chat: &Chat, id: MessageId) -> bool {
+    chat.seq_of(id).and_then(|seq| chat.known(seq)).is_none_or(|message| chat.is_deleted(message))
+}

@@ -1,0 +1,105 @@
+//! Files on their way: attached to the input, being uploaded, or being downloaded.
+
+use super::Model;
+use super::conversation::Chat;
+use super::message::{At, Message};
+use super::parts::{Attachment, IntentKind};
+use rustchat_chat::files::FileLine;
+use rustchat_chat::ids::MessageId;
+
+/// What the user has asked to upload.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Upload {
+    pub attachment: Attachment,
+    pub caption: String,
+    pub reply_to: Option<MessageId>,
+    /// The command that asked for it, if one did.
+    pub command: Option<String>,
+}
+
+/// The progress of an upload or a download, in bytes.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Progress {
+    pub done: u64,
+    pub size: u64,
+}
+
+impl Progress {
+    /// The finished part of `whole`, rounded down.
+    #[must_use]
+    pub(crate) fn of(self, whole: u64) -> u64 {
+        self.done.saturating_mul(whole).checked_div(self.size).unwrap_or(0).min(whole)
+    }
+}
+
+/// The file that a message names. Only a server knows whether it exists, and its true name.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct NamedFile {
+    pub message: MessageId,
+    /// Untrusted text.
+    pub name: String,
+}
+
+/// A file that is being saved.
+#[derive(Clone, Debug)]
+pub(crate) struct Download {
+    pub name: String,
+    pub progress: Progress,
+}
+
+impl Model {
+    /// Whether a message of the open conversation names a file, or waits with one.
+    #[must_use]
+    pub(crate) fn has_file(&self, at: At) -> bool {
+        match at {
+            At::Committed(_) => self.current().is_some_and(|chat| chat.file_at(at).is_some()),
+            At::Unsent(id) => self.uploads.contains_key(&id),
+        }
+    }
+}
+
+impl Chat {
+    #[must_use]
+    pub(crate) fn file_of(&self, message: &Message) -> Option<NamedFile> {
+        let line = FileLine::of(self.text_of(message)?)?;
+        Some(NamedFile { message: message.id, name: line.name.to_owned() })
+    }
+
+    /// `None` also for a file that is not sent yet.
+    #[must_use]
+    pub(crate) fn file_at(&self, at: At) -> Option<NamedFile> {
+        let At::Committed(seq) = at else { return None };
+        self.file_of(self.messages.get(&seq)?)
+    }
+
+    /// The last line of a message that is being edited, if it names a file.
+    #[must_use]
+    pub(crate) fn edited_file_line(&self) -> Option<&str> {
+        let intent = self.intent.as_ref().filter(|intent| intent.kind == IntentKind::Edit)?;
+        let seq = self.seq_of(intent.message)?;
+        Some(FileLine::of(self.text_of(self.known(seq)?)?)?.line)
+    }
+
+    /// The attachment, unless the input holds an edit or a reaction.
+    #[must_use]
+    pub(crate) fn attached(&self) -> Option<&Attachment> {
+        if self.is_changing() { None } else { self.attachment.as_ref() }
+    }
+
+    /// Removes the attachment. Returns false if there was none.
+    pub(crate) fn detach(&mut self) -> bool {
+        if self.attached().is_none() {
+            return false;
+        }
+        if let Some(attachment) = self.attachment.take().filter(|it| !it.replaced.is_empty()) {
+            self.prepend_to_draft(&attachment.replaced);
+        }
+        true
+    }
+}
+
+/// A text without the line that names its file.
+#[must_use]
+pub(crate) fn caption(text: &str) -> &str {
+    FileLine::of(text).map_or(text, |file| file.caption)
+}

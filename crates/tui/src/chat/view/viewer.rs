@@ -1,0 +1,78 @@
+//! Draws the full-screen view of a file.
+
+use super::layout::viewer_area;
+use super::{Painter, files};
+use crate::chat::model::pager::Pager;
+use crate::chat::model::viewer::{Picture, Viewed, Viewer};
+use crate::theme::Role;
+use crate::{cells, paint};
+use ratatui::buffer::Buffer;
+use ratatui::layout::Rect;
+
+const KEYS: &str = "Esc closes, s saves, o opens";
+
+impl Painter<'_> {
+    pub(super) fn viewer(&self, buf: &mut Buffer, screen: Rect, viewer: &Viewer) {
+        let area = viewer_area(self.model);
+        let (detail, keys) = match &viewer.content {
+            Viewed::Text(pager) => {
+                let of = if pager.is_cut { " of its beginning" } else { "" };
+                let keys = match &pager.typed {
+                    Some(query) => format!("Search: {query}_"),
+                    None => format!("{KEYS}, / searches, n N next and previous, w wraps"),
+                };
+                (format!(" · {}%{of}", pager.percent(area.as_size())), keys)
+            }
+            Viewed::Image(image) => {
+                (format!(" · {}×{}", image.size.0, image.size.1), KEYS.to_owned())
+            }
+            Viewed::Loading(_) | Viewed::Nothing(_) => (String::new(), KEYS.to_owned()),
+        };
+        let free = usize::from(screen.width).saturating_sub(cells::width(&detail) + 4);
+        let title = files::short_name(&viewer.file.name, free) + &detail;
+        let flash = self.model.flash.as_ref().map(|flash| flash.text.clone());
+        let foot = flash.or_else(|| files::downloads(self.model)).unwrap_or(keys);
+        self.overlay(buf, screen, &title, &foot);
+        let note = match &viewer.content {
+            Viewed::Text(pager) => return self.pager(buf, area, pager),
+            Viewed::Image(image) => match &image.picture {
+                Some(picture) => return copy(picture, buf),
+                None => "Drawing …".to_owned(),
+            },
+            Viewed::Loading(_) if !self.model.ready() => "Waiting for a server …".to_owned(),
+            Viewed::Loading(progress) => files::bar(*progress),
+            Viewed::Nothing(why) => why.clone(),
+        };
+        let rows = cells::wrap(&note, usize::from(area.width) - 4);
+        for (y, row) in (area.y + 1..).zip(rows) {
+            paint::put(buf, area, (area.x + 2, y), &row, self.style(Role::Text));
+        }
+    }
+
+    fn pager(&self, buf: &mut Buffer, area: Rect, pager: &Pager) {
+        let pattern = pager.pattern();
+        for (y, row) in (area.y..).zip(pager.rows(area.as_size())) {
+            let mut x = area.x;
+            let mut rest = row.as_str();
+            while let Some(found) = pattern.as_ref().and_then(|pattern| pattern.find(rest))
+                && !found.is_empty()
+                && x < area.right()
+            {
+                x = paint::put(buf, area, (x, y), &rest[..found.start], self.style(Role::Text));
+                x = paint::put(buf, area, (x, y), &rest[found.clone()], self.style(Role::Selected));
+                rest = &rest[found.end..];
+            }
+            paint::put(buf, area, (x, y), rest, self.style(Role::Text));
+            if cells::width(&row) > usize::from(area.width) {
+                paint::put_right(buf, area, y, "›", self.style(Role::Unread));
+            }
+        }
+    }
+}
+
+/// The cells bypass [`paint`]: they are made from pixels, and hold nothing else of the file.
+fn copy(picture: &Picture, buf: &mut Buffer) {
+    if buf.area.intersection(picture.cells.area) == picture.cells.area {
+        picture.cells.area.positions().for_each(|at| buf[at] = picture.cells[at].clone());
+    }
+}
