@@ -184,7 +184,7 @@ async fn earlier_files(client: &Client) {
         let before = std::mem::replace(&mut files, client.uploads());
         for file in files.iter().filter(|file| !before.contains(file)) {
             if let Some(why) = &file.failure {
-                warn(&format!("{} was not sent, and stays in the chat: {why}", file.info.name));
+                warn(&format!("{} was not sent, and stays in the outbox: {why}", file.info.name));
             }
         }
     }

@@ -24,20 +24,27 @@ const DRAIN_TIMEOUT: Duration = Duration::from_secs(1);
 
 struct Sending<'a> {
     args: &'a ChatArgs,
+    path: &'a Path,
     to: String,
-    /// The file is on a disk. Otherwise it comes from a pipe, and can be read only once.
-    is_regular: bool,
-    /// `None` once it is being read.
-    file: Option<NewFile>,
-    /// The last file that was in the outbox before.
-    earlier: Option<LocalId>,
-    is_written: bool,
+    stage: Stage,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Stage {
+    Unread,
+    /// `earlier` is the last file that was in the outbox before.
+    Reading {
+        earlier: Option<LocalId>,
+    },
+    Written,
 }
 
 /// Exits with 5 if the file is refused, with 64 if there is no such file, user or room, and with 75
 /// if a signal or `--within` stops it before the message is committed.
 pub(super) async fn run(args: &ChatArgs, path: &Path) -> Outcome {
-    let mut sending = Sending::new(args, path)?;
+    let to = chat_session::full_name("--send", args.send.as_deref().unwrap_or_default())?;
+    let mut sending = Sending { args, path, to, stage: Stage::Unread };
+    sending.file().check()?;
     let mut signals = Signals::new()?;
     let mut started = None;
     let stopped = tokio::select! {
@@ -47,7 +54,7 @@ pub(super) async fn run(args: &ChatArgs, path: &Path) -> Outcome {
     };
     let mut saved = Ok(());
     if let Some(client) = &started {
-        if matches!(stopped, Ok(Some(_))) {
+        if matches!(stopped, Ok(Some(_))) && sending.stage == Stage::Unread {
             saved = sending.save_for_later(client).await;
         }
         client.clone().close().await;
@@ -70,25 +77,33 @@ pub(super) async fn run(args: &ChatArgs, path: &Path) -> Outcome {
     Err(Failure::text(Kind::Again, format!("{why}: {state}")))
 }
 
-impl<'a> Sending<'a> {
-    fn new(args: &'a ChatArgs, path: &Path) -> Result<Self, Failure> {
-        let to = chat_session::full_name("--send", args.send.as_deref().unwrap_or_default())?;
-        let is_stdin = path == Path::new("-");
-        let mut file = if is_stdin {
+impl Sending<'_> {
+    fn is_stdin(&self) -> bool {
+        self.path == Path::new("-")
+    }
+
+    /// A pipe can be read only once, and may never end.
+    fn is_pipe(&self) -> bool {
+        self.is_stdin() || !self.path.is_file()
+    }
+
+    fn caption(&self) -> &str {
+        self.args.caption.as_deref().unwrap_or_default()
+    }
+
+    fn file(&self) -> NewFile {
+        let mut file = if self.is_stdin() {
             NewFile::from_reader("stdin", io::stdin())
         } else {
-            NewFile::from_path(path)
+            NewFile::from_path(self.path)
         };
-        file.check()?;
-        file = file.caption(args.caption.as_deref().unwrap_or_default());
-        if let Some(name) = &args.name {
+        if let Some(name) = &self.args.name {
             file = file.named(name);
         }
-        if let Some(message) = args.reply_to {
+        if let Some(message) = self.args.reply_to {
             file = file.reply_to(message);
         }
-        let is_regular = !is_stdin && path.is_file();
-        Ok(Self { args, to, is_regular, file: Some(file), earlier: None, is_written: false })
+        file.caption(self.caption())
     }
 
     /// Stores the client in `started`, so that the caller can close it.
@@ -97,7 +112,6 @@ impl<'a> Sending<'a> {
         let client = session.client.clone();
         let target = session.ignoring_events(send::recipient(&client, &self.to)).await??;
         let written = self.write(&client, target.into()).await?;
-        let Some(written) = written else { return Ok(End::Done) };
         let mut changes = client.changes();
         loop {
             let own = client.uploads().into_iter().find(|file| file.id == written.id);
@@ -113,30 +127,27 @@ impl<'a> Sending<'a> {
         }
     }
 
-    /// Puts the file into the outbox, unless that was begun before.
-    async fn write(
-        &mut self,
-        client: &Client,
-        to: Recipient,
-    ) -> Result<Option<WrittenFile>, FileError> {
-        let Some(file) = self.file.take() else { return Ok(None) };
-        self.earlier = client.uploads().last().map(|file| file.id);
-        let written = client.write_file(to, file).await?;
-        self.is_written = true;
-        Ok(Some(written))
+    async fn write(&mut self, client: &Client, to: Recipient) -> Result<WrittenFile, FileError> {
+        self.stage = Stage::Reading { earlier: last_file(client) };
+        let written = client.write_file(to, self.file()).await?;
+        self.stage = Stage::Written;
+        Ok(written)
     }
 
     /// Needs no server, and no earlier look-up of the recipient.
     async fn save_for_later(&mut self, client: &Client) -> Result<(), FileError> {
-        let limit = if self.is_regular { Duration::MAX } else { DRAIN_TIMEOUT };
+        let limit = if self.is_pipe() { DRAIN_TIMEOUT } else { Duration::MAX };
         let to = self.to.clone().into();
         timeout(limit, self.write(client, to)).await.map_or(Ok(()), |written| written.map(drop))
     }
 
-    /// Asks the closed client, too: a write that was interrupted may have succeeded.
-    fn is_in_outbox(&self, client: &Client) -> bool {
-        let last = client.uploads().last().map(|file| file.id);
-        self.is_written || (self.file.is_none() && last > self.earlier)
+    fn is_in_outbox(&self, closed: &Client) -> bool {
+        match self.stage {
+            Stage::Unread => false,
+            // A write that was interrupted may have succeeded.
+            Stage::Reading { earlier } => last_file(closed) > earlier,
+            Stage::Written => true,
+        }
     }
 
     /// Returns whether the event commits the file's message, and prints that with `--json`.
@@ -154,7 +165,7 @@ impl<'a> Sending<'a> {
         let is_own = |offset: &u64| session.client.local_id(first_number + offset) == file.id;
         let Some(offset) = (0..count).find(is_own) else { return Ok(false) };
         if self.args.json {
-            let text = file.info.text_with(self.args.caption.as_deref().unwrap_or_default());
+            let text = file.info.text_with(self.caption());
             let printed = MessageObject {
                 at: rfc3339(at_ms),
                 conversation: conversation.to_string(),
@@ -176,7 +187,7 @@ impl<'a> Sending<'a> {
     /// Takes a refused file out of the outbox. What came from a pipe is saved first.
     async fn give_up(&self, client: &Client, id: LocalId, why: FileError) -> Failure {
         let mut text = format!("the file was not sent: {why}");
-        if !self.is_regular {
+        if self.is_pipe() {
             match save(client, id).await {
                 Ok(path) => text += &format!(". The input is saved as {}", path.display()),
                 Err(error) => {
@@ -189,6 +200,10 @@ impl<'a> Sending<'a> {
         drop(client.withdraw(id).await);
         Failure::text(Failure::from(why).kind, text)
     }
+}
+
+fn last_file(client: &Client) -> Option<LocalId> {
+    client.uploads().last().map(|file| file.id)
 }
 
 /// Saves a waiting file where only this user can read it.

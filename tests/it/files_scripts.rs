@@ -4,6 +4,7 @@ use crate::harness::{Cluster, Guard, Person, ends, noise, texts, wait_until};
 use crate::rooms::create;
 use serde_json::{Value, json};
 use std::fs;
+use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::{Output, Stdio};
 use std::time::Duration;
@@ -231,6 +232,20 @@ fn without_a_server_a_file_waits_on_this_machine() {
 }
 
 #[test]
+fn a_pipe_that_has_not_ended_in_time_is_not_sent_in_part() {
+    let cluster = Cluster::start(1);
+    let (alice, bob) = people(&cluster);
+    let mut chat = alice.chat(&["--send", "#ops", "--file", "-", "--json", "--within", "3s"]);
+    let mut child = chat.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
+    let mut pipe = child.stdin.take().unwrap();
+    pipe.write_all(b"the beginning").unwrap();
+    assert_eq!(ends(&child.wait_with_output().unwrap(), 75), "{\"committed\":0,\"waiting\":0}\n");
+    alice.send_file("#ops", "next", b"whole");
+    assert_room(&bob, &["[file: next, 5 B]"], b"whole");
+    assert_eq!(names(&spool(&alice)), [""; 0]);
+}
+
+#[test]
 fn the_next_run_completes_the_file_of_a_killed_one_after_its_own_text() {
     let cluster = Cluster::setup().option("--file-rate", "256KiB/s").start(1);
     let (alice, bob) = people(&cluster);
@@ -273,4 +288,20 @@ fn earlier_releases_show_a_file_as_text_and_leave_a_waiting_one_alone() {
         let heard = bob.with_program(&release.program).tail().wait_for(1, SOON);
         assert_eq!(heard[0].text, "[file: core, 7 B]");
     }
+}
+
+#[test]
+#[ignore = "needs released programs: tests/all"]
+fn a_server_of_an_earlier_release_has_no_files() {
+    let mut cluster = Cluster::of(1);
+    cluster.node(1).runs_on(&crate::released::first_release());
+    cluster.start_all();
+    let alice = cluster.person("alice");
+    let file = alice.file("core", b"content");
+    let printed = ends(&alice.run(&["--send", "alice", "--file", &file], &[]), 75);
+    assert!(printed.contains("once all servers are up and have this version"), "{printed}");
+    alice.register();
+    cluster.person("bob").send("alice", &["[file: core, 7 B]"]);
+    let lines = messages(&alice.run(&["--tail", "--json", "--count", "1"], &[]));
+    assert_eq!(lines[0].get("file"), None);
 }

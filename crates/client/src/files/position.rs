@@ -1,5 +1,5 @@
 //! Removes from a photo where it was taken: the GPS directory of EXIF, and the coordinates in XMP.
-//! They are overwritten in place, so no offset changes, and the rest stays, such as the orientation.
+//! They are overwritten in place, so offsets and all else stay, such as the orientation.
 
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, Read, Seek};
