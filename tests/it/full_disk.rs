@@ -10,7 +10,7 @@ const LONG: Duration = Duration::from_secs(90);
 const SOON: Duration = Duration::from_secs(20);
 
 /// Mounts a file system of `mib` MiB for a server's data.
-fn mount(data: &Path, mib: u32) {
+pub fn mount(data: &Path, mib: u32) {
     std::fs::create_dir_all(data).unwrap();
     inside::sh(&format!("mount -t tmpfs -o size={mib}m tmpfs {}", data.display()));
 }

@@ -96,6 +96,7 @@ fn a_compressed_body_is_the_same_post_and_a_bomb_is_cut() {
         encoder.write_all(text.as_bytes()).unwrap();
         encoder.finish().unwrap()
     };
+    hooked.cluster.done(&["retention", "set", "--file-size", "300KiB"]);
     let gigabyte = packed(&"x".repeat(1 << 20)).repeat(1024);
     for (coding, body) in [("gzip", packed(ALERT)), ("X-GZIP", packed("up")), ("gzip", gigabyte)] {
         let header = format!("Content-Encoding: {coding}\r\n");
@@ -105,7 +106,26 @@ fn a_compressed_body_is_the_same_post_and_a_bomb_is_cut() {
     hooked.deliver(1, ALERT);
     let texts = hooked.texts(1);
     assert_eq!(texts[..2], [ALERT_TEXT, "up"]);
-    assert!(texts.last().unwrap().starts_with("(cut here: at least "));
+    let bomb = texts.last().unwrap();
+    assert!(bomb.contains("\n(cut here: at least ") && bomb.ends_with("message.txt, 300 KiB]"));
+}
+
+#[test]
+fn a_body_that_is_too_long_for_messages_becomes_one_file_if_there_is_space() {
+    let hooked = Hooked::start(Cluster::of(1));
+    // More than is parsed.
+    let log: String = (0..110_000).map(|line| format!("{line:39}\n")).collect();
+    hooked.deliver(1, &log);
+    hooked.deliver(1, &log);
+    let posted = hooked.reader.wait_for(1, SOON).remove(0);
+    assert!(posted.text.starts_with(&log[..900]), "{}", posted.text);
+    assert!(posted.text.ends_with("\n…\n[file: message.txt, 4.2 MiB]"), "{}", posted.text);
+    assert!(hooked.cluster.person("alice").fetch_file(&posted.id) == log.as_bytes());
+    hooked.cluster.done(&["retention", "set", "--files-size", "4MiB"]);
+    hooked.deliver(1, &log[..300_000]);
+    let texts = hooked.texts(1);
+    assert_eq!(texts.len(), 1 + 15 + 2, "the copy was dropped");
+    assert!(texts[16].starts_with("(cut here: ") && texts[17].contains("may have 4 MiB here"));
 }
 
 #[test]

@@ -14,6 +14,8 @@ const RECLAIM_PAUSE: u32 = 200;
 const LONGEST_PAUSE: Duration = Duration::from_secs(24 * 3600);
 /// When to try again if the disk or the database was too full or too slow.
 const RETRY_INTERVAL: Duration = Duration::from_secs(60);
+/// With less space for files than this, the pause is not longer either.
+const TIGHT: u64 = 2 * rustchat_chat::limits::FILE_BYTES;
 
 /// Runs until the store fails.
 pub(super) async fn run(server: &ServerHandle) -> StoreError {
@@ -23,6 +25,7 @@ pub(super) async fn run(server: &ServerHandle) -> StoreError {
         recheck: Recheck::default(),
         removed: 0,
         has_garbage: false,
+        reclaimed_at: Instant::now(),
         reclaim_at: Instant::now(),
     };
     loop {
@@ -48,6 +51,7 @@ struct Remover<'a> {
     /// The state's count of removals at the last complete sweep.
     removed: u64,
     has_garbage: bool,
+    reclaimed_at: Instant,
     reclaim_at: Instant,
 }
 
@@ -94,7 +98,11 @@ impl Remover<'_> {
 
     async fn reclaim(&mut self) -> Result<(), StoreError> {
         let begin = Instant::now();
-        if !self.has_garbage || begin < self.reclaim_at {
+        // Whoever deletes files because new ones are refused should not wait for hours.
+        let is_tight = self.server.store.disk().is_some_and(|(disk, _)| disk.file_space() < TIGHT);
+        let is_due =
+            begin >= self.reclaim_at || (is_tight && begin >= self.reclaimed_at + RETRY_INTERVAL);
+        if !self.has_garbage || !is_due {
             return Ok(());
         }
         self.has_garbage = !self.server.store.reclaim().await?;
@@ -107,7 +115,8 @@ impl Remover<'_> {
         } else {
             (begin.elapsed() * RECLAIM_PAUSE).min(LONGEST_PAUSE)
         };
-        self.reclaim_at = Instant::now() + pause;
+        self.reclaimed_at = Instant::now();
+        self.reclaim_at = self.reclaimed_at + pause;
         Ok(())
     }
 }

@@ -1,0 +1,234 @@
+//! Where files meet other features: private rooms, links, ages, exports, IRC, upgrades, full disks
+//! and other people's messages.
+
+use crate::harness::{Cluster, Guard, Person, ends, inside, noise, texts, wait_until};
+use crate::irc::socket::Irc;
+use crate::rooms::create;
+use serde_json::Value;
+use std::net::SocketAddr;
+use std::process::Stdio;
+use std::time::Duration;
+
+const SOON: Duration = Duration::from_secs(30);
+/// Two parts and a bit.
+const SIZE: usize = 600_000;
+const NO_MESSAGE: &str = "you can read no message with this ID";
+
+/// Why `download` fails with this exit code.
+#[track_caller]
+fn refused(person: &Person, message: &str, code: i32) -> String {
+    ends(&person.command("download", &[message, "--output", "-", "--within", "5s"]), code)
+}
+
+/// Fetches a file once its message has arrived from another cluster.
+#[track_caller]
+fn fetch_when_there(person: &Person, message: &str) -> Vec<u8> {
+    wait_until(SOON, "the file arrives", || {
+        let output = person.command("download", &[message, "--output", "-"]);
+        output.status.success().then_some(output.stdout)
+    })
+}
+
+fn file_usage(cluster: &Cluster) -> Value {
+    let usage: Value = serde_json::from_str(&cluster.done(&["retention", "--json"])).unwrap();
+    usage["files"].clone()
+}
+
+#[test]
+fn a_file_is_for_those_who_may_read_its_message() {
+    let cluster = Cluster::start(1);
+    cluster.newest_format();
+    let [alice, bob, carol] = ["alice", "bob", "carol"].map(|name| cluster.person(name));
+    [&alice, &bob, &carol].iter().for_each(|person| person.register());
+    create(&cluster, &["board", "--private", "--owner", "alice"]);
+    let give = |name, role| cluster.done(&["rooms", "role", "board", name, role]);
+    give("bob", "member");
+    let early = alice.send_file("#board", "plan.txt", b"early").id;
+    assert_eq!(bob.fetch_file(&early), b"early");
+    assert!(refused(&carol, &early, 64).contains(NO_MESSAGE));
+    give("carol", "member");
+    give("bob", "none");
+    let late = alice.send_file("#board", "plan.txt", b"late").id;
+    assert_eq!(carol.fetch_file(&late), b"late");
+    for (person, message) in [(&carol, &early), (&bob, &early), (&bob, &late)] {
+        assert!(refused(person, message, 64).contains(NO_MESSAGE));
+    }
+    ends(&alice.run(&["--send", "#board", "--edit", &late], &["another text"]), 0);
+    assert_eq!(carol.fetch_file(&late), b"late");
+    ends(&alice.run(&["--send", "#board", "--delete", &late], &[]), 0);
+    assert!(refused(&alice, &late, 64).contains(NO_MESSAGE));
+    assert_eq!(file_usage(&cluster)["count"], 1);
+    cluster.done(&["rooms", "delete", "board", "--yes"]);
+    wait_until(SOON, "the file goes", || (file_usage(&cluster)["count"] == 0).then_some(()));
+}
+
+#[test]
+fn files_stay_in_their_cluster_and_are_fetched_through_the_link() {
+    let west = Cluster::setup().named("west").start(1);
+    let mut east = Cluster::setup().named("east").beside(&west).start(1);
+    west.newest_format();
+    east.newest_format();
+    west.trusts(east.address(1), &east.fingerprint());
+    east.trusts(west.address(1), &west.fingerprint());
+    let alice = west.person("alice");
+    let [bob, eve] = ["bob", "eve"].map(|name| east.person(name));
+    [&alice, &bob, &eve].iter().for_each(|person| person.register());
+    create(&west, &["ops", "--owner", "alice"]);
+    let before = alice.send_file("#ops", "before.txt", b"not shared").id;
+    wait_until(SOON, "the east is invited", || {
+        west.rustchat(&["rooms", "role", "ops", "*@east", "member"]).status.success().then_some(())
+    });
+    wait_until(SOON, "bob joins", || {
+        bob.run(&["--send", "#ops@west"], &["here"]).status.success().then_some(())
+    });
+    let content = noise(SIZE);
+    let direct = alice.send_file("bob@east", "core", &content).id;
+    let of_owner = alice.send_file("#ops", "graph", b"from the west").id;
+    let of_guest = bob.send_file("#ops@west", "core", &content).id;
+    assert!(fetch_when_there(&bob, &direct) == content);
+    assert_eq!(fetch_when_there(&bob, &of_owner), b"from the west");
+    assert!(fetch_when_there(&alice, &of_guest) == content);
+    for (person, message) in [(&bob, &before), (&eve, &direct), (&eve, &of_owner)] {
+        assert!(refused(person, message, 64).contains(NO_MESSAGE));
+    }
+    assert_eq!([&west, &east].map(|cluster| file_usage(cluster)["count"].clone()), [3, 1]);
+
+    east.kill_all();
+    let why = refused(&alice, &of_guest, 75);
+    assert!(why.contains("east"), "{why}");
+    ends(&alice.run(&["--send", "#ops", "--delete", &of_guest], &[]), 0);
+    east.start_all();
+    east.leader();
+    wait_until(SOON, "the guest's file goes", || (file_usage(&east)["count"] == 0).then_some(()));
+}
+
+#[test]
+fn an_age_for_files_removes_them_and_keeps_their_messages() {
+    let cluster = Cluster::start(1);
+    cluster.newest_format();
+    let alice = cluster.person("alice");
+    let id = alice.send_file("alice", "trace.txt", b"old").id;
+    let listed = cluster.done(&["retention"]);
+    let rule = "files may have 25 MiB each and 5 GiB together, and are kept as long as their";
+    assert!(listed.contains(&format!("files: 1 with 3 B; {rule}")), "{listed}");
+    let set = |words: &[&str]| cluster.rustchat(&[&["retention", "set"], words].concat());
+    assert!(ends(&set(&["--file-size", "2GiB"]), 5).contains("at most 1 GiB"));
+    assert!(ends(&set(&["--room", "ops", "--files-age", "1d"]), 5).contains("leave out --room"));
+    let sent_at = std::time::Instant::now();
+    wait_until(SOON, "the file is a second old", || (sent_at.elapsed().as_secs() > 0).then_some(()));
+    assert!(ends(&set(&["--files-age", "1s"]), 5).contains("remove 1 file permanently"));
+    ends(&set(&["--files-age", "1s", "--files-size", "none", "--yes"]), 0);
+    wait_until(SOON, "the file goes", || (file_usage(&cluster)["count"] == 0).then_some(()));
+    assert_eq!(file_usage(&cluster)["max_bytes"], Value::Null);
+    assert!(refused(&alice, &id, 64).contains("its file was removed"));
+    let (found, _) = texts(&alice.command("search", &["trace.txt"]));
+    assert!(found.contains("[file: trace.txt, 3 B]"), "{found}");
+}
+
+#[test]
+fn the_export_of_a_user_has_the_files_of_its_messages() {
+    let cluster = Cluster::start(1);
+    cluster.newest_format();
+    create(&cluster, &["ops"]);
+    let [alice, bob] = ["alice", "bob"].map(|name| cluster.person(name));
+    let content = noise(SIZE);
+    let own = alice.send_file("#ops", "core", &content).id;
+    let received = bob.send_file("alice", "note.txt", b"for alice").id;
+    bob.send_file("#ops", "other.txt", b"not hers");
+    let directory = cluster.home().join("export");
+    let lines = cluster.done(&["user", "export", "alice", "--files", directory.to_str().unwrap()]);
+    let lines = lines.lines().map(|line| serde_json::from_str::<Value>(line).unwrap());
+    let sizes: Vec<_> = lines.filter_map(|line| line["file"]["size"].as_u64()).collect();
+    assert_eq!(sizes, [SIZE as u64, 9]);
+    assert!(std::fs::read(directory.join(own).join("core")).unwrap() == content);
+    assert_eq!(std::fs::read(directory.join(received).join("note.txt")).unwrap(), b"for alice");
+    assert_eq!(std::fs::read_dir(directory).unwrap().count(), 2);
+}
+
+#[test]
+fn irc_sees_a_line_that_names_the_file() {
+    let mut cluster = Cluster::of(1);
+    let address: SocketAddr = (cluster.host(1), 6667).into();
+    cluster.node(1).start(&["--irc", &address.to_string()]);
+    cluster.newest_format();
+    let mut bob = Irc::register(address, "bob", "");
+    cluster.person("alice").send_file("bob", "trace.txt", &noise(1234));
+    bob.expect("PRIVMSG bob :[file: trace.txt, 1.2 KiB]");
+}
+
+#[test]
+#[ignore = "needs released programs: tests/all"]
+fn files_wait_until_the_last_server_is_upgraded() {
+    let mut cluster = Cluster::of(3);
+    cluster.node(3).runs_on(&crate::released::releases().pop().unwrap().program);
+    cluster.start_all();
+    cluster.healthy();
+    let alice = cluster.person("alice");
+    let file = alice.file("core", b"content");
+    let why = ends(&alice.run(&["--send", "alice", "--file", &file], &[]), 75);
+    assert!(why.contains("once all servers are up and have this version"), "{why}");
+    cluster.fails(75, &["retention", "set", "--file-size", "1MiB"]);
+    alice.send("alice", &["texts pass"]);
+    cluster.same_state();
+    crate::released::replace(&mut cluster, 3, crate::harness::PROGRAM.as_ref());
+    cluster.newest_format();
+    assert_eq!(alice.fetch_file(&alice.send_file("alice", "core", b"content").id), b"content");
+}
+
+#[test]
+fn texts_pass_twenty_uploads_and_nobody_is_elected() {
+    // Each upload has one part, which takes a quarter of a second.
+    let cluster = Cluster::setup().option("--file-rate", "256KiB/s").start(3);
+    cluster.newest_format();
+    let term = cluster.healthy().term;
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
+    [&alice, &bob].iter().for_each(|person| person.register());
+    let start = |number: usize| {
+        let file = alice.file(&number.to_string(), &noise(200_000 + number));
+        let mut chat = alice.chat(&["--send", "alice", "--json", "--file", &file]);
+        Guard(chat.stdin(Stdio::null()).stdout(Stdio::piped()).spawn().unwrap())
+    };
+    let mut uploads: Vec<_> = (0..20).map(start).collect();
+    wait_until(SOON, "uploads are open", || (file_usage(&cluster)["count"] != 0).then_some(()));
+    bob.send("bob", &["still here"]);
+    assert!(uploads.iter_mut().any(|upload| upload.0.try_wait().unwrap().is_none()));
+    for (number, upload) in uploads.iter_mut().enumerate() {
+        let printed = std::io::read_to_string(upload.0.stdout.take().unwrap()).unwrap();
+        let sent: Value = serde_json::from_str(&printed).unwrap();
+        assert!(alice.fetch_file(sent["id"].as_str().unwrap()) == noise(200_000 + number));
+    }
+    assert_eq!(cluster.healthy().term, term);
+    cluster.same_state();
+}
+
+#[test]
+#[ignore = "needs namespaces: tests/all"]
+fn texts_outlast_files_when_a_disk_fills() {
+    if !inside::is() {
+        return inside::run_again("files::texts_outlast_files_when_a_disk_fills");
+    }
+    inside::sh("mount --make-rprivate / && ip link set lo up");
+    let mut cluster = Cluster::of(1);
+    let data = cluster.node(1).data.clone();
+    // The reserve is a quarter of so small a disk.
+    crate::full_disk::mount(&data, 40);
+    cluster.up(1);
+    cluster.newest_format();
+    let alice = cluster.person("alice");
+    let send = |size| {
+        ends(&alice.run(&["--send", "alice", "--file", &alice.file("core", &noise(size))], &[]), 5)
+    };
+    let kept = alice.send_file("alice", "core", &noise(SIZE)).id;
+    assert!(send(11 << 20).contains("keep the rest of their disks for texts"));
+    assert_eq!(file_usage(&cluster)["count"], 1, "no byte of it was accepted");
+    let ballast = data.join("ballast");
+    inside::sh(&format!("head -c 21m /dev/zero > {}", ballast.display()));
+    wait_until(SOON, "the server has measured its disk", || {
+        let load = cluster.status_of(1)?.load;
+        (load.disk_free < load.disk_total / 2).then_some(())
+    });
+    assert!(send(10).contains("keep the rest of their disks for texts"));
+    alice.send("alice", &["texts pass"]);
+    assert!(alice.fetch_file(&kept) == noise(SIZE));
+}
