@@ -95,7 +95,7 @@ fn files_stay_in_their_cluster_and_are_fetched_through_the_link() {
 
     east.kill_all();
     let why = refused(&alice, &of_guest, 75);
-    assert!(why.contains("east"), "{why}");
+    assert!(why.contains("the other cluster is not answering"), "{why}");
     ends(&alice.run(&["--send", "#ops", "--delete", &of_guest], &[]), 0);
     east.start_all();
     east.leader();
@@ -115,7 +115,9 @@ fn an_age_for_files_removes_them_and_keeps_their_messages() {
     assert!(ends(&set(&["--file-size", "2GiB"]), 5).contains("at most 1 GiB"));
     assert!(ends(&set(&["--room", "ops", "--files-age", "1d"]), 5).contains("leave out --room"));
     let sent_at = std::time::Instant::now();
-    wait_until(SOON, "the file is a second old", || (sent_at.elapsed().as_secs() > 0).then_some(()));
+    wait_until(SOON, "the file is a second old", || {
+        (sent_at.elapsed().as_secs() > 0).then_some(())
+    });
     assert!(ends(&set(&["--files-age", "1s"]), 5).contains("remove 1 file permanently"));
     ends(&set(&["--files-age", "1s", "--files-size", "none", "--yes"]), 0);
     wait_until(SOON, "the file goes", || (file_usage(&cluster)["count"] == 0).then_some(()));
@@ -162,7 +164,7 @@ fn files_wait_until_the_last_server_is_upgraded() {
     let mut cluster = Cluster::of(3);
     cluster.node(3).runs_on(&crate::released::releases().pop().unwrap().program);
     cluster.start_all();
-    cluster.healthy();
+    cluster.leader();
     let alice = cluster.person("alice");
     let file = alice.file("core", b"content");
     let why = ends(&alice.run(&["--send", "alice", "--file", &file], &[]), 75);

@@ -37,6 +37,7 @@ mod events;
 mod exactly_once;
 mod examples;
 mod export;
+mod files;
 mod files_screen;
 mod files_scripts;
 mod files_stores;

@@ -41,7 +41,10 @@ impl State {
         let age_s = now_ms.saturating_sub(file.at_ms) / 1000;
         let max_age_s = self.meta.space.files.max_age_s;
         match file.message {
-            None => age_s >= limits::UPLOAD_TIME.as_secs(),
+            None => {
+                let is_revoked = self.device(file.device).is_none_or(|known| known.row.revoked);
+                is_revoked || age_s >= limits::UPLOAD_TIME.as_secs()
+            }
             Some(_) if max_age_s > 0 && age_s >= max_age_s => true,
             // It was refused, unless another cluster has yet to place it.
             Some(message) if file.seq == Seq::ZERO => self.unplaced_in(message).is_none(),
@@ -97,21 +100,18 @@ impl State {
 
     /// Follows new messages: files get the seqs of theirs, and go with those that are deleted.
     pub(crate) fn follow_files(&mut self, changes: &mut Changes, run: &Run) {
-        if self.shelves.by_message.is_empty() {
-            return;
+        let own = self.shelves.by_message.range(run.id(0)..=run.id(run.count().saturating_sub(1)));
+        for (message, id) in own.map(|(message, id)| (*message, *id)).collect::<Vec<_>>() {
+            self.edit_file(changes, id, |file| {
+                file.conversation = run.conversation;
+                file.seq = run.first() + (message.number - run.first_number);
+            });
         }
-        for ((seq, body), offset) in run.messages().zip(0..) {
-            let own = run.id(offset);
-            if let Some(id) = self.shelves.by_message.get(&own).copied() {
-                self.edit_file(changes, id, |file| {
-                    file.conversation = run.conversation;
-                    file.seq = seq;
-                });
-            }
+        for (body, offset) in run.bodies.iter().zip(0..) {
             // The owner of a room may have deleted a message before it comes back.
             let deleted = match body.kind {
                 KIND_DELETION => body.refers_to,
-                _ => body.is_deleted().then_some(own),
+                _ => body.is_deleted().then(|| run.id(offset)),
             };
             if let Some(message) = deleted {
                 self.remove_file_of(changes, message, run.conversation);

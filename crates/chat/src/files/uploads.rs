@@ -76,15 +76,16 @@ impl State {
         self.check_safeguards_format()?;
         let device = self.uploader(upload.by).ok_or(Refusal::UnknownDevice)?;
         let user = device.user;
-        match device.hook() {
-            Some(room) => self.may_hook(user, room)?,
-            None => self.may_send(user, upload.to)?,
-        }
+        let quota = match device.hook() {
+            // Like their texts, the files of webhooks have no quota.
+            Some(room) => self.may_hook(user, room).map(|()| None)?,
+            None => self.may_send(user, upload.to).map(|()| self.quota_of(user))?,
+        };
         let size = upload.info.size;
         let limits = self.meta.space.files;
         let text = Body::text(upload.info.text_with(""));
         let used = self.bytes_of(user).saturating_add(counted_bytes(&text));
-        let exceeded = self.quota_of(user).filter(|quota| size > quota.saturating_sub(used));
+        let exceeded = quota.filter(|quota| size > quota.saturating_sub(used));
         if !upload.info.is_valid() {
             Err(FileRefusal::Invalid)
         } else if size > limits.largest() {

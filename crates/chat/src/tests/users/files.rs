@@ -1,7 +1,7 @@
 //! Uploads, and the life of files.
 
-use super::{BOT, OPS, team};
-use crate::command::{AccountCommand, Command, HookPost, Send, SessionRef, Target};
+use super::{BOT, OPS, change, team};
+use crate::command::{AccountCommand, Command, HookPost, Send, SessionRef, Target, UserAction};
 use crate::event::{Event, Outcome};
 use crate::files::{FileCommand, FileInfo, FileLimits, FileRefusal, Upload, UploadId};
 use crate::ids::{ConversationId, MessageId};
@@ -190,6 +190,15 @@ fn files_expire_by_a_cut_an_age_a_refusal_or_a_silent_device() {
 }
 
 #[test]
+fn the_open_uploads_of_a_deleted_user_expire_at_once() {
+    let mut state = team(FORMAT);
+    complete(&mut state, 2, 1);
+    complete(&mut state, 3, 1);
+    change(&mut state, 2, UserAction::Delete).unwrap();
+    assert_eq!(expire(&mut state, 1), 1);
+}
+
+#[test]
 fn a_further_upload_replaces_the_idlest_one_of_its_device() {
     let mut state = team(FORMAT);
     let all: Vec<_> = (0..=DEVICE_UPLOADS as u8).map(|n| upload(&state, 1, n, SIZE)).collect();
@@ -202,8 +211,9 @@ fn a_further_upload_replaces_the_idlest_one_of_its_device() {
 }
 
 #[test]
-fn a_hook_posts_a_file_and_never_the_body_of_a_lost_one() {
+fn a_hook_posts_a_file_without_a_quota_and_never_the_body_of_a_lost_one() {
     let mut state = team(FORMAT);
+    apply(&mut state, Command::Space(SpaceCommand::SetQuota { settings: 0, user: None, quota: 1 }));
     let upload = complete(&mut state, BOT, 1);
     let mut post = |id| {
         let bodies = vec![Body::of_upload(upload.id, "", None)];
