@@ -149,7 +149,7 @@ impl Graphics {
             Some("kitty") if version.as_slice() >= [0, 28].as_slice() => Self::Kitty,
             Some("ghostty") => Self::Kitty,
             Some("iterm2" | "wezterm" | "mintty") => Self::Iterm2,
-            Some("foot" | "contour" | "mlterm") => Self::Sixel,
+            Some("foot" | "contour") => Self::Sixel,
             _ => Self::Blocks,
         }
     }
