@@ -130,13 +130,13 @@ async fn beside<T>(
 /// Stores a file and fetches it again.
 async fn round_trip(plan: &Plan, uploader: &mut Uploader, size: u64) -> anyhow::Result<Peak> {
     let source = Source::create(plan, size)?;
-    let (seconds, resident) = memory::highest(&plan.finding, async {
+    let work = Box::pin(async {
         let message = uploader.upload(&source).await?;
         let begin = Instant::now();
         uploader.download(message, &source).await?;
         Ok(begin.elapsed().as_secs_f64())
-    })
-    .await?;
+    });
+    let (seconds, resident) = memory::highest(&plan.finding, work).await?;
     Ok(Peak { size, download_bytes_per_s: size as f64 / seconds, resident })
 }
 
