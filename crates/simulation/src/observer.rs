@@ -69,6 +69,10 @@ fn entry(applied: &AppliedEntry<'_>) -> Entry {
         commands: commands.len(),
         is_sharded: !state.shards().servers.is_empty(),
         has_unresolved_deletions: state.unresolved_deletions().next().is_some(),
+        files_expired_ms: match state.meta().space.files.max_age_s {
+            0 => 0,
+            age_s => state.meta().last_at_ms.saturating_sub(age_s.saturating_mul(1000)),
+        },
         ..Entry::default()
     };
     let changes_account = |it: &Command| {
@@ -78,7 +82,9 @@ fn entry(applied: &AppliedEntry<'_>) -> Entry {
         entry.accounts = Some(accounts(state));
     }
     for write in applied.writes {
-        if let Write::History { conversation, runs } = write {
+        if let Write::History { conversation, runs } = write
+            && !conversation.is_shelf()
+        {
             entry.opened.insert(conversation.0, opened(state, commands, *conversation));
             for run in runs {
                 let sender = person(state, run.sender);
@@ -142,7 +148,7 @@ fn opened(state: &State, commands: &[Command], id: ConversationId) -> Opened {
 
 fn cuts(state: &State) -> Vec<Cut> {
     let limits = |it: Retention| Limits { age_s: it.max_age_s, bytes: it.max_bytes };
-    let cuts = state.histories().map(|(id, _, space)| Cut {
+    let cuts = state.message_histories().map(|(id, _, space)| Cut {
         conversation: id.0,
         upto: space.removed_upto.0,
         at_ms: state.meta().last_at_ms,
@@ -183,7 +189,7 @@ fn kind(body: &Body) -> Kind {
     }
 }
 
-const fn model_id(id: MessageId) -> Id {
+pub(crate) const fn model_id(id: MessageId) -> Id {
     Id { origin: id.origin.0, device: id.device.0, group: id.group, number: id.number }
 }
 

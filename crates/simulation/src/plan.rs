@@ -3,7 +3,7 @@
 use crate::chance::Mix;
 use crate::faults::Fault;
 use crate::faults::elections::Nuisance;
-use crate::workload::{AdminOp, IrcOp, UserOp};
+use crate::workload::{AdminOp, FileOp, IrcOp, UserOp};
 use rand::Rng;
 use rand::seq::{IndexedRandom, SliceRandom};
 use std::time::Duration;
@@ -44,6 +44,7 @@ pub(crate) struct Plan {
     pub admin_ops: Mix<AdminOp>,
     pub user_ops: Mix<UserOp>,
     pub irc_ops: Mix<IrcOp>,
+    pub file_ops: Mix<FileOp>,
 }
 
 #[derive(Debug)]
@@ -54,6 +55,7 @@ pub(crate) struct ClusterPlan {
     pub snapshot_log_bytes: u64,
     pub repair_after: Duration,
     pub move_rate: u64,
+    pub file_rate: u64,
     pub sync_time: Duration,
     pub people: u32,
 }
@@ -72,10 +74,21 @@ impl Plan {
         let plan = Self::any(rng);
         match one_of(rng, &[Everything, Everything, Everything, Everything, Storage, Links]) {
             Everything if rng.random_ratio(1, 16) => plan.for_elections(rng),
-            Everything => plan,
-            Storage => plan.for_storage(rng),
-            Links => plan.for_links(rng),
+            Everything => plan.maybe_with_files(rng),
+            Storage => plan.for_storage(rng).maybe_with_files(rng),
+            Links => plan.for_links(rng).maybe_with_files(rng),
         }
+    }
+
+    fn maybe_with_files(mut self, rng: &mut impl Rng) -> Self {
+        if rng.random() {
+            self.file_ops = Mix::new(rng, FileOp::ALL, 0.8, FileOp::weight).with(FileOp::Upload, 8);
+            for cluster in &mut self.clusters {
+                // Faults meet more uploads if these are slow.
+                cluster.file_rate = one_of(rng, &[128 << 10, cluster.file_rate]);
+            }
+        }
+        self
     }
 
     fn for_storage(self, rng: &mut impl Rng) -> Self {
@@ -182,6 +195,7 @@ impl Plan {
                 .with(UserOp::CreateRoom, 2)
                 .with(UserOp::Join, 6),
             irc_ops: Mix::new(rng, IrcOp::ALL, irc_share, IrcOp::weight),
+            file_ops: Mix::none(),
         }
     }
 }
@@ -195,6 +209,7 @@ impl ClusterPlan {
             snapshot_log_bytes: one_of(rng, &[16 << 10, 64 << 10, 256 << 10, 64 << 20]),
             repair_after: millis(rng, &[1000, 6000, 600_000]),
             move_rate: one_of(rng, &[4 << 10, 64 << 10, 8 << 20]),
+            file_rate: 8 << 20,
             sync_time: millis(rng, &[1, 5, 30]),
             people: rng.random_range(2..=4),
         }

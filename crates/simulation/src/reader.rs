@@ -1,11 +1,12 @@
 //! Reads through the client library, and has the model judge everything that comes back.
 
 use crate::model::{Floor, Kind, Message, Person, Sight, Site};
-use crate::observer;
 use crate::world::World;
+use crate::{observer, trace};
 use rustchat_client::export::{ExportRequest, export};
 use rustchat_client::{
-    Client, ClientError, ConversationId, Run, SearchError, SearchPart, SearchQuery,
+    Client, ClientError, ConversationId, FileError, FileInfo, Run, SearchError, SearchPart,
+    SearchQuery,
 };
 use rustchat_report::transcript::Format;
 
@@ -101,6 +102,44 @@ impl Reader {
         })
     }
 
+    /// Asks for the description of a message's file, and maybe for its bytes. An error means that
+    /// a file which the reader may have could not be read now.
+    pub(crate) async fn file(
+        self,
+        client: &Client,
+        message: &Message,
+        with_bytes: bool,
+    ) -> Result<(), FileError> {
+        let answer = fetch_file(client, message, with_bytes).await;
+        if self.is_outdated() {
+            return Ok(());
+        }
+        let model = self.world.model.borrow();
+        let path = format!("the file of {message:?} for {}", self.person);
+        match (answer, model.file_sight(self.site, self.person, message, self.floor)) {
+            (Ok(Some(_)), Sight::Hidden(why)) => fail!("{path} is given out, although {why}"),
+            (Ok(Some((info, bytes))), _) => {
+                let sent = model.file_of(message).unwrap();
+                let is_described = info.name == sent.name && info.size == sent.size as u64;
+                ensure!(is_described, "{path} is {info:?}, not {sent:?}");
+                ensure!(!with_bytes || bytes == sent.bytes(), "{path} has other bytes");
+                trace::record_cause("Download".to_owned());
+            }
+            (Ok(None), Sight::Shown) if self.is_owed(message.conversation, message.seq) => {
+                // A user leaves a copy before the room's owner writes the note about that.
+                let is_copy = model.at(self.site).conversations[&message.conversation].is_copy();
+                ensure!(is_copy, "{path} is withheld");
+                return Err(FileError::NoFile);
+            }
+            (Err(error @ FileError::Damaged), _) | (Err(error @ FileError::Lost), Sight::Shown) => {
+                fail!("{path}: {error}")
+            }
+            (Err(error), Sight::Shown) => return Err(error),
+            (Ok(None) | Err(_), _) => {}
+        }
+        Ok(())
+    }
+
     /// Returns the conversation and seq of each result.
     pub(crate) async fn search(
         self,
@@ -144,6 +183,26 @@ impl Reader {
             self.check_text("export", &text);
         }
         result.map(|_| text).map_err(|error| error.to_string())
+    }
+}
+
+/// `None` if the server says that there is no such file.
+async fn fetch_file(
+    client: &Client,
+    message: &Message,
+    with_bytes: bool,
+) -> Result<Option<(FileInfo, Vec<u8>)>, FileError> {
+    let fetch = async {
+        let mut download = client.download(observer::message_id(message.id)).await?;
+        let mut bytes = Vec::new();
+        while with_bytes && let Some(part) = download.next().await? {
+            bytes.extend_from_slice(&part);
+        }
+        Ok((download.info().clone(), bytes))
+    };
+    match fetch.await {
+        Err(FileError::NoFile | FileError::NoMessage) => Ok(None),
+        result => result.map(Some),
     }
 }
 

@@ -3,6 +3,7 @@
 
 pub(crate) mod feeds;
 pub(crate) mod health;
+mod shelves;
 mod visit;
 pub(crate) mod watch;
 
@@ -53,7 +54,7 @@ pub(crate) async fn run(world: &'static World, auditor: &'static Machine) {
         read_everything(world, cluster, auditor).await;
         let problem = || format!("{} cannot be verified", cluster.site);
         until(HEALING, async || (health::verify(cluster).await != Some(true)).then(problem)).await;
-        check_disks(world, cluster);
+        check_disks(world, cluster).await;
     }
 }
 
@@ -102,7 +103,7 @@ pub(crate) async fn of_backup(world: &'static World, auditor: &'static Machine) 
     until(HEALING, async || (!has_leader().await).then(|| "the copy has no leader".to_owned()))
         .await;
     read_everything(world, copy, auditor).await;
-    check_disks(world, copy);
+    check_disks(world, copy).await;
 }
 
 async fn read_everything(
@@ -145,8 +146,9 @@ async fn read_everything(
     }
 }
 
-/// Deleted text is in no table of any server.
-fn check_disks(world: &World, cluster: &Cluster) {
+/// Removed files and deleted text are in no table of any server.
+async fn check_disks(world: &World, cluster: &Cluster) {
+    until(HEALING, async || shelves::leftover(world, cluster)).await;
     let model = world.model.borrow();
     let deleted = model.at(cluster.site).conversations.values().flat_map(|conversation| {
         conversation

@@ -7,6 +7,7 @@ use crate::observer;
 use crate::reader::Reader;
 use crate::workload::{WORDS, client_config, read_over_irc};
 use crate::world::World;
+use futures::{StreamExt, stream};
 use rustchat_client::{Client, ClientEvent, Connection, RoomInfo};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -17,6 +18,7 @@ const LOGIN_TIME: Duration = Duration::from_secs(60);
 /// The most results of a search, and the most messages of a page over IRC.
 const SEARCH_RESULTS: usize = 1000;
 const IRC_PAGE: u64 = 200;
+const FILES_AT_ONCE: usize = 8;
 
 /// For each reader, conversation and seq, whether the message had its content.
 pub(super) type Seen = BTreeMap<(Person, u64, u64), bool>;
@@ -74,6 +76,7 @@ impl Visit {
             Self { reader, server, client, readable: BTreeMap::new(), seen: Seen::new() };
         visit.list().await;
         visit.read_histories().await;
+        visit.read_files(is_thorough).await;
         if is_thorough {
             visit.search().await;
             visit.export().await;
@@ -172,6 +175,21 @@ impl Visit {
                 }
             }
         }
+    }
+
+    /// Asks for all files, also those of other people's conversations.
+    async fn read_files(&self, with_bytes: bool) {
+        let Reader { world, site, .. } = self.reader;
+        let messages: Vec<_> = {
+            let model = world.model.borrow();
+            model.files.keys().filter_map(|token| model.at(site).find(*token)).cloned().collect()
+        };
+        let reads =
+            stream::iter(&messages).for_each_concurrent(FILES_AT_ONCE, |message| async move {
+                let result = self.reader.file(&self.client, message, with_bytes).await;
+                result.unwrap_or_else(|why| fail!("{}: {message:?}: {why}", self.path("a file")));
+            });
+        reads.await;
     }
 
     /// The texts of a conversation that the person must get, from this seq on.

@@ -1,6 +1,6 @@
 //! The entries that one cluster has applied.
 
-use super::conversation::{Conversation, Id, Kind, Message};
+use super::conversation::{Conversation, Id, Kind, Message, Sight};
 use super::room::Room;
 use super::{Person, Token, Verdict, room_number};
 use std::collections::{BTreeMap, BTreeSet};
@@ -26,6 +26,8 @@ pub(crate) struct Entry {
     pub owners: BTreeMap<[u8; 16], Person>,
     /// After it, the leader has yet to look up the messages of some deletions.
     pub has_unresolved_deletions: bool,
+    /// The files up to this time are older than their limit; 0 without one.
+    pub files_expired_ms: u64,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -145,6 +147,29 @@ impl History {
         self.tokens.get(&token).and_then(|(conversation, seq)| self.message(*conversation, *seq))
     }
 
+    /// Whether a server that has applied at least `floor` has the file of a local user's message.
+    pub(crate) fn keeps_file(&self, message: &Message, floor: u64) -> Sight {
+        let conversation = &self.conversations[&message.conversation];
+        let deletion = conversation.deletion_of(message.seq);
+        let is_gone = |index| {
+            conversation.is_cut(message.seq, index) || deletion.is_some_and(|it| it.index <= index)
+        };
+        // In a copy, a file is older than its message, whose time is from another cluster's clock.
+        let is_copy = conversation.is_copy();
+        let (since, at_ms) = if is_copy { (0, 1) } else { (message.index, message.at_ms) };
+        let is_old = |(_, entry): (&u64, &Entry)| entry.files_expired_ms >= at_ms;
+        if is_gone(floor) || message.kind == Kind::Tombstone {
+            Sight::Hidden("its message was deleted or cut off")
+        } else if !is_copy && self.entries.range(floor.max(since)..).all(is_old) {
+            Sight::Hidden("it has expired")
+        } else if is_gone(u64::MAX) || self.may_have_lost || self.entries.range(since..).any(is_old)
+        {
+            Sight::Either
+        } else {
+            Sight::Shown
+        }
+    }
+
     /// The history of a cluster that continues from this index.
     pub(crate) fn continued_from(&self, index: u64) -> Self {
         let era = self.era + 1;
@@ -229,7 +254,7 @@ impl History {
         if message.kind != Kind::Text {
             return Vec::new();
         }
-        let words = message.text.split(' ');
+        let words = message.text.split_whitespace();
         let names = words.filter_map(|word| word.strip_prefix('@')?.split('@').next());
         let is_meant = |name: &str, person: &Person, account: &Account| {
             name == "all" || (name == account.name && Some(*person) != message.sender)

@@ -2,15 +2,17 @@
 //! works out who may see what, by the rules in the manual. It uses no code of rustchat.
 
 mod conversation;
+mod files;
 mod history;
 mod links;
 mod room;
 
 pub(crate) use conversation::{Conversation, Id, Kind, Message, Sight};
+pub(crate) use files::File;
 pub(crate) use history::{Account, Cut, Entry, Floor, History, Limits, Opened};
 
 use room::Room;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 /// A cluster. `Copy` is a restored backup of one of the others.
@@ -118,6 +120,7 @@ pub(crate) struct Model {
     histories: [History; 3],
     /// By token.
     written: Vec<Written>,
+    pub files: BTreeMap<Token, File>,
     /// The numbers of the rooms that somebody has asked to make public.
     pub opened_rooms: BTreeSet<u32>,
     /// The texts that were refused, and that their authors have sent again.
@@ -191,6 +194,7 @@ impl Model {
         if message.sender != written.author || !is_addressed {
             return Err(format!("{written:?} became {message:?}"));
         }
+        self.check_file_line(message)?;
         self.check_once(site, token, message)?;
         self.check_order(conversation, token, message)?;
         if site != written.site {
@@ -210,10 +214,11 @@ impl Model {
     }
 
     /// A device's messages to one conversation keep their order, unless the user sends one again.
+    /// They do not wait for a file.
     fn check_order(&self, conversation: &Conversation, token: Token, message: &Message) -> Verdict {
         let is_in_turn = |token: &Token| {
             let by_id = matches!(self.written[token.0].to, Destination::Conversation(_));
-            by_id && !self.retried.contains(token)
+            by_id && !self.retried.contains(token) && !self.files.contains_key(token)
         };
         let own = conversation.messages.iter().rev().filter(|it| it.id.device == message.id.device);
         let mut earlier =

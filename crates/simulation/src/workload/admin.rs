@@ -1,7 +1,7 @@
 //! An administrator's changes of rooms, users, limits and links. Changes of the servers are faults.
 
 use super::device::INVITATION;
-use super::{PASSWORD, anybody, choose_privacy, hooks, name_at, new_room_name, other_name};
+use super::{FileOp, PASSWORD, anybody, choose_privacy, hooks, name_at, new_room_name, other_name};
 use crate::audit::health;
 use crate::chance::{around, one_in, pick, seconds};
 use crate::cluster::Cluster;
@@ -116,6 +116,15 @@ async fn perform(world: &'static World, cluster: &'static Cluster, op: AdminOp) 
             };
             let users: Option<Vec<_>> = (0..rand::random_range(1..3)).map(new).collect();
             ("/v1/users/add", json!({ "users": users? }))
+        }
+        AdminOp::Retention if world.plan.file_ops.has(FileOp::Upload) && one_in(2) => {
+            let (key, limit) = match rand::random_range(0..3) {
+                0 => ("file_bytes", pick([1_000, 100_000])?),
+                1 => ("files_max_bytes", pick([10_000, 500_000])?),
+                _ => ("files_max_age_s", seconds(3.0, 100.0).as_secs()),
+            };
+            let limit = if one_in(3) { json!("default") } else { json!(limit) };
+            ("/v1/retention", json!({ key: limit, "yes": true }))
         }
         AdminOp::Retention => {
             let (key, limit) = match one_in(4) {

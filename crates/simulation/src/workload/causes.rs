@@ -3,17 +3,19 @@
 
 #![deny(clippy::wildcard_enum_match_arm)]
 
-use super::{AdminOp, IrcOp, UserOp};
+use super::{AdminOp, FileOp, IrcOp, UserOp};
 use crate::faults::Fault;
 use rustchat_chat::command::{
     AccountCommand, Attribute, Command, RoomAction, RoomSetting, UserAction,
 };
+use rustchat_chat::files::FileCommand;
 use rustchat_chat::shards::ShardCommand;
 use rustchat_chat::space::SpaceCommand;
 use std::fmt;
 
 pub(crate) enum Cause {
     User(UserOp),
+    File(FileOp),
     Irc(IrcOp),
     Admin(AdminOp),
     Fault(Fault),
@@ -25,6 +27,7 @@ impl fmt::Display for Cause {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::User(op) => write!(f, "user:{op:?}"),
+            Self::File(op) => write!(f, "file:{op:?}"),
             Self::Irc(op) => write!(f, "irc:{op:?}"),
             Self::Admin(op) => write!(f, "admin:{op:?}"),
             Self::Fault(fault) => write!(f, "fault:{fault:?}"),
@@ -66,7 +69,14 @@ pub(crate) const fn cause_of(command: &Command) -> Cause {
         }),
         Command::DeleteRoom { .. } => Cause::Admin(AdminOp::DeleteRoom),
         Command::ResolveDeletions(_) => Cause::User(UserOp::Delete),
-        Command::Space(SpaceCommand::SetRetention { .. }) => Cause::Admin(AdminOp::Retention),
+        Command::Files(FileCommand::Begin(_) | FileCommand::Chunk { .. }) => {
+            Cause::File(FileOp::Upload)
+        }
+        Command::Files(FileCommand::Cancel { .. }) => Cause::File(FileOp::Cancel),
+        Command::Files(FileCommand::Expire(_)) => Cause::Routine("Expire"),
+        Command::Space(SpaceCommand::SetRetention { .. } | SpaceCommand::SetFileLimits { .. }) => {
+            Cause::Admin(AdminOp::Retention)
+        }
         Command::Space(SpaceCommand::SetQuota { .. }) => Cause::Admin(AdminOp::Quota),
         Command::Space(SpaceCommand::Adjust(_)) => Cause::Routine("Cut"),
         Command::Shards(command) => of_shards(command),

@@ -10,8 +10,8 @@ use crate::observer;
 use crate::reader::Reader;
 use crate::world::World;
 use rustchat_client::{
-    Account, Client, ClientConfig, ClientError, ClientEvent, Connection, Finding, Outgoing,
-    PresenceSettings, Refusal, Run, StartOptions, WaitingState,
+    Account, Client, ClientConfig, ClientError, ClientEvent, Connection, FileError, Finding,
+    Outgoing, PresenceSettings, Refusal, Run, StartOptions, WaitingState,
 };
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
@@ -325,6 +325,15 @@ impl Device {
         };
         if process.client.is_read_only() {
             return Some(format!("{label} can only read"));
+        }
+        let is_fault = |why: &FileError| match why {
+            FileError::Refused(why) => *why == Refusal::Protocol.into(),
+            _ => true,
+        };
+        if let Some(why) =
+            process.client.uploads().into_iter().find_map(|it| it.failure.filter(is_fault))
+        {
+            return Some(format!("{label} cannot send a file: {why}"));
         }
         let mut unsent = self.unsent.borrow_mut();
         for message in process.client.waiting() {

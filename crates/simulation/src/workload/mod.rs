@@ -3,6 +3,7 @@
 mod admin;
 mod causes;
 mod device;
+mod files;
 mod hooks;
 mod irc;
 mod user;
@@ -10,6 +11,7 @@ mod user;
 pub(crate) use admin::{AdminOp, administer};
 pub(crate) use causes::cause_of;
 pub(crate) use device::{Device, client_config};
+pub(crate) use files::FileOp;
 pub(crate) use irc::{IrcOp, read_over_irc};
 pub(crate) use user::UserOp;
 

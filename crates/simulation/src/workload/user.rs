@@ -9,9 +9,9 @@ use crate::reader::Reader;
 use crate::world::World;
 use rustchat_chat::command::Attribute;
 use rustchat_client::{
-    Body, Client, ClientError, ConversationId, NewPassword, Notify, Pin, Recipient, Refusal,
-    RoomAction, RoomRole, RoomSetting, Run, Seq, Target, UnreadMark, UserId, WaitingState,
-    Withdrawal,
+    Body, Client, ClientError, ConversationId, FileError, NewPassword, Notify, Pin, Recipient,
+    Refusal, RoomAction, RoomRole, RoomSetting, Run, Seq, Target, UnreadMark, UserId,
+    WaitingMessage, WaitingState, Withdrawal,
 };
 
 choices! {
@@ -68,20 +68,29 @@ impl UserOp {
 
 /// More rooms would leave too few messages in each.
 const ROOMS: usize = 5;
+/// In a seed with files, one of this many operations is about them.
+const PER_FILE_OP: u32 = 6;
 
-struct User {
-    world: &'static World,
-    device: &'static Device,
-    client: Client,
-    reader: Reader,
+pub(super) struct User {
+    pub world: &'static World,
+    pub device: &'static Device,
+    pub client: Client,
+    pub reader: Reader,
 }
 
 pub(super) async fn operate(world: &'static World, device: &'static Device, client: Client) {
-    let op = world.plan.user_ops.next().unwrap();
     let user = User { world, device, client, reader: device.reader(world) };
-    if let Some(Err(error)) = user.perform(op).await {
-        note!("{}: {op:?}: {error}", device.label());
-        ensure!(error != ClientError::Refused(Refusal::Protocol), "{op:?} breaks the protocol");
+    let (op, result) = match world.plan.file_ops.next() {
+        Some(op) if one_in(PER_FILE_OP) => (format!("{op:?}"), user.on_files(op).await),
+        _ => {
+            let op = world.plan.user_ops.next().unwrap();
+            (format!("{op:?}"), user.perform(op).await.map(|result| Ok(result?)))
+        }
+    };
+    if let Some(Err(error)) = result {
+        note!("{}: {op}: {error}", device.label());
+        let breach = FileError::Client(ClientError::Refused(Refusal::Protocol));
+        ensure!(error != breach, "{op} breaks the protocol");
     }
 }
 
@@ -93,20 +102,9 @@ impl User {
             UserOp::Write => return Some(self.write(1).await),
             UserOp::WriteMany => return Some(self.write(rand::random_range(2..30)).await),
             UserOp::Reply | UserOp::Edit | UserOp::Delete | UserOp::React => {
-                return self.refer(op).await;
+                return self.refer(op, |message| message.kind == Kind::Text).await;
             }
-            UserOp::Withdraw => {
-                let message = pick(client.waiting())?;
-                let token = observer::token_of(&message.body)?;
-                // The process may end before it has the answer.
-                let was_unsent = device.unsent.borrow_mut().remove(&token);
-                match client.withdraw(message.id).await.ok()? {
-                    Withdrawal::Withdrawn(_) => note!("{} withdraws {token}", device.label()),
-                    Withdrawal::TooLate => {
-                        device.unsent.borrow_mut().extend(was_unsent.then_some(token))
-                    }
-                }
-            }
+            UserOp::Withdraw => self.withdraw(pick(client.waiting())?).await?,
             UserOp::Retry => {
                 let failed = client
                     .waiting()
@@ -203,6 +201,18 @@ impl User {
             UserOp::RevokeDevice | UserOp::ChangePassword => {}
         }
         None
+    }
+
+    pub(super) async fn withdraw(&self, message: WaitingMessage) -> Option<()> {
+        let unsent = &self.device.unsent;
+        let token = observer::token_of(&message.body)?;
+        // The process may end before it has the answer.
+        let was_unsent = unsent.borrow_mut().remove(&token);
+        match self.client.withdraw(message.id).await.ok()? {
+            Withdrawal::Withdrawn(_) => note!("{} withdraws {token}", self.device.label()),
+            Withdrawal::TooLate => unsent.borrow_mut().extend(was_unsent.then_some(token)),
+        }
+        Some(())
     }
 
     fn check_texts(&self, path: &str, runs: &[Run]) {
@@ -309,7 +319,7 @@ impl User {
         pick(rooms).map(|(id, room)| (id, room.name.clone()))
     }
 
-    fn message(&self, is_wanted: impl Fn(&Message) -> bool) -> Option<Message> {
+    pub(super) fn message(&self, is_wanted: impl Fn(&Message) -> bool) -> Option<Message> {
         let id = self.conversation(|it| it.messages.iter().any(&is_wanted))?;
         let model = self.world.model.borrow();
         let messages = model.at(self.reader.site).conversations[&id].messages.iter();
@@ -330,14 +340,19 @@ impl User {
         (name_at(self.world, site, person), Destination::Person(person))
     }
 
-    async fn write(&self, count: usize) -> Result<(), ClientError> {
-        let (to, destination) = match self.conversation(|_| true) {
+    /// Mostly one of the user's conversations.
+    pub(super) fn recipient(&self) -> (Recipient, Destination) {
+        match self.conversation(|_| true) {
             Some(id) if !one_in(3) => (by_id(id), Destination::Conversation(id)),
             _ => {
                 let (name, destination) = self.named();
                 (Recipient::Named(name), destination)
             }
-        };
+        }
+    }
+
+    async fn write(&self, count: usize) -> Result<(), ClientError> {
+        let (to, destination) = self.recipient();
         let tokens: Vec<Token> = (0..count).map(|_| self.token(destination)).collect();
         let bodies =
             tokens.iter().map(|token| Body::text(text(self.world, self.reader.site, *token)));
@@ -347,12 +362,15 @@ impl User {
         Ok(())
     }
 
-    async fn refer(&self, op: UserOp) -> Option<Result<(), ClientError>> {
+    pub(super) async fn refer(
+        &self,
+        op: UserOp,
+        is_wanted: impl Fn(&Message) -> bool,
+    ) -> Option<Result<(), ClientError>> {
         let is_any = one_in(6);
         let needs_own = matches!(op, UserOp::Edit | UserOp::Delete);
-        let is_usual = |it: &Message| {
-            it.kind == Kind::Text && (!needs_own || it.sender == Some(self.device.person))
-        };
+        let is_usual =
+            |it: &Message| is_wanted(it) && (!needs_own || it.sender == Some(self.device.person));
         let target = self.message(|message| is_any || is_usual(message))?;
         let conversation =
             if one_in(20) { self.conversation(|_| true)? } else { target.conversation };
@@ -369,7 +387,7 @@ impl User {
         Some(self.client.write(by_id(conversation), body).await.map(drop))
     }
 
-    fn token(&self, to: Destination) -> Token {
+    pub(super) fn token(&self, to: Destination) -> Token {
         let Reader { site, person, floor, .. } = self.reader;
         self.world.model.borrow_mut().write(site, Some(person), to, floor)
     }

@@ -1,0 +1,66 @@
+//! Which messages have a file, and for how long.
+
+use super::{Floor, Message, Model, Person, Sight, Site, Token, Verdict};
+
+/// A file that somebody has sent. Its name or its caption has the token.
+#[derive(Clone, Debug)]
+pub(crate) struct File {
+    pub token: Token,
+    pub name: String,
+    pub size: usize,
+}
+
+impl File {
+    /// Each eight bytes name the file and their place in it, so a wrong chunk shows.
+    pub(crate) fn bytes(&self) -> Vec<u8> {
+        let words = (0..self.size.div_ceil(8)).map(|at| ((at << 32) | self.token.0) as u64);
+        let mut bytes: Vec<u8> = words.flat_map(u64::to_le_bytes).collect();
+        bytes.truncate(self.size);
+        bytes
+    }
+}
+
+impl Model {
+    pub(crate) fn file_of(&self, message: &Message) -> Option<&File> {
+        self.files.get(&Token::of(&message.text)?)
+    }
+
+    /// A file's message names it in its last line.
+    pub(super) fn check_file_line(&self, message: &Message) -> Verdict {
+        let Some(file) = self.file_of(message) else { return Ok(()) };
+        let line = message.text.lines().last().unwrap_or("");
+        match line.starts_with(&format!("[file: {}, ", file.name)) {
+            true => Ok(()),
+            false => Err(format!("{file:?} became {message:?}")),
+        }
+    }
+
+    /// Whether a reader gets the file of a message, from a server that has applied `floor`.
+    pub(crate) fn file_sight(
+        &self,
+        site: Site,
+        person: Person,
+        message: &Message,
+        floor: Floor,
+    ) -> Sight {
+        let Some(File { token, .. }) = self.file_of(message) else {
+            return Sight::Hidden("it has no file");
+        };
+        let history = self.at(site);
+        let is_local = message.sender.is_none_or(|sender| history.accounts.contains_key(&sender));
+        let kept = if is_local {
+            history.keeps_file(message, history.index_for(person, floor))
+        } else if site == Site::Copy || self.written[token.0].link_breaks != self.link_breaks {
+            Sight::Either
+        } else {
+            // Any server of the sender's cluster may answer, however far it is behind.
+            let home = self.at(site.other());
+            home.find(*token).map_or(Sight::Either, |original| home.keeps_file(original, 0))
+        };
+        match (self.sight(site, person, message, floor), kept) {
+            (hidden @ Sight::Hidden(_), _) | (_, hidden @ Sight::Hidden(_)) => hidden,
+            (Sight::Shown, Sight::Shown) if !history.doubled.contains_key(token) => Sight::Shown,
+            _ => Sight::Either,
+        }
+    }
+}
