@@ -158,7 +158,11 @@ mod tests {
         let at = |index| Some(LogPosition { term: 3, index: LogIndex(index) });
         let sharded = |node_id, slots: &[u8], purged, last| Plan {
             applied: at(last),
-            history: Some(HeldHistory { messages: vec![1; 256], slots: slots.to_vec() }),
+            history: Some(HeldHistory {
+                files: vec![],
+                messages: vec![1; 256],
+                slots: slots.to_vec(),
+            }),
             snapshot: at(purged),
             ..plan(node_id, 1, 3, last, &[1, 2, 3, 4, 5, 6, 7])
         };
