@@ -125,7 +125,10 @@ fn a_body_that_is_too_long_for_messages_becomes_one_file_if_there_is_space() {
     hooked.deliver(1, &log[..300_000]);
     let texts = hooked.texts(1);
     assert_eq!(texts.len(), 1 + 15 + 2, "the copy was dropped");
-    assert!(texts[16].starts_with("(cut here: ") && texts[17].contains("may have 4 MiB here"));
+    // Each of the 19 parts loses its last line end.
+    let left_out = 300_000 - 19 - texts[1..16].concat().len();
+    assert_eq!(texts[16], format!("(cut here: {left_out} more bytes were left out)"));
+    assert!(texts[17].contains("may have 4 MiB here"));
 }
 
 #[test]
@@ -166,8 +169,8 @@ fn senders_choose_deduplication_keys_and_no_length_is_refused() {
     let texts = hooked.texts(1);
     assert_eq!(texts[..4], ["keyed", "keyed", "always", "always"]);
     assert_eq!(texts[4..7].join("\n"), long);
-    let (note, kept) = texts[7..].split_last().unwrap();
-    assert!(note.contains(&format!(" {} more", 5_000_000 - kept.concat().len())), "{note}");
+    assert_eq!(texts.len(), 8);
+    assert!(texts[7].ends_with("\n[file: message.txt, 4.8 MiB]"), "{}", texts[7]);
     idle[0].set_read_timeout(Some(4 * SOON)).unwrap();
     assert_eq!(idle[0].read(&mut [0]).unwrap(), 0);
 }
