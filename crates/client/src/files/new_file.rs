@@ -17,6 +17,8 @@ use std::sync::Arc;
 use tokio_util::sync::CancellationToken;
 
 const BUFFER_BYTES: usize = 64 * 1024;
+/// Bytes of a copy between two syncs. Texts are saved on the same disk, and wait for all of one.
+const SYNC_BYTES: u64 = 1 << 20;
 const TOO_LARGE: FileError =
     FileError::Refused(FileRefusal::TooLarge { limit: limits::LARGEST_FILE });
 
@@ -122,6 +124,9 @@ impl NewFile {
             }
             draft.file.write_all(data).map_err(not_written)?;
             reader.consume(length);
+            if size % SYNC_BYTES < length as u64 {
+                spool.sync_bytes(&draft).map_err(not_written)?;
+            }
         }
         if size == 0 {
             return Err(FileError::Empty);

@@ -61,9 +61,14 @@ impl Spool {
         Ok(Draft { file, upload, spool: Some(self.clone()) })
     }
 
+    pub(super) fn sync_bytes(&self, draft: &Draft) -> io::Result<()> {
+        if matches!(self, Self::Directory(_)) { draft.file.sync_data() } else { Ok(()) }
+    }
+
+    /// Makes a copy and its name durable.
     pub(super) fn sync(&self, draft: &Draft) -> io::Result<()> {
         let Self::Directory(dir) = self else { return Ok(()) };
-        draft.file.sync_data()?;
+        self.sync_bytes(draft)?;
         dir.ancestors().take(2).try_for_each(sync_directory)
     }
 
