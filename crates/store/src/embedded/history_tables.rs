@@ -1,8 +1,9 @@
-//! The history on disk, in two keyspaces: `history-N` (the rows of messages) and `index-N` (history
-//! index, send index, hashes, exports), where N rises when a snapshot replaces them.
+//! The history on disk, in three keyspaces: `history-N` (the rows of messages), `chunks-N` (those
+//! of files) and `index-N` (history index, send index, hashes, exports), where N rises when a
+//! snapshot replaces them.
 //!
-//! `index` stores the last log index that it covers. `history` does not, because a row with a
-//! constant key in each of its tables would make every table overlap all others, and each
+//! `index` and `chunks` store the last log index that they cover. `history` does not, because a row
+//! with a constant key in each of its tables would make every table overlap all others, and each
 //! compaction would rewrite everything. Its rows are written in log order instead, so it is
 //! complete up to a log index if it contains the last row that `index` refers to up to there.
 //! Rows that are copied or dropped out of that order are synced at once.
@@ -14,10 +15,13 @@ use crate::record::{Checkpoint, Row, Table};
 use crate::{HistoryPosition, StoreError, change_index, changes, tables};
 use bytes::Bytes;
 use fjall::config::PartitioningPolicy;
-use fjall::{Database, Keyspace, KeyspaceCreateOptions, KvSeparationOptions, OwnedWriteBatch};
+use fjall::{
+    Database, Guard, Keyspace, KeyspaceCreateOptions, KvSeparationOptions, OwnedWriteBatch,
+};
 use rustchat_chat::ids::{ConversationId, LogIndex, Seq};
 use rustchat_wire::stored;
 use std::collections::BTreeSet;
+use std::ops::Range;
 
 /// Maximum bytes of rows in memory per keyspace before they are written out. Up to five such
 /// memtables can exist at a time while the disk is slow.
@@ -25,8 +29,10 @@ pub(super) const MEMTABLE: u64 = 4 << 20;
 /// Maximum bytes of message rows in memory before they are written out. Larger than for other rows,
 /// because messages are most of the data.
 const HISTORY_MEMTABLE: u64 = 8 << 20;
+/// The same for files. Small, because the log's syncs wait for all that is written out at a time.
+const CHUNKS_MEMTABLE: u64 = 1 << 20;
 /// Bytes in a file of long values. Small, because the removal of one value rewrites its file.
-const BLOB_FILE: u64 = 2 * HISTORY_MEMTABLE;
+const BLOB_FILE: u64 = 16 << 20;
 
 const UPTO: [u8; 1] = [0];
 /// Present once `index` has all deletions.
@@ -41,6 +47,7 @@ const REACTIONS_INDEXED: [u8; 2] = [0, 6];
 pub(super) struct History {
     pub(super) generation: u64,
     runs: Keyspace,
+    pub(super) chunks: Keyspace,
     pub(super) index: Keyspace,
 }
 
@@ -50,6 +57,12 @@ pub(super) fn key_of(table: u8, key: &[u8]) -> Vec<u8> {
     full.push(table);
     full.extend_from_slice(key);
     full
+}
+
+/// All keys of chunks begin with this: the table's number, and the group of the shelves.
+const fn chunks_prefix() -> [u8; 3] {
+    let [high, low] = ConversationId::of_shelf(0).group().to_be_bytes();
+    [number(Table::History), high, low]
 }
 
 pub(super) fn copied((key, value): (fjall::UserKey, fjall::UserValue)) -> (Bytes, Bytes) {
@@ -65,36 +78,43 @@ fn partitioned() -> KeyspaceCreateOptions {
 }
 
 impl History {
-    /// Opens both keyspaces, or creates them.
+    /// Opens the keyspaces, or creates them.
     pub(super) fn open(db: &Database, generation: u64) -> Result<Self, StoreError> {
-        let runs = db.keyspace(&format!("history-{generation}"), || {
-            partitioned()
-                .max_memtable_size(HISTORY_MEMTABLE)
-                // Any file of long values is rewritten once one of them is removed.
-                .with_kv_separation(Some(
-                    KvSeparationOptions::default()
-                        .file_target_size(BLOB_FILE)
-                        .age_cutoff(1.0)
-                        .staleness_threshold(f32::MIN_POSITIVE),
-                ))
-        });
-        let index = db
-            .keyspace(&format!("index-{generation}"), || partitioned().max_memtable_size(MEMTABLE));
-        Ok(Self { generation, runs: runs.map_err(failed)?, index: index.map_err(failed)? })
+        let open = |name: &str, memtable, long_values| {
+            let options = partitioned().max_memtable_size(memtable).with_kv_separation(long_values);
+            db.keyspace(&format!("{name}-{generation}"), || options).map_err(failed)
+        };
+        // Any file of long values is rewritten once one of them is removed.
+        let long_values = KvSeparationOptions::default()
+            .file_target_size(BLOB_FILE)
+            .age_cutoff(1.0)
+            .staleness_threshold(f32::MIN_POSITIVE);
+        Ok(Self {
+            generation,
+            runs: open("history", HISTORY_MEMTABLE, Some(long_values.clone()))?,
+            index: open("index", MEMTABLE, None)?,
+            chunks: open("chunks", CHUNKS_MEMTABLE, Some(long_values))?,
+        })
     }
 
-    pub(super) fn keyspace(&self, table: Table) -> &Keyspace {
-        if table == Table::History { &self.runs } else { &self.index }
+    pub(super) const fn keyspaces(&self) -> [&Keyspace; 3] {
+        [&self.runs, &self.index, &self.chunks]
     }
 
-    /// The keyspace that holds the rows of messages.
-    pub(super) const fn runs(&self) -> &Keyspace {
-        &self.runs
+    /// The keyspace for a key of [`key_of`].
+    pub(super) fn keyspace(&self, key: &[u8]) -> &Keyspace {
+        if key.starts_with(&chunks_prefix()) {
+            &self.chunks
+        } else if key.starts_with(&[number(Table::History)]) {
+            &self.runs
+        } else {
+            &self.index
+        }
     }
 
     pub(super) fn put(&self, batch: &mut OwnedWriteBatch, row: &Row) {
         let key = key_of(number(row.table), &row.key);
-        batch.insert(self.keyspace(row.table), key, row.value.as_ref());
+        batch.insert(self.keyspace(&key), key, row.value.as_ref());
     }
 
     /// Indexes the deletions that were stored by a version without this index. Runs only once, and
@@ -175,20 +195,28 @@ impl History {
         Ok(row.last)
     }
 
-    /// Records that `index` is complete up to `checkpoint`.
+    /// Records that `index` and `chunks` are complete up to `checkpoint`.
     pub(super) fn put_upto(&self, batch: &mut OwnedWriteBatch, checkpoint: &Checkpoint) {
         if let Some(applied) = checkpoint.applied {
             batch.insert(&self.index, UPTO, applied.index.0.to_be_bytes());
+            batch.insert(&self.chunks, UPTO, applied.index.0.to_be_bytes());
         }
     }
 
-    /// Whether both keyspaces are complete up to `checkpoint`.
-    pub(super) fn reaches(&self, checkpoint: &Checkpoint) -> Result<bool, StoreError> {
+    /// Whether all keyspaces are complete up to `checkpoint`. Versions before files do not write to
+    /// `chunks`, so that counts only if the state `may_have_files`.
+    pub(super) fn reaches(
+        &self,
+        checkpoint: &Checkpoint,
+        may_have_files: bool,
+    ) -> Result<bool, StoreError> {
         let Some(applied) = checkpoint.applied else { return Ok(true) };
-        let upto = self.index.get(UPTO).map_err(failed)?;
-        let upto = upto.as_deref().and_then(|bytes| bytes.try_into().ok());
-        if upto.map(u64::from_be_bytes) < Some(applied.index.0) {
-            return Ok(false);
+        for keyspace in [&self.index].into_iter().chain(may_have_files.then_some(&self.chunks)) {
+            let upto = keyspace.get(UPTO).map_err(failed)?;
+            let upto = upto.as_deref().and_then(|bytes| bytes.try_into().ok());
+            if upto.map(u64::from_be_bytes) < Some(applied.index.0) {
+                return Ok(false);
+            }
         }
         match self.last_run(applied.index)? {
             Some(key) => self.runs.contains_key(key).map_err(failed),
@@ -208,18 +236,33 @@ impl History {
             let (key, value) = row.into_inner().map_err(failed)?;
             let (table, target_key) =
                 tables::indexed_row_key(key.get(1..).unwrap_or_default(), &value)?;
+            let key = key_of(number(table), &target_key);
             // Exports are stored in `index` as well.
-            if table == Table::History {
-                return Ok(Some(key_of(number(table), &target_key)));
+            if table == Table::History && !key.starts_with(&chunks_prefix()) {
+                return Ok(Some(key));
             }
         }
         Ok(None)
     }
 
     pub(super) fn delete(self, db: &Database) -> Result<(), StoreError> {
-        db.delete_keyspace(self.runs).map_err(failed)?;
-        db.delete_keyspace(self.index).map_err(failed)
+        let keyspaces = [self.runs, self.index, self.chunks];
+        keyspaces.into_iter().try_for_each(|keyspace| db.delete_keyspace(keyspace).map_err(failed))
     }
+}
+
+/// The rows with these keys of one table, in their order. Chunks lie amid the keys of messages.
+pub(super) fn rows_in<'a>(
+    keys: Range<Vec<u8>>,
+    keyspace: impl Fn(&[u8]) -> &'a Keyspace,
+) -> impl DoubleEndedIterator<Item = Guard> {
+    let [table, high, low] = chunks_prefix();
+    let inside = |key: [u8; 3]| key.to_vec().max(keys.start.clone()).min(keys.end.clone());
+    let first = inside([table, high, low]);
+    let end = inside([table, high, low + 1]);
+    let parts = [keys.start..first.clone(), first..end.clone(), end..keys.end];
+    let parts = parts.into_iter().filter(|part| !part.is_empty());
+    parts.flat_map(move |part| keyspace(&part.start).range(part))
 }
 
 #[cfg(test)]
@@ -344,7 +387,7 @@ mod tests {
                     let lost = steps.iter().take(mark + 1).skip(messages).any(holds);
                     let there = mark <= index && !lost;
                     assert_eq!(
-                        history.reaches(&step.checkpoint).unwrap(),
+                        history.reaches(&step.checkpoint, true).unwrap(),
                         there,
                         "index {index}, messages {messages}, mark {mark}"
                     );
@@ -353,5 +396,30 @@ mod tests {
             }
         }
         assert!(missed > 50, "{missed}");
+    }
+
+    #[test]
+    fn files_have_a_keyspace_of_their_own_whose_loss_is_detected() {
+        let mut sample = Sample::new();
+        let mut steps = vec![sample.found()];
+        steps.extend(sample.send_file(&Bytes::from(vec![7; 70_000]), 1));
+        let dir = tempfile::tempdir().unwrap();
+        let db = Database::builder(dir.path()).open().unwrap();
+        let history = History::open(&db, 0).unwrap();
+        for (step, messages) in steps.iter().flat_map(|step| [(step, true), (step, false)]) {
+            write(&history, &db, step, messages);
+        }
+        let table = number(Table::History);
+        let rows = rows_in(vec![table]..vec![table + 1], |key| history.keyspace(key));
+        let keys: Vec<_> = rows.map(|row| row.key().unwrap()).collect();
+        assert!(keys.is_sorted());
+        assert_eq!(history.chunks.prefix([table]).count(), 2);
+        assert_eq!(history.runs.len().unwrap(), keys.len() - 2);
+
+        let checkpoint = &steps.last().unwrap().checkpoint;
+        assert!(history.reaches(checkpoint, true).unwrap());
+        let lost = History { chunks: History::open(&db, 1).unwrap().chunks, ..history };
+        assert!(!lost.reaches(checkpoint, true).unwrap());
+        assert!(lost.reaches(checkpoint, false).unwrap());
     }
 }

@@ -2,13 +2,13 @@
 //! because a row leaves it only once it is on disk.
 
 use super::failure::failed;
-use super::history_tables::{History, copied, key_of};
+use super::history_tables::{History, copied, key_of, rows_in};
 use super::write_buffer::{WriteBuffer, number};
 use crate::StoreError;
 use crate::record::{LogId, Table};
 use crate::tables::{Peek, Tables, Visit, is_small, visit_all};
 use bytes::Bytes;
-use fjall::{Database, Keyspace};
+use fjall::{Database, Guard, Keyspace};
 use std::cmp::Ordering;
 use std::ops::Bound;
 
@@ -26,13 +26,31 @@ pub(super) struct OpenTables {
 }
 
 impl OpenTables {
-    /// The keyspace that holds a table, by the table's number.
-    pub(super) fn keyspace(&self, table: u8) -> &Keyspace {
-        match Table::from_number(u32::from(table)) {
+    /// The keyspace for a key of [`key_of`].
+    pub(super) fn keyspace(&self, key: &[u8]) -> &Keyspace {
+        match key.first().and_then(|table| Table::from_number(u32::from(*table))) {
             Some(table) if is_small(table) => &self.state,
-            Some(table) => self.history.keyspace(table),
-            None => &self.history.index,
+            _ => self.history.keyspace(key),
         }
+    }
+
+    fn range(
+        &self,
+        table: u8,
+        (from, to): (Bound<Bytes>, Bound<Bytes>),
+    ) -> impl DoubleEndedIterator<Item = Guard> {
+        let after = |key: &[u8]| [&[table], key, &[0]].concat();
+        let start = match from {
+            Bound::Unbounded => vec![table],
+            Bound::Included(key) => key_of(table, &key),
+            Bound::Excluded(key) => after(&key),
+        };
+        let end = match to {
+            Bound::Unbounded => vec![table + 1],
+            Bound::Included(key) => after(&key),
+            Bound::Excluded(key) => key_of(table, &key),
+        };
+        rows_in(start..end, |key| self.keyspace(key))
     }
 }
 
@@ -68,7 +86,8 @@ impl Tables for BufferedTables<'_> {
         if let Some(value) = self.buffer.get(table, key) {
             return Ok(Some(value));
         }
-        let value = self.open.keyspace(table).get(key_of(table, key)).map_err(failed)?;
+        let key = key_of(table, key);
+        let value = self.open.keyspace(&key).get(key).map_err(failed)?;
         Ok(value.map(|value| Bytes::copy_from_slice(&value)))
     }
 
@@ -80,16 +99,7 @@ impl Tables for BufferedTables<'_> {
     ) -> Result<(), StoreError> {
         let table = number(table);
         let fresh = self.buffer.range(table, (from.clone(), to.clone()));
-        let full = |key: Bytes| key_of(table, &key);
-        let from = match from {
-            Bound::Unbounded => Bound::Included(key_of(table, &[])),
-            other => other.map(full),
-        };
-        let to = match to {
-            Bound::Unbounded => Bound::Excluded(vec![table + 1]),
-            other => other.map(full),
-        };
-        let rows = self.open.keyspace(table).range::<Vec<u8>, _>((from, to));
+        let rows = self.open.range(table, (from, to));
         let rows = rows.map(|row| row.into_inner().map(copied).map_err(failed));
         visit_all(merged(fresh.into_iter(), rows), visit)
     }
@@ -102,8 +112,7 @@ impl Tables for BufferedTables<'_> {
     ) -> Result<Option<(Bytes, Bytes)>, StoreError> {
         let table = number(table);
         let fresh = self.buffer.last(table, from.clone(), to.clone());
-        let range = key_of(table, &from)..=key_of(table, &to);
-        let row = self.open.keyspace(table).range(range).next_back();
+        let row = self.open.range(table, (Bound::Included(from), Bound::Included(to))).next_back();
         let row = row.map(|row| row.into_inner().map_err(failed)).transpose()?.map(copied);
         Ok(match (fresh, row) {
             (Some(fresh), Some(row)) if row.0 > fresh.0 => Some(row),
@@ -119,10 +128,10 @@ impl Tables for BufferedTables<'_> {
         visit: Peek<'_>,
     ) -> Result<(), StoreError> {
         let table = number(table);
-        let range = key_of(table, &from)..=key_of(table, &to);
-        let fresh = self.buffer.range(table, (Bound::Included(from), Bound::Included(to)));
+        let range = (Bound::Included(from), Bound::Included(to));
+        let fresh = self.buffer.range(table, range.clone());
         fresh.values().try_for_each(|value| visit(value))?;
-        for row in self.open.keyspace(table).range(range) {
+        for row in self.open.range(table, range) {
             let (key, value) = row.into_inner().map_err(failed)?;
             // The buffered row wins: a message in it may have been deleted since.
             if !key.get(1..).is_some_and(|key| fresh.contains_key(key)) {
@@ -150,7 +159,8 @@ mod tests {
     type Model = BTreeMap<(u32, Bytes), Bytes>;
 
     fn key(rng: &mut StdRng) -> Bytes {
-        Bytes::copy_from_slice(&[rng.random_range(0..40_u8)])
+        // On both sides of the keys of chunks, which begin with 0xfffe.
+        Bytes::copy_from_slice(&[0xff, rng.random_range(0xfd..=0xff), rng.random_range(0..13)])
     }
 
     fn step(rng: &mut StdRng, model: &mut Model) -> Vec<Row> {

@@ -54,6 +54,7 @@ impl Inner {
 
     fn close(&self) -> Result<(), StoreError> {
         self.gauge.close();
+        self.freeing.close();
         let log = self.log.close();
         let state = self.state.close();
         drop(self.lock.lock().take());

@@ -15,6 +15,7 @@ mod dir;
 #[cfg(test)]
 mod every_file;
 mod failure;
+mod freeing;
 mod guard;
 mod guard_file;
 mod history;

@@ -17,18 +17,16 @@ const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// Compacts the keyspaces of a history. Returns false if `free` bytes do not suffice. Blocks.
 pub(super) fn compact(state: &Keyspace, history: &History, free: u64) -> Result<bool, StoreError> {
-    let runs = history.runs();
-    let index = &history.index;
+    let keyspaces = history.keyspaces();
     let fits = |keyspace| fits(rewritten_bytes(keyspace), free);
-    if !fits(runs) || !fits(index) {
+    if !keyspaces.into_iter().all(fits) {
         return Ok(false);
     }
-    flush(runs)?;
-    flush(index)?;
+    keyspaces.into_iter().try_for_each(flush)?;
     // Long values have files of their own. One pass finds those that are unused, the next one
     // drops them.
-    let again = (runs.blob_file_count() > 0).then_some(runs);
-    for keyspace in [runs, index].into_iter().chain(again) {
+    let again = keyspaces.into_iter().filter(|keyspace| keyspace.blob_file_count() > 0);
+    for keyspace in keyspaces.into_iter().chain(again) {
         release(state)?;
         if !fits(keyspace) {
             return Ok(false);
@@ -57,9 +55,9 @@ fn rewritten_bytes(keyspace: &Keyspace) -> u64 {
 /// Whether a compaction should come before more chunks are removed. Each of the `removals` since
 /// the last one may have touched another file of long values. `fjall` rewrites all of these at
 /// once, also in compactions of its own, which do not look at the free space.
-pub(super) fn is_due(runs: &Keyspace, removals: u64, free: u64) -> bool {
-    let files = runs.blob_file_count() as u64;
-    let file_bytes = runs.tree.current_version().blob_files.on_disk_size() / files.max(1);
+pub(super) fn is_due(chunks: &Keyspace, removals: u64, free: u64) -> bool {
+    let files = chunks.blob_file_count() as u64;
+    let file_bytes = chunks.tree.current_version().blob_files.on_disk_size() / files.max(1);
     removals > 0 && !fits(files.min(removals + 1) * file_bytes, free)
 }
 
@@ -101,7 +99,7 @@ mod tests {
         let temp = tempfile::tempdir().unwrap();
         let store = embedded::open(&temp.path().join("data"), NodeId(1), None).unwrap();
         let state = &store.inner.state;
-        let runs = state.shared.with(|open| Ok(open.history.runs().clone())).unwrap();
+        let chunks = state.shared.with(|open| Ok(open.history.chunks.clone())).unwrap();
         let mut sample = Sample::new();
         take(&store, sample.found()).await.unwrap();
         // Four files of long values, each with the chunks of two messages.
@@ -109,18 +107,20 @@ mod tests {
             take_all(&store, sample.send_file(&noise(seed, FILE as usize), 1)).await;
             if seed % 2 == 1 {
                 store.persist().await.unwrap();
-                flush(&runs).unwrap();
+                flush(&chunks).unwrap();
             }
         }
-        assert!(!is_due(&runs, 0, 0) && !is_due(&runs, 1, 9 * FILE) && is_due(&runs, 2, 9 * FILE));
-        assert!(!is_due(&runs, 1000, 17 * FILE), "all of them can be rewritten");
+        assert!(
+            !is_due(&chunks, 0, 0) && !is_due(&chunks, 1, 9 * FILE) && is_due(&chunks, 2, 9 * FILE)
+        );
+        assert!(!is_due(&chunks, 1000, 17 * FILE), "all of them can be rewritten");
         for number in [1, 2, 3] {
             take(&store, sample.delete(number)).await.unwrap();
         }
         assert!(Sweeper::default().sweep(&store, &Removals::of(&sample.state)).await.unwrap());
         assert!(!state.reclaim(FILE).unwrap());
         assert!(state.reclaim(3 * FILE).unwrap());
-        let files = std::fs::read_dir(runs.path().join("blobs")).unwrap();
+        let files = std::fs::read_dir(chunks.path().join("blobs")).unwrap();
         let bytes: u64 = files.map(|file| file.unwrap().metadata().unwrap().len()).sum();
         assert_eq!(bytes / FILE, 5);
     }

@@ -46,8 +46,7 @@ pub(super) fn state(
         blocking_step(|| release(state))?;
     }
     // A journal is deleted once all its rows are in tables.
-    flush(history.runs())?;
-    flush(&history.index)?;
+    history.keyspaces().into_iter().try_for_each(flush)?;
     release(state)?;
     state.major_compact().map_err(failed)?;
     release(state).map(|()| true)

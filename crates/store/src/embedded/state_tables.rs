@@ -131,7 +131,7 @@ impl StateTables {
         let checkpoint = stored_checkpoint(&CHECKPOINT)?;
         let installed = stored_checkpoint(&INSTALLED)?.applied;
         let history = History::open(&db, generation)?;
-        if !history.reaches(&checkpoint)? {
+        if !history.reaches(&checkpoint, format_of(&state)? >= SAFEGUARDS_FORMAT)? {
             return Err(corrupt_state("holds less history than was applied"));
         }
         let next_generation = drop_stale(&db, generation)? + 1;
@@ -308,8 +308,8 @@ impl StateShared {
         }
         let until = Instant::now() + EXPLAIN_TIMEOUT;
         let damage = self.with(|open| {
-            let keyspaces = [&open.state, &open.history.index, open.history.runs()];
-            for row in keyspaces.into_iter().flat_map(|keyspace| keyspace.iter()) {
+            let keyspaces = [&open.state].into_iter().chain(open.history.keyspaces());
+            for row in keyspaces.flat_map(Keyspace::iter) {
                 row.into_inner().map_err(failed)?;
                 if Instant::now() > until {
                     break;
@@ -329,7 +329,8 @@ impl StateShared {
         self.with(|open| {
             let mut batch = open.db.batch();
             for ((table, key), value) in &layer.rows {
-                batch.insert(open.keyspace(*table), key_of(*table, key), value.as_ref());
+                let key = key_of(*table, key);
+                batch.insert(open.keyspace(&key), key, value.as_ref());
             }
             open.history.put_upto(&mut batch, &layer.checkpoint);
             batch.insert(

@@ -1,6 +1,7 @@
 //! The parts of an open directory, and the threads on which they are used.
 
 use super::dir;
+use super::freeing::Freeing;
 use super::log_files::Log;
 use super::state_tables::StateTables;
 use crate::disk::Gauge;
@@ -26,6 +27,7 @@ pub(super) struct Inner {
     /// The directory's lock, held until the store is closed.
     pub(super) lock: Mutex<Option<dir::Lock>>,
     pub(super) gauge: Gauge,
+    pub(super) freeing: Freeing,
     pub(super) received: Received,
     pub(super) upkeep: Upkeep,
     /// Removals of chunks since their space was last reclaimed.

@@ -39,8 +39,8 @@ impl UpkeepStore for Embedded {
 
     async fn reclaim_if_due(&self) -> Result<(), StoreError> {
         let removals = self.inner.chunk_removals.load(Ordering::Relaxed);
-        let runs = self.inner.state.shared.with(|open| Ok(open.history.runs().clone()))?;
-        if reclaim::is_due(&runs, removals, self.free_bytes()) {
+        let chunks = self.inner.state.shared.with(|open| Ok(open.history.chunks.clone()))?;
+        if reclaim::is_due(&chunks, removals, self.free_bytes()) {
             self.reclaim().await?;
         }
         Ok(())
@@ -71,7 +71,8 @@ impl StateTables {
         self.change_history(|history, batch| {
             removal.cleared.iter().for_each(|cleared| history.put(batch, &cleared.row));
             for (table, key) in &removal.keys {
-                batch.remove(history.keyspace(*table), key_of(number(*table), key));
+                let key = key_of(number(*table), key);
+                batch.remove(history.keyspace(&key), key);
             }
         })
     }

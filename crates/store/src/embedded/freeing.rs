@@ -1,0 +1,116 @@
+//! Frees the space of deleted journals and log files in small steps. A file system may tell its
+//! disk at once about all that a deletion frees, and the log's syncs wait for that.
+//!
+//! `fjall` and `raft-log` delete these files themselves. So they are held open here, which keeps
+//! their space, and are shortened once they have no name. After a crash the system frees them.
+
+use super::dir::{LOG, STATE};
+use parking_lot::Mutex;
+use rustchat_os::background::blocking_step;
+use std::collections::BTreeMap;
+use std::fs::{self, File};
+use std::io;
+use std::os::unix::fs::{DirEntryExt as _, MetadataExt as _};
+use std::path::Path;
+use std::sync::mpsc::{self, RecvTimeoutError, SyncSender, TryRecvError};
+use std::thread::JoinHandle;
+use std::time::Duration;
+
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
+/// Bytes that are freed at a time.
+const STEP: u64 = 1 << 20;
+/// The most files that are held. Further ones are freed at once.
+const HELD: usize = 32;
+
+/// The thread that frees the files of a data directory.
+pub(super) struct Freeing {
+    /// Dropping the sender stops the thread.
+    stop: Mutex<Option<(SyncSender<()>, JoinHandle<()>)>>,
+}
+
+impl Freeing {
+    #[expect(clippy::disallowed_methods, reason = "a simulation has no embedded store")]
+    pub(super) fn start(dir: &Path) -> io::Result<Self> {
+        let (stop, stopped) = mpsc::sync_channel(0);
+        let dir = dir.to_owned();
+        let thread = std::thread::Builder::new().name("freeing".to_owned()).spawn(move || {
+            let mut held = HeldFiles::default();
+            while stopped.recv_timeout(POLL_INTERVAL) == Err(RecvTimeoutError::Timeout) {
+                // The directory itself is gone, and the server may still use its open files.
+                if held.add_new(&dir).is_err() {
+                    held = HeldFiles::default();
+                }
+                while stopped.try_recv() == Err(TryRecvError::Empty) && held.free_some() {}
+            }
+        })?;
+        Ok(Self { stop: Mutex::new(Some((stop, thread))) })
+    }
+
+    /// Frees the rest at once.
+    pub(super) fn close(&self) {
+        if let Some((stop, thread)) = self.stop.lock().take() {
+            drop(stop);
+            drop(thread.join());
+        }
+    }
+}
+
+/// By their inode numbers.
+#[derive(Default)]
+struct HeldFiles(BTreeMap<u64, File>);
+
+impl HeldFiles {
+    fn add_new(&mut self, dir: &Path) -> io::Result<()> {
+        for entry in fs::read_dir(dir.join(STATE))?.chain(fs::read_dir(dir.join(LOG))?) {
+            let entry = entry?;
+            let path = entry.path();
+            let is_large = path.extension().is_some_and(|end| end == "jnl" || end == "wal");
+            if is_large && self.0.len() < HELD && !self.0.contains_key(&entry.ino()) {
+                // It may have been deleted meanwhile.
+                let file = File::options().write(true).open(path);
+                self.0.extend(file.map(|file| (entry.ino(), file)));
+            }
+        }
+        Ok(())
+    }
+
+    /// Takes one step. Returns false if all files have a name.
+    fn free_some(&mut self) -> bool {
+        let deleted = self.0.iter().find_map(|(inode, file)| {
+            let known = file.metadata().ok().filter(|known| known.nlink() == 0)?;
+            Some((*inode, file, known.len()))
+        });
+        let Some((inode, file, length)) = deleted else { return false };
+        if length <= STEP || blocking_step(|| file.set_len(length - STEP)).is_err() {
+            self.0.remove(&inode);
+        }
+        true
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_file_without_any_name_is_shortened() {
+        let temp = tempfile::tempdir().unwrap();
+        let dir = temp.path();
+        [LOG, STATE].iter().for_each(|name| fs::create_dir(dir.join(name)).unwrap());
+        let paths = ["state/0.jnl", "log/0.wal", "log/1.wal"].map(|name| dir.join(name));
+        let files = paths.each_ref().map(|path| File::create(path).unwrap());
+        files.iter().for_each(|file| file.set_len(3 * STEP).unwrap());
+        let steps = || files.each_ref().map(|file| file.metadata().unwrap().len() / STEP);
+        let mut held = HeldFiles::default();
+        held.add_new(dir).unwrap();
+        assert!(!held.free_some());
+
+        fs::hard_link(&paths[1], dir.join("a copy")).unwrap();
+        paths[..2].iter().for_each(|path| fs::remove_file(path).unwrap());
+        assert!(held.free_some());
+        assert_eq!(steps(), [2, 3, 3]);
+        while held.free_some() {}
+        assert_eq!(steps(), [1, 3, 3]);
+        assert_eq!(held.0.len(), 2);
+    }
+}
