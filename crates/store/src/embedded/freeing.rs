@@ -7,7 +7,7 @@
 use super::dir::{LOG, STATE};
 use parking_lot::Mutex;
 use rustchat_os::background::blocking_step;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
 use std::io;
 use std::os::unix::fs::{DirEntryExt as _, MetadataExt as _};
@@ -37,7 +37,7 @@ impl Freeing {
             let mut held = HeldFiles::default();
             while stopped.recv_timeout(POLL_INTERVAL) == Err(RecvTimeoutError::Timeout) {
                 // The directory itself is gone, and the server may still use its open files.
-                if held.add_new(&dir).is_err() {
+                if held.follow(&dir).is_err() {
                     held = HeldFiles::default();
                 }
                 while stopped.try_recv() == Err(TryRecvError::Empty) && held.free_some() {}
@@ -60,32 +60,42 @@ impl Freeing {
 struct HeldFiles(BTreeMap<u64, File>);
 
 impl HeldFiles {
-    fn add_new(&mut self, dir: &Path) -> io::Result<()> {
+    /// Holds the new files, and lets go of those that live on under another name: that of a hard
+    /// link, or the one that NFS gives to a deleted file while it is open.
+    fn follow(&mut self, dir: &Path) -> io::Result<()> {
+        let mut listed = BTreeSet::new();
         for entry in fs::read_dir(dir.join(STATE))?.chain(fs::read_dir(dir.join(LOG))?) {
             let entry = entry?;
             let path = entry.path();
-            let is_large = path.extension().is_some_and(|end| end == "jnl" || end == "wal");
-            if is_large && self.0.len() < HELD && !self.0.contains_key(&entry.ino()) {
+            if path.extension().is_none_or(|end| end != "jnl" && end != "wal") {
+                continue;
+            }
+            listed.insert(entry.ino());
+            if self.0.len() < HELD && !self.0.contains_key(&entry.ino()) {
                 // It may have been deleted meanwhile.
                 let file = File::options().write(true).open(path);
                 self.0.extend(file.map(|file| (entry.ino(), file)));
             }
         }
+        self.0.retain(|inode, file| listed.contains(inode) || deleted_length(file).is_some());
         Ok(())
     }
 
     /// Takes one step. Returns false if all files have a name.
     fn free_some(&mut self) -> bool {
-        let deleted = self.0.iter().find_map(|(inode, file)| {
-            let known = file.metadata().ok().filter(|known| known.nlink() == 0)?;
-            Some((*inode, file, known.len()))
-        });
+        let deleted =
+            self.0.iter().find_map(|(inode, file)| Some((*inode, file, deleted_length(file)?)));
         let Some((inode, file, length)) = deleted else { return false };
         if length <= STEP || blocking_step(|| file.set_len(length - STEP)).is_err() {
             self.0.remove(&inode);
         }
         true
     }
+}
+
+/// `None` while the file has a name.
+fn deleted_length(file: &File) -> Option<u64> {
+    file.metadata().ok().filter(|known| known.nlink() == 0).map(|known| known.len())
 }
 
 #[cfg(test)]
@@ -102,15 +112,16 @@ mod tests {
         files.iter().for_each(|file| file.set_len(3 * STEP).unwrap());
         let steps = || files.each_ref().map(|file| file.metadata().unwrap().len() / STEP);
         let mut held = HeldFiles::default();
-        held.add_new(dir).unwrap();
+        held.follow(dir).unwrap();
         assert!(!held.free_some());
 
         fs::hard_link(&paths[1], dir.join("a copy")).unwrap();
         paths[..2].iter().for_each(|path| fs::remove_file(path).unwrap());
+        held.follow(dir).unwrap();
         assert!(held.free_some());
         assert_eq!(steps(), [2, 3, 3]);
         while held.free_some() {}
         assert_eq!(steps(), [1, 3, 3]);
-        assert_eq!(held.0.len(), 2);
+        assert_eq!(held.0.len(), 1);
     }
 }
