@@ -211,7 +211,7 @@ impl Device {
         self.directory.as_ref().map(|directory| outbox::guarded(&directory.dir.join(OUTBOX)))
     }
 
-    /// Where the copies of waiting files are. `None` for an in-memory device.
+    /// The directory with the copies of waiting files. `None` for an in-memory device.
     pub(crate) fn spool_directory(&self) -> Option<PathBuf> {
         self.directory.as_ref().map(|directory| directory.dir.join("files"))
     }

@@ -53,12 +53,12 @@ pub struct FileObject {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub height: Option<u32>,
     pub name: String,
-    /// Where it was saved.
+    /// The path of the saved file.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub path: Option<String>,
-    /// In hexadecimal.
+    /// The hash of the content, in hexadecimal.
     pub sha256: String,
-    /// In bytes.
+    /// The size in bytes.
     pub size: u64,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub width: Option<u32>,

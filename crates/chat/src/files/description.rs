@@ -1,4 +1,4 @@
-//! What describes a file, and how a message names it.
+//! The description of a file, and the line of a message that names it.
 
 use crate::ids::MessageId;
 use crate::limits;
@@ -23,7 +23,7 @@ pub struct UploadId(pub [u8; 16]);
 pub struct FileInfo {
     /// Comes from other people: see [`safe_name`].
     pub name: String,
-    /// In bytes.
+    /// The size in bytes.
     pub size: u64,
     pub sha256: [u8; 32],
     /// In pixels; 0 unless it is an image.

@@ -33,7 +33,7 @@ use rustchat_chat::shards::{SLOTS, Slots};
 use rustchat_store::StoreError;
 use std::io;
 
-/// What the administrator asks of a backup.
+/// The options of a backup.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct BackupRequest {
     /// Back up what can be had: without a majority or some holders, or up to a poison entry.

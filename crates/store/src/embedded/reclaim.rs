@@ -41,7 +41,7 @@ const fn fits(rewritten: u64, free: u64) -> bool {
     rewritten <= free / 2
 }
 
-/// What a compaction writes: all tables, and the long values that share a file with an unused one.
+/// A compaction rewrites all tables, and the long values that share a file with an unused one.
 fn rewritten_bytes(keyspace: &Keyspace) -> u64 {
     let version = keyspace.tree.current_version();
     let mut unused = version.gc_stats().clone();

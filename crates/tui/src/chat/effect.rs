@@ -240,7 +240,7 @@ pub(crate) enum SearchEffect {
     Export { order: ExportRequest, file: PathBuf },
 }
 
-/// What the program does with files.
+/// An operation on files.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum FileEffect {
     /// Store files in the outbox and send them.
@@ -282,7 +282,7 @@ pub(crate) enum FileEffect {
     },
 }
 
-/// Where a file is saved.
+/// The place in which a file is saved.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Destination {
     /// A new file or a directory. It may begin with `~`.

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 const INTERVAL: Duration = Duration::from_millis(50);
 
-/// In bytes.
+/// The resident memory of the processes, in bytes.
 #[derive(Clone, Debug, Serialize)]
 pub struct Resident {
     /// The process with all clients; 0 if the system does not report it.

@@ -17,7 +17,7 @@ const SHOWN: [&str; 31] = [
 /// How scripts, markup and programs for Linux, Windows and macOS begin.
 const RUNNING: [&[u8]; 6] =
     [b"#!", b"<", b"\x7fELF", b"MZ", b"\xcf\xfa\xed\xfe", b"\xca\xfe\xba\xbe"];
-/// What a launcher has among its first lines.
+/// A launcher has this among its first lines.
 const LAUNCHER: &str = "[Desktop Entry]";
 
 /// Expands a leading `~`, because no shell is involved.
