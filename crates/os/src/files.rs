@@ -1,14 +1,16 @@
-//! Files that a crash leaves either as they were or whole.
+//! Replaces files so that a crash leaves them either as they were or whole, and frees deleted ones.
 
 use std::fs::File;
 use std::io::{self, Write};
-use std::os::unix::fs::OpenOptionsExt;
+use std::os::unix::fs::{MetadataExt, OpenOptionsExt};
 use std::path::Path;
 
 /// The mode of a file for its owner alone.
 pub const PRIVATE: u32 = 0o600;
 /// The mode of a file that the umask alone restricts.
 pub const SHARED: u32 = 0o666;
+/// The bytes that one [`free_step`] frees.
+pub const FREED_AT_ONCE: u64 = 1 << 20;
 
 /// Creates or replaces the file at `path`, and returns once the change is on the disk. The umask
 /// applies to `mode`.
@@ -35,6 +37,22 @@ pub fn replace(path: &Path, content: &[u8], mode: u32) -> io::Result<()> {
 /// Makes the creation, renaming and removal of a directory's files durable.
 pub fn sync_directory(directory: &Path) -> io::Result<()> {
     File::open(directory)?.sync_all()
+}
+
+/// Whether an open file no longer has any name.
+#[must_use]
+pub fn is_deleted(file: &File) -> bool {
+    file.metadata().is_ok_and(|known| known.nlink() == 0)
+}
+
+/// Shortens a deleted file that is open for writing. Returns false once it should be closed.
+///
+/// A file system may tell its disk at once about all that a deletion frees, and every sync on that
+/// disk waits for it.
+#[must_use]
+pub fn free_step(file: &File) -> bool {
+    let length = file.metadata().map_or(0, |known| known.len());
+    is_deleted(file) && length > FREED_AT_ONCE && file.set_len(length - FREED_AT_ONCE).is_ok()
 }
 
 fn directory_of(path: &Path) -> &Path {

@@ -1,11 +1,10 @@
 //! Monitors free disk space. New messages are refused while some space is left, so that the log,
 //! votes and tables can still be written.
 
-use parking_lot::Mutex;
-use std::path::{Path, PathBuf};
+use crate::poller::Poller;
+use std::path::Path;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, mpsc};
-use std::thread::JoinHandle;
 use std::time::Duration;
 
 /// Bounds of the reserve, in bytes; between them it is a twentieth of the disk. The minimum covers
@@ -86,11 +85,10 @@ impl Disk {
     }
 }
 
-/// Measures a disk periodically, in its own thread, so that a hanging disk blocks no other thread.
+/// Measures a disk periodically.
 pub(super) struct Gauge {
     seen: Arc<SeenDisk>,
-    /// Dropping the sender stops the thread.
-    stop: Mutex<Option<(mpsc::SyncSender<()>, JoinHandle<()>)>>,
+    poller: Poller,
 }
 
 #[derive(Default)]
@@ -102,20 +100,12 @@ struct SeenDisk {
 
 impl Gauge {
     /// Measures the disk that holds `path` until closed.
-    #[expect(clippy::disallowed_methods, reason = "a simulation has no embedded store")]
     pub(super) fn start(path: &Path) -> std::io::Result<Self> {
         let seen = Arc::new(SeenDisk::default());
         seen.refresh(path);
-        let (stop, stopped) = mpsc::sync_channel(0);
         let theirs = Arc::clone(&seen);
-        let path: PathBuf = path.to_owned();
-        let thread = std::thread::Builder::new().name("disk".to_owned()).spawn(move || {
-            let mut pause = Duration::ZERO;
-            while stopped.recv_timeout(pause) == Err(mpsc::RecvTimeoutError::Timeout) {
-                pause = theirs.refresh(&path);
-            }
-        })?;
-        Ok(Self { seen, stop: Mutex::new(Some((stop, thread))) })
+        let path = path.to_owned();
+        Ok(Self { seen, poller: Poller::start("disk", move || theirs.refresh(&path))? })
     }
 
     /// The last measurement; does not block.
@@ -130,16 +120,7 @@ impl Gauge {
     }
 
     pub(super) fn close(&self) {
-        if let Some((stop, thread)) = self.stop.lock().take() {
-            drop(stop);
-            drop(thread.join());
-        }
-    }
-}
-
-impl Drop for Gauge {
-    fn drop(&mut self) {
-        self.close();
+        self.poller.close();
     }
 }
 

@@ -26,6 +26,7 @@ pub mod location;
 mod log;
 #[cfg(any(test, feature = "testing"))]
 pub mod memory;
+mod poller;
 pub mod received;
 mod retention;
 #[cfg(any(test, feature = "testing"))]

@@ -1,58 +1,37 @@
-//! Frees the space of deleted journals and log files in small steps. A file system may tell its
-//! disk at once about all that a deletion frees, and the log's syncs wait for that.
+//! Frees the space of deleted journals and log files in [small steps](free_step).
 //!
 //! `fjall` and `raft-log` delete these files themselves. So they are held open here, which keeps
 //! their space, and are shortened once they have no name. After a crash the system frees them.
 
 use super::dir::{LOG, STATE};
-use parking_lot::Mutex;
+use crate::poller::Poller;
 use rustchat_os::background::blocking_step;
+use rustchat_os::files::{free_step, is_deleted};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
 use std::io;
-use std::os::unix::fs::{DirEntryExt as _, MetadataExt as _};
+use std::os::unix::fs::DirEntryExt as _;
 use std::path::Path;
-use std::sync::mpsc::{self, RecvTimeoutError, SyncSender, TryRecvError};
-use std::thread::JoinHandle;
 use std::time::Duration;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
-/// Bytes that are freed at a time.
-const STEP: u64 = 1 << 20;
 /// The most files that are held. Further ones are freed at once.
 const HELD: usize = 32;
 
-/// The thread that frees the files of a data directory.
-pub(super) struct Freeing {
-    /// Dropping the sender stops the thread.
-    stop: Mutex<Option<(SyncSender<()>, JoinHandle<()>)>>,
-}
-
-impl Freeing {
-    #[expect(clippy::disallowed_methods, reason = "a simulation has no embedded store")]
-    pub(super) fn start(dir: &Path) -> io::Result<Self> {
-        let (stop, stopped) = mpsc::sync_channel(0);
-        let dir = dir.to_owned();
-        let thread = std::thread::Builder::new().name("freeing".to_owned()).spawn(move || {
-            let mut held = HeldFiles::default();
-            while stopped.recv_timeout(POLL_INTERVAL) == Err(RecvTimeoutError::Timeout) {
-                // The directory itself is gone, and the server may still use its open files.
-                if held.follow(&dir).is_err() {
-                    held = HeldFiles::default();
-                }
-                while stopped.try_recv() == Err(TryRecvError::Empty) && held.free_some() {}
-            }
-        })?;
-        Ok(Self { stop: Mutex::new(Some((stop, thread))) })
-    }
-
-    /// Frees the rest at once.
-    pub(super) fn close(&self) {
-        if let Some((stop, thread)) = self.stop.lock().take() {
-            drop(stop);
-            drop(thread.join());
+/// Frees the files of a data directory. Closing the poller frees the rest at once.
+pub(super) fn start(dir: &Path) -> io::Result<Poller> {
+    let dir = dir.to_owned();
+    let mut held = HeldFiles::default();
+    Poller::start("freeing", move || {
+        if held.free_some() {
+            return Duration::ZERO;
         }
-    }
+        // The directory itself is gone, and the server may still use its open files.
+        if held.follow(&dir).is_err() {
+            held = HeldFiles::default();
+        }
+        POLL_INTERVAL
+    })
 }
 
 /// By their inode numbers.
@@ -77,30 +56,26 @@ impl HeldFiles {
                 self.0.extend(file.map(|file| (entry.ino(), file)));
             }
         }
-        self.0.retain(|inode, file| listed.contains(inode) || deleted_length(file).is_some());
+        self.0.retain(|inode, file| listed.contains(inode) || is_deleted(file));
         Ok(())
     }
 
     /// Takes one step. Returns false if all files have a name.
     fn free_some(&mut self) -> bool {
-        let deleted =
-            self.0.iter().find_map(|(inode, file)| Some((*inode, file, deleted_length(file)?)));
-        let Some((inode, file, length)) = deleted else { return false };
-        if length <= STEP || blocking_step(|| file.set_len(length - STEP)).is_err() {
+        let Some((&inode, file)) = self.0.iter().find(|(_, file)| is_deleted(file)) else {
+            return false;
+        };
+        if !blocking_step(|| free_step(file)) {
             self.0.remove(&inode);
         }
         true
     }
 }
 
-/// `None` while the file has a name.
-fn deleted_length(file: &File) -> Option<u64> {
-    file.metadata().ok().filter(|known| known.nlink() == 0).map(|known| known.len())
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use rustchat_os::files::FREED_AT_ONCE as STEP;
 
     #[test]
     fn only_a_file_without_any_name_is_shortened() {

@@ -4,7 +4,7 @@
 
 use super::dir::{self, DirectoryContents, GUARD, LOG, STATE, corrupt};
 use super::failure::WriteFailure;
-use super::freeing::Freeing;
+use super::freeing;
 use super::guard::{self, Guard};
 use super::guard_file::{LogPromises, SlotFile};
 use super::log_files::{Log, open_files};
@@ -88,7 +88,7 @@ fn open_locked(
             lock: Mutex::new(Some(lock)),
             damage: Default::default(),
             gauge: Gauge::start(dir)?,
-            freeing: Freeing::start(dir)?,
+            freeing: freeing::start(dir)?,
             received: Default::default(),
             upkeep: Default::default(),
             chunk_removals: Default::default(),

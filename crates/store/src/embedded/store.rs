@@ -1,10 +1,10 @@
 //! The parts of an open directory, and the threads on which they are used.
 
 use super::dir;
-use super::freeing::Freeing;
 use super::log_files::Log;
 use super::state_tables::StateTables;
 use crate::disk::Gauge;
+use crate::poller::Poller;
 use crate::received::Received;
 use crate::{Identity, StoreError, Upkeep};
 use parking_lot::Mutex;
@@ -27,7 +27,7 @@ pub(super) struct Inner {
     /// The directory's lock, held until the store is closed.
     pub(super) lock: Mutex<Option<dir::Lock>>,
     pub(super) gauge: Gauge,
-    pub(super) freeing: Freeing,
+    pub(super) freeing: Poller,
     pub(super) received: Received,
     pub(super) upkeep: Upkeep,
     /// Removals of chunks since their space was last reclaimed.

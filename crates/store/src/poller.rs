@@ -1,0 +1,45 @@
+//! A thread that repeats a job on a disk, so that a hanging disk blocks no other thread.
+
+use parking_lot::Mutex;
+use std::io;
+use std::sync::mpsc::{self, RecvTimeoutError, SyncSender};
+use std::thread::JoinHandle;
+use std::time::Duration;
+
+/// Closed when it is dropped.
+pub(crate) struct Poller {
+    /// Dropping the sender stops the thread.
+    running: Mutex<Option<(SyncSender<()>, JoinHandle<()>)>>,
+}
+
+impl Poller {
+    /// `job` returns the pause before its next run.
+    #[expect(clippy::disallowed_methods, reason = "a simulation has no embedded store")]
+    pub(crate) fn start(
+        name: &str,
+        mut job: impl FnMut() -> Duration + Send + 'static,
+    ) -> io::Result<Self> {
+        let (stop, stopped) = mpsc::sync_channel(0);
+        let thread = std::thread::Builder::new().name(name.to_owned()).spawn(move || {
+            let mut pause = Duration::ZERO;
+            while stopped.recv_timeout(pause) == Err(RecvTimeoutError::Timeout) {
+                pause = job();
+            }
+        })?;
+        Ok(Self { running: Mutex::new(Some((stop, thread))) })
+    }
+
+    /// Returns once the thread has ended and dropped the job.
+    pub(crate) fn close(&self) {
+        if let Some((stop, thread)) = self.running.lock().take() {
+            drop(stop);
+            drop(thread.join());
+        }
+    }
+}
+
+impl Drop for Poller {
+    fn drop(&mut self) {
+        self.close();
+    }
+}
