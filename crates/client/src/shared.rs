@@ -18,6 +18,7 @@ use rustchat_chat::limits;
 use rustchat_chat::write::MarkerPair;
 use rustchat_net::security::Security;
 use std::collections::BTreeMap;
+use std::fs::File;
 use std::io;
 use std::panic::RefUnwindSafe;
 use std::sync::Arc;
@@ -33,6 +34,8 @@ pub(super) struct ClientShared {
     pub queue: Mutex<SendQueue>,
     pub device: Mutex<Device>,
     pub spool: Arc<Spool>,
+    /// To the task that frees their space.
+    pub removed_copies: mpsc::Sender<File>,
     /// Delivery and read markers that the driver has not taken yet.
     pub marks: Mutex<BTreeMap<ConversationId, MarkerPair>>,
     /// Positions at which messages continue, until the driver has taken them.
@@ -168,7 +171,10 @@ impl ClientShared {
     pub(super) fn release_files(&self, session: &mut Session) {
         let removed = self.queue().take_removed_files();
         for file in removed {
-            self.spool.remove(file.upload);
+            if let Some(copy) = self.spool.remove(file.upload) {
+                // If too many wait, it is freed at once.
+                drop(self.removed_copies.try_send(copy));
+            }
             if file.is_withdrawn {
                 session.cancel_upload(file.upload);
             }

@@ -21,7 +21,7 @@ pub(crate) use destination::Destination;
 pub use error::FileError;
 pub use new_file::NewFile;
 pub(crate) use part_size::PartSize;
-pub(crate) use spool::Spool;
+pub(crate) use spool::{Spool, free_copies};
 
 use crate::ClientError;
 

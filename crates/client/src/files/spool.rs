@@ -4,7 +4,8 @@ use super::FileError;
 use bytes::Bytes;
 use parking_lot::Mutex;
 use rustchat_chat::files::UploadId;
-use rustchat_os::files::{PRIVATE, sync_directory};
+use rustchat_os::files::{PRIVATE, free_step, sync_directory};
+use rustchat_os::threads::spawn_blocking;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, DirBuilder, File};
 use std::io;
@@ -12,6 +13,12 @@ use std::ops::Range;
 use std::os::unix::fs::{DirBuilderExt, FileExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::mpsc;
+use tokio::time::sleep;
+
+/// Lets other programs' syncs pass between two steps. Copies are still freed faster than sent.
+const FREEING_PAUSE: Duration = Duration::from_millis(20);
 
 #[derive(Debug)]
 pub(crate) enum Spool {
@@ -90,10 +97,28 @@ impl Spool {
         read.map(|()| data.into()).ok_or(FileError::CopyLost)
     }
 
-    pub(crate) fn remove(&self, upload: UploadId) {
+    /// The copy keeps its space until the returned file is closed, which takes long for a large
+    /// one; see [`free_copies`].
+    pub(crate) fn remove(&self, upload: UploadId) -> Option<File> {
         match self {
-            Self::Directory(dir) => remove(&path(dir, upload)),
-            Self::Unnamed(files) => drop(files.lock().remove(&upload)),
+            Self::Directory(dir) => {
+                let path = path(dir, upload);
+                let file = File::options().write(true).open(&path);
+                remove(&path);
+                file.ok()
+            }
+            Self::Unnamed(files) => files.lock().remove(&upload),
+        }
+    }
+}
+
+/// Frees the space of removed copies in small steps, outside the async threads.
+pub(crate) async fn free_copies(mut removed: mpsc::Receiver<File>) {
+    while let Some(file) = removed.recv().await {
+        let mut rest = Some(file);
+        while let Some(file) = rest {
+            rest = spawn_blocking(move || free_step(&file).then_some(file)).await.ok().flatten();
+            sleep(FREEING_PAUSE).await;
         }
     }
 }
@@ -107,7 +132,7 @@ impl Draft {
 impl Drop for Draft {
     fn drop(&mut self) {
         if let Some(spool) = &self.spool {
-            spool.remove(self.upload);
+            drop(spool.remove(self.upload));
         }
     }
 }
@@ -119,4 +144,24 @@ fn path(dir: &Path, upload: UploadId) -> PathBuf {
 /// After a failure, the device's next process tries again.
 fn remove(path: &Path) {
     drop(fs::remove_file(path));
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use rustchat_os::files::FREED_AT_ONCE;
+
+    #[tokio::test]
+    async fn a_removed_copy_loses_its_name_at_once_and_its_space_in_steps() {
+        let temp = tempfile::tempdir().unwrap();
+        let spool = Arc::new(Spool::open(Some(temp.path().to_owned()), std::iter::empty()));
+        let draft = spool.create().unwrap();
+        draft.file.set_len(3 * FREED_AT_ONCE).unwrap();
+        let (removed, copies) = mpsc::channel(1);
+        removed.try_send(spool.remove(draft.upload).unwrap()).unwrap();
+        assert_eq!(fs::read_dir(temp.path()).unwrap().count(), 0);
+        drop(removed);
+        free_copies(copies).await;
+        assert_eq!(draft.file.metadata().unwrap().len(), FREED_AT_ONCE);
+    }
 }

@@ -4,7 +4,7 @@ use super::{Client, QuestionSender, lookup, uploads};
 use crate::device::{Device, Known};
 use crate::driver::Driver;
 use crate::event_queue::EventQueue;
-use crate::files::Spool;
+use crate::files::{Spool, free_copies};
 use crate::inbox::StartPositions;
 use crate::log_entries::LogEntries;
 use crate::presence::PresenceRequests;
@@ -24,6 +24,9 @@ use tokio_util::task::TaskTracker;
 
 /// Interval for saving positions and recent conversations.
 const SAVE_INTERVAL: Duration = Duration::from_secs(1);
+
+/// Removed copies of files that may wait for their space to be freed.
+const REMOVED_COPIES: usize = 16;
 
 impl Client {
     /// Takes a device and starts to connect. Needs a tokio runtime.
@@ -58,11 +61,13 @@ impl Client {
         let (positions, recent) = start_positions(&config, &mut device, options)?;
         let is_persistent = device.is_kept();
         let presence = PresenceRequests { settings: Some(options.presence), writing: None };
+        let (removed_copies, copies) = mpsc::channel(REMOVED_COPIES);
         let shared = Arc::new(ClientShared {
             recent,
             log_entries: LogEntries::default(),
             feeds: crate::feeds::Feeds::default(),
             spool: Arc::new(Spool::open(device.spool_directory(), outbox.uploads())),
+            removed_copies,
             start_positions: Mutex::new(positions),
             queue: Mutex::new(SendQueue::new(outbox)),
             device: Mutex::new(device),
@@ -92,6 +97,7 @@ impl Client {
         let questions = QuestionSender { shared: shared.clone(), asked, turns };
         tasks.spawn(lookup::run(questions.clone()));
         tasks.spawn(uploads::run(questions.clone()));
+        tasks.spawn(shared.ended.clone().run_until_cancelled_owned(free_copies(copies)));
         if is_persistent {
             tasks.spawn(save_periodically(shared.clone()));
         }
