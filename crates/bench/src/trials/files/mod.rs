@@ -62,9 +62,10 @@ pub async fn run(plan: &Plan) -> anyhow::Result<FilesReport> {
     print_line(plan.progress, "messages without files");
     let quiet = Latency::of(&probe.flow(tokio::time::sleep(plan.quiet)).await?);
     print_line(plan.progress, "one file after another");
+    let mut stored = Vec::new();
     let (probe, in_turn) = beside(probe, plan.files, plan.size, async {
         for _ in 0..plan.files {
-            first.upload(&source).await?;
+            stored.push(first.upload(&source).await?);
         }
         Ok(())
     })
@@ -76,6 +77,10 @@ pub async fn run(plan: &Plan) -> anyhow::Result<FilesReport> {
     let elections = term(&plan.finding).await?.saturating_sub(first_term);
 
     print_line(plan.progress, "memory");
+    // This fills the block cache of the server that is asked.
+    for message in stored {
+        first.download(message, &source).await?;
+    }
     let [small, large] = plan.memory_sizes;
     let small = round_trip(plan, &mut first, small).await?;
     let large = round_trip(plan, &mut first, large).await?;
