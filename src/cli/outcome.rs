@@ -138,7 +138,7 @@ impl From<rustchat_client::FileError> for Failure {
         let kind = match &error {
             E::Client(error) => return error.clone().into(),
             E::Refused(FileRefusal::Other(Refusal::OldServers)) => Kind::Again,
-            E::Refused(_) | E::Exists(_) | E::ThirdCluster => Kind::Refused,
+            E::Refused(_) | E::Exists(_) => Kind::Refused,
             E::Empty | E::CaptionTooLong | E::NoMessage | E::NoFile => Kind::Usage,
             E::Read { kind: NotFound | IsADirectory, .. } => Kind::Usage,
             E::Lost | E::Damaged => Kind::Data,

@@ -1,6 +1,7 @@
 //! Where files meet other features: private rooms, links, ages, exports, IRC, upgrades, full disks
 //! and other people's messages.
 
+use crate::edits::export;
 use crate::harness::{Cluster, Guard, Person, ends, inside, noise, texts, wait_until};
 use crate::irc::socket::Irc;
 use crate::rooms::create;
@@ -26,6 +27,16 @@ fn fetch_when_there(person: &Person, message: &str) -> Vec<u8> {
     wait_until(SOON, "the file arrives", || {
         let output = person.command("download", &[message, "--output", "-"]);
         output.status.success().then_some(output.stdout)
+    })
+}
+
+/// The ID that the message with this file has in the person's copy of `#ops`.
+#[track_caller]
+fn id_of_file(person: &Person, name: &str) -> String {
+    wait_until(SOON, "the message arrives", || {
+        let exported = export(person, "#ops@west");
+        let line = exported.lines().find(|line| line.contains(&format!("[file: {name},")))?;
+        serde_json::from_str::<Value>(line).unwrap()["id"].as_str().map(str::to_owned)
     })
 }
 
@@ -100,6 +111,46 @@ fn files_stay_in_their_cluster_and_are_fetched_through_the_link() {
     east.start_all();
     east.leader();
     wait_until(SOON, "the guest's file goes", || (file_usage(&east)["count"] == 0).then_some(()));
+}
+
+/// The guests are not linked to each other, and their copies begin at different seqs of the room.
+#[test]
+fn the_owner_of_a_room_passes_files_from_one_guest_to_another() {
+    let west = Cluster::setup().named("west").start(1);
+    let [mut east, north] =
+        ["east", "north"].map(|name| Cluster::setup().named(name).beside(&west).start(1));
+    west.newest_format();
+    west.person("alice").register();
+    create(&west, &["ops", "--owner", "alice"]);
+    let join = |guest: &Cluster, name: &str, user: &str| {
+        guest.newest_format();
+        west.trusts(guest.address(1), &guest.fingerprint());
+        guest.trusts(west.address(1), &west.fingerprint());
+        let person = guest.person(user);
+        person.register();
+        let invite = ["rooms", "role", "ops", &format!("*@{name}"), "member"];
+        wait_until(SOON, "it is invited", || west.rustchat(&invite).status.success().then_some(()));
+        wait_until(SOON, "its user joins", || {
+            person.run(&["--send", "#ops@west"], &["here"]).status.success().then_some(())
+        });
+        person
+    };
+    let bob = join(&east, "east", "bob");
+    bob.send_file("#ops@west", "before.txt", b"before the north came");
+    let carol = join(&north, "north", "carol");
+    let content = noise(SIZE);
+    bob.send_file("#ops@west", "core", &content);
+    carol.send_file("#ops@west", "graph", b"from the north");
+    let of_bob = id_of_file(&carol, "core");
+    assert!(fetch_when_there(&carol, &of_bob) == content);
+    assert_eq!(fetch_when_there(&bob, &id_of_file(&bob, "graph")), b"from the north");
+    let eve = north.person("eve");
+    eve.register();
+    assert!(refused(&eve, &of_bob, 64).contains(NO_MESSAGE));
+    assert_eq!(file_usage(&west)["count"], 0);
+
+    east.kill_all();
+    refused(&carol, &of_bob, 75);
 }
 
 #[test]

@@ -6,7 +6,7 @@ use super::command::Send;
 use super::edits::is_short;
 use super::event::{Event, Outcome};
 use super::exports::parts;
-use super::ids::{ChangeId, ConversationId, DeviceId, Group, MessageId, UserId};
+use super::ids::{ChangeId, ConversationId, DeviceId, Group, MessageId, Seq, UserId};
 use super::imports::{LAST_NUMBER, Rejected};
 use super::link::{Link, LinkNumber, RoomUpdate, SharedSettings};
 use super::membership::check;
@@ -19,6 +19,11 @@ use super::sends::{Batch, fits};
 use super::state::{ADMIN_FORMAT, SAFEGUARDS_FORMAT, State};
 use super::write::{OriginalRoom, Room, RoomMember, RoomRole, Sent, Unplaced};
 use crate::limits;
+use std::ops::Range;
+
+/// In the ID that a copy gives to a third cluster's message, these bytes of the device say how much
+/// higher its seq is in the owner's room. In the ID of a note they are 0.
+const DISTANCE: Range<usize> = 8..12;
 
 impl State {
     /// Whether another cluster owns this room.
@@ -36,6 +41,21 @@ impl State {
             range.refusal.is_none() && numbers.contains(&message.number)
         });
         range.map(|range| range.room)
+    }
+
+    /// For a third cluster's message in a copy: the owner, and the room and seq there. After the
+    /// owner was restored, another message may be at that seq.
+    #[must_use]
+    pub fn place_at_owner(
+        &self,
+        copy: ConversationId,
+        message: MessageId,
+    ) -> Option<(&Link, ConversationId, Seq)> {
+        let original = self.rooms.get(&copy)?.row.original?;
+        let distance = i32::from_be_bytes(message.device.0[DISTANCE].try_into().ok()?);
+        let seq = Seq(message.number.wrapping_add_signed(distance.into()));
+        let owner = self.links.get(&original.link)?;
+        (message.group == Group::MAX).then_some((owner, original.id, seq))
     }
 
     /// Applies the owner's settings. Creates the copy if there is none; an empty name ends it.
@@ -231,6 +251,10 @@ impl State {
             run.device = self.note_device(id);
             run.group = Group::MAX;
             run.first_number = first_seq;
+            if !is_note && self.meta.format >= SAFEGUARDS_FORMAT {
+                let distance = received.first_seq.wrapping_sub(first_seq) as u32;
+                run.device.0[DISTANCE].copy_from_slice(&distance.to_be_bytes());
+            }
         }
         self.refer_to_copied_notes(&mut run, received.first());
         let is_allowed = may_mention_all && self.meta.format >= SAFEGUARDS_FORMAT;

@@ -7,7 +7,7 @@ use rustchat_chat::ids::{ClusterId, NodeId, UserId};
 use rustchat_chat::link::{Link, LinkNumber};
 use rustchat_chat::name::UserName;
 use rustchat_net::tls::NodeKeys;
-use rustchat_wire::files::{FilePart, FileRange};
+use rustchat_wire::files::{FilePart, FileRange, GuestFileRange};
 use rustchat_wire::presence::LinkPresence;
 use std::sync::Arc;
 use tokio::sync::watch;
@@ -57,6 +57,15 @@ pub trait LocalCluster: Send + Sync + 'static {
 
     /// A part of a file, as the other cluster may read it. The error says why that is not possible.
     async fn file(&self, _link: LinkNumber, _range: FileRange) -> Result<FilePart, String> {
+        Ok(FilePart::default())
+    }
+
+    /// Like [`Self::file`], for a file that a third cluster has.
+    async fn guest_file(
+        &self,
+        _link: LinkNumber,
+        _range: GuestFileRange,
+    ) -> Result<FilePart, String> {
         Ok(FilePart::default())
     }
 

@@ -134,6 +134,10 @@ pub async fn run(
             Ok(LinkAsk::File(range)) => {
                 local.file(link.number, range).await.map_or_else(|why| busy(&why), LinkAnswer::File)
             }
+            Ok(LinkAsk::GuestFile(range)) => {
+                let part = local.guest_file(link.number, range).await;
+                part.map_or_else(|why| busy(&why), LinkAnswer::File)
+            }
             Ok(LinkAsk::Relay(user)) => {
                 let find = || local.is_user(user).then_some(());
                 match find_user(find, local.catch_up(), "no user has this ID").await {

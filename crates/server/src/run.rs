@@ -9,7 +9,7 @@ use super::config::{ServeError, ServerConfig};
 use super::federation::discovery::{self, DiscoveryConfig};
 use super::federation::links::{self, Federation};
 use super::federation::relay::Relay;
-use super::files::{Downloads, Uploads};
+use super::files::Uploads;
 use super::gateway::Gateways;
 use super::handle::ServerHandle;
 use super::history::{self, History};
@@ -433,6 +433,7 @@ impl Supervisor {
             history: history.clone(),
             presence: presence.clone(),
             link_statuses: Default::default(),
+            file_connections: Default::default(),
         });
         let reporter = Arc::new(StatusReporter {
             server: server.clone(),
@@ -467,7 +468,6 @@ impl Supervisor {
             federation: Arc::clone(&federation),
             irc_gateway: gateways.irc,
             uploads: uploads.clone(),
-            downloads: Downloads::new(Arc::clone(&federation)),
         });
         let context = SessionContext {
             cluster_name: config.cluster_name.clone(),

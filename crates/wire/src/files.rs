@@ -6,7 +6,7 @@ use crate::{WireError, pb};
 use bytes::Bytes;
 use rustchat_chat::command::Target;
 use rustchat_chat::files::{FileInfo, FileRefusal, UploadId};
-use rustchat_chat::ids::MessageId;
+use rustchat_chat::ids::{ConversationId, MessageId, Seq};
 use rustchat_chat::refusal::Refusal;
 
 /// Feature bit of a welcome: the server supports the requests about files.
@@ -34,7 +34,21 @@ pub struct FileRange {
     pub length: u32,
 }
 
-/// The answer to a [`FileRange`].
+/// Asks a room's owner for bytes of a file that a guest from a third cluster has sent.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct GuestFileRange {
+    /// The owner's ID of the room.
+    pub room: ConversationId,
+    /// The seq of the file's message there.
+    pub seq: Seq,
+    /// Of the message's text, since a restored owner may have another one at this seq.
+    pub sha256: [u8; 32],
+    /// As in [`FileRange`].
+    pub offset: u64,
+    pub length: u32,
+}
+
+/// The answer to a [`FileRange`] or a [`GuestFileRange`].
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct FilePart {
     /// `None` if the message has no file, or no longer.
@@ -57,6 +71,13 @@ conversion!(struct UploadPart = pb::Upload {
     data,
 });
 conversion!(struct FileRange = pb::FileRange { message: required("message id"), offset, length });
+conversion!(struct GuestFileRange = pb::GuestFileRange {
+    room: _,
+    seq: _,
+    sha256: fixed("hash"),
+    offset,
+    length,
+});
 conversion!(struct FilePart = pb::FilePart { info: _, data });
 
 // Not by the macro, since the type may get further fields.

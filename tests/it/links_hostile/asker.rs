@@ -2,13 +2,16 @@
 
 use super::peer::Peer;
 use super::{Clusters, SOON};
-use crate::harness::{Cluster, Raw, wait_until};
+use crate::harness::{Cluster, PrintedMessage, Raw, wait_until};
+use crate::rooms::create;
+use ring::digest::{SHA256, digest};
 use rustchat::chat::command::Target;
-use rustchat::chat::ids::{ClusterId, DeviceId, NodeId, UserId};
-use rustchat::chat::link::Export;
+use rustchat::chat::ids::{ClusterId, DeviceId, MessageId, NodeId, Seq, UserId};
+use rustchat::chat::link::{Export, KNOWS_ROOMS, RoomExport};
 use rustchat::tls::{Identity, connect, node_file};
 use rustchat::wire::client::{decode_server, encode_client};
 use rustchat::wire::connection::{Reader, Writer, frames};
+use rustchat::wire::files::{FilePart, FileRange, GuestFileRange};
 use rustchat::wire::link::{
     LinkAnswer, LinkAsk, LinkHello, LinkReason, Pull, decode_answer, encode_ask, signed,
 };
@@ -153,6 +156,53 @@ fn a_cluster_gets_only_its_own_exports() {
     clusters.west.done(&["link", "distrust", "rogue"]);
     assert_eq!(LinkClient::refusal(asker.ask(&pull(0, [0; 32]))), Some(LinkReason::NotTrusted));
     assert_eq!(asker.ask(&pull(0, [0; 32])), None);
+}
+
+#[test]
+fn a_cluster_gets_only_the_files_of_messages_that_it_was_sent() {
+    let west = Cluster::setup().named("west").start(1);
+    let rogue = Peer::start("rogue");
+    west.newest_format();
+    west.trusts(rogue.address, &rogue.key.to_string());
+    let alice = west.person("alice");
+    alice.register();
+    create(&west, &["ops", "--owner", "alice"]);
+    let before = alice.send_file("#ops", "before.txt", b"not shared");
+    let mut asker = LinkClient::meet(west.address(1));
+    let text = signed(asker.met.cluster, &asker.met.challenge, rogue.id);
+    let LinkAsk::Hello(plain) = hello(rogue.id, &rogue, &text) else { panic!() };
+    asker.ask(&LinkAsk::Hello(LinkHello { features: KNOWS_ROOMS, ..plain })).unwrap();
+    wait_until(SOON, "the rogue is invited", || {
+        asker.ask(&pull(0, [0; 32])).unwrap();
+        west.rustchat(&["rooms", "role", "ops", "*@rogue", "member"]).status.success().then_some(())
+    });
+    let after = alice.send_file("#ops", "after.txt", b"shared");
+    let Some(LinkAnswer::Exports(told)) = asker.ask(&pull(0, [0; 32])) else { panic!() };
+    let Export::Room(RoomExport { room, .. }) = told.items[0] else { panic!("{told:?}") };
+    let by_id = |sent: &PrintedMessage| {
+        let message = MessageId::parse(&sent.id).unwrap();
+        LinkAsk::File(FileRange { message, offset: 0, length: 100 })
+    };
+    let by_seq = |seq, text: &str| {
+        let sha256 = digest(&SHA256, text.as_bytes()).as_ref().try_into().unwrap();
+        LinkAsk::GuestFile(GuestFileRange { room, seq: Seq(seq), sha256, offset: 0, length: 100 })
+    };
+    let mut answer = |ask: &LinkAsk| match asker.ask(ask) {
+        Some(LinkAnswer::File(part)) => part,
+        other => panic!("{other:?} for {ask:?}"),
+    };
+    let allowed = [by_id(&after), by_seq(after.seq, &after.text)];
+    for ask in &allowed {
+        assert_eq!(answer(ask).data, b"shared"[..], "{ask:?}");
+    }
+    let seqs = [(before.seq, &before), (after.seq, &before), (0, &after), (u64::MAX, &after)];
+    for ask in seqs.map(|(seq, of)| by_seq(seq, &of.text)).iter().chain([&by_id(&before)]) {
+        assert_eq!(answer(ask), FilePart::default(), "{ask:?}");
+    }
+    west.done(&["rooms", "role", "ops", "*@rogue", "none"]);
+    for ask in &allowed {
+        assert_eq!(answer(ask), FilePart::default(), "{ask:?}");
+    }
 }
 
 /// Without new messages, the answer is delayed: an idle link costs next to nothing.

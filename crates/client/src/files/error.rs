@@ -35,8 +35,6 @@ pub enum FileError {
     NoFile,
     #[error("the servers that held this file have lost it: ask its sender for it")]
     Lost,
-    #[error("the file is in a third cluster, where it stays: ask its sender for it")]
-    ThirdCluster,
     #[error("the file does not match its size or its SHA-256: ask its sender to send it again")]
     Damaged,
 }

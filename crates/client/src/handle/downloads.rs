@@ -153,7 +153,6 @@ async fn fetch(questions: &QuestionSender, range: FileRange) -> Result<FilePart,
         Err(ClientError::Refused(Refusal::OldServers)) => Ok(FilePart::default()),
         Err(ClientError::Refused(Refusal::NoSuchMessage)) => Err(FileError::NoMessage),
         Err(ClientError::Refused(Refusal::MessageLost)) => Err(FileError::Lost),
-        Err(ClientError::Refused(Refusal::ThirdCluster)) => Err(FileError::ThirdCluster),
         Err(error) => Err(error.into()),
     }
 }

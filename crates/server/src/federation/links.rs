@@ -20,7 +20,7 @@ use rustchat_federation::{LinkStatuses, LocalCluster, LocalIdentity, dial, pull_
 use rustchat_net::connection::ConnError;
 use rustchat_net::tls::NodeKeys;
 use rustchat_store::disk::DiskSpace;
-use rustchat_wire::files::{FilePart, FileRange};
+use rustchat_wire::files::{FilePart, FileRange, GuestFileRange};
 use rustchat_wire::link::{LinkAnswer, LinkAsk, LinkReason};
 use rustchat_wire::log;
 use rustchat_wire::message::Challenge;
@@ -48,6 +48,7 @@ pub(crate) struct Federation {
     pub history: History,
     pub presence: Presence,
     pub link_statuses: LinkStatuses,
+    pub file_connections: files::Connections,
 }
 
 #[async_trait]
@@ -97,6 +98,14 @@ impl LocalCluster for Federation {
 
     async fn file(&self, link: LinkNumber, range: FileRange) -> Result<FilePart, String> {
         files::for_cluster(self, link, range).await.map_err(|error| error.to_string())
+    }
+
+    async fn guest_file(
+        &self,
+        link: LinkNumber,
+        range: GuestFileRange,
+    ) -> Result<FilePart, String> {
+        files::of_guest(self, link, range).await.map_err(|error| error.to_string())
     }
 
     async fn catch_up(&self) -> bool {

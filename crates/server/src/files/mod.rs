@@ -4,13 +4,16 @@
 //! ```text
 //! uploads    parts of clients and webhooks → one queue → chunks in the log, at the server's rate
 //! reading    a range of a file → its chunks, from this server or their holders
+//! linked     a range of a file → its bytes, from another cluster
 //! access     whether a user or another cluster may read a file, and which cluster has it
 //! ```
 
 mod access;
+mod linked;
 mod reading;
 mod uploads;
 
-pub(crate) use access::{Downloads, for_cluster};
+pub(crate) use access::{for_cluster, for_user, of_guest};
+pub(crate) use linked::Connections;
 pub(crate) use reading::{FileError, read};
 pub(crate) use uploads::Uploads;

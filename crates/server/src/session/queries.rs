@@ -5,7 +5,7 @@ use super::output::{Outcomes, Pushes};
 use super::passwords::PasswordChecks;
 use super::{Failure, PageRequest, PasswordChange, Query, QueryResult, Verified, pending_sends};
 use crate::federation::links::{self, Federation, LookupError};
-use crate::files::{Downloads, FileError, Uploads};
+use crate::files::{self, FileError, Uploads};
 use crate::gateway::GatewayAddress;
 use crate::handle::ServerHandle;
 use crate::history::{History, HistoryError};
@@ -48,7 +48,6 @@ pub(crate) struct Queries {
     pub federation: Arc<Federation>,
     pub irc_gateway: Option<GatewayAddress>,
     pub uploads: Uploads,
-    pub downloads: Downloads,
 }
 
 /// Answers a query of the client at `peer`. With `with_changes`, requested messages are followed by
@@ -115,7 +114,7 @@ pub(crate) async fn answer(
         // Both boxed, because they would enlarge every query of every session.
         Query::Upload { user, by, part } => Box::pin(upload(&queries, user, by, *part)).await,
         Query::File { request, user, range } => {
-            let answer = match Box::pin(queries.downloads.fetch(user, range)).await {
+            let answer = match Box::pin(files::for_user(&queries.federation, user, range)).await {
                 Ok(part) => Ok(client::encode_notice(&Notice::File { request, part })),
                 Err(FileError::Refused(why, text)) => Ok(refusal(request, why, &text)),
                 Err(FileError::History(error)) => Err(error),

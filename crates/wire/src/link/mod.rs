@@ -2,7 +2,7 @@
 
 mod records;
 
-use super::files::{FilePart, FileRange};
+use super::files::{FilePart, FileRange, GuestFileRange};
 use super::message::Challenge;
 use super::presence::LinkPresence;
 use super::value_limits::{self, Bound};
@@ -38,6 +38,8 @@ pub enum LinkAsk {
     Presence,
     /// Requests bytes of the file of an exported message.
     File(FileRange),
+    /// The same for a message that has another ID in the asking cluster.
+    GuestFile(GuestFileRange),
 }
 
 /// Identifies the asking cluster.
@@ -95,7 +97,7 @@ pub enum LinkAnswer {
     Relayed,
     /// Answer to [`LinkAsk::Presence`].
     Presence(LinkPresence),
-    /// Answer to [`LinkAsk::File`].
+    /// Answer to [`LinkAsk::File`] and [`LinkAsk::GuestFile`].
     File(FilePart),
     /// Refuses any request.
     Refused(LinkRefused),
@@ -200,6 +202,7 @@ conversion!(enum LinkAsk = pb::link_ask::Ask {
     Relay(user: _) = Relay(pb::Relay),
     Presence {} = Presence(pb::AskPresence),
     File(range: _) = File,
+    GuestFile(range: _) = GuestFile,
 });
 conversion!(struct LinkHello = pb::LinkHello {
     min_version as min,

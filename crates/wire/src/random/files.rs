@@ -3,7 +3,7 @@
 use super::parts::target;
 use super::{blob, conversation, device, list, seq, small, some, text, user};
 use crate::additions::{Notice, Request};
-use crate::files::{FilePart, FileRange, UploadPart};
+use crate::files::{FilePart, FileRange, GuestFileRange, UploadPart};
 use rand::Rng;
 use rand::rngs::StdRng;
 use rustchat_chat::command::SessionRef;
@@ -26,6 +26,16 @@ pub(super) fn limits(rng: &mut StdRng) -> FileLimits {
 pub(super) fn range(rng: &mut StdRng) -> FileRange {
     let message = super::additions::pin(rng).message;
     FileRange { message, offset: rng.random(), length: rng.random() }
+}
+
+pub(super) fn guest_range(rng: &mut StdRng) -> GuestFileRange {
+    GuestFileRange {
+        room: conversation(rng),
+        seq: seq(rng),
+        sha256: rng.random(),
+        offset: rng.random(),
+        length: rng.random(),
+    }
 }
 
 pub(super) fn part(rng: &mut StdRng) -> FilePart {

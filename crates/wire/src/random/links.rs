@@ -7,8 +7,9 @@ use rand::Rng;
 use rand::rngs::StdRng;
 
 pub fn link_ask(rng: &mut StdRng) -> LinkAsk {
-    match rng.random_range(0..6) {
+    match rng.random_range(0..7) {
         5 => LinkAsk::File(super::files::range(rng)),
+        6 => LinkAsk::GuestFile(super::files::guest_range(rng)),
         0 => LinkAsk::Hello(LinkHello {
             min_version: small(rng),
             max_version: small(rng),

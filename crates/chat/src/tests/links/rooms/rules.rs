@@ -9,7 +9,7 @@ use crate::link::{Export, RoomExport, RoomUpdate, SharedSettings};
 use crate::message::{Body, KIND_DELETION, KIND_EDIT, KIND_NOTE, KIND_REACTION, KIND_TEXT, Run};
 use crate::name::RoomName;
 use crate::refusal::Refusal;
-use crate::state::FORMAT;
+use crate::state::{FORMAT, SAFEGUARDS_FORMAT};
 use crate::tests::links::{Cluster, device_of, following};
 use crate::write::Pin;
 use crate::write::RoomRole::{self, Banned, Invited, Member, Moderator, Owner};
@@ -531,6 +531,33 @@ fn the_copy_takes_whatever_the_owner_has_accepted() {
     east.pull_all(&west);
     assert_eq!(west.texts(), [long.as_str(), long.as_str(), "later"]);
     assert_eq!(east.texts(), west.texts());
+}
+
+#[test]
+fn a_copy_knows_where_the_owner_has_a_message_of_a_third_cluster() {
+    for format in [SAFEGUARDS_FORMAT - 1, SAFEGUARDS_FORMAT] {
+        let mut world = sharing(3);
+        world.clusters[2].state.meta.format = format;
+        world.clusters[2].other.meta.format = format;
+        world.settle();
+        let guest = world.clusters[1].user(1);
+        assert_eq!(world.clusters[1].set_role(1, guest, Member), Ok(()));
+        world.settle();
+        assert_eq!(post(&mut world.clusters[1], Body::text("a guest")), None);
+        world.settle();
+        let [owner, _, copy] = &world.clusters[..] else { panic!() };
+        let (id, _) = copy.lines().pop().unwrap().message.unwrap();
+        let room = copy.room().row.id;
+        let original = &owner.room().row;
+        assert!(id.number < original.last_seq.0, "the copy begins later");
+        if format < SAFEGUARDS_FORMAT {
+            assert_eq!(id.device, copy.state.note_device(room), "as older servers store it");
+        } else {
+            let (link, room, seq) = copy.state.place_at_owner(room, id).unwrap();
+            assert_eq!(link.cluster, owner.state.meta.cluster);
+            assert_eq!((room, seq), (original.id, original.last_seq));
+        }
+    }
 }
 
 #[test]

@@ -1,0 +1,65 @@
+//! Asks other clusters for parts of files.
+
+use super::FileError;
+use crate::federation::links::Federation;
+use parking_lot::Mutex;
+use rustchat_chat::limits;
+use rustchat_chat::link::{Link, LinkNumber};
+use rustchat_chat::refusal::Refusal;
+use rustchat_federation::dial::{self, LinkConnection, LinkConnectionError};
+use rustchat_wire::files::FilePart;
+use rustchat_wire::link::{LinkAnswer, LinkAsk, LinkReason};
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+/// Deadline for a part from another cluster, which may have to ask its holders.
+const LINK_TIME: Duration = Duration::from_secs(8);
+
+/// The last connection to each cluster, which saves a handshake for each part.
+#[derive(Default)]
+pub(crate) struct Connections(Mutex<BTreeMap<LinkNumber, LinkConnection>>);
+
+pub(super) async fn fetch(
+    federation: &Federation,
+    link: &Link,
+    ask: LinkAsk,
+) -> Result<FilePart, FileError> {
+    if !link.is_open() {
+        return Err(Refusal::NotLinked.into());
+    }
+    request(federation, link, &ask).await.map_err(|why| {
+        let text = format!("the file must come from {}, and {why}", link.alias);
+        FileError::Refused(Refusal::Unreachable, text)
+    })
+}
+
+async fn request(
+    federation: &Federation,
+    link: &Link,
+    ask: &LinkAsk,
+) -> Result<FilePart, LinkConnectionError> {
+    let Connections(connections) = &federation.file_connections;
+    let mut idle = connections.lock().remove(&link.number);
+    let (answer, connection) = loop {
+        let is_new = idle.is_none();
+        let mut connection = match idle.take() {
+            Some(connection) => connection,
+            None => dial::connect(federation, link).await?,
+        };
+        match connection.ask(ask, LINK_TIME).await {
+            Ok(answer) => break (answer, connection),
+            Err(error) if is_new => return Err(error),
+            // The other cluster closes a connection that is idle.
+            Err(_) => {}
+        }
+    };
+    connections.lock().insert(link.number, connection);
+    match answer {
+        LinkAnswer::File(part) if part.data.len() as u64 <= limits::FILE_PART => Ok(part),
+        // It is too old to have files.
+        LinkAnswer::Refused(refused) if refused.reason == LinkReason::Unknown => {
+            Ok(FilePart::default())
+        }
+        other => Err(dial::unexpected_answer(&other)),
+    }
+}
