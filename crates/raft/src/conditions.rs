@@ -74,7 +74,7 @@ impl Conditions {
         PeerReport {
             now_ms: now_ms().max(1),
             disk_space: self.own_disk_space() as u32,
-            file_space: self.store.disk().map(|(disk, _)| disk.file_space()),
+            file_space: self.store.file_space(),
         }
     }
 

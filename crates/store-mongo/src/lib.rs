@@ -16,6 +16,7 @@ mod changes;
 mod db;
 mod deletions;
 mod directory;
+mod disk;
 mod documents;
 mod errors;
 mod exports;
@@ -73,6 +74,7 @@ use rustchat_store::{Identity, Lifecycle, Store, StoreError, Upkeep, tables};
 use rustchat_wire::stored;
 use std::sync::Arc;
 use store::{Importing, Mongo};
+use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
@@ -146,6 +148,9 @@ impl Mongo {
         let flush = resume(db, lease, fatal).await?;
         tasks.spawn(writer.run());
         tasks.spawn(Arc::clone(&flush).run(closed.clone(), log.durable()));
+        let (measured, file_space) = watch::channel(None);
+        let measure = disk::measure(Arc::clone(&flush.db), measured);
+        tasks.spawn(closed.clone().run_until_cancelled_owned(measure));
         guard.disarm();
         Ok(Self {
             log,
@@ -156,6 +161,7 @@ impl Mongo {
             identity: Mutex::new(owner::identity(node)?),
             committed,
             renewal,
+            file_space,
             closed,
             tasks,
         })
@@ -229,6 +235,10 @@ impl Lifecycle for Mongo {
 
     async fn failed(&self) -> StoreError {
         self.flush.fatal.wait().await
+    }
+
+    fn file_space(&self) -> Option<u64> {
+        *self.file_space.borrow()
     }
 
     fn owns_data(&self) -> bool {

@@ -8,6 +8,7 @@ use rustchat_store::received::Received;
 use rustchat_store::record::LogId;
 use rustchat_store::{Cleared, Identity, StoreError, Upkeep};
 use std::sync::Arc;
+use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
@@ -22,6 +23,7 @@ pub(crate) struct Mongo {
     /// Written with the next renewal of the lease.
     pub(super) committed: Arc<Mutex<Option<LogId>>>,
     pub(super) renewal: Mutex<Option<JoinHandle<()>>>,
+    pub(super) file_space: watch::Receiver<Option<u64>>,
     pub(super) closed: CancellationToken,
     pub(super) tasks: TaskTracker,
 }

@@ -27,6 +27,12 @@ pub trait Lifecycle: Send + Sync + 'static {
         None
     }
 
+    /// The bytes that files may still take, as last measured; `None` if that is unknown. Does not
+    /// block.
+    fn file_space(&self) -> Option<u64> {
+        self.disk().map(|(disk, _)| disk.file_space())
+    }
+
     /// Whether this process still owns the data. A store that another process can take over returns
     /// false if its lease was not renewed in time. Checked before every answer to another server.
     fn owns_data(&self) -> bool {

@@ -122,18 +122,23 @@ pub struct Server {
 impl Server {
     /// Starts a new server, never the one in `MONGODB_URI`.
     pub fn private() -> Self {
-        Self::new(None)
+        Self::private_in(&std::env::temp_dir())
+    }
+
+    /// The same, with its data under this directory.
+    pub fn private_in(directory: &Path) -> Self {
+        Self::new(directory, None)
     }
 
     /// Starts a new server that waits to be made a member of this replica set.
     pub fn for_replica_set(name: &'static str) -> Self {
-        Self::new(Some(name))
+        Self::new(&std::env::temp_dir(), Some(name))
     }
 
-    fn new(replica_set: Option<&'static str>) -> Self {
+    fn new(directory: &Path, replica_set: Option<&'static str>) -> Self {
         let subnet = Subnet::take();
         let address = (subnet.host(1), PORT).into();
-        let home = TempDir::new().unwrap();
+        let home = TempDir::new_in(directory).unwrap();
         let mut server = Self { address, _subnet: subnet, home, replica_set, running: None };
         server.start();
         server

@@ -1,6 +1,7 @@
 //! Real servers with databases that fail in every possible way, while users chat through them.
 
 mod fixture;
+mod full_disk;
 mod late;
 mod login;
 mod outages;

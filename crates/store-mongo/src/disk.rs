@@ -1,0 +1,67 @@
+//! Measures how much of the database's disk is left for files.
+
+use super::db::Db;
+use super::fields::number;
+use mongodb::bson::{Document, doc};
+use rustchat_chat::limits::STORE_ATTEMPT;
+use rustchat_store::disk::Disk;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::watch;
+use tokio::time::{sleep, timeout};
+
+/// With fewer free bytes, MongoDB builds no index, so a server cannot begin a database.
+const MONGODB_NEEDS: u64 = 500 << 20;
+/// Files cannot fill this many bytes between two of the rarer measurements.
+const PLENTY: u64 = 1 << 30;
+/// Intervals with plenty of free space and with little.
+const POLL_INTERVAL: (Duration, Duration) = (Duration::from_secs(10), Duration::from_secs(1));
+
+/// Runs until it is dropped. The space stays `None` if the database does not report its disk.
+pub(super) async fn measure(db: Arc<Db>, file_space: watch::Sender<Option<u64>>) {
+    loop {
+        // Not repeated: a failure here must not count as one of the database.
+        let ask = db.database.run_command(doc! { "dbStats": 1, "freeStorage": 1 });
+        if let Ok(Ok(stats)) = timeout(STORE_ATTEMPT, ask).await {
+            file_space.send_replace(file_space_in(&stats));
+        }
+        let is_tight = file_space.borrow().is_some_and(|bytes| bytes < PLENTY);
+        sleep(if is_tight { POLL_INTERVAL.1 } else { POLL_INTERVAL.0 }).await;
+    }
+}
+
+/// MongoDB keeps the space of removed documents for new ones. It counts as free, unless the disk
+/// itself is down to its reserve.
+fn file_space_in(stats: &Document) -> Option<u64> {
+    let total = number(stats, "fsTotalSize").filter(|total| *total > 0)?;
+    let free = total.saturating_sub(number(stats, "fsUsedSize")?).saturating_sub(MONGODB_NEEDS);
+    let disk = Disk { free, total };
+    if free <= disk.reserve() {
+        return Some(0);
+    }
+    let kept = number(stats, "freeStorageSize").unwrap_or(0);
+    Some(Disk { free: free.saturating_add(kept), total }.file_space())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_space_of_removed_documents_is_free_for_files() {
+        const MIB: f64 = (1 << 20) as f64;
+        // The reserve is 100 MiB.
+        let space = |used: f64, kept: f64| {
+            let stats = doc! {
+                "fsTotalSize": 2000.0 * MIB, "fsUsedSize": used * MIB, "freeStorageSize": kept * MIB,
+            };
+            file_space_in(&stats).map(|bytes| bytes >> 20)
+        };
+        assert_eq!(space(1000.0, 0.0), Some(300));
+        assert_eq!(space(1350.0, 0.0), Some(0));
+        assert_eq!(space(1350.0, 500.0), Some(450));
+        assert_eq!(space(1400.0, 500.0), Some(0));
+        assert_eq!(file_space_in(&doc! { "fsTotalSize": 0, "fsUsedSize": 0 }), None);
+        assert_eq!(file_space_in(&doc! { "ok": 1 }), None);
+    }
+}
