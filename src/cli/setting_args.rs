@@ -93,7 +93,7 @@ pub struct SettingArgs {
     /// Rate at which this server copies history from others [default: 8MiB/s]
     #[arg(long, value_name = "RATE", value_parser = checked("move_rate"))]
     pub move_rate: Option<String>,
-    /// Rate at which this server accepts files, from all its clients together [default: 8MiB/s]
+    /// Rate at which this server accepts files, from all its clients together [default: 4MiB/s]
     #[arg(long, value_name = "RATE", value_parser = checked("file_rate"))]
     pub file_rate: Option<String>,
     /// Log level: off, error, warn, info, debug, trace, or filters like warn,rustchat::raft=debug

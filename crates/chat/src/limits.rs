@@ -34,7 +34,7 @@ pub const DEVICE_UPLOADS: usize = 8;
 /// An upload that is idle for this long is removed. Its device then begins it again.
 pub const UPLOAD_TIME: Duration = Duration::from_secs(24 * 3600);
 /// Default rate at which a server accepts files, in bytes per second: a small part of a disk.
-pub const FILE_RATE: u64 = 8 << 20;
+pub const FILE_RATE: u64 = 4 << 20;
 
 /// Largest frame from a client that has not logged in, in bytes.
 pub const FRAME_BEFORE_LOGIN: usize = 4 * 1024;
