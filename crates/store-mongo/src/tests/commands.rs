@@ -19,12 +19,14 @@ const WRITES: [&str; 6] = ["insert", "update", "delete", "findAndModify", "creat
 
 pub(super) type Commands = Arc<Mutex<Vec<Document>>>;
 
-/// Opens a store and records every command that it sends.
+/// Opens a store and records every command that it sends, except those that measure the disk.
 pub(super) async fn watched(database: &Database) -> (Mongo, Commands) {
     let commands = Commands::default();
     let seen = Arc::clone(&commands);
     let handler = EventHandler::callback(move |event| {
-        if let CommandEvent::Started(event) = event {
+        if let CommandEvent::Started(event) = event
+            && event.command_name != "dbStats"
+        {
             seen.lock().push(event.command);
         }
     });
