@@ -149,6 +149,13 @@ fn in_a_terminal_it_opens_the_chat_and_cleans_up_on_every_way_out() {
         let home = TempDir::with_prefix("rustchat-it-").unwrap();
         let mut terminal = Terminal::run(home.path(), ["demo"]);
         terminal.wait_for(START, "@alice, this room is yours");
+        // In an open conversation, later lines would push the first one off the screen.
+        let count = include_str!("../../assets/demo.txt").lines().count().to_string();
+        wait_until(START, "the whole welcome is unread", || {
+            let screen = terminal.text();
+            let mut sidebar = screen.lines().filter_map(|line| line.split('│').next());
+            sidebar.any(|row| row.contains("guide") && row.contains(&count)).then_some(())
+        });
         terminal.keys("\t");
         terminal.wait_for(START, "Welcome, alice.");
         let dir = dirs(home.path()).pop().expect("a directory");
