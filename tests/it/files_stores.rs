@@ -3,7 +3,7 @@
 use crate::harness::{Cluster, Raw, Stores, ends, over_every_store, texts, wait_until};
 use crate::retention::files_with;
 use crate::shards::backups::{create, has, merge, of_stopped, path, restore, run, whole};
-use crate::shards::{History, SOON, Sharded, caught_up};
+use crate::shards::{History, SOON, Sharded, caught_up, dropped};
 use bytes::Bytes;
 use rustchat::chat::command::Target;
 use rustchat::chat::files::{FileInfo, FileRefusal, UploadId};
@@ -122,6 +122,8 @@ fn a_file_survives_a_snapshot_and_a_move_and_is_refused_without_its_holders(stor
         assert_served(&cluster, &history, 1, id, &data);
     }
 
+    // Until then server 2 still has the chunks, and they would not be lost.
+    dropped(&cluster);
     cluster.make_leader(1);
     cluster.kill(3);
     assert_eq!(fetch(&cluster, &history, 1, id), Err(Refusal::HistoryUnavailable));

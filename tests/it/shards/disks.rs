@@ -7,18 +7,14 @@ use rustchat::chat::ids::Seq;
 use rustchat::chat::message::KIND_DELETION;
 use rustchat::chat::shards::{Slots, slot_of};
 use rustchat::limits;
+use rustchat::wire::shard_status::ShardStatus;
 use serde_json::Value;
 
 /// Asserts that each store has every message of its slots, no deleted text, and no other texts.
 /// Leaves the servers stopped.
 #[track_caller]
 pub fn assert_as_planned(cluster: &mut Sharded, history: &History) {
-    let map = wait_until(SOON, "the released slots are dropped", || {
-        let map = cluster.settled();
-        let is_done =
-            map.up().all(|one| has_dropped(&cluster.log(one.node_id), map.version, one.held));
-        is_done.then_some(map)
-    });
+    let map = dropped(cluster);
     cluster.same_state();
     for (node_id, stored) in cluster.stop_and_dump_all() {
         let held_slots = map.server(node_id).unwrap().held;
@@ -29,6 +25,17 @@ pub fn assert_as_planned(cluster: &mut Sharded, history: &History) {
             "surplus texts on server {node_id}"
         );
     }
+}
+
+/// Waits until the history lies where it is planned, and nowhere else.
+#[track_caller]
+pub fn dropped(cluster: &Sharded) -> ShardStatus {
+    wait_until(SOON, "the released slots are dropped", || {
+        let map = cluster.settled();
+        let is_done =
+            map.up().all(|one| has_dropped(&cluster.log(one.node_id), map.version, one.held));
+        is_done.then_some(map)
+    })
 }
 
 fn has_dropped(log: &str, plan: u64, remaining: Slots) -> bool {

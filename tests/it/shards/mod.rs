@@ -15,6 +15,7 @@ mod snapshots;
 mod upgrade;
 
 pub use cluster::Sharded;
+pub use disks::dropped;
 pub use history::History;
 pub use snapshots::caught_up;
 use std::time::Duration;
