@@ -126,9 +126,14 @@ impl Reader {
                 trace::record_cause("Download".to_owned());
             }
             (Ok(None), Sight::Shown) if self.is_owed(message.conversation, message.seq) => {
+                let history = model.at(self.site);
+                let conversation = &history.conversations[&message.conversation];
+                let floor = history.index_for(self.person, self.floor);
+                let stays = conversation.readable(self.person, floor);
                 // A user leaves a copy before the room's owner writes the note about that.
-                let is_copy = model.at(self.site).conversations[&message.conversation].is_copy();
-                ensure!(is_copy, "{path} is withheld");
+                let may_have_left =
+                    conversation.is_copy() || stays.iter().any(|seqs| *seqs.end() < u64::MAX);
+                ensure!(may_have_left, "{path} is withheld");
                 return Err(FileError::NoFile);
             }
             (Err(error @ FileError::Damaged), _) | (Err(error @ FileError::Lost), Sight::Shown) => {
