@@ -39,7 +39,7 @@ pub fn sync_directory(directory: &Path) -> io::Result<()> {
     File::open(directory)?.sync_all()
 }
 
-/// Whether an open file no longer has any name.
+/// Whether an open file is without any name.
 #[must_use]
 pub fn is_deleted(file: &File) -> bool {
     file.metadata().is_ok_and(|known| known.nlink() == 0)
