@@ -21,6 +21,7 @@ pub mod telemetry;
 mod demo;
 #[cfg(test)]
 mod fuzz;
+mod page;
 mod released_paths;
 
 #[doc(hidden)]

@@ -127,7 +127,11 @@ pub enum Command {
     #[command(alias = "key")]
     Keys(KeysArgs),
     /// Print the protocol's descriptors (a protobuf FileDescriptorSet) for other languages
-    Proto,
+    Proto {
+        /// Print them as the module that the page for browsers imports
+        #[arg(long, hide = true)]
+        javascript: bool,
+    },
     /// Inspect a server's data while the server is stopped
     Store(StoreArgs),
     /// Check a server's configuration, or show the settings in effect

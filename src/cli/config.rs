@@ -71,9 +71,12 @@ fn check(effective: &Effective) -> Result<Vec<String>, Failure> {
     warnings.extend(effective.compare_store()?);
     warnings.extend(start::keys::check(effective)?);
     warnings.extend(start::data::check(effective)?);
-    let public = effective.public_certificate();
-    let unusable = public.and_then(|public| public.load(std::time::SystemTime::now()).err());
-    warnings.extend(unusable.map(|why| why.to_string()));
+    let web = effective.web(crate::page::release())?;
+    let public = effective.public_certificate().map(std::sync::Arc::new);
+    for certificate in public.into_iter().chain(web.and_then(|web| web.certificate)) {
+        let unusable = certificate.load(std::time::SystemTime::now()).err();
+        warnings.extend(unusable.map(|why| why.to_string()));
+    }
     service::check(effective)?;
     Ok(warnings)
 }

@@ -7,11 +7,14 @@ use super::outcome::Failure;
 use crate::config::dirs::{keys_beside, keys_of_data};
 use crate::config::settings::{Given, Origin, Settings, Sources};
 use crate::config::{self, ConfigError, Node, Nodes, StoreUrl, own_node};
+use crate::page;
 use rustchat_chat::units;
 use rustchat_net::tls;
 use rustchat_server::ShardSettings;
+use rustchat_server::web::WebConfig;
 use std::net::{IpAddr, SocketAddr, ToSocketAddrs};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 /// The resolved configuration of a server.
 #[derive(Clone, Debug)]
@@ -104,12 +107,13 @@ impl Effective {
         let irc_name = self.irc_name();
         row("irc_name", irc_name.value, &irc_name.origin);
         row("hooks", address(settings.hooks.value), &settings.hooks.origin);
+        row("web", address(settings.web.value), &settings.web.origin);
+        row("web_urls", list(&settings.web_urls.value), &settings.web_urls.origin);
+        row("web_proxies", list(&settings.web_proxies.value), &settings.web_proxies.origin);
         row("tls_cert", path(settings.tls_cert.as_ref()), &origin(settings.tls_cert.as_ref()));
         row("tls_key", path(settings.tls_key.as_ref()), &origin(settings.tls_key.as_ref()));
         row("audit_days", settings.audit_days.value.to_string(), &settings.audit_days.origin);
-        let links = &settings.links;
-        let all = if links.value.is_empty() { "none".to_owned() } else { links.value.join(",") };
-        row("links", all, &links.origin);
+        row("links", list(&settings.links.value), &settings.links.origin);
         let trust_new = &settings.trust_new_links;
         row("trust_new_links", trust_new.value.to_string(), &trust_new.origin);
         let grace = &settings.shutdown_grace;
@@ -164,12 +168,30 @@ impl Effective {
         }
     }
 
-    /// The certificate for IRC and webhooks, not yet loaded.
+    /// The certificate in `tls_cert`, not yet loaded.
     #[must_use]
     pub(super) fn public_certificate(&self) -> Option<tls::PublicCertificate> {
         let chain = self.settings.tls_cert.clone()?;
         let key = self.settings.tls_key.clone()?;
         Some(tls::PublicCertificate::new(chain.value, key.value))
+    }
+
+    /// The gateway for browsers with the page of this release, if it is turned on.
+    pub(super) fn web(&self, release: u64) -> Result<Option<WebConfig>, ConfigError> {
+        let Settings { web, web_urls, web_proxies, tls_cert, .. } = &self.settings;
+        let Some(listen) = web.value else { return Ok(None) };
+        let certificate = tls::PublicCertificate::for_browsers(&self.keys.value).map(Arc::new);
+        if certificate.is_none() && tls_cert.is_none() && !listen.ip().is_loopback() {
+            return Err(web.origin.error(format!(
+                "\"web\" needs a certificate that browsers accept, except on loopback: set \
+                 tls_cert and tls_key, or run `rustchat keys web` and copy its {} into {}",
+                tls::web_authority::SERVER_FILE,
+                self.keys.value.display()
+            )));
+        }
+        let urls = web_urls.value.clone();
+        let proxies = web_proxies.value.clone();
+        Ok(Some(WebConfig { listen, urls, proxies, certificate, page: page::page(release) }))
     }
 
     /// All settings on one line, for the log.
@@ -201,6 +223,11 @@ impl Effective {
         }
         rows
     }
+}
+
+fn list(items: &[impl ToString]) -> String {
+    let items: Vec<_> = items.iter().map(ToString::to_string).collect();
+    if items.is_empty() { "none".to_owned() } else { items.join(",") }
 }
 
 fn resolve(

@@ -6,6 +6,7 @@ use super::installed::{Machine, named_file};
 use super::operate::print;
 use super::outcome::{End, Failure, Kind, Outcome};
 use super::output::output;
+use super::web_keys;
 use crate::config;
 use crate::config::dirs::keys_of_data;
 use clap::{Args, Subcommand};
@@ -67,6 +68,8 @@ pub enum KeysCommand {
     },
     /// Replace the key of a server; a running server loads the new one by itself
     Renew(ServerKeyArgs),
+    /// Make or renew a certificate for browsers, from an authority that people import once
+    Web(web_keys::WebKeysArgs),
     /// Print the cluster's fingerprint, when its servers' keys expire, and the clusters that
     /// clients on this machine trust
     #[command(alias = "list")]
@@ -95,13 +98,14 @@ pub(super) fn run(command: &KeysCommand) -> Outcome {
         KeysCommand::Init { key_dir, cluster } => init(key_dir, cluster.as_deref()),
         KeysCommand::Add { renew, key } => node(key.node_id, *renew, &key.key_dir),
         KeysCommand::Renew(key) => node(key.node_id, true, &key.key_dir),
+        KeysCommand::Web(args) => web_keys::run(args),
         KeysCommand::Show { json, key_dir, state } => show(key_dir, state.as_deref(), *json),
         KeysCommand::Forget { which, state } => forget(which, state.as_deref()),
     }
 }
 
 impl KeyDirArgs {
-    fn dir(&self) -> Result<PathBuf, Failure> {
+    pub(super) fn dir(&self) -> Result<PathBuf, Failure> {
         if let Some(dir) = &self.keys {
             return Ok(dir.clone());
         }

@@ -5,7 +5,9 @@ pub mod args;
 pub mod help;
 pub mod outcome;
 pub(crate) mod proto;
+mod qr_code;
 pub mod usage;
+mod web_keys;
 
 mod account;
 mod archive;
@@ -112,7 +114,7 @@ fn execute(command: Command) -> Outcome {
         Command::Setup(args) => setup::run(&args),
         Command::Selftest(args) => selftest::run(&args),
         Command::SupportBundle(args) => wait_for(support_bundle::collect::run(&args)),
-        Command::Proto => proto::run(),
+        Command::Proto { javascript } => proto::run(javascript),
         Command::Store(args) => store::run(&args.command),
         Command::Config(args) => config::run(&args.command),
         Command::Completions(args) => manual::completions(&args),

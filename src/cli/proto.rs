@@ -2,17 +2,21 @@
 
 use super::outcome::{End, Failure, Outcome};
 use super::output::output;
+use crate::page;
 use std::io::{self, IsTerminal, Write};
 
 /// The protobuf descriptors of all files in `proto/`, as an encoded `FileDescriptorSet`.
 pub const DESCRIPTORS: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/rustchat.fds"));
 
-pub(super) fn run() -> Outcome {
+pub(super) fn run(as_javascript: bool) -> Outcome {
     let mut out = output();
-    if io::stdout().is_terminal() {
+    if as_javascript {
+        out.write_all(page::generated_module(page::release()).as_bytes())?;
+    } else if io::stdout().is_terminal() {
         return Err(Failure::usage("binary data: write it to a file, `rustchat proto > chat.fds`"));
+    } else {
+        out.write_all(DESCRIPTORS)?;
     }
-    out.write_all(DESCRIPTORS)?;
     out.flush()?;
     Ok(End::Done)
 }

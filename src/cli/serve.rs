@@ -10,12 +10,13 @@ use super::systemd::Manager;
 use super::{reload, setup};
 use crate::config::settings::LogFormat;
 use crate::config::{ConfigError, Node, StoreUrl};
+use crate::page;
 use crate::telemetry::{self, Log};
 use clap::Args;
 use rustchat_chat::ids::ClusterId;
 use rustchat_chat::limits;
 use rustchat_net::security::Security;
-use rustchat_net::status::status;
+use rustchat_net::survey;
 use rustchat_net::tls::Identity;
 use rustchat_raft as raft;
 use rustchat_server as server;
@@ -48,6 +49,9 @@ pub struct ServeArgs {
     /// Size of one log file in bytes, for tests
     #[arg(long, hide = true, value_name = "BYTES")]
     pub log_file_bytes: Option<usize>,
+    /// Serve the page as that of this release, for tests of upgrades
+    #[arg(long, hide = true, value_name = "NUMBER")]
+    pub page_release: Option<u64>,
     #[command(flatten)]
     pub settings: SettingArgs,
 }
@@ -106,7 +110,8 @@ pub(super) async fn run(args: &ServeArgs) -> Outcome {
     let reload_failed = watch::Sender::new(false);
     let config =
         server_config(args, &running, &data, shards.subscribe(), reload_failed.subscribe());
-    let config = ServerConfig { keys, first_commands, ..config };
+    let web = running.web(args.page_release.unwrap_or_else(page::release))?.map(Arc::new);
+    let config = ServerConfig { keys, first_commands, web, ..config };
     let (ready, listening) = oneshot::channel();
     let (pulse, pulses) = watch::channel(Liveness::default());
     let announcement = Box::pin(print_start(running.clone(), security, data.pristine, listening));
@@ -307,6 +312,7 @@ fn server_config(
         irc_listen: running.settings.irc.value,
         irc_name: running.irc_name().value,
         hooks_listen: running.settings.hooks.value,
+        web: None,
         public_certificate: running.public_certificate().map(Arc::new),
         audit_days: running.settings.audit_days.value,
         keys: None,
@@ -359,10 +365,9 @@ async fn print_start(
     ask.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     loop {
         ask.tick().await;
-        let Ok(now) = status(&reachable(own).to_string(), POLL_INTERVAL * 10, security).await
-        else {
-            continue;
-        };
+        let report =
+            survey::ask(reachable(own).to_string(), POLL_INTERVAL * 10, None, security).await;
+        let Some(now) = report.status else { continue };
         let Some(leader) = now.leader else { continue };
         if now.cluster == ClusterId::default() {
             continue;
@@ -371,6 +376,9 @@ async fn print_start(
             print_line(&format!("for nodes.conf: cluster_id = \"{}\"", now.cluster));
         }
         print_line(&format!("server {leader} leads in term {}", now.term));
+        if let Some(url) = report.details.web_urls.first() {
+            print_line(&format!("the page for browsers is at {url}"));
+        }
         if now.registration == "open" {
             print_line(
                 "registration is open: anybody may register until you run `rustchat registration invite`",

@@ -58,8 +58,18 @@ pub struct SettingArgs {
     /// Address for webhooks, such as 0.0.0.0:7443 [default: off]
     #[arg(long, value_name = "ADDRESS", value_parser = checked("hooks"))]
     pub hooks: Option<String>,
-    /// Certificate chain for IRC and webhooks, read again when it is renewed [default: the server's
-    /// own certificate; no TLS on loopback]
+    /// Address for browsers, such as 0.0.0.0:443 [default: off]
+    #[arg(long, value_name = "ADDRESS", value_parser = checked("web"))]
+    pub web: Option<String>,
+    /// Addresses at which browsers reach this server, separated by commas; invitations name the
+    /// first [default: its host and port]
+    #[arg(long, value_name = "URL,…", value_parser = checked("web_urls"))]
+    pub web_urls: Option<String>,
+    /// Proxies in front of --web whose X-Forwarded-For is believed, separated by commas
+    #[arg(long, value_name = "NETWORK,…", value_parser = checked("web_proxies"))]
+    pub web_proxies: Option<String>,
+    /// Certificate chain for IRC, webhooks and browsers, read again when it is renewed [default:
+    /// the server's own certificate; no TLS on loopback]
     #[arg(long, value_name = "FILE")]
     pub tls_cert: Option<String>,
     /// Private key of --tls-cert
@@ -136,6 +146,9 @@ impl SettingArgs {
             ("irc", &self.irc),
             ("irc_name", &self.irc_name),
             ("hooks", &self.hooks),
+            ("web", &self.web),
+            ("web_urls", &self.web_urls),
+            ("web_proxies", &self.web_proxies),
             ("tls_cert", &self.tls_cert),
             ("tls_key", &self.tls_key),
             ("audit_days", &self.audit_days),

@@ -42,6 +42,8 @@ pub(crate) async fn show(servers: &mut Servers, user: &str) -> anyhow::Result<()
     let second = command_for(servers, guest)?;
     let dash = dash_command(servers)?;
     let restart = restart::script(servers)?;
+    let page = format!("http://{}", servers.web.first().context("the demo has no page")?);
+    print_line(&format!("to join in a browser, open {page}"));
     if !(std::io::stdin().is_terminal() && std::io::stdout().is_terminal()) {
         print(&format!("{}\n{second}\n{dash}\n", command_for(servers, user)?))?;
         print_line(&format!("the servers' process IDs: {}", servers.processes(Some(leader))));
@@ -54,6 +56,7 @@ pub(crate) async fn show(servers: &mut Servers, user: &str) -> anyhow::Result<()
         .replace("{user}", user)
         .replace("{room}", guide::ROOM)
         .replace("{second}", &script(servers, guest, &second)?)
+        .replace("{page}", &page)
         .replace("{dash}", &script(servers, "dash", &dash)?)
         .replace("{restart}", &restart)
         .replace("{servers}", &servers.processes(Some(leader)));
@@ -173,12 +176,12 @@ pub(crate) fn keep(servers: &Servers, user: &str) -> anyhow::Result<()> {
     let mut text = String::from("trap 'kill $servers' EXIT\nservers=\n");
     let program = quoted(&program()?);
     let conf = quoted(&servers.conf());
-    for node_id in (1..).map(NodeId).take(servers.addresses.len()) {
+    for (node_id, web) in (1..).map(NodeId).zip(&servers.web) {
         let data = quoted(&servers.data(node_id));
         let log = quoted(&servers.log(node_id));
         text.push_str(&format!(
-            "{program} serve --node {node_id} --nodes {conf} --data {data} >>{log} 2>&1 &\n\
-             servers=\"$servers $!\"\n"
+            "{program} serve --node {node_id} --nodes {conf} --data {data} --web {web} \
+             >>{log} 2>&1 &\nservers=\"$servers $!\"\n"
         ));
     }
     text.push_str(&command_for(servers, user)?);

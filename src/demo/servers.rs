@@ -33,6 +33,8 @@ pub(crate) struct Servers {
     pub addresses: Vec<String>,
     /// Addresses for IRC clients, in the same order; empty unless the layout enables IRC.
     pub irc: Vec<String>,
+    /// Addresses for browsers, likewise.
+    pub web: Vec<String>,
     /// UDP port for discovery.
     pub discovery: u16,
     /// Key of the cluster; `None` without TLS.
@@ -55,6 +57,8 @@ pub(crate) struct Layout {
     pub admin: bool,
     /// Give each server a port for IRC clients, with its own certificate unless `plain` is set.
     pub irc: bool,
+    /// Give each server a port for browsers.
+    pub web: bool,
     /// The capacity of each server, by node ID. Other servers have the default.
     pub capacities: BTreeMap<NodeId, u32>,
     /// Copies of the history; `None` for the default.
@@ -64,7 +68,7 @@ pub(crate) struct Layout {
 impl Servers {
     /// Starts `count` servers in a new directory, which is kept at the end if `keep` is set.
     pub(crate) fn start(count: u32, keep: bool) -> anyhow::Result<Self> {
-        let layout = Layout { cluster: CLUSTER.to_owned(), ..Layout::default() };
+        let layout = Layout { cluster: CLUSTER.to_owned(), web: true, ..Layout::default() };
         Self::start_as(&layout, &vec![StoreUrl::Embedded; count as usize], keep)
     }
 
@@ -84,6 +88,7 @@ impl Servers {
             keep,
             addresses: Vec::new(),
             irc: Vec::new(),
+            web: Vec::new(),
             discovery: 0,
             key: None,
             layout: layout.clone(),
@@ -232,10 +237,14 @@ impl Servers {
         )?;
         self.addresses.push(format!("127.0.0.1:{client_port}"));
         listeners.extend([client, peer]);
-        if self.layout.irc {
-            let irc = TcpListener::bind("127.0.0.1:0")?;
-            self.irc.push(irc.local_addr()?.to_string());
-            listeners.push(irc);
+        for (is_on, addresses) in
+            [(self.layout.irc, &mut self.irc), (self.layout.web, &mut self.web)]
+        {
+            if is_on {
+                let gateway = TcpListener::bind("127.0.0.1:0")?;
+                addresses.push(gateway.local_addr()?.to_string());
+                listeners.push(gateway);
+            }
         }
         if self.layout.admin {
             let admin = TcpListener::bind("127.0.0.1:0")?;
@@ -273,8 +282,10 @@ impl Servers {
             command.arg("--capacity").arg(capacity.to_string());
         }
         command.args(self.layout.copies.map(|copies| format!("--copies={copies}")));
-        if let Some((_, address)) = (1..).map(NodeId).zip(&self.irc).find(|(id, _)| *id == node_id)
-        {
+        if let Some(address) = address_of(&self.web, node_id) {
+            command.args(["--web", address]);
+        }
+        if let Some(address) = address_of(&self.irc, node_id) {
             command.args(["--irc", address]);
             if self.key.is_some() {
                 let keys = tls::node_file(&self.dir.join("keys"), node_id);
@@ -328,6 +339,11 @@ impl Drop for Servers {
     }
 }
 
+/// A server's entry in a list that is in the order of node IDs.
+fn address_of(addresses: &[String], node_id: NodeId) -> Option<&String> {
+    addresses.get(usize::try_from(node_id.0).ok()?.checked_sub(1)?)
+}
+
 fn log(dir: &Path, node_id: NodeId) -> PathBuf {
     dir.join(format!("server-{node_id}.log"))
 }
@@ -361,6 +377,7 @@ mod tests {
             keep: false,
             addresses: Vec::new(),
             irc: Vec::new(),
+            web: Vec::new(),
             discovery: 0,
             key: None,
             layout: Layout::default(),

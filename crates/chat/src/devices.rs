@@ -9,10 +9,10 @@ use super::ids::{DeviceId, LogIndex, LoginId, UserId};
 use super::irc::IrcDevice;
 use super::name::UserName;
 use super::refusal::Refusal;
-use super::state::{Device, State};
+use super::state::{Device, SAFEGUARDS_FORMAT, State};
 use super::write::{self, Account, User};
 
-/// A device as requested by a registration or by a login with the password.
+/// A device as requested by a registration or by a login with the password or a link.
 struct DeviceRequest<'a> {
     user: UserId,
     id: DeviceId,
@@ -133,6 +133,10 @@ impl State {
         row.token_hash = token_hash;
         row.revoked = false;
         row.key.clone_from(key);
+        if self.meta.format >= SAFEGUARDS_FORMAT {
+            // A link is a token until it is used. A new password must revoke its device, too.
+            row.token = None;
+        }
         self.insert_device(changes, row);
         Ok(())
     }

@@ -255,6 +255,13 @@ pub const FRAME_LONG: usize = 64 * 1024;
 pub const FRAME_TIME_LONG: Duration = Duration::from_secs(30);
 /// A client that sends nothing for this long is disconnected. Clients ping every 15 s.
 pub const CLIENT_SILENCE: Duration = Duration::from_secs(60);
+/// How often a browser gets an empty message, which it answers with a ping. The timers of a hidden
+/// tab run only once a minute.
+pub const WEB_NUDGE: Duration = Duration::from_secs(15);
+/// Addresses of the page that one server may have. A page tries all those of all servers.
+pub const WEB_URLS: usize = 8;
+/// Maximum size of a browser's WebSocket message, which is read as a whole even before the login.
+pub const WEB_MESSAGE: usize = 16 * 1024;
 /// A client that reads nothing for this long, although data waits for it, is disconnected.
 pub const CLIENT_WRITE_TIMEOUT: Duration = Duration::from_secs(120);
 
@@ -352,6 +359,8 @@ pub const ADDED_USERS: usize = 500;
 pub const INVITATIONS: usize = 64;
 /// The longest time for which an invitation is valid.
 pub const INVITATION_TIME: Duration = Duration::from_secs(365 * 86_400);
+/// How long the link for a new device is valid. It stays on a screen, and replaces the password.
+pub const DEVICE_LINK_TIME: Duration = Duration::from_secs(10 * 60);
 /// Devices that are listed for a user: the newest ones, and current ones before revoked ones. A
 /// frame could hold more.
 pub const DEVICES_LISTED: usize = 1024;

@@ -16,6 +16,7 @@ use rustchat_wire::message::{
     HAS_ROOMS, HAS_SEARCH, HAS_TOKENS, IrcAccess, Matches, Member, NewToken, Search, ServerMsg,
     WARNING,
 };
+use rustchat_wire::web::HAS_WEB;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 /// Maximum number of unanswered questions. A server accepts no more from one client.
@@ -78,6 +79,7 @@ pub enum Question {
     SetAttribute(Attribute),
     DeviceNames,
     IrcServers,
+    WebUrls,
     /// Its number is set when it is sent.
     Upload(Box<UploadPart>),
     File(FileRange),
@@ -120,6 +122,7 @@ pub enum Answer {
     Devices(Vec<DeviceInfo>),
     DeviceNames(Vec<(DeviceId, String)>),
     IrcAccess(IrcAccess),
+    WebUrls(Vec<String>),
     IrcServers {
         servers: Vec<IrcServer>,
         unknown: Vec<String>,
@@ -275,6 +278,7 @@ impl Requests {
                 Question::SetAttribute(_) | Question::DeviceNames | Question::IrcServers => {
                     (HAS_ADDITIONS, Refusal::OldServers)
                 }
+                Question::WebUrls => (HAS_WEB, Refusal::OldServers),
                 Question::Upload(_) | Question::File(_) => (HAS_FILES, Refusal::OldServers),
                 _ => return true,
             };
@@ -496,6 +500,7 @@ fn frame(request: u32, question: &Question) -> Frame {
         }
         Question::DeviceNames => return Frame::Added(Request::DeviceNames { request }),
         Question::IrcServers => return Frame::Added(Request::IrcServers { request }),
+        Question::WebUrls => return Frame::Added(Request::WebUrls { request }),
         Question::Upload(part) => {
             return Frame::Added(Request::Upload(UploadPart { request, ..(**part).clone() }));
         }

@@ -73,9 +73,10 @@ fn report(renewed: Result<bool, KeysError>, identity: &Identity, failed: &mut Op
     }
 }
 
-/// Loads the certificate for IRC and webhooks whenever its files change, and warns daily before it
+/// Loads a certificate of the gateways whenever its files change, and warns daily before it
 /// expires. Files that cannot be used do not stop the server: the cluster needs its vote.
 pub(super) async fn follow_public(certificate: Arc<PublicCertificate>, stop: CancellationToken) {
+    let name = certificate.name();
     let watch = async {
         let mut failed = None;
         let mut warned_on_day = None;
@@ -90,9 +91,9 @@ pub(super) async fn follow_public(certificate: Arc<PublicCertificate>, stop: Can
                 Err(why) => Err(why.to_string()),
             };
             match &loaded {
-                Ok(true) => tracing::info!("a new certificate for IRC and webhooks is in use"),
+                Ok(true) => tracing::info!("{name} is renewed and in use"),
                 Err(why) if failed.as_ref() != Some(why) => {
-                    tracing::error!(why, "check tls_cert and tls_key, which IRC and webhooks need");
+                    tracing::error!(why, "check {name}");
                 }
                 _ => {}
             }

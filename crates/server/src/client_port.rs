@@ -4,12 +4,11 @@
 use super::admin::{self, AdminServices};
 use super::federation::links::{self, RelayedDevice};
 use super::federation::relay::{self, Relay, RelayedClient};
-use super::listener::{Permits, Protocol};
-use super::session::PeerKind;
+use super::listener::{Connection, Permits, Protocol};
 use super::session::task::{ChatSessions, HandedOff, SessionTask};
-use rustchat_chat::limits;
+use super::session::{Entrance, PeerKind};
 use rustchat_federation::guest_access::distrusted;
-use rustchat_net::connection::{ConnError, frames};
+use rustchat_net::connection::ConnError;
 use rustchat_net::tls::Stream;
 use rustchat_wire::client::encode_server;
 use rustchat_wire::message::ServerMsg;
@@ -34,7 +33,7 @@ impl Protocol for ClientPort {
     }
 
     async fn reject(stream: Stream) -> Result<(), ConnError> {
-        let (mut reader, mut writer) = frames(stream, limits::FRAME_BEFORE_LOGIN)?;
+        let Connection { mut reader, mut writer } = Connection::before_login(stream)?;
         writer.push(&encode_server(&ServerMsg::Busy { retry_after_ms: BUSY_RETRY_AFTER_MS }));
         writer.finish().await?;
         while reader.next().await?.is_some() {}
@@ -49,7 +48,9 @@ impl ClientPort {
         peer: SocketAddr,
         permits: Permits,
     ) -> Result<(), ConnError> {
-        let task = SessionTask::new(Arc::clone(&self.chat), stream, peer, permits, None)?;
+        let connection = Connection::before_login(stream)?;
+        let chat = Arc::clone(&self.chat);
+        let task = SessionTask::new(chat, connection, peer, permits, Entrance::ClientPort);
         let Some(HandedOff { to, challenge, connection, mut permits }) = task.run().await? else {
             return Ok(());
         };
@@ -88,7 +89,9 @@ impl ClientPort {
         };
         let RelayedClient { stream, permit, slot } = arrived;
         let permits = Permits { before_login: Some(permit), ..permits };
-        let task = SessionTask::new(Arc::clone(&self.chat), stream, peer, permits, Some(user))?;
+        let connection = Connection::before_login(stream)?;
+        let chat = Arc::clone(&self.chat);
+        let task = SessionTask::new(chat, connection, peer, permits, Entrance::RelayedFor(user));
         let served = tokio::select! {
             served = task.run() => served.map(drop),
             () = distrusted(&*self.relay.federation, by) => Ok(()),

@@ -1,5 +1,6 @@
 //! A server's configuration, and why it may fail.
 
+use crate::web::WebConfig;
 use rustchat_chat::ids::{ClusterId, NodeId};
 use rustchat_chat::limits;
 use rustchat_net::tls::{Identity, PublicCertificate};
@@ -45,7 +46,9 @@ pub struct ServerConfig {
     /// The server's name in IRC replies.
     pub irc_name: String,
     pub hooks_listen: Option<SocketAddr>,
-    /// The operator's certificate for IRC and webhooks.
+    /// The page for browsers; `None`: disabled.
+    pub web: Option<Arc<WebConfig>>,
+    /// The operator's certificate for IRC, webhooks and browsers.
     pub public_certificate: Option<Arc<PublicCertificate>>,
     /// How long the audit trail is kept.
     pub audit_days: u32,
@@ -75,6 +78,12 @@ pub struct ServerConfig {
 }
 
 impl ServerConfig {
+    /// The certificates that are shown to programs other than rustchat.
+    pub(crate) fn public_certificates(&self) -> Vec<Arc<PublicCertificate>> {
+        let for_browsers = self.web.iter().flat_map(|web| &web.certificate);
+        self.public_certificate.iter().chain(for_browsers).cloned().collect()
+    }
+
     /// The directory for files that may be lost, such as the events. A server with a database has
     /// one, too.
     pub(crate) fn local_dir(&self) -> Option<&Path> {

@@ -1,4 +1,4 @@
-//! The sockets for the IRC and webhook gateways.
+//! The sockets for the gateways: IRC, webhooks and browsers.
 
 use super::bind::bind;
 use super::config::{ServeError, ServerConfig};
@@ -23,6 +23,8 @@ pub(crate) enum GatewayTls {
     Public,
     /// The server's own, which clients must pin.
     Node,
+    /// The one of `rustchat keys web`. With `tls_cert`, only for IP addresses.
+    Browsers,
     /// No TLS; only on loopback.
     Plain,
 }
@@ -32,6 +34,7 @@ pub(crate) enum GatewayTls {
 pub(crate) struct Gateways<T> {
     pub irc: Option<T>,
     pub hooks: Option<T>,
+    pub web: Option<T>,
 }
 
 impl Gateways<GatewayAddress> {
@@ -44,7 +47,11 @@ impl Gateways<GatewayAddress> {
             };
             GatewayAddress { listen, tls }
         };
-        Self { irc: config.irc_listen.map(address), hooks: config.hooks_listen.map(address) }
+        let web = config.web.as_ref().map(|web| match web.certificate {
+            Some(_) => GatewayAddress { listen: web.listen, tls: GatewayTls::Browsers },
+            None => address(web.listen),
+        });
+        Self { irc: config.irc_listen.map(address), hooks: config.hooks_listen.map(address), web }
     }
 }
 
@@ -56,8 +63,8 @@ impl Gateways<ClientListener> {
         liveness: &watch::Sender<Liveness>,
     ) -> Result<Option<Self>, ServeError> {
         let configured = Gateways::of(config);
-        let mut open = Self { irc: None, hooks: None };
-        if let Some(certificate) = &config.public_certificate {
+        let mut open = Self { irc: None, hooks: None, web: None };
+        for certificate in config.public_certificates() {
             // Loaded now so that the first client gets it. `certificate_renewal` reports a failure
             // and retries.
             drop(certificate.load(rustchat_os::clock::system_time()));
@@ -65,6 +72,7 @@ impl Gateways<ClientListener> {
         for (what, address, listener) in [
             ("IRC clients", configured.irc, &mut open.irc),
             ("webhooks", configured.hooks, &mut open.hooks),
+            ("browsers", configured.web, &mut open.web),
         ] {
             let Some(address) = address else { continue };
             let tls = endpoint(config, address)?;
@@ -82,6 +90,7 @@ impl Gateways<ClientListener> {
             done = work => done,
             never = refuse(self.irc.as_ref()) => never,
             never = refuse(self.hooks.as_ref()) => never,
+            never = refuse(self.web.as_ref()) => never,
         }
     }
 }
@@ -97,11 +106,20 @@ fn endpoint(
     config: &ServerConfig,
     address: GatewayAddress,
 ) -> Result<Option<tls::Server>, ServeError> {
-    let made = match (address.tls, &config.public_certificate, &config.keys) {
-        (GatewayTls::Plain, ..) => return Ok(None),
-        (_, Some(certificate), _) => tls::Server::public(Arc::clone(certificate) as Arc<_>),
-        (_, None, Some(identity)) => tls::Server::public(Arc::clone(identity) as Arc<_>),
-        (_, None, None) => {
+    let for_browsers = match address.tls {
+        GatewayTls::Plain => return Ok(None),
+        GatewayTls::Browsers => config.web.as_ref().and_then(|web| web.certificate.clone()),
+        GatewayTls::Public | GatewayTls::Node => None,
+    };
+    let made = match (config.public_certificate.clone(), for_browsers, &config.keys) {
+        (Some(by_name), Some(by_address), _) => {
+            tls::Server::public(Arc::new(tls::ByNameOrAddress { by_name, by_address }))
+        }
+        (Some(certificate), None, _) | (None, Some(certificate), _) => {
+            tls::Server::public(certificate)
+        }
+        (None, None, Some(identity)) => tls::Server::public(Arc::clone(identity) as Arc<_>),
+        (None, None, None) => {
             let text = format!("{} needs TLS: set tls_cert and tls_key", address.listen);
             return Err(ServeError::Config(text));
         }

@@ -5,6 +5,7 @@
 //! ```text
 //! run: open the store → node and sessions; while the database is unavailable: unavailable
 //! listener → client_port → session::task ⇄ session (sans-IO) → Node::submit
+//! web: the page for browsers, and their WebSockets → session::task
 //! Node → replica → chat::apply → store, then hub → session::task
 //! presence: who is online and who is writing, beside the log
 //! shards: which part of the history this server holds; history: reads all of it
@@ -19,6 +20,7 @@ pub mod backup;
 #[cfg(feature = "simulation")]
 pub mod probe;
 pub mod stopped_store;
+pub mod web;
 
 mod bind;
 mod certificate_renewal;

@@ -3,9 +3,9 @@
 use super::login_limits::queue::LoginQueue;
 use super::login_limits::{LoginPermit, PendingLogins};
 use rustchat_chat::limits;
-use rustchat_net::connection::{ConnError, Reader, Writer};
+use rustchat_net::connection::{ConnError, FrameReader, FrameWriter, frames};
 use rustchat_net::socket::{TcpListener, TcpStream};
-use rustchat_net::tls::{self, Stream};
+use rustchat_net::tls::{self, ReadHalf, Stream, WriteHalf};
 use std::io;
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -74,9 +74,16 @@ impl ClientListener {
 }
 
 /// The two directions of a client's connection, in frames.
-pub(crate) struct Connection {
-    pub reader: Reader,
-    pub writer: Writer,
+pub(crate) struct Connection<R = ReadHalf, W = WriteHalf> {
+    pub reader: FrameReader<R>,
+    pub writer: FrameWriter<W>,
+}
+
+impl Connection {
+    pub(crate) fn before_login(stream: Stream) -> io::Result<Self> {
+        let (reader, writer) = frames(stream, limits::FRAME_BEFORE_LOGIN)?;
+        Ok(Self { reader, writer })
+    }
 }
 
 /// Permits that a session holds.

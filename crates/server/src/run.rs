@@ -35,7 +35,7 @@ use super::shards::{self, Shards};
 use super::state_reader::StateReader;
 use super::status::{self, MessageCounts, StatusReporter};
 use super::unavailable::Responder;
-use super::{certificate_renewal, gather, hooks, integrity, irc, retention, watchers};
+use super::{certificate_renewal, gather, hooks, integrity, irc, retention, watchers, web};
 use parking_lot::Mutex;
 use rustchat_chat::ids::{LogIndex, NodeId};
 use rustchat_chat::limits;
@@ -425,6 +425,7 @@ impl Supervisor {
         let presence = Presence::default();
         let pending_logins = PendingLogins::default();
         let read_limit = ReadLimit::default();
+        let web_urls = Arc::new(web::WebUrls::new(server.clone(), config, gateways.web));
         let (uploads, submit_uploads) = Uploads::start(server.clone(), config.file_rate);
         tasks.spawn(submit_uploads);
 
@@ -443,7 +444,8 @@ impl Supervisor {
             counts: Arc::clone(&counts),
             last_backup: LastBackup::load(config),
             old_data: Arc::clone(&old_data),
-            public_certificate: config.public_certificate.clone(),
+            public_certificates: config.public_certificates(),
+            web_urls: Arc::clone(&web_urls),
             started: self.started,
             founders: config.founders,
             reload_failed: config.reload_failed.clone(),
@@ -492,14 +494,15 @@ impl Supervisor {
             cluster_state,
             draining: draining.clone(),
         });
+        let chat = Arc::new(ChatSessions {
+            sessions: Arc::clone(&sessions),
+            history: history.clone(),
+            searches: Arc::clone(&searches),
+            disk_full: Default::default(),
+            pending_bytes: Default::default(),
+        });
         let client_port = Arc::new(ClientPort {
-            chat: Arc::new(ChatSessions {
-                sessions: Arc::clone(&sessions),
-                history: history.clone(),
-                searches: Arc::clone(&searches),
-                disk_full: Default::default(),
-                pending_bytes: Default::default(),
-            }),
+            chat: Arc::clone(&chat),
             admin: Arc::clone(&admin),
             relay: Relay {
                 federation: Arc::clone(&federation),
@@ -534,6 +537,9 @@ impl Supervisor {
             let audit = Arc::clone(&audit);
             tasks.spawn(hooks::accept(server.clone(), audit, uploads, listener, tasks.clone()));
         }
+        if let Some((listener, config)) = self.gateways.web.clone().zip(config.web.clone()) {
+            tasks.spawn(web::accept(config, chat, web_urls, listener, tasks.clone()));
+        }
         tasks.spawn(links::pull_all(Arc::clone(&federation), tasks.clone()));
         tasks.spawn(watchers::marks(server.clone(), markers));
         tasks.spawn(retention::run(server.clone(), history.clone()));
@@ -545,7 +551,7 @@ impl Supervisor {
         tasks.spawn(watchers::cluster(server.clone(), cluster_state_sender));
         tasks.spawn(read_limit::run(server.clone(), read_limit));
         tasks.spawn(certificate_renewal::run(server.clone()));
-        if let Some(certificate) = config.public_certificate.clone() {
+        for certificate in config.public_certificates() {
             tasks.spawn(certificate_renewal::follow_public(certificate, server.stop.clone()));
         }
         tasks.spawn(audit::run(server.clone(), audit));

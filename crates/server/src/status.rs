@@ -8,6 +8,7 @@ use super::old_data::OldData;
 use super::process;
 use super::readiness::Readiness;
 use super::shards::Shards;
+use super::web::WebUrls;
 use bytes::Bytes;
 use rustchat_chat::ids::NodeId;
 use rustchat_chat::state::FORMAT;
@@ -37,8 +38,8 @@ pub(crate) struct StatusReporter {
     pub counts: Arc<MessageCounts>,
     pub last_backup: LastBackup,
     pub old_data: Arc<OldData>,
-    /// The certificate in `tls_cert`.
-    pub public_certificate: Option<Arc<PublicCertificate>>,
+    pub public_certificates: Vec<Arc<PublicCertificate>>,
+    pub web_urls: Arc<WebUrls>,
     /// When this process started.
     pub started: Instant,
     pub founders: Founders,
@@ -155,6 +156,7 @@ pub(super) fn details(reporter: &StatusReporter) -> StatusDetails {
         links: links::link_details(&reporter.server.state),
         old_data: reporter.old_data.names(),
         irc: None,
+        web_urls: reporter.web_urls.own(),
     }
 }
 
@@ -188,7 +190,8 @@ pub(super) fn event(node_id: NodeId, e: &NodeEvent) -> Event {
 }
 
 fn public_certificate(reporter: &StatusReporter) -> Option<(Reason, String)> {
-    let warning = reporter.public_certificate.as_ref()?.expiry_warning(now_ms() / 1000)?;
+    let mut all = reporter.public_certificates.iter();
+    let warning = all.find_map(|certificate| certificate.expiry_warning(now_ms() / 1000))?;
     Some((Reason::TlsCertExpiring, warning))
 }
 

@@ -60,6 +60,7 @@ fn config(own: u8, node_id: u8, n: u8, store: Arc<dyn Store>) -> ServerConfig {
         irc_listen: None,
         irc_name: String::new(),
         hooks_listen: None,
+        web: None,
         public_certificate: None,
         audit_days: limits::AUDIT_DAYS,
         keys: None,

@@ -274,6 +274,7 @@ impl Cluster {
             irc_listen: Some(local(IRC_PORT)),
             irc_name: "irc".to_owned(),
             hooks_listen: Some(local(HOOK_PORT)),
+            web: None,
             public_certificate: None,
             audit_days: 30,
             keys,

@@ -3,6 +3,7 @@
 
 use crate::files::{FilePart, FileRange, UploadPart};
 use crate::message::{ClientMsg, ServerMsg};
+use crate::web::Pairing;
 use rustchat_chat::command::Attribute;
 use rustchat_chat::files::{FileRefusal, UploadId};
 use rustchat_chat::ids::{ConversationId, DeviceId, Seq, UserId};
@@ -11,8 +12,8 @@ use rustchat_chat::write::{Pin, UnreadMark, User, UserStatus};
 
 /// Feature bit of a hello: the client wants [`Notice::Details`].
 pub const DETAILS: u64 = 128;
-/// Feature bit of a welcome: the server supports every [`Request`] but those about files, and
-/// sends details.
+/// Feature bit of a welcome: the server supports every [`Request`] but those for files and
+/// browsers, and sends details.
 pub const HAS_ADDITIONS: u64 = 512;
 
 /// Any frame from a client.
@@ -61,6 +62,12 @@ pub enum Request {
         request: u32,
         range: FileRange,
     },
+    /// Answered with [`Notice::WebUrls`].
+    WebUrls {
+        request: u32,
+    },
+    /// Takes the place of a login.
+    Pair(Pairing),
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -97,6 +104,13 @@ pub enum Notice {
     File {
         request: u32,
         part: FilePart,
+    },
+    WebUrls {
+        request: u32,
+        /// Where the members serve the page, the answering one first.
+        urls: Vec<String>,
+        /// No member's are missing.
+        complete: bool,
     },
 }
 

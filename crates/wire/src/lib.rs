@@ -28,6 +28,7 @@ pub mod space_status;
 pub mod status;
 pub mod status_details;
 pub mod stored;
+pub mod web;
 
 mod address;
 mod convert;

@@ -14,6 +14,8 @@ pub struct StatusDetails {
     pub old_data: Vec<String>,
     /// `None` if IRC is turned off.
     pub irc: Option<IrcServer>,
+    /// The addresses at which browsers reach this server; empty if its page is turned off.
+    pub web_urls: Vec<String>,
 }
 
 /// Adds to the [`LinkView`](super::status::LinkView) of a cluster. The fields are those of
@@ -25,5 +27,5 @@ pub struct LinkDetails {
     pub undelivered_ms: u64,
 }
 
-conversion!(struct StatusDetails = pb::StatusDetails { links: _, old_data, irc: _ });
+conversion!(struct StatusDetails = pb::StatusDetails { links: _, old_data, irc: _, web_urls });
 conversion!(struct LinkDetails = pb::LinkDetails { cluster: _, refused, undelivered_ms });

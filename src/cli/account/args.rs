@@ -25,6 +25,9 @@ pub struct DevicesArgs {
 pub enum DevicesCommand {
     /// List your devices
     List,
+    /// Print a link and a QR code that log a browser in, such as that of your phone
+    #[command(alias = "create")]
+    Add,
     /// Give a device another name than that of its machine
     Rename {
         /// ID of the device; its beginning is enough

@@ -1,4 +1,4 @@
-//! `rustchat devices`: lists the devices of a user, or renames or revokes one.
+//! `rustchat devices`: lists the devices of a user, or adds, renames or revokes one.
 
 use super::args::{DevicesArgs, DevicesCommand};
 use super::log_in;
@@ -15,8 +15,6 @@ use std::collections::BTreeMap;
 /// Number of digits of a device ID that are shown.
 const SHORT_ID_DIGITS: usize = 12;
 
-/// Lists the devices, or renames or revokes one.
-///
 /// Exits with 64 if no device or several match, 77 if the login is refused, and 75 if no server
 /// answers in time.
 pub(in crate::cli) async fn run(args: &DevicesArgs) -> Outcome {
@@ -32,6 +30,7 @@ async fn execute(client: &Client, args: &DevicesArgs) -> Outcome {
         (None | Some(DevicesCommand::List), None) => {
             return show(&all, &names(client).await?, args.json);
         }
+        (Some(DevicesCommand::Add), None) => return super::link::add(client, args.json).await,
         (Some(DevicesCommand::Rename { id, name }), None) => {
             let device = choose(&all, id)?;
             client.name_device(device.id, name).await?;

@@ -5,6 +5,7 @@ pub(super) mod args;
 pub(super) mod devices;
 pub(super) mod irc;
 mod irc_settings;
+mod link;
 pub(super) mod logout;
 pub(super) mod passwd;
 

@@ -6,16 +6,18 @@ use super::codes::new_code;
 use super::print::{minute, or_dash, print, print_list};
 use crate::cli::outcome::{End, Failure, Outcome};
 use crate::cli::output::warn;
+use crate::cli::qr_code::qr_code;
 use clap::{Args, Subcommand, value_parser};
 use rustchat_chat::limits;
 use rustchat_chat::units::{duration, in_words};
 use rustchat_report::columns::{Column, lay_out};
-use rustchat_server::admin::api::users::{InvitationEntry, InviteRequest, RevokeRequest};
+use rustchat_server::admin::api::users::{InvitationEntry, InviteRequest, Invited, RevokeRequest};
 use rustchat_server::admin::api::{
     Answer, Empty, INVITATIONS, REVOKE_INVITATION, Request, TYPED_ADD,
 };
 use rustchat_wire::invitation;
 use serde_json::json;
+use std::io::Write;
 use std::time::Duration;
 
 const MAX_COUNT: i64 = limits::INVITATIONS as i64;
@@ -31,7 +33,7 @@ pub struct InviteArgs {
 
 #[derive(Clone, Debug, Subcommand)]
 enum InviteCommand {
-    /// Print new invitation codes, one per line
+    /// Print new invitation codes, one per line, and their links for browsers
     #[command(alias = "create")]
     Add(AddArgs),
     /// List the invitations that can still be used
@@ -95,8 +97,16 @@ async fn add(args: &AddArgs, path: &str) -> Outcome {
     let code_hash = hashes.next().unwrap_or_default();
     let label = args.label.as_deref().unwrap_or_default().trim().to_owned();
     let request = InviteRequest { code_hash, valid_s, more: hashes.collect(), label };
-    let text = ask::<Empty>(&args.call.admin, &Request::post(path, &request)).await?.text;
-    let entry = |code: &String| json!({ "code": code, "id": id_of(code), "label": request.label });
+    let answer = ask::<Invited>(&args.call.admin, &Request::post(path, &request)).await?;
+    let text = answer.text;
+    let link = |code: &str| Some(format!("{}/#invite={code}", answer.fields.web_url.as_ref()?));
+    let entry = |code: &String| {
+        let mut entry = json!({ "code": code, "id": id_of(code), "label": request.label });
+        if let Some(link) = link(code) {
+            entry["link"] = link.into();
+        }
+        entry
+    };
     let entries: Vec<_> = codes.iter().map(entry).collect();
     let document = Answer::done(&text).with(json!({ "invitations": entries }));
     print(args.call.json, &document, &codes.join("\n"))?;
@@ -111,6 +121,12 @@ async fn add(args: &AddArgs, path: &str) -> Outcome {
         warn(&format!(
             "with each code one new user may register within {valid}; they are not shown again"
         ));
+    }
+    let links: Vec<_> = codes.iter().filter_map(|code| link(code)).collect();
+    links.iter().for_each(|link| warn(&format!("in a browser: {link}")));
+    if let ([link], false) = (links.as_slice(), args.call.json) {
+        // Ignored like the other lines on standard error.
+        drop(writeln!(std::io::stderr().lock(), "{}", qr_code(link)));
     }
     Ok(End::Done)
 }

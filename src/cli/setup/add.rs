@@ -4,11 +4,12 @@
 use super::args::AddArgs;
 use super::files::{ADDED_LATER, NODES, PUBLIC};
 use super::server::{self, NODES_END};
+use super::web::WebPlan;
 use crate::cli::archive::{self, failed};
 use crate::cli::json::print_json_line;
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
-use crate::cli::output::print_lines;
-use crate::cli::shell;
+use crate::cli::output::{print_lines, warn};
+use crate::cli::{shell, web_keys};
 use crate::config::{self, ConfigError, Node, Nodes, SINGLE_CLIENT_PORT, SINGLE_PEER_PORT};
 use rustchat_chat::ids::NodeId;
 use rustchat_net::tls::{self, KeysError};
@@ -24,6 +25,7 @@ pub(super) fn run(args: &AddArgs) -> Outcome {
     let dir = directory(args.dir.as_deref())?;
     let file = dir.join(NODES);
     let nodes = config::read(&file)?;
+    let web = WebPlan::read(&dir)?;
     let node_id = node_id(args, &nodes, &dir)?;
     let archive = dir.join(server::archive_name(&nodes.cluster, node_id));
     if archive.exists() {
@@ -36,7 +38,11 @@ pub(super) fn run(args: &AddArgs) -> Outcome {
     }
     rustchat_os::files::replace(&file, text.as_bytes(), PUBLIC)
         .map_err(|why| failed(&file, &why))?;
-    let mut files = server::files(&dir, &nodes.cluster, node_id, &args.data)?;
+    let nodes = config::read(&file)?;
+    if let Some(warning) = web.issue(&dir, &nodes)?.as_ref().and_then(web_keys::left_out) {
+        warn(&warning);
+    }
+    let mut files = server::files(&dir, &nodes, node_id, &args.data, &web)?;
     let note =
         "This server joins its cluster at its first start, as with `rustchat serve --rejoin`.\n";
     files.insert(format!("keys/{ADDED_LATER}"), note.into());

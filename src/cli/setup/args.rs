@@ -1,6 +1,7 @@
 //! Arguments of `rustchat setup`.
 
 use super::invitations::parse_count;
+use super::web::{Certificate, parse_name};
 use crate::cli::connect_args::node_id_parser;
 use crate::cli::installed::{CONFIG_DIR, STATE_DIR};
 use crate::config::DISCOVERY_PORT;
@@ -22,6 +23,12 @@ pub struct SetupArgs {
     /// Number of invitation codes; with 0, anybody may register [default: 10]
     #[arg(long, value_name = "N", value_parser = parse_count)]
     pub invitations: Option<usize>,
+    /// The page for browsers, and its certificate [default: off]
+    #[arg(long, value_name = "CERTIFICATE")]
+    pub web: Option<Certificate>,
+    /// One host name for the page, which you point at all servers [default: each server's own]
+    #[arg(long, value_name = "HOST", value_parser = parse_name, requires = "web")]
+    pub web_name: Option<String>,
     /// Directory to create [default: ./rustchat-NAME]
     #[arg(long, value_name = "DIR")]
     pub out: Option<PathBuf>,

@@ -4,14 +4,16 @@ use super::files::{NODES, PUBLIC};
 use super::invitations;
 use super::plan::Plan;
 use super::server::{self, archive_name};
+use super::web::{self, Certificate};
 use crate::cli::archive::{self, PRIVATE, failed, write_new};
 use crate::cli::json::print_json_line;
 use crate::cli::operate::codes::new_code;
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
 use crate::cli::output::output;
-use crate::cli::shell;
-use crate::config::SINGLE_CLIENT_PORT;
+use crate::cli::{shell, web_keys};
+use crate::config::{self, SINGLE_CLIENT_PORT};
 use rustchat_chat::ids::{ClusterId, NodeId};
+use rustchat_net::tls::web_authority::Issued;
 use rustchat_net::tls::{self, Fingerprint};
 use rustchat_os::clock::now_ms;
 use rustchat_wire::message::host_port;
@@ -26,15 +28,22 @@ const CODES: &str = "invitations.txt";
 pub(super) fn run(plan: &Plan, as_json: bool) -> Outcome {
     DirBuilder::new().mode(0o700).create(&plan.out).map_err(|why| failed(&plan.out, &why))?;
     // An incomplete directory would be in the way of the next attempt.
-    let key = write(plan).inspect_err(|_| drop(fs::remove_dir_all(&plan.out)))?;
+    let written = write(plan).inspect_err(|_| drop(fs::remove_dir_all(&plan.out)))?;
     if as_json {
-        return print_json_line(document(plan, key));
+        return print_json_line(document(plan, &written));
     }
-    report(plan, key)?;
+    report(plan, &written)?;
     Ok(End::Done)
 }
 
-fn write(plan: &Plan) -> Result<Fingerprint, Failure> {
+struct Written {
+    key: Fingerprint,
+    /// The address of the page that people are given.
+    web_url: Option<String>,
+    web_certificate: Option<Issued>,
+}
+
+fn write(plan: &Plan) -> Result<Written, Failure> {
     let keys = plan.out.join("keys");
     let now = SystemTime::now();
     let key = tls::make_keys(&keys, &plan.cluster, now)?;
@@ -48,15 +57,22 @@ fn write(plan: &Plan) -> Result<Fingerprint, Failure> {
         let hashes = invitations::text(&codes, now_ms()).into_bytes();
         write_new(&keys.join(invitations::FILE), &hashes, PRIVATE)?;
     }
+    let nodes = config::read(&plan.out.join(NODES))?;
+    let web_certificate = plan.web.issue(&plan.out, &nodes)?;
+    if plan.web.certificate != Certificate::Off {
+        let text = toml::to_string(&plan.web).map_err(|why| Failure::new(Kind::Bug, why))?;
+        write_new(&plan.out.join(web::FILE), text.as_bytes(), PUBLIC)?;
+    }
     for node_id in (1..).map(NodeId).take(plan.hosts.len()) {
         tls::make_node(&keys, node_id, false, now)?;
-        let files = server::files(&plan.out, &plan.cluster, node_id, &plan.data)?;
+        let files = server::files(&plan.out, &nodes, node_id, &plan.data, &plan.web)?;
         archive::write(&plan.out.join(archive_name(&plan.cluster, node_id)), &files)?;
     }
-    Ok(key)
+    let web_url = plan.web.urls(&nodes, NodeId(1)).into_iter().next();
+    Ok(Written { key, web_url, web_certificate })
 }
 
-fn document(plan: &Plan, key: Fingerprint) -> Value {
+fn document(plan: &Plan, written: &Written) -> Value {
     let file = |name: &str| plan.out.join(name).display().to_string();
     let servers = (1..).map(NodeId).zip(&plan.hosts).map(|(node_id, host)| {
         let archive = file(&archive_name(&plan.cluster, node_id));
@@ -65,13 +81,15 @@ fn document(plan: &Plan, key: Fingerprint) -> Value {
     json!({
         "cluster": plan.cluster,
         "dir": plan.out.display().to_string(),
-        "fingerprint": key.to_string(),
+        "fingerprint": written.key.to_string(),
         "invitations": (plan.invitations > 0).then(|| file(CODES)),
         "servers": servers.collect::<Vec<_>>(),
+        "web_url": written.web_url,
     })
 }
 
-fn report(plan: &Plan, key: Fingerprint) -> io::Result<()> {
+fn report(plan: &Plan, written: &Written) -> io::Result<()> {
+    let key = written.key;
     let mut out = output();
     let file = |name: &str| shell::path(&plan.out.join(name));
     let servers = plan.hosts.len();
@@ -94,6 +112,25 @@ fn report(plan: &Plan, key: Fingerprint) -> io::Result<()> {
         writeln!(out, "   Each of them needs a code from {}.", file(CODES))?;
         writeln!(out, "   The codes are valid for {days} days; `rustchat invite add` makes more.")?;
     }
+    if let Some(url) = &written.web_url {
+        page_advice(plan, url, written).lines().try_for_each(|line| writeln!(out, "   {line}"))?;
+    }
     writeln!(out, "\n3. Keep the directory in a safe place, off the servers.")?;
     writeln!(out, "   `rustchat setup add` and renewals of keys need it; no backup has its keys.")
+}
+
+fn page_advice(plan: &Plan, url: &str, written: &Written) -> String {
+    let mut lines = vec![match plan.invitations {
+        0 => format!("WARNING: anybody who reaches {url} can register, and read all public rooms."),
+        _ => format!("In a browser, they open {url}/#invite=CODE."),
+    }];
+    let name = plan.web.name.as_ref();
+    lines.extend(name.map(|name| format!("Give {name} the addresses of all servers in DNS.")));
+    lines.push(match &written.web_certificate {
+        Some(issued) => web_keys::advice_to_import(&plan.out.join("keys"), issued),
+        None => "Put fullchain.pem and privkey.pem beside each server's rustchat.toml. They must \
+                 be valid for all of its web_urls."
+            .to_owned(),
+    });
+    lines.join("\n")
 }

@@ -9,6 +9,7 @@ use crate::cli::outcome::{End, Failure, Kind, Outcome};
 use crate::cli::output::output;
 use crate::cli::{service, shell};
 use crate::config;
+use rustchat_net::tls::web_authority::SERVER_FILE;
 use std::fs::{self, File, Permissions};
 use std::io::{self, Write};
 use std::os::unix::fs::{PermissionsExt, fchown, lchown};
@@ -53,7 +54,8 @@ fn describe(files: &Files) -> Result<String, String> {
     let key = |node: &config::Node| format!("keys/node-{}.pem", node.node_id);
     let own = nodes.nodes.iter().find(|node| files.contains_key(&key(node)));
     let own = own.ok_or("it has no server key")?;
-    let private = [key(own), format!("keys/{}", invitations::FILE), format!("keys/{ADDED_LATER}")];
+    let optional = [invitations::FILE, ADDED_LATER, SERVER_FILE].map(|name| format!("keys/{name}"));
+    let private = [&optional[..], &[key(own)]].concat();
     match files.keys().find(|name| !needed.contains(&name.as_str()) && !private.contains(name)) {
         Some(other) => Err(format!("it has the file {other:?}")),
         None => Ok(format!("Server {} ({}) of cluster {:?}", own.node_id, own.host, nodes.cluster)),

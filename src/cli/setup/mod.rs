@@ -9,6 +9,7 @@ mod install;
 pub(super) mod invitations;
 mod plan;
 mod server;
+mod web;
 
 use super::outcome::Outcome;
 use args::{SetupArgs, SetupCommand};

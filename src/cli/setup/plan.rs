@@ -4,6 +4,7 @@ use super::args::SetupArgs;
 use super::files::NODES;
 use super::invitations::parse_count;
 use super::server::{self, NODES_END, quoted};
+use super::web::{Certificate, WebPlan, parse_certificate, parse_name};
 use crate::cli::outcome::Failure;
 use crate::config::{self, ConfigError};
 use rustchat_chat::ids::{ClusterId, NodeId};
@@ -19,6 +20,7 @@ pub(super) struct Plan {
     /// The servers' hosts, for the node IDs from 1 on.
     pub hosts: Vec<String>,
     pub invitations: usize,
+    pub web: WebPlan,
     pub out: PathBuf,
     pub data: PathBuf,
     discovery: u16,
@@ -48,10 +50,11 @@ impl Plan {
             None if asks => ask(question, &DEFAULT_INVITATIONS.to_string(), parse_count)?,
             given => given.unwrap_or(DEFAULT_INVITATIONS),
         };
+        let web = web(args, asks)?;
         let out = args.out.clone().unwrap_or_else(|| format!("rustchat-{cluster}").into());
         let data = args.data.clone();
         let discovery = args.discovery;
-        Ok(Self { cluster, hosts, invitations, out, data, discovery })
+        Ok(Self { cluster, hosts, invitations, web, out, data, discovery })
     }
 
     pub(super) fn nodes_conf(&self, id: ClusterId) -> String {
@@ -63,6 +66,21 @@ impl Plan {
             node_tables(&self.hosts)
         )
     }
+}
+
+fn web(args: &SetupArgs, asks: bool) -> Result<WebPlan, Failure> {
+    let question =
+        "Page for browsers: off, public (with your certificate), own (people import one)";
+    let certificate = match args.web {
+        None if asks => ask(question, "off", parse_certificate)?,
+        given => given.unwrap_or_default(),
+    };
+    let question = "One host name for all servers, such as chat.example (Enter: none)";
+    let name = match args.web_name.clone() {
+        None if asks && certificate != Certificate::Off => ask(question, "", parse_name)?,
+        given => given.unwrap_or_default(),
+    };
+    Ok(WebPlan { certificate, name: (!name.is_empty()).then_some(name) })
 }
 
 fn node_tables(hosts: &[String]) -> String {

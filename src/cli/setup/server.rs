@@ -2,10 +2,12 @@
 
 use super::files::{AUTHORITY, NODES, SETTINGS};
 use super::invitations;
+use super::web::WebPlan;
 use crate::cli::archive::{Files, failed};
 use crate::cli::outcome::Failure;
-use crate::config::{SINGLE_ADMIN_PORT, SINGLE_CLIENT_PORT, SINGLE_PEER_PORT};
+use crate::config::{Nodes, SINGLE_ADMIN_PORT, SINGLE_CLIENT_PORT, SINGLE_PEER_PORT};
 use rustchat_chat::ids::NodeId;
+use rustchat_net::tls::web_authority::SERVER_FILE;
 use std::net::IpAddr;
 use std::path::Path;
 
@@ -59,16 +61,19 @@ pub(super) fn archive_name(cluster: &str, node_id: NodeId) -> String {
 /// data below `data`.
 pub(super) fn files(
     dir: &Path,
-    cluster: &str,
+    nodes: &Nodes,
     node_id: NodeId,
     data: &Path,
+    web: &WebPlan,
 ) -> Result<Files, Failure> {
-    let settings = settings(node_id, &data.join(cluster).join(node_id.to_string()));
-    let mut files = Files::from([(SETTINGS.to_owned(), settings.into_bytes())]);
-    let invitations =
-        Some(format!("keys/{}", invitations::FILE)).filter(|name| dir.join(name).exists());
+    let data = data.join(&nodes.cluster).join(node_id.to_string());
+    let mut values = web.settings(nodes, node_id);
+    values.extend([("node", node_id.0.into()), ("data", quoted(&data.to_string_lossy()))]);
+    let mut files = Files::from([(SETTINGS.to_owned(), settings(&values).into_bytes())]);
+    let optional = [invitations::FILE, SERVER_FILE].map(|name| format!("keys/{name}"));
+    let optional = optional.into_iter().filter(|name| dir.join(name).exists());
     let names = [NODES.to_owned(), AUTHORITY.to_owned(), format!("keys/node-{node_id}.pem")];
-    for name in names.into_iter().chain(invitations) {
+    for name in names.into_iter().chain(optional) {
         let path = dir.join(&name);
         files.insert(name, std::fs::read(&path).map_err(|why| failed(&path, &why))?);
     }
@@ -76,11 +81,13 @@ pub(super) fn files(
 }
 
 /// The commented example, with this server's values.
-fn settings(node_id: NodeId, data: &Path) -> String {
-    let line = |line: &str| match line.split_once(" = ") {
-        Some(("# node", _)) => format!("node = {node_id}\n"),
-        Some(("# data", _)) => format!("data = {}\n", quoted(&data.to_string_lossy())),
-        _ => format!("{line}\n"),
+fn settings(values: &[(&str, toml::Value)]) -> String {
+    let line = |line: &str| match values
+        .iter()
+        .find(|(key, _)| line.starts_with(&format!("# {key} = ")))
+    {
+        Some((key, value)) => format!("{key} = {value}\n"),
+        None => format!("{line}\n"),
     };
     include_str!("../../../assets/rustchat.toml").lines().map(line).collect()
 }

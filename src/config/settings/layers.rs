@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 use toml::de::DeValue;
 
 /// All keys and their types. A dot separates the table from its key.
-const TABLE: [(&str, Kind); 27] = [
+const TABLE: [(&str, Kind); 30] = [
     ("node", Kind::Number),
     ("nodes", Kind::Text),
     ("data", Kind::Text),
@@ -23,6 +23,9 @@ const TABLE: [(&str, Kind); 27] = [
     ("irc", Kind::Text),
     ("irc_name", Kind::Text),
     ("hooks", Kind::Text),
+    ("web", Kind::Text),
+    ("web_urls", Kind::List),
+    ("web_proxies", Kind::List),
     ("tls_cert", Kind::Text),
     ("tls_key", Kind::Text),
     ("audit_days", Kind::Number),

@@ -11,12 +11,14 @@ use super::store_url::StoreUrl;
 pub(crate) use super::values::flag;
 use super::values::switch;
 pub use super::values::variable;
+use ipnet::IpNet;
 pub use layers::KEYS;
 use layers::Layers;
 use rustchat_chat::ids::NodeId;
 use rustchat_chat::{limits, units};
+use rustchat_server::web;
 pub use sources::{DEFAULT_FILE, Sources};
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -78,7 +80,13 @@ pub struct Settings {
     pub irc_name: Option<Given<String>>,
     /// Address for webhooks; `None` turns it off.
     pub hooks: Given<Option<SocketAddr>>,
-    /// Certificate chain for IRC and webhooks. It is set together with `tls_key`.
+    /// Address for browsers; `None` turns the page off.
+    pub web: Given<Option<SocketAddr>>,
+    /// The addresses at which browsers reach this server; empty: its host and port.
+    pub web_urls: Given<Vec<web::Origin>>,
+    /// The proxies that report a browser's address.
+    pub web_proxies: Given<Vec<IpNet>>,
+    /// Certificate chain for the gateways. It is set together with `tls_key`.
     pub tls_cert: Option<Given<PathBuf>>,
     pub tls_key: Option<Given<PathBuf>>,
     /// Number of days to keep the audit trail, 1 to 3650.
@@ -148,6 +156,13 @@ fn read(layers: &mut Layers, sources: &Sources) -> Settings {
         irc: layers.take("irc", irc).unwrap_or_else(|| Given::default_of(None)),
         irc_name: layers.take("irc_name", irc_name),
         hooks: layers.take("hooks", hooks).unwrap_or_else(|| Given::default_of(None)),
+        web: layers.take("web", web).unwrap_or_else(|| Given::default_of(None)),
+        web_urls: layers
+            .take("web_urls", web_urls)
+            .unwrap_or_else(|| Given::default_of(Vec::new())),
+        web_proxies: layers
+            .take("web_proxies", web_proxies)
+            .unwrap_or_else(|| Given::default_of(Vec::new())),
         tls_cert: layers.path("tls_cert"),
         tls_key: layers.path("tls_key"),
         audit_days: layers
@@ -188,7 +203,7 @@ fn read(layers: &mut Layers, sources: &Sources) -> Settings {
     }
 }
 
-/// Checks the settings of IRC and webhooks against each other.
+/// Checks the settings of the gateways against each other.
 fn check_gateways(layers: &mut Layers, settings: &Settings) {
     for (key, other) in [("tls_cert", "tls_key"), ("tls_key", "tls_cert")] {
         if layers.rank(key).is_some() && layers.rank(other).is_none() {
@@ -202,8 +217,13 @@ fn check_gateways(layers: &mut Layers, settings: &Settings) {
             layers.complain(key, &format!("{key:?} {text}"));
         }
     }
-    if settings.irc.value.is_some() && settings.irc.value == settings.hooks.value {
-        layers.complain("hooks", "\"irc\" and \"hooks\" have the same address; change one port");
+    let all = [("irc", &settings.irc), ("hooks", &settings.hooks), ("web", &settings.web)];
+    for (at, (key, address)) in all.iter().enumerate() {
+        let same = all[..at].iter().find(|(_, other)| other.value == address.value);
+        if let (Some((other, _)), Some(_)) = (same, address.value) {
+            let text = format!("{other:?} and {key:?} have the same address; change one port");
+            layers.complain(key, &text);
+        }
     }
 }
 
@@ -312,6 +332,30 @@ fn hooks(text: &str) -> Result<Option<SocketAddr>, String> {
     listener(text, "0.0.0.0:7443")
 }
 
+fn web(text: &str) -> Result<Option<SocketAddr>, String> {
+    listener(text, "0.0.0.0:443")
+}
+
+fn web_urls(text: &str) -> Result<Vec<web::Origin>, String> {
+    let url = |url| web::Origin::parse(url).map_err(|why| format!("{url:?}: {why}"));
+    match list(text).count() {
+        0..=limits::WEB_URLS => list(text).map(url).collect(),
+        many => Err(format!("{many} addresses are too many; write at most {}", limits::WEB_URLS)),
+    }
+}
+
+fn web_proxies(text: &str) -> Result<Vec<IpNet>, String> {
+    let network = |text: &str| {
+        let parsed = text.parse().or_else(|_| text.parse::<IpAddr>().map(IpNet::from));
+        parsed.map_err(|_| format!("{text:?} is not an address; write 127.0.0.1 or 10.0.0.0/24"))
+    };
+    list(text).map(network).collect()
+}
+
+fn list(text: &str) -> impl Iterator<Item = &str> {
+    text.split(',').map(str::trim).filter(|item| !item.is_empty())
+}
+
 fn listener(text: &str, example: &str) -> Result<Option<SocketAddr>, String> {
     match text {
         "off" => Ok(None),
@@ -322,8 +366,7 @@ fn listener(text: &str, example: &str) -> Result<Option<SocketAddr>, String> {
 }
 
 fn links(text: &str) -> Result<Vec<String>, String> {
-    let all = text.split(',').map(str::trim).filter(|address| !address.is_empty());
-    let all: Vec<String> = all.map(str::to_owned).collect();
+    let all: Vec<String> = list(text).map(str::to_owned).collect();
     let is_address = |text: &str| {
         let parts = text.rsplit_once(':').filter(|(host, _)| !host.is_empty());
         parts.is_some_and(|(_, port)| port.parse::<u16>().is_ok_and(|port| port > 0))
@@ -365,6 +408,9 @@ pub fn check(key: &str, text: &str) -> Result<(), String> {
         "irc" => irc(text).map(drop),
         "irc_name" => irc_name(text).map(drop),
         "hooks" => hooks(text).map(drop),
+        "web" => web(text).map(drop),
+        "web_urls" => web_urls(text).map(drop),
+        "web_proxies" => web_proxies(text).map(drop),
         _ => Ok(()),
     }
 }

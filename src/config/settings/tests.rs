@@ -22,7 +22,7 @@ fn complaints(sources: &Sources) -> Vec<String> {
 }
 
 /// For every key, different valid values in the file, the environment and a flag.
-const VALUES: [(&str, [&str; 3]); 27] = [
+const VALUES: [(&str, [&str; 3]); 30] = [
     ("node", ["1", "2", "3"]),
     ("nodes", ["\"/a\"", "/b", "/c"]),
     ("data", ["\"/a\"", "/b", "/c"]),
@@ -34,6 +34,9 @@ const VALUES: [(&str, [&str; 3]); 27] = [
     ("irc", ["\"0.0.0.0:1\"", "[::]:2", "off"]),
     ("irc_name", ["\"a.example\"", "b.example", "c.example"]),
     ("hooks", ["\"0.0.0.0:1\"", "[::]:2", "off"]),
+    ("web", ["\"0.0.0.0:1\"", "[::]:2", "off"]),
+    ("web_urls", ["[\"https://a\", \"https://b:2\"]", "https://b", "https://c,http://localhost"]),
+    ("web_proxies", ["[\"10.0.0.0/8\", \"::1/128\"]", "10.0.0.2/32", "fd00::/8,10.0.0.3/32"]),
     ("tls_cert", ["", "", ""]),
     ("tls_key", ["", "", ""]),
     ("audit_days", ["1", "2", "3"]),
@@ -56,6 +59,9 @@ fn value(settings: &Settings, key: &str) -> (String, Origin) {
     fn of<T: Clone>(given: &Given<T>, show: impl Fn(T) -> String) -> (String, Origin) {
         (show(given.value.clone()), given.origin.clone())
     }
+    fn joined<T: ToString>(all: Vec<T>) -> String {
+        all.iter().map(T::to_string).collect::<Vec<_>>().join(",")
+    }
     let path = |given: &Option<Given<PathBuf>>| {
         of(given.as_ref().unwrap(), |path| path.display().to_string())
     };
@@ -74,8 +80,11 @@ fn value(settings: &Settings, key: &str) -> (String, Origin) {
         "irc" => of(&settings.irc, address),
         "irc_name" => of(settings.irc_name.as_ref().unwrap(), |name| name),
         "hooks" => of(&settings.hooks, address),
+        "web" => of(&settings.web, address),
+        "web_urls" => of(&settings.web_urls, joined),
+        "web_proxies" => of(&settings.web_proxies, joined),
         "audit_days" => of(&settings.audit_days, |days| days.to_string()),
-        "links" => of(&settings.links, |links| links.join(",")),
+        "links" => of(&settings.links, joined),
         "trust_new_links" => of(&settings.trust_new_links, |on| on.to_string()),
         "shutdown_grace" => of(&settings.shutdown_grace, units::show_duration),
         "snapshot_log_bytes" => of(&settings.snapshot_log_bytes, units::show_size),

@@ -28,8 +28,8 @@ fn every_command_has_an_example_that_works() {
     let mut west = Cluster::setup().named("west").of(3);
     for node_id in 1..=3 {
         let address = |port| format!("{}:{port}", west.host(node_id));
-        let [irc, hooks] = [6667, 7443].map(address);
-        west.node(node_id).start(&["--irc", &irc, "--hooks", &hooks]);
+        let [irc, hooks, web] = [6667, 7443, 8443].map(address);
+        west.node(node_id).start(&["--irc", &irc, "--hooks", &hooks, "--web", &web]);
     }
     let mut shell = Shell::new(&west);
     before_the_start(&mut shell);
@@ -60,7 +60,7 @@ fn before_the_start(shell: &mut Shell) {
     shell.line("rustchat help connection | grep -e --operator", &[0]);
     shell.run_first("setup");
     shell.run("setup install, setup add, config check, config show");
-    shell.run("keys init, keys add, keys renew, keys show, completions, man, proto");
+    shell.run("keys init, keys add, keys renew, keys web, keys show, completions, man, proto");
 }
 
 fn people(shell: &mut Shell, west: &Cluster) {
@@ -88,7 +88,7 @@ fn chat(shell: &mut Shell) {
     let devices = json(shell, other)["devices"].take();
     let own = devices.as_array().unwrap().iter().find(|device| device["this"] == true).unwrap();
     shell.set("3f9c", own["id"].as_str().unwrap());
-    shell.run("devices rename, devices revoke, passwd, logout, keys forget");
+    shell.run("devices add, devices rename, devices revoke, passwd, logout, keys forget");
 }
 
 fn rooms_and_limits(shell: &mut Shell) {

@@ -28,6 +28,9 @@ impl Session {
             Notice::IrcServers { request, servers, unknown } => {
                 self.on_added_answer(request, Answer::IrcServers { servers, unknown });
             }
+            Notice::WebUrls { request, urls, .. } => {
+                self.on_added_answer(request, Answer::WebUrls(urls));
+            }
             Notice::Uploaded { request, stored } => {
                 self.on_added_answer(request, Answer::Uploaded(Ok(stored)));
             }

@@ -15,7 +15,7 @@ use std::time::{Duration, SystemTime};
 pub const VALID_DAYS: u64 = 825;
 /// Days for which an authority's certificate is valid. It must outlive the cluster, because clients
 /// remember its key.
-const AUTHORITY_DAYS: u64 = 20 * 365;
+pub(super) const AUTHORITY_DAYS: u64 = 20 * 365;
 /// Certificates are valid from this long before they are made, because clocks differ.
 pub(super) const BACKDATE: Duration = Duration::from_secs(24 * 3600);
 const DAY: Duration = Duration::from_secs(24 * 3600);
@@ -36,7 +36,7 @@ pub struct Authority {
     origin: Option<Origin>,
 }
 
-fn failed(error: impl std::fmt::Display) -> KeysError {
+pub(super) fn failed(error: impl std::fmt::Display) -> KeysError {
     KeysError::Failed(error.to_string())
 }
 
@@ -146,7 +146,7 @@ impl Authority {
     }
 }
 
-fn named(name: &str, now: SystemTime, days: u64) -> CertificateParams {
+pub(super) fn named(name: &str, now: SystemTime, days: u64) -> CertificateParams {
     let mut params = CertificateParams::default();
     params.distinguished_name = DistinguishedName::new();
     params.distinguished_name.push(DnType::CommonName, name);

@@ -2,7 +2,7 @@
 //! servers.
 
 use super::authority::{CERTIFICATE_TAG, KEY_TAG};
-use super::{Authority, Fingerprint, KeysError, Origin, VALID_DAYS, fingerprint};
+use super::{Authority, Fingerprint, KeysError, Origin, VALID_DAYS, fingerprint, web_authority};
 use pem::Pem;
 use rustchat_chat::ids::NodeId;
 use rustchat_os::files;
@@ -75,8 +75,7 @@ pub fn make_node(
     let text =
         authority.node(node_id, now, VALID_DAYS - STAGGER_DAYS * u64::from(node_id.0 % 10))?;
     if renew {
-        files::replace(&file, text.as_bytes(), files::PRIVATE)
-            .map_err(|error| KeysError::Io { file: file.clone(), error })?;
+        replace(&file, &text)?;
     } else {
         write_new(&file, &text)?;
     }
@@ -143,12 +142,13 @@ fn any_node(dir: &Path) -> Result<PathBuf, KeysError> {
     let mut files: Vec<PathBuf> = entries
         .filter_map(|entry| Some(entry.ok()?.path()))
         .filter(|path| path.extension().is_some_and(|end| end == "pem"))
+        .filter(|path| !path.ends_with(web_authority::SERVER_FILE))
         .collect();
     files.sort();
     files.into_iter().next().ok_or_else(missing)
 }
 
-fn part(file: &Path, tag: &str) -> Result<Vec<u8>, KeysError> {
+pub(super) fn part(file: &Path, tag: &str) -> Result<Vec<u8>, KeysError> {
     let bad = |why: &str| KeysError::Bad { file: file.to_path_buf(), why: why.to_owned() };
     let parts = pem::parse_many(read(file)?).map_err(|error| bad(&error.to_string()))?;
     let found = parts.into_iter().find(|part| part.tag() == tag);
@@ -162,12 +162,18 @@ pub(super) fn read(file: &Path) -> Result<String, KeysError> {
     })
 }
 
-fn make_dir(dir: &Path) -> Result<(), KeysError> {
+pub(super) fn make_dir(dir: &Path) -> Result<(), KeysError> {
     let mut builder = fs::DirBuilder::new();
     builder.recursive(true);
     #[cfg(unix)]
     std::os::unix::fs::DirBuilderExt::mode(&mut builder, 0o700);
     builder.create(dir).map_err(|error| KeysError::Io { file: dir.to_path_buf(), error })
+}
+
+/// Writes a file as a whole or not at all, readable only by its owner.
+pub(super) fn replace(file: &Path, text: &str) -> Result<(), KeysError> {
+    files::replace(file, text.as_bytes(), files::PRIVATE)
+        .map_err(|error| KeysError::Io { file: file.to_path_buf(), error })
 }
 
 /// Creates a file as a whole or not at all, readable only by its owner.

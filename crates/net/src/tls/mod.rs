@@ -6,9 +6,10 @@
 //! keys/cluster.crt   its certificate; clients remember the SHA-256 of its public key
 //! keys/node-3.pem    everything that node 3 needs: private key, certificate, the authority's
 //!                    certificate, voucher, and the ID that the cluster is founded with
+//! keys/web*          the certificate for browsers and its authority: see web_authority.rs
 //! ```
 //!
-//! Everything is Ed25519, X25519 and TLS 1.3 (RFC 8446, RFC 8410). A certificate names its node
+//! All else is Ed25519, X25519 and TLS 1.3 (RFC 8446, RFC 8410). A certificate names its node
 //! ([`node_name`]) and no address: a server proves its cluster and its node ID, wherever it runs.
 
 mod authority;
@@ -26,6 +27,7 @@ mod server;
 mod stream;
 #[cfg(test)]
 mod tests;
+pub mod web_authority;
 
 pub use authority::{Authority, VALID_DAYS};
 /// The name of [`KeyChanged`] in version 0.1.0.
@@ -39,7 +41,7 @@ pub use identity::{Identity, NodeKeys, Validity};
 pub use origin::Origin;
 pub use patience::is_patient;
 pub use peer::Peers;
-pub use public::PublicCertificate;
+pub use public::{ByNameOrAddress, PublicCertificate};
 pub use server::Server;
 pub use stream::{Proof, ReadHalf, Stream, WriteHalf};
 

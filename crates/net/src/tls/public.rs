@@ -1,8 +1,8 @@
-//! The operator's own certificate, for programs that know nothing of the cluster's authority: IRC
-//! clients and senders of webhooks.
+//! Certificates for programs that know nothing of the cluster's authority: IRC clients, senders of
+//! webhooks and browsers.
 
 use super::identity::times;
-use super::{KeysError, PROVIDER, date, file};
+use super::{KeysError, PROVIDER, date, file, web_authority};
 use parking_lot::RwLock;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
@@ -19,15 +19,32 @@ const EXPIRING_S: u64 = 10 * 86_400;
 /// until they have been loaded.
 #[derive(Debug)]
 pub struct PublicCertificate {
+    /// How messages call it.
+    name: &'static str,
     chain_file: PathBuf,
     key_file: PathBuf,
     current: RwLock<Option<Arc<CertifiedKey>>>,
 }
 
 impl PublicCertificate {
+    /// The operator's own certificate.
     #[must_use]
     pub fn new(chain_file: PathBuf, key_file: PathBuf) -> Self {
-        Self { chain_file, key_file, current: RwLock::new(None) }
+        let name = "the certificate for IRC and webhooks (tls_cert)";
+        Self { name, chain_file, key_file, current: RwLock::new(None) }
+    }
+
+    /// The certificate of the cluster's authority for browsers, if `dir` has one.
+    #[must_use]
+    pub fn for_browsers(dir: &Path) -> Option<Self> {
+        let file = dir.join(web_authority::SERVER_FILE);
+        let name = "the certificate for browsers (`rustchat keys web`)";
+        file.exists().then(|| Self { name, ..Self::new(file.clone(), file) })
+    }
+
+    #[must_use]
+    pub const fn name(&self) -> &'static str {
+        self.name
     }
 
     fn current(&self) -> Option<Arc<CertifiedKey>> {
@@ -46,7 +63,7 @@ impl PublicCertificate {
     pub fn expiry_warning(&self, now_s: u64) -> Option<String> {
         let until = self.expires_at_s().filter(|until| until.saturating_sub(now_s) < EXPIRING_S)?;
         let verb = if until < now_s { "expired" } else { "expires" };
-        Some(format!("the certificate for IRC and webhooks (tls_cert) {verb} on {}", date(until)))
+        Some(format!("{} {verb} on {}", self.name, date(until)))
     }
 
     /// Reads the files. Returns whether they have a new certificate.
@@ -93,6 +110,20 @@ fn bad(file: &Path, why: &str) -> KeysError {
 impl ResolvesServerCert for PublicCertificate {
     fn resolve(&self, _: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
         self.current()
+    }
+}
+
+/// The two certificates of a server that has both. A browser names the host that it wants, unless
+/// that is an IP address, for which public certificates are rare.
+#[derive(Debug)]
+pub struct ByNameOrAddress {
+    pub by_name: Arc<PublicCertificate>,
+    pub by_address: Arc<PublicCertificate>,
+}
+
+impl ResolvesServerCert for ByNameOrAddress {
+    fn resolve(&self, hello: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
+        if hello.server_name().is_some() { &self.by_name } else { &self.by_address }.current()
     }
 }
 

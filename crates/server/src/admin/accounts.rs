@@ -5,6 +5,7 @@ use super::api::users::{PolicyName, PolicyRequest};
 use super::caller::Operator;
 use super::propose::{commit, current_node, noting_no_change};
 use super::reply::Reply;
+use super::services::AdminServices;
 use super::state::AdminState;
 use axum::Json;
 use axum::extract::State;
@@ -35,12 +36,14 @@ pub(super) async fn show_registration(
     State(state): State<AdminState>,
     _: Operator,
 ) -> Reply<PolicyRequest> {
-    let registration = match state.ready()?.server.state.read(|r| r.state.meta().registration) {
+    let services = state.ready()?;
+    let registration = match services.server.state.read(|r| r.state.meta().registration) {
         Registration::Open => PolicyName::Open,
         Registration::Invite => PolicyName::Invite,
         Registration::Closed => PolicyName::Closed,
     };
     let text = format!("{}: {}", registration.word(), registration.meaning());
+    let text = with_warning(text, &services);
     Ok(Answer::done(text).with(PolicyRequest { registration }))
 }
 
@@ -54,9 +57,18 @@ pub(super) async fn set_registration(
         PolicyName::Invite => Registration::Invite,
         PolicyName::Closed => Registration::Closed,
     };
-    let server = &current_node(&state).await?.server;
+    let services = current_node(&state).await?;
+    let server = &services.server;
     let is_applied = |chat: &Chat| (chat.meta().registration == registration).then_some(Ok(()));
     let is_unchanged = server.state.read(|r| is_applied(&r.state)).is_some();
     commit(server, &[Command::SetRegistration(registration)], is_applied).await?;
-    Ok(Answer::done(noting_no_change(policy.registration.meaning().to_owned(), is_unchanged)))
+    let text = noting_no_change(policy.registration.meaning().to_owned(), is_unchanged);
+    Ok(Answer::done(with_warning(text, &services)))
+}
+
+fn with_warning(text: String, services: &AdminServices) -> String {
+    match services.reporter.web_urls.open_registration() {
+        Some(warning) => format!("{text}\nwarning: {warning}"),
+        None => text,
+    }
 }

@@ -125,7 +125,9 @@ fn own_base(admin: &AdminServices) -> Result<(String, &'static str), AdminError>
     let address = own.map_or_else(|| gateway.listen.to_string(), |own| host_port(&own.host, port));
     let (scheme, advice) = match gateway.tls {
         GatewayTls::Plain => ("http", ""),
-        GatewayTls::Public => ("https", "its host must be a name in the certificate (tls_cert)"),
+        GatewayTls::Public | GatewayTls::Browsers => {
+            ("https", "its host must be a name in the certificate (tls_cert)")
+        }
         GatewayTls::Node => (
             "https",
             "senders do not trust this server's own certificate: set tls_cert and tls_key",

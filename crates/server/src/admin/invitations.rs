@@ -1,7 +1,7 @@
 //! Adds, lists and revokes invitations. Servers have no codes, so an invitation's ID is the start
 //! of its code's hash.
 
-use super::api::users::{InvitationEntry, InviteRequest, RevokeRequest};
+use super::api::users::{InvitationEntry, InviteRequest, Invited, RevokeRequest};
 use super::api::{Answer, List};
 use super::caller::Operator;
 use super::propose::{commit, current_node};
@@ -47,9 +47,10 @@ pub(super) async fn add(
     State(state): State<AdminState>,
     _: Operator,
     Json(request): Json<InviteRequest>,
-) -> Reply {
+) -> Reply<Invited> {
     let hashes = checked_hashes(&request)?;
-    let server = &current_node(&state).await?.server;
+    let services = current_node(&state).await?;
+    let server = &services.server;
     // Apply uses the log's time. If that is too far ahead, the invitation is already expired.
     if let Some(ahead_s) = server.node_status().log_ahead_s
         && ahead_s >= request.valid_s
@@ -67,7 +68,7 @@ pub(super) async fn add(
     };
     let commands: Vec<_> = hashes.iter().map(invite).collect();
     commit(server, &commands, |chat| outcome(chat, &request.label, &hashes)).await?;
-    Ok(Answer::done(match server.state.read(|r| r.state.meta().registration) {
+    let text = match server.state.read(|r| r.state.meta().registration) {
         Registration::Closed => {
             "registration is closed: the invitation works only after `rustchat registration \
              invite`"
@@ -77,7 +78,9 @@ pub(super) async fn add(
         }
         Registration::Invite if hashes.len() > 1 => "the invitations are valid",
         Registration::Invite => "the invitation is valid",
-    }))
+    };
+    let web_url = services.reporter.web_urls.current().await.urls.into_iter().next();
+    Ok(Answer::done(text).with(Invited { web_url }))
 }
 
 fn checked_hashes(request: &InviteRequest) -> Result<Vec<[u8; 32]>, AdminError> {

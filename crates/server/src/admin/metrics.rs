@@ -72,9 +72,8 @@ pub(super) fn text(state: &AdminState) -> Option<String> {
         }
         let backup = seconds(admin.reporter.last_backup.at_ms().unwrap_or(0));
         gauge!("rustchat_backup_last_success_timestamp_seconds").set(backup);
-        if let Some(at_s) =
-            admin.reporter.public_certificate.as_ref().and_then(|it| it.expires_at_s())
-        {
+        let certificates = admin.reporter.public_certificates.iter();
+        if let Some(at_s) = certificates.filter_map(|it| it.expires_at_s()).min() {
             gauge!("rustchat_tls_cert_expiry_timestamp_seconds").set(float(at_s));
         }
     }
@@ -289,7 +288,7 @@ fn describe_gauges() {
         ),
         (
             "rustchat_tls_cert_expiry_timestamp_seconds",
-            "When the certificate for IRC and webhooks expires, in seconds of UNIX time",
+            "When the first certificate of the gateways expires, in seconds of UNIX time",
         ),
         ("rustchat_ready", "Whether clients should be sent to this server"),
         ("rustchat_state_diverged", "Whether its data differs from that of the other servers"),

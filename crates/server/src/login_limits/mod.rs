@@ -109,6 +109,11 @@ impl LoginPermit {
         }
     }
 
+    /// Gives the client its whole time again, after a request that needs no login.
+    pub(crate) fn renew(&mut self) {
+        self.deadline = LoginDeadline::new(Instant::now());
+    }
+
     /// Runs `what`, unless the client must be disconnected first.
     ///
     /// # Errors

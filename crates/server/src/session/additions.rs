@@ -44,10 +44,11 @@ struct Scan {
 
 impl Session {
     pub(crate) fn on_request(&mut self, request: Request, now: Instant) {
-        let Phase::Live(live) = &self.phase else {
-            return self.reject("this message is not allowed at this point");
+        let own = match (&self.phase, &request) {
+            (_, Request::Pair(pairing)) => return self.on_pair(pairing.clone()),
+            (Phase::Live(live), _) => live.account,
+            _ => return self.reject("this message is not allowed at this point"),
         };
-        let own = live.account;
         match request {
             Request::SetAttribute { request, attribute } => {
                 self.on_set_attribute(own, request, attribute, now);
@@ -55,6 +56,8 @@ impl Session {
             Request::SuggestDeviceName(name) => self.on_suggested_name(own, name),
             Request::DeviceNames { request } => self.on_device_names(own, request),
             Request::IrcServers { request } => self.request(request, Query::IrcServers { request }),
+            Request::WebUrls { request } => self.request(request, Query::WebUrls { request }),
+            Request::Pair(_) => {}
             Request::Upload(part) => self.on_upload(own, part),
             Request::CancelUpload(upload) => self.on_cancel_upload(own, upload),
             Request::File { request, range } => {

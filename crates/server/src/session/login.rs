@@ -2,7 +2,7 @@
 
 use super::login_attempt::LoginResult;
 use super::phase::{Account, Attempt, Phase, ProposedLogin, TokenProof};
-use super::{Failure, Output, PeerKind, Query, Session, Verified, signature};
+use super::{Entrance, Failure, Output, PeerKind, Query, Session, Verified, signature};
 use crate::backup::succession::{self, is_copy};
 use crate::state_reader::AppliedState;
 use bytes::Bytes;
@@ -20,6 +20,7 @@ use rustchat_wire::message::{
     ServerMsg, WARNINGS, Welcome,
 };
 use rustchat_wire::proof::login;
+use rustchat_wire::web::HAS_WEB;
 use rustchat_wire::{self as wire, invitation};
 use std::time::Duration;
 use tokio::time::Instant;
@@ -27,12 +28,23 @@ use tokio::time::Instant;
 /// A registration or login without an outcome after this time is submitted again.
 const RESUBMIT: Duration = Duration::from_secs(1);
 
+/// A device whose user has proved who they are.
+pub(super) struct NewDevice {
+    pub device: DeviceId,
+    pub name: UserName,
+    pub key: Option<PublicKey>,
+    pub verified: Verified,
+    /// The epoch that the device must still have when this is applied.
+    pub after: u64,
+    pub result: LoginResult,
+}
+
 impl Session {
     pub(super) fn on_login_message(&mut self, message: ClientMsg, now: Instant) {
         self.record_claimed_name(&message);
         match (&self.phase, message) {
             (Phase::Hello, ClientMsg::Hello(hello)) => self.on_hello(&hello),
-            (_, ClientMsg::Register(_) | ClientMsg::Login(_)) if self.relayed_for.is_some() => {
+            (_, ClientMsg::Register(_) | ClientMsg::Login(_)) if self.relayed_for().is_some() => {
                 self.reject("through another cluster a device logs in with its token only");
             }
             (_, ClientMsg::Register(_) | ClientMsg::Login(_)) if self.is_read_only => {
@@ -80,8 +92,8 @@ impl Session {
         self.asks_read_only = hello.features & READ_ONLY != 0;
         self.presence.watch(hello.features & PRESENCE != 0);
         match hello.purpose {
-            purpose if self.relayed_for.is_some() && purpose != Purpose::Chat => {
-                self.reject("connections through another cluster are for chat only");
+            purpose if self.entrance != Entrance::ClientPort && purpose != Purpose::Chat => {
+                self.reject("this connection is for chat only");
             }
             Purpose::Where => self.ask(Query::Where),
             Purpose::Status => self.ask(Query::Status(hello.events_after)),
@@ -98,7 +110,7 @@ impl Session {
             Purpose::Chat if identity.is_none() => self.close_with(&self.waiting_for()),
             Purpose::Chat => {
                 self.phase = Phase::Locating { device: hello.device };
-                let placed = hello.placed || self.relayed_for.is_some();
+                let placed = hello.placed || self.relayed_for().is_some();
                 self.ask(Query::Destination { placed });
             }
         }
@@ -168,6 +180,7 @@ impl Session {
             | HAS_TOKENS
             | HAS_ADDITIONS
             | HAS_FILES
+            | HAS_WEB
             | edits
             | read_only;
         self.context.features | succession::features(cluster, &former) | known
@@ -185,7 +198,7 @@ impl Session {
     }
 
     /// Refuses a login attempt. The client may try again.
-    fn refuse_login(&mut self, refusal: Refusal, text: impl Into<String>) {
+    pub(super) fn refuse_login(&mut self, refusal: Refusal, text: impl Into<String>) {
         self.record_failed_login(LoginResult::Refused(refusal));
         self.refuse(0, refusal, text);
     }
@@ -318,7 +331,9 @@ impl Session {
                 let token = Bytes::copy_from_slice(&token);
                 let credentials = Some(credentials);
                 let again = now + RESUBMIT;
-                let login = ProposedLogin { command, session, token, name, credentials, again };
+                let result = LoginResult::Registered;
+                let login =
+                    ProposedLogin { command, session, token, name, credentials, again, result };
                 self.propose(device, login);
             }
         }
@@ -337,25 +352,32 @@ impl Session {
             }
             (Attempt::Refusing(_), Ok(Some(_))) => self.refuse_login(Refusal::NameTaken, ""),
             (Attempt::Verifying { name, key, .. }, Ok(Some(verified))) => {
-                let Verified { user, passwords, token } = verified;
-                let session = LoginId(self.unique());
-                let command = Command::AddDevice(AddDevice {
-                    user,
-                    device,
-                    token_hash: *blake3::hash(&token).as_bytes(),
-                    device_key: key_bytes(key),
-                    session,
-                    after: self.epoch(device),
-                    passwords,
-                });
-                let token = Bytes::copy_from_slice(&token);
-                let credentials = None;
-                let again = now + RESUBMIT;
-                let login = ProposedLogin { command, session, token, name, credentials, again };
-                self.propose(device, login);
+                let after = self.epoch(device);
+                let result = LoginResult::WithPassword;
+                self.add_device(NewDevice { device, name, key, verified, after, result }, now);
             }
             _ => {}
         }
+    }
+
+    pub(super) fn add_device(&mut self, new: NewDevice, now: Instant) {
+        let NewDevice { device, name, key, verified, after, result } = new;
+        let Verified { user, passwords, token } = verified;
+        let session = LoginId(self.unique());
+        let command = Command::AddDevice(AddDevice {
+            user,
+            device,
+            token_hash: *blake3::hash(&token).as_bytes(),
+            device_key: key_bytes(key),
+            session,
+            after,
+            passwords,
+        });
+        let token = Bytes::copy_from_slice(&token);
+        let credentials = None;
+        let again = now + RESUBMIT;
+        let login = ProposedLogin { command, session, token, name, credentials, again, result };
+        self.propose(device, login);
     }
 
     /// The device's epoch, as far as this server knows.
@@ -437,12 +459,7 @@ impl Session {
         }
         let token = login.token;
         let name = login.name.as_str().to_owned();
-        let result = match login.command {
-            Command::Register(_) => LoginResult::Registered,
-            Command::AddDevice(_) => LoginResult::WithPassword,
-            _ => LoginResult::WithToken,
-        };
-        self.finish_login(Account { user, device, epoch }, name, token, result);
+        self.finish_login(Account { user, device, epoch }, name, token, login.result);
     }
 
     fn finish_login(&mut self, account: Account, name: String, token: Bytes, result: LoginResult) {
@@ -512,12 +529,16 @@ impl Session {
     pub(super) fn on_barrier(&mut self, result: Result<(), Failure>, now: Instant) {
         let Some((device, attempt)) = self.take_attempt() else { return };
         let proof = match (attempt, result) {
-            (Attempt::Token(_) | Attempt::Registering { .. }, Err(failure)) => {
+            (
+                Attempt::Token(_) | Attempt::Registering { .. } | Attempt::Pairing(_),
+                Err(failure),
+            ) => {
                 return self.defer_login(failure);
             }
             (Attempt::Registering { name, credentials }, Ok(())) => {
                 return self.continue_registration(device, name, credentials);
             }
+            (Attempt::Pairing(pairing), Ok(())) => return self.pair(device, &pairing, now),
             (Attempt::Token(proof), Ok(())) => proof,
             _ => return,
         };
@@ -535,7 +556,8 @@ impl Session {
             let row = &r.state.device(device).ok_or(Refusal::UnknownDevice)?.row;
             // A relayed client must be a device with a key, of the user that the other cluster
             // named.
-            let meant = self.relayed_for.is_none_or(|user| user == row.user && !row.key.is_empty());
+            let meant =
+                self.relayed_for().is_none_or(|user| user == row.user && !row.key.is_empty());
             if row.revoked || !meant {
                 return Err(Refusal::UnknownDevice);
             }
@@ -566,7 +588,8 @@ impl Session {
         let token = Bytes::new();
         let credentials = None;
         let again = now + RESUBMIT;
-        let login = ProposedLogin { command, session, token, name, credentials, again };
+        let result = LoginResult::WithToken;
+        let login = ProposedLogin { command, session, token, name, credentials, again, result };
         self.propose(device, login);
     }
 

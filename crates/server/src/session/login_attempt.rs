@@ -9,6 +9,7 @@ pub(super) enum LoginResult {
     Registered,
     WithPassword,
     WithToken,
+    WithLink,
     ReadOnly,
     Refused(Refusal),
     /// The password was not checked.
@@ -28,6 +29,7 @@ impl LoginAttempt {
             LoginResult::Registered => "registered",
             LoginResult::WithPassword => "logged in with the password",
             LoginResult::WithToken => "logged in with a token",
+            LoginResult::WithLink => "logged in with the link of another device",
             LoginResult::ReadOnly => "logged in with a token, to read without a majority",
             LoginResult::Refused(why) => return Entry::refused(self.user, from, via, why),
             LoginResult::Deferred => {

@@ -11,6 +11,7 @@ mod live;
 mod login;
 mod login_attempt;
 mod output;
+mod pairing;
 pub(super) mod passwords;
 mod pending_sends;
 mod phase;
@@ -74,6 +75,15 @@ pub(crate) struct SessionContext {
     pub read_limit: ReadLimit,
 }
 
+/// How a client has reached this server. Only the client port serves other purposes than chat.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Entrance {
+    ClientPort,
+    Web,
+    /// Another cluster relays the client, which must be a device of this user.
+    RelayedFor(UserId),
+}
+
 #[derive(Debug)]
 pub(crate) struct Session {
     context: Arc<SessionContext>,
@@ -82,8 +92,7 @@ pub(crate) struct Session {
     /// How many IDs were derived from the seed.
     made: u64,
     phase: Phase,
-    /// Set if another cluster relays the client, which must then be a device of this user.
-    relayed_for: Option<UserId>,
+    entrance: Entrance,
     cluster: ClusterState,
     /// Number of unanswered requests. `changes` has those that wait for the log.
     requests: usize,
@@ -130,7 +139,7 @@ impl Session {
             seed,
             made: 0,
             phase: Phase::Hello,
-            relayed_for: None,
+            entrance: Entrance::ClientPort,
             cluster,
             requests: 0,
             changes: BTreeMap::new(),
@@ -153,10 +162,16 @@ impl Session {
         }
     }
 
-    /// Restricts the session to devices of this user, if another cluster relays the client for it.
     #[must_use]
-    pub(crate) fn relayed_for(self, user: Option<UserId>) -> Self {
-        Self { relayed_for: user, ..self }
+    pub(crate) fn through(self, entrance: Entrance) -> Self {
+        Self { entrance, ..self }
+    }
+
+    const fn relayed_for(&self) -> Option<UserId> {
+        match self.entrance {
+            Entrance::RelayedFor(user) => Some(user),
+            Entrance::ClientPort | Entrance::Web => None,
+        }
     }
 
     /// Takes what the driver must do. Call it after every input.

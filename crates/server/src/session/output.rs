@@ -130,6 +130,8 @@ pub(crate) enum Query {
     IrcAccess { request: u32, user: UserId },
     /// The servers that offer IRC. Answered with [`QueryResult::Request`].
     IrcServers { request: u32 },
+    /// Where the members serve the page. Answered with [`QueryResult::Request`].
+    WebUrls { request: u32 },
     /// List rooms after a quorum read. Answered with [`QueryResult::Request`].
     Rooms(RoomListRequest),
     /// Find a user by name. Answered with [`QueryResult::Request`].

@@ -1,6 +1,7 @@
 //! The phases of a session, and what it remembers in each.
 
 use super::delivery::Delivery;
+use super::login_attempt::LoginResult;
 use super::pending_sends::PendingSends;
 use bytes::Bytes;
 use rustchat_chat::command::Command;
@@ -8,6 +9,7 @@ use rustchat_chat::ids::{ConversationId, DeviceId, LoginId, Seq, UserId};
 use rustchat_chat::name::UserName;
 use rustchat_chat::refusal::Refusal;
 use rustchat_wire::message::{Credentials, PublicKey};
+use rustchat_wire::web::Pairing;
 use std::collections::BTreeMap;
 use tokio::time::Instant;
 
@@ -120,6 +122,8 @@ pub(super) enum Attempt {
     /// This server does not accept the token. Waits for a quorum read, since its state may be
     /// behind.
     Token(TokenProof),
+    /// Waits for a quorum read before it checks a link.
+    Pairing(Pairing),
     /// The command was submitted to Raft.
     Proposed(Box<ProposedLogin>),
 }
@@ -137,6 +141,8 @@ pub(super) struct TokenProof {
 /// A registration or login that was submitted to Raft.
 #[derive(Debug)]
 pub(super) struct ProposedLogin {
+    /// For the audit trail, if it succeeds.
+    pub result: LoginResult,
     pub command: Command,
     pub session: LoginId,
     /// The device's new token; empty after a login with a token.

@@ -13,6 +13,7 @@ use crate::irc::access::{irc_access, irc_server, irc_servers};
 use crate::placement::{Destination, Placement};
 use crate::state_reader::StateReader;
 use crate::status::{self, StatusReporter};
+use crate::web::KnownUrls;
 use bytes::Bytes;
 use parking_lot::Mutex;
 use rustchat_chat::command::SessionRef;
@@ -135,6 +136,11 @@ pub(crate) async fn answer(
         Query::IrcServers { request } => {
             let servers = Box::pin(irc_servers(&queries.server, queries.irc_gateway, request));
             QueryResult::Request(client::encode_notice(&servers.await))
+        }
+        Query::WebUrls { request } => {
+            let KnownUrls { urls, complete } = Box::pin(queries.reporter.web_urls.current()).await;
+            let answer = Notice::WebUrls { request, urls, complete };
+            QueryResult::Request(client::encode_notice(&answer))
         }
         Query::Certify { request, user, device } => QueryResult::Request(client::encode_server(
             &certify(&queries.server, request, user, device),

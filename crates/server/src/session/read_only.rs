@@ -18,7 +18,7 @@ impl Session {
     /// leader. A guest never is: it would not notice that other servers have a leader.
     pub(super) fn welcome_device(&mut self, device: DeviceId, now: Instant) {
         self.is_read_only =
-            self.asks_read_only && self.cluster.leader.is_none() && self.relayed_for.is_none();
+            self.asks_read_only && self.cluster.leader.is_none() && self.relayed_for().is_none();
         self.phase = Phase::Login { device, attempt: Attempt::None };
         if self.is_read_only && self.check_read_limit(now).is_err() {
             return;

@@ -28,7 +28,7 @@ impl Session {
             }
             (Destination::Here, Some(device), _) => self.welcome_device(device, now),
             // A relayed client cannot be redirected: the other cluster knows only this server.
-            (Destination::At(_), ..) if self.relayed_for.is_some() => {
+            (Destination::At(_), ..) if self.relayed_for().is_some() => {
                 self.close_with("this server is drained");
             }
             (Destination::At(_), _, Some(address)) => self.end(ServerMsg::Redirect(address)),

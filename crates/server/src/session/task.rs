@@ -6,7 +6,7 @@ mod driver;
 pub(crate) use driver::Driver;
 
 use super::services::SessionServices;
-use super::{Output, PeerKind, Session};
+use super::{Entrance, Output, PeerKind, Session};
 use crate::disk_full::DiskFullNotices;
 use crate::history::History;
 use crate::hub::SessionEvents;
@@ -18,11 +18,9 @@ use crate::shares::Share;
 use bytes::Bytes;
 use futures::FutureExt;
 use futures::stream::StreamExt;
-use rustchat_chat::ids::UserId;
 use rustchat_chat::limits;
 use rustchat_chat::refusal::Refusal;
-use rustchat_net::connection::{ConnError, Reader, Writer, frames};
-use rustchat_net::tls::Stream;
+use rustchat_net::connection::{ConnError, FrameReader, FrameWriter};
 use rustchat_store::disk::DiskSpace;
 use rustchat_wire::additions::ClientFrame;
 use rustchat_wire::client;
@@ -32,6 +30,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
+use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep_until, timeout};
 
@@ -53,12 +52,12 @@ pub(crate) struct ChatSessions {
     pub pending_bytes: AtomicUsize,
 }
 
-pub(crate) struct SessionTask {
+pub(crate) struct SessionTask<R, W> {
     chat: Arc<ChatSessions>,
     driver: Driver,
     session: Session,
-    reader: Reader,
-    writer: Writer,
+    reader: FrameReader<R>,
+    writer: FrameWriter<W>,
     /// The search that runs: its request number and the encoded messages that it returns.
     search: Option<(u32, mpsc::Receiver<Bytes>)>,
     closing: bool,
@@ -72,28 +71,28 @@ pub(crate) struct SessionTask {
 }
 
 /// A connection that is not for chat.
-pub(crate) struct HandedOff {
+pub(crate) struct HandedOff<R, W> {
     pub to: PeerKind,
     pub challenge: Challenge,
-    pub connection: Connection,
+    pub connection: Connection<R, W>,
     pub permits: Permits,
 }
 
-impl SessionTask {
+impl<R: AsyncRead + Unpin, W: AsyncWrite + Unpin> SessionTask<R, W> {
     /// Boxed, because an async fn that takes `self` by value stores it twice.
     pub(crate) fn new(
         chat: Arc<ChatSessions>,
-        stream: Stream,
+        Connection { mut reader, writer }: Connection<R, W>,
         peer: SocketAddr,
         permits: Permits,
-        relayed_for: Option<UserId>,
-    ) -> io::Result<Box<Self>> {
-        let (mut reader, writer) = frames(stream, limits::FRAME_BEFORE_LOGIN)?;
+        entrance: Entrance,
+    ) -> Box<Self> {
         reader.require_minimum_rate();
         let now = Instant::now();
         let session = chat.sessions.new_session(now);
-        Ok(Box::new(Self {
-            session: session.relayed_for(relayed_for),
+        let via = if entrance == Entrance::Web { "web" } else { "chat" };
+        Box::new(Self {
+            session: session.through(entrance),
             search: None,
             closing: false,
             pending_bytes: 0,
@@ -101,15 +100,15 @@ impl SessionTask {
             heard: now,
             written_at: now,
             unread: None,
-            driver: Driver::new(Arc::clone(&chat.sessions), peer, "chat", permits),
+            driver: Driver::new(Arc::clone(&chat.sessions), peer, via, permits),
             chat,
             reader,
             writer,
-        }))
+        })
     }
 
     /// Runs the session. Returns the connection if it is not for chat.
-    pub(crate) async fn run(mut self: Box<Self>) -> Result<Option<HandedOff>, ConnError> {
+    pub(crate) async fn run(mut self: Box<Self>) -> Result<Option<HandedOff<R, W>>, ConnError> {
         let ended = self.run_until_closed().await;
         self.chat.pending_bytes.fetch_sub(self.pending_bytes, Ordering::Relaxed);
         if ended.is_ok()

@@ -1,10 +1,11 @@
 //! The frames of [`crate::additions`].
 
 use crate::additions::{ClientFrame, Details, IrcServer, Notice, Person, Request, ServerFrame};
-use crate::convert::with::{narrow, or_default, required};
+use crate::convert::with::{fixed, fixed_or_none, narrow, or_default, required};
 use crate::convert::{self, Convert, conversion};
 use crate::message::{ClientMsg, ServerMsg};
 use crate::pb::{client_frame, server_frame};
+use crate::web::Pairing;
 use crate::{WireError, pb};
 use bytes::Bytes;
 
@@ -18,6 +19,8 @@ pub fn decode_client_frame(payload: Bytes) -> Result<ClientFrame, WireError> {
             | client_frame::Frame::WatchPeople(_)
             | client_frame::Frame::AskDeviceNames(_)
             | client_frame::Frame::AskIrcServers(_)
+            | client_frame::Frame::AskWebUrls(_)
+            | client_frame::Frame::Pair(_)
             | client_frame::Frame::Upload(_)
             | client_frame::Frame::CancelUpload(_)
             | client_frame::Frame::FetchFile(_)
@@ -35,6 +38,7 @@ pub fn decode_server_frame(payload: Bytes) -> Result<ServerFrame, WireError> {
             added @ (server_frame::Frame::Details(_)
             | server_frame::Frame::People(_)
             | server_frame::Frame::IrcServers(_)
+            | server_frame::Frame::WebUrls(_)
             | server_frame::Frame::Uploaded(_)
             | server_frame::Frame::UploadRefused(_)
             | server_frame::Frame::FetchedFile(_)
@@ -63,6 +67,8 @@ conversion!(enum Request = client_frame::Frame {
     Upload(part: _) = Upload,
     CancelUpload(id: _) = CancelUpload(pb::CancelUpload),
     File { request, range: required("range of a file") } = FetchFile(pb::FetchFile),
+    WebUrls { request } = AskWebUrls(pb::AskWebUrls),
+    Pair(pairing: _) = Pair,
 } from_pb {
     _ => return Err(WireError::Unknown("client message")),
 });
@@ -73,6 +79,7 @@ conversion!(enum Notice = server_frame::Frame {
     IrcServers { request, servers: _, unknown } = IrcServers(pb::IrcServers),
     Uploaded { request, stored } = Uploaded(pb::Uploaded),
     File { request, part: or_default } = FetchedFile(pb::FetchedFile),
+    WebUrls { request, urls, complete } = WebUrls(pb::WebUrls),
 } to_pb {
     Self::UploadRefused { request, refusal } => {
         server_frame::Frame::UploadRefused(pb::UploadRefused { request: *request, ..refusal.to_pb() })
@@ -91,6 +98,10 @@ conversion!(struct Details = pb::Details {
     open_mentions,
 });
 conversion!(struct IrcServer = pb::IrcServer { host, port: narrow("port"), tls, fingerprint: _ });
+conversion!(struct Pairing = pb::Pair {
+    secret: fixed("secret of a link"),
+    key as device_key: fixed_or_none("device key"),
+});
 conversion!(struct Person = pb::Person {
     user: _,
     name,

@@ -59,6 +59,8 @@ conversion!(enum ClientMsg = Frame {
     | Frame::WatchPeople(_)
     | Frame::AskDeviceNames(_)
     | Frame::AskIrcServers(_)
+    | Frame::AskWebUrls(_)
+    | Frame::Pair(_)
     | Frame::Upload(_)
     | Frame::CancelUpload(_)
     | Frame::FetchFile(_)

@@ -51,6 +51,7 @@ conversion!(enum ServerMsg = Frame {
 } from_pb {
     Frame::IrcAccess(a) => Self::IrcAccess { request: a.request, access: IrcAccess::from_pb(a)? },
     Frame::Details(_) | Frame::People(_) | Frame::DeviceNames(_) | Frame::IrcServers(_)
+    | Frame::WebUrls(_)
     | Frame::Uploaded(_)
     | Frame::UploadRefused(_)
     | Frame::FetchedFile(_) => {

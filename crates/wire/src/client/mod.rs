@@ -62,6 +62,7 @@ const SERVER_BOUNDS: &[Bound] = &[
     Bound::new(&[4, 70, 6], limits::STATUS_ITEMS, "number of holders"),
     Bound::new(&[4, 80, 10], limits::STATUS_ITEMS, "number of clusters"),
     Bound::new(&[4, 80, 11], limits::STATUS_ITEMS, "number of old copies"),
+    Bound::new(&[4, 80, 41], limits::STATUS_ITEMS, "number of URLs"),
     Bound::new(&[7, 1], limits::STATUS_ITEMS, "number of groups"),
     Bound::new(&[7, 4, 3], limits::CLIENT_POSITIONS, "number of positions"),
     Bound::new(&[8, 1], limits::STATUS_ITEMS, "number of conversations"),
@@ -89,6 +90,7 @@ const SERVER_BOUNDS: &[Bound] = &[
     Bound::new(&[34, 2], limits::DEVICES_LISTED, "number of devices"),
     Bound::new(&[40, 2], limits::STATUS_ITEMS, "number of servers"),
     Bound::new(&[40, 3], limits::STATUS_ITEMS, "number of servers"),
+    Bound::new(&[41, 2], limits::STATUS_ITEMS, "number of URLs"),
 ];
 
 /// Decodes a message from a client; bodies share `payload`. A message of a newer protocol is

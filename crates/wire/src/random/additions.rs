@@ -2,6 +2,7 @@
 
 use super::{conversation, device, files, list, rooms, seq, small, some, text, user};
 use crate::additions::{Details, IrcServer, Notice, Person, Request};
+use crate::web::Pairing;
 use rand::Rng;
 use rand::rngs::StdRng;
 use rustchat_chat::command::{Attribute, Command, ResolveDeletions, SetAttribute};
@@ -82,7 +83,9 @@ pub(super) fn command(rng: &mut StdRng) -> Command {
 }
 
 pub fn request(rng: &mut StdRng) -> Request {
-    match rng.random_range(0..9) {
+    match rng.random_range(0..11) {
+        9 => Request::WebUrls { request: small(rng) },
+        10 => Request::Pair(Pairing { secret: rng.random(), key: some(rng, Rng::random) }),
         6.. => files::request(rng),
         2 => Request::SuggestDeviceName(text(rng)),
         0 => Request::WatchPeople { since_ms: rng.random() },
@@ -101,7 +104,11 @@ pub fn notice(rng: &mut StdRng) -> Notice {
         is_bot: rng.random(),
         is_disabled: rng.random(),
     };
-    match rng.random_range(0..7) {
+    match rng.random_range(0..8) {
+        7 => {
+            let urls = list(rng, 0, text);
+            Notice::WebUrls { request: small(rng), urls, complete: rng.random() }
+        }
         4.. => files::notice(rng),
         3 => {
             let servers = list(rng, 0, irc_server);

@@ -35,6 +35,14 @@ pub struct InviteRequest {
     pub label: String,
 }
 
+/// The answer to an [`InviteRequest`].
+#[derive(Debug, Default, Deserialize, Serialize)]
+pub struct Invited {
+    /// The address of the page for browsers, if a server has one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub web_url: Option<String>,
+}
+
 #[derive(Debug, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct RevokeRequest {

@@ -51,7 +51,7 @@ fn with_a_key(key: &DeviceKey) -> Server {
 
 /// A connection that another cluster relays for a user, after the welcome.
 fn carried(server: &Server, user: UserId, device: u8) -> (Session, Challenge) {
-    let mut session = session(server).relayed_for(Some(user));
+    let mut session = session(server).through(Entrance::RelayedFor(user));
     let asked =
         outputs_after(&mut session, ClientMsg::Hello(Hello { placed: false, ..hello(device) }));
     assert_eq!(asked, [Output::Ask(Query::Destination { placed: true })], "it stays here");
@@ -103,11 +103,11 @@ fn a_relayed_client_cannot_log_in_as_another_user() {
 fn a_relayed_client_only_chats_and_is_never_redirected() {
     let server = server(Vec::new());
     for purpose in [Purpose::Where, Purpose::Status, Purpose::Link, Purpose::Visit] {
-        let mut session = session(&server).relayed_for(Some(ALICE));
+        let mut session = session(&server).through(Entrance::RelayedFor(ALICE));
         let outputs = outputs_after(&mut session, ClientMsg::Hello(Hello { purpose, ..hello(1) }));
         assert_eq!(refused(&outputs), Some(Refusal::Protocol), "{purpose:?}");
     }
-    let mut session = session(&server).relayed_for(Some(ALICE));
+    let mut session = session(&server).through(Entrance::RelayedFor(ALICE));
     outputs_after(&mut session, ClientMsg::Hello(hello(1)));
     session.on_answer(
         QueryResult::Destination(Destination::At(NodeId(2)), Some(ServerAddress::default())),

@@ -53,6 +53,7 @@ fn answer(rng: &mut StdRng, server: &Server, query: Query) -> QueryResult {
         | Query::Rooms(_)
         | Query::IrcAccess { .. }
         | Query::IrcServers { .. }
+        | Query::WebUrls { .. }
         | Query::Upload { .. }
         | Query::File { .. }
         | Query::Certify { .. } => QueryResult::Request(Bytes::new()),

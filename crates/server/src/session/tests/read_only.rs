@@ -88,7 +88,8 @@ fn only_a_client_that_asks_a_server_without_a_leader_is_read_only() {
         (LED, READ_ONLY, None, false),
         (ALONE, READ_ONLY, Some(BOB), false),
     ] {
-        let mut session = new_session(&server, cluster).relayed_for(relayed_for);
+        let mut session = new_session(&server, cluster)
+            .through(relayed_for.map_or(Entrance::ClientPort, Entrance::RelayedFor));
         let outputs = greet(&mut session, 2, features);
         assert_eq!(welcome(&outputs).features & IS_READ_ONLY != 0, expected);
     }

@@ -1,4 +1,4 @@
-//! Tokens for IRC clients.
+//! Tokens and addresses for the user's other programs: IRC clients and browsers.
 
 use super::Client;
 use crate::ClientError;
@@ -17,6 +17,15 @@ impl Client {
     pub async fn irc_access(&self) -> Result<IrcAccess, ClientError> {
         match self.ask(Question::IrcAccess).await? {
             Answer::IrcAccess(access) => Ok(access),
+            _ => Err(ClientError::Refused(Refusal::Protocol)),
+        }
+    }
+
+    /// The addresses of the page for browsers, the one to give to people first.
+    #[doc(hidden)]
+    pub async fn web_urls(&self) -> Result<Vec<String>, ClientError> {
+        match self.ask(Question::WebUrls).await? {
+            Answer::WebUrls(urls) => Ok(urls),
             _ => Err(ClientError::Refused(Refusal::Protocol)),
         }
     }

@@ -1,0 +1,61 @@
+//! Logins with a link, which another device of the user has stored as a token. The login replaces
+//! that token, so a link works once.
+
+use super::login::NewDevice;
+use super::login_attempt::LoginResult;
+use super::phase::{Attempt, Phase};
+use super::{Query, Session, Verified};
+use rustchat_chat::ids::DeviceId;
+use rustchat_chat::limits;
+use rustchat_chat::refusal::Refusal;
+use rustchat_chat::state::State;
+use rustchat_chat::write::User;
+use rustchat_os::clock::now_ms;
+use rustchat_wire::web::{LinkSecret, Pairing, link_hash};
+use std::time::Duration;
+use tokio::time::Instant;
+
+impl Session {
+    pub(super) fn on_pair(&mut self, pairing: Pairing) {
+        let is_direct = self.relayed_for().is_none();
+        match &mut self.phase {
+            Phase::Login { .. } if self.is_read_only => self.close_with(&self.waiting_for()),
+            Phase::Login { attempt: attempt @ Attempt::None, .. } if is_direct => {
+                *attempt = Attempt::Pairing(pairing);
+                self.ask(Query::Barrier);
+            }
+            _ => self.reject("this message is not allowed at this point"),
+        }
+    }
+
+    pub(super) fn pair(&mut self, device: DeviceId, pairing: &Pairing, now: Instant) {
+        let state = &self.context.state;
+        let user = match state.read(|r| owner(&r.state, device, &pairing.secret).cloned()) {
+            Ok(user) => user,
+            Err(refusal) => return self.refuse_login(refusal, ""),
+        };
+        let unique = self.unique();
+        let token = *blake3::keyed_hash(&self.seed, &unique).as_bytes();
+        let verified = Verified { user: user.id, passwords: user.passwords, token };
+        let result = LoginResult::WithLink;
+        // With the epoch 0, apply accepts only the first of two logins at the same time.
+        let new =
+            NewDevice { device, name: user.name, key: pairing.key, verified, after: 0, result };
+        self.add_device(new, now);
+    }
+}
+
+/// The user who has made this link, if it is still valid.
+fn owner<'a>(state: &'a State, device: DeviceId, secret: &LinkSecret) -> Result<&'a User, Refusal> {
+    state.check_safeguards_format()?;
+    let row = &state.device(device).ok_or(Refusal::UnknownDevice)?.row;
+    // The log's time never goes back, but stands still between entries.
+    let now_ms = now_ms().max(state.meta().last_at_ms);
+    let age = Duration::from_millis(now_ms.saturating_sub(row.added_at_ms));
+    // `blake3::Hash` compares in constant time.
+    let is_correct = blake3::Hash::from_bytes(row.token_hash) == link_hash(secret);
+    if !is_correct || row.revoked || row.epoch != 0 || age > limits::DEVICE_LINK_TIME {
+        return Err(Refusal::UnknownDevice);
+    }
+    state.user(row.user).ok_or(Refusal::UnknownDevice)
+}

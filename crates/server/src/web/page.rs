@@ -1,0 +1,84 @@
+//! Answers requests for the files of the page.
+
+use super::{Response, refusal};
+use bytes::Bytes;
+use flate2::Compression;
+use flate2::read::GzEncoder;
+use http_body_util::Full;
+use hyper::header::{
+    ACCEPT_ENCODING, CACHE_CONTROL, CONTENT_ENCODING, CONTENT_SECURITY_POLICY, CONTENT_TYPE,
+    REFERRER_POLICY, VARY, X_CONTENT_TYPE_OPTIONS,
+};
+use hyper::{Method, Request, StatusCode};
+use std::collections::BTreeMap;
+use std::io::Read;
+use std::sync::OnceLock;
+
+/// `connect-src` follows. It names no hosts, since a page that was stored long ago must reach the
+/// servers that were added since.
+const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; \
+    img-src 'self' blob:; manifest-src 'self'; worker-src 'self'; base-uri 'none'; \
+    form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; \
+    trusted-types service-worker";
+
+/// The files by their paths.
+#[derive(Default)]
+pub struct Page(BTreeMap<String, PageFile>);
+
+pub struct PageFile {
+    content_type: &'static str,
+    content: Bytes,
+    /// Its path changes with its content.
+    is_immutable: bool,
+    compressed: OnceLock<Option<Bytes>>,
+}
+
+impl PageFile {
+    #[must_use]
+    pub const fn new(content_type: &'static str, content: Bytes, is_immutable: bool) -> Self {
+        Self { content_type, content, is_immutable, compressed: OnceLock::new() }
+    }
+
+    /// `None` if that is no shorter.
+    fn compressed(&self) -> Option<Bytes> {
+        let compress = || {
+            let mut bytes = Vec::new();
+            GzEncoder::new(&*self.content, Compression::default()).read_to_end(&mut bytes).ok()?;
+            (bytes.len() < self.content.len()).then(|| bytes.into())
+        };
+        self.compressed.get_or_init(compress).clone()
+    }
+}
+
+impl Page {
+    pub fn insert(&mut self, path: String, file: PageFile) {
+        self.0.insert(path, file);
+    }
+
+    pub(super) fn answer<B>(&self, request: &Request<B>, has_tls: bool) -> Response {
+        let Some(file) = self.0.get(request.uri().path()) else {
+            return refusal(StatusCode::NOT_FOUND, "There is no such page. The chat is at /.");
+        };
+        if ![Method::GET, Method::HEAD].contains(request.method()) {
+            return refusal(StatusCode::METHOD_NOT_ALLOWED, "Only GET and HEAD are allowed.");
+        }
+        let sockets = if has_tls { "wss:" } else { "wss: ws:" };
+        let caching = if file.is_immutable { "max-age=31536000, immutable" } else { "no-cache" };
+        let response = hyper::Response::builder()
+            .header(CONTENT_TYPE, file.content_type)
+            .header(CONTENT_SECURITY_POLICY, format!("{POLICY}; connect-src 'self' {sockets}"))
+            .header(CACHE_CONTROL, caching)
+            .header(VARY, ACCEPT_ENCODING)
+            .header(X_CONTENT_TYPE_OPTIONS, "nosniff")
+            .header(REFERRER_POLICY, "no-referrer");
+        let encodings = request.headers().get(ACCEPT_ENCODING).and_then(|all| all.to_str().ok());
+        let takes_gzip = encodings.is_some_and(|all| all.split(',').any(|it| it.trim() == "gzip"));
+        let response = match takes_gzip.then(|| file.compressed()).flatten() {
+            Some(compressed) => {
+                response.header(CONTENT_ENCODING, "gzip").body(Full::new(compressed))
+            }
+            None => response.body(Full::new(file.content.clone())),
+        };
+        response.unwrap_or_default()
+    }
+}
