@@ -1,0 +1,295 @@
+// What the page uses of the cluster. A device has one session, so one tab holds a lock and the
+// connection, and serves the others over a channel. A tab that becomes visible takes the lock from
+// a hidden one, which the browser may freeze at any time.
+
+import { RELEASE } from "../generated.js";
+import { Code, Refusal, disconnected, hasCode } from "../protocol/codes.js";
+import { Driver } from "./driver.js";
+import * as storage from "./storage.js";
+
+/** @import { ServerFrame } from "../generated.js" */
+/** @import { Request } from "../protocol/codec.js" */
+/** @import { ClientEvent } from "./events.js" */
+/** @import { Credentials } from "./login.js" */
+/** @import { OnPart, Pending } from "./requests.js" */
+/**
+ * @typedef {{type: "hello" | "newer" | "written" | "forgotten"}
+ *   | {type: "leader", isVisible: boolean}
+ *   | {type: "event", event: ClientEvent}
+ *   | {type: "send", frame: Request}
+ *   | {type: "request", id: string, frame: Request}
+ *   | {type: "part" | "answer", id: string, frame: ServerFrame}
+ *   | {type: "error", id: string, code: number, text: string}} TabMessage
+ */
+
+/** The path of this module differs between any two versions of the page. */
+const BUILD = import.meta.url;
+
+export class Client {
+  /** A newer version runs in another tab, and this one has stopped. */
+  onOutdated = () => {};
+  /** The user has logged out in another tab. */
+  onForgotten = () => {};
+  #onEvent;
+  #channel = new BroadcastChannel("rustchat");
+  /** @type {Driver | undefined} */
+  #driver;
+  /** Ends this tab's claim to the lock, whether it has it or waits for it. */
+  #claim = new AbortController();
+  #isLeaderVisible = false;
+  #isRetired = false;
+  /** Requests that another tab is to answer. @type {Map<string, Pending>} */
+  #forwarded = new Map();
+  #sessions = new EventTarget();
+
+  /** @param {(event: ClientEvent) => void} onEvent */
+  constructor(onEvent) {
+    this.#onEvent = onEvent;
+  }
+
+  get isLeader() {
+    return this.#driver !== undefined;
+  }
+
+  start() {
+    this.#channel.onmessage = ({ data }) => this.#onEnvelope(data);
+    document.addEventListener("visibilitychange", () => this.#onWake());
+    document.addEventListener("resume", () => this.#onWake());
+    addEventListener("online", () => this.#onWake());
+    storage.storageEvents.addEventListener("lost", () => this.isLeader && this.#lead());
+    this.#post({ type: "hello" });
+    this.#lead();
+  }
+
+  /** @param {Credentials} credentials */
+  logIn(credentials) {
+    this.#lead(credentials);
+  }
+
+  /** Removes the user's data from this browser. */
+  async forgetUser() {
+    this.#release();
+    await storage.forgetUser();
+    this.#post({ type: "forgotten" });
+  }
+
+  /**
+   * Resolves once the messages are on disk. They are then sent exactly once.
+   * @param {storage.Unsent[]} entries
+   * @param {string} [draft]
+   */
+  async write(entries, draft) {
+    await storage.addToOutbox(entries, draft);
+    this.#onWritten();
+  }
+
+  /**
+   * Sends a failed message again, or discards it. One that has a number may be committed, and stays.
+   * @param {storage.Unsent} entry
+   * @param {"retry" | "discard"} action
+   */
+  async resolveUnsent({ key, file }, action) {
+    await storage.change((stored) => {
+      stored.outbox = stored.outbox.flatMap((entry) => {
+        if (entry.key !== key || entry.number !== undefined) return [entry];
+        if (action === "discard") return [];
+        return [
+          {
+            ...entry,
+            failure: undefined,
+            file: entry.file && { ...entry.file, isUploaded: false },
+          },
+        ];
+      });
+    });
+    if (file && action === "discard" && !file.isUploaded)
+      this.send({ cancelUpload: { id: file.id } });
+    this.#onWritten();
+  }
+
+  /**
+   * Sends a frame that has no answer, if there is a session.
+   * @param {Request} frame
+   */
+  send(frame) {
+    if (!this.#driver) return this.#post({ type: "send", frame });
+    const session = this.#driver.session;
+    session?.connection.send(frame);
+    // The other tabs learn of a marker at once, and without a majority too.
+    const marks = frame.mark?.marks?.map(({ conversation = 0n, delivered = 0n, read = 0n }) => {
+      return { conversation, delivered, read, user: session?.device.account?.user };
+    });
+    if (marks) this.#emit({ type: "frame", frame: { marked: { marks } } });
+  }
+
+  /**
+   * @param {Request} frame
+   * @param {OnPart} [onPart]
+   * @returns {Promise<ServerFrame>}
+   */
+  request(frame, onPart) {
+    if (this.#driver)
+      return this.#driver.session?.requests.ask(frame, onPart) ?? Promise.reject(disconnected());
+    return new Promise((resolve, reject) => {
+      const id = crypto.randomUUID();
+      this.#forwarded.set(id, { frame, onPart, resolve, reject });
+      this.#post({ type: "request", id, frame });
+    });
+  }
+
+  /**
+   * Repeats a request that changes nothing in each new session, until it is answered.
+   * @param {Request} frame
+   * @param {AbortSignal} signal
+   */
+  async read(frame, signal) {
+    for (;;) {
+      signal.throwIfAborted();
+      try {
+        return await this.request(frame);
+      } catch (error) {
+        if (!hasCode(error, Code.DISCONNECTED)) throw error;
+      }
+      await new Promise((resolve) =>
+        this.#sessions.addEventListener("ready", resolve, { once: true, signal }),
+      );
+    }
+  }
+
+  /** @param {Credentials} [credentials] */
+  #lead(credentials) {
+    this.#requestLock(true, credentials);
+  }
+
+  /**
+   * @param {boolean} steal
+   * @param {Credentials} [credentials]
+   */
+  #requestLock(steal, credentials) {
+    this.#release();
+    if (this.#isRetired) return;
+    const { signal } = (this.#claim = new AbortController());
+    const hold = async () => {
+      if (signal.aborted) return;
+      const released = new Promise((resolve) => signal.addEventListener("abort", resolve));
+      this.#driver = new Driver((event) => this.#emit(event), credentials);
+      this.#announce();
+      void this.#driver.run();
+      await released;
+    };
+    navigator.locks.request("connection", steal ? { steal } : { signal }, hold).catch(() => {
+      // Another tab has taken it. This one waits until that is closed.
+      if (!signal.aborted) this.#requestLock(false);
+    });
+  }
+
+  #release() {
+    this.#driver?.stop();
+    this.#driver = undefined;
+    this.#claim.abort();
+  }
+
+  #announce() {
+    this.#dropForwarded();
+    this.#post({ type: "leader", isVisible: !document.hidden });
+  }
+
+  #dropForwarded() {
+    for (const { reject } of this.#forwarded.values()) reject(disconnected());
+    this.#forwarded.clear();
+  }
+
+  #onWake() {
+    if (this.#driver) {
+      this.#driver.wake();
+      this.#post({ type: "leader", isVisible: !document.hidden });
+    } else if (!document.hidden && !this.#isLeaderVisible) {
+      this.#lead();
+    }
+  }
+
+  #onWritten() {
+    this.#emit({ type: "outbox" });
+    if (this.#driver) this.#driver.session?.sender?.pump();
+    else this.#post({ type: "written" });
+  }
+
+  /** @param {ClientEvent} event */
+  #emit(event) {
+    this.#post({ type: "event", event });
+    this.#deliver(event);
+  }
+
+  /** @param {ClientEvent} event */
+  #deliver(event) {
+    // The tab that was asked may have lost the lock, or was closed.
+    if (event.type === "status" && !event.status.server) this.#dropForwarded();
+    this.#onEvent(event);
+    if (event.type === "ready") this.#sessions.dispatchEvent(new Event("ready"));
+  }
+
+  /** @param {TabMessage} message */
+  #post(message) {
+    if (!this.#isRetired) this.#channel.postMessage({ build: BUILD, release: RELEASE, message });
+  }
+
+  /**
+   * Tabs of different versions never work together: the older one stops. This envelope, and the
+   * types "hello" and "newer", must therefore stay as they are.
+   * @param {{build: string, release: number, message: TabMessage}} envelope
+   */
+  #onEnvelope({ build, release, message }) {
+    if (this.#isRetired) return;
+    if (build === BUILD) return this.#onMessage(message);
+    if (release > RELEASE || (release === RELEASE && message.type === "hello")) {
+      this.#isRetired = true;
+      this.#release();
+      this.onOutdated();
+    } else if (message.type === "hello") {
+      this.#post({ type: "newer" });
+    }
+  }
+
+  /** @param {TabMessage} message */
+  #onMessage(message) {
+    const pending = "id" in message ? this.#forwarded.get(message.id) : undefined;
+    switch (message.type) {
+      case "leader":
+        this.#isLeaderVisible = message.isVisible;
+        if (!message.isVisible && !document.hidden) this.#lead();
+        return;
+      case "forgotten":
+        return this.onForgotten();
+      case "event":
+        return this.#deliver(message.event);
+      case "written":
+        return this.#driver?.session?.sender?.pump();
+      case "send":
+        return this.#driver && this.send(message.frame);
+      case "request":
+        return this.#driver && this.#answer(message.id, message.frame);
+      case "part":
+        return pending?.onPart?.(message.frame);
+      case "answer":
+        this.#forwarded.delete(message.id);
+        return pending?.resolve(message.frame);
+      case "error":
+        this.#forwarded.delete(message.id);
+        return pending?.reject(new Refusal(message.code, message.text));
+    }
+  }
+
+  /**
+   * @param {string} id
+   * @param {Request} request
+   */
+  #answer(id, request) {
+    this.request(request, (frame) => this.#post({ type: "part", id, frame })).then(
+      (frame) => this.#post({ type: "answer", id, frame }),
+      (/** @type {Error} */ error) => {
+        const code = error instanceof Refusal ? error.code : Code.OVERLOADED;
+        this.#post({ type: "error", id, code, text: error.message });
+      },
+    );
+  }
+}

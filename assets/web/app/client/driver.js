@@ -1,0 +1,268 @@
+// Keeps a session with some server, in the one tab that has the connection.
+
+import { Code, Refusal, explain, hasCode } from "../protocol/codes.js";
+import { deviceName } from "./device-name.js";
+import { deviceFor } from "./login.js";
+import { Servers, hasLeader, hasMajority } from "./servers.js";
+import { Renewed, SentAway, Session } from "./session.js";
+import * as storage from "./storage.js";
+import { pause } from "./time.js";
+
+/** @import { Cursor } from "../generated.js" */
+/** @import { ClientEvent, Status } from "./events.js" */
+/** @import { Credentials } from "./login.js" */
+/** @import { Greeted } from "./servers.js" */
+/** @import { Device } from "./storage.js" */
+
+const TICK_MS = 100;
+/** While a majority is up, an election gets this long before the page reads without a leader. */
+const ELECTION_MS = 3000;
+/** A server without a leader is left for one that has one; they are asked at this interval. */
+const LOOK_AROUND_MS = 1500;
+/** A login with a password fails if no server has decided on it within this time. */
+const LOGIN_MS = 8000;
+/** The servers' addresses are requested at this interval, and sooner while some are missing. */
+const URLS_MS = 60_000;
+const MISSING_URLS_MS = 1000;
+const STORAGE_RETRY_MS = 1000;
+
+export class Driver {
+  /** @type {Session | undefined} */
+  #session;
+  /** @type {Cursor | undefined} */
+  #cursor;
+  #servers = new Servers();
+  #stop = new AbortController();
+  #emit;
+  #credentials;
+  /** When the last session ended, or the login began. */
+  #lostAt = performance.now();
+  /** @type {Status["problem"]} */
+  #problem;
+
+  /**
+   * @param {(event: ClientEvent) => void} emit
+   * @param {Credentials | undefined} credentials
+   */
+  constructor(emit, credentials) {
+    this.#emit = (/** @type {ClientEvent} */ event) => {
+      if (!this.#stop.signal.aborted) emit(event);
+    };
+    this.#credentials = credentials;
+  }
+
+  /** The session, once it is ready. */
+  get session() {
+    return this.#session?.isReady ? this.#session : undefined;
+  }
+
+  /** Ends when it is stopped, or when the user must log in. */
+  async run() {
+    /** @type {Greeted | undefined} */
+    let next;
+    while (!this.#stop.signal.aborted) {
+      try {
+        await this.#servers.load();
+        const device = await deviceFor(this.#credentials);
+        if (!device.token && !this.#credentials) return this.#report("logged-out");
+        this.#report(this.#credentials ? "logging-in" : "connecting");
+        const greeted = next ?? (await this.#find(device));
+        next = greeted && (await this.#serve(greeted, device));
+      } catch (error) {
+        next = undefined;
+        this.#problem = { text: explain(error) };
+        this.#report("connecting");
+        await pause(STORAGE_RETRY_MS, this.#stop.signal);
+      }
+    }
+    next?.connection.close();
+  }
+
+  stop() {
+    this.#stop.abort();
+    this.#session?.close();
+  }
+
+  wake() {
+    this.#servers.endRests();
+  }
+
+  /** @param {Status["phase"]} phase */
+  #report(phase) {
+    const session = this.session;
+    const server = session && {
+      url: session.connection.url,
+      seat: session.welcome.seat,
+      cluster: session.cluster,
+    };
+    this.#emit({ type: "status", status: { phase, problem: this.#problem, server } });
+  }
+
+  /**
+   * Gives up if a login takes too long.
+   * @param {Device} device
+   */
+  async #find(device) {
+    for (; !this.#stop.signal.aborted; await pause(TICK_MS, this.#stop.signal)) {
+      const found = await this.#servers.dial(device, this.#stop.signal);
+      const state = found?.welcome.state;
+      const waitedMs = performance.now() - this.#lostAt;
+      const mayRead = !this.#credentials && (!hasMajority(state) || waitedMs > ELECTION_MS);
+      if (found && (hasLeader(state) || mayRead)) return found;
+      found?.connection.close();
+      const other = this.#servers.otherCluster;
+      if (other && !this.#problem) {
+        this.#problem = {
+          text: `This address now leads to another cluster, ${other}. Log out to join it.`,
+        };
+        if (!this.#credentials) this.#report("connecting");
+      }
+      if (this.#credentials && waitedMs > LOGIN_MS) {
+        const why = state
+          ? `No majority (${state.live} of ${state.voters} servers up).`
+          : "No server answers.";
+        this.#problem ??= { text: `${why} Try again in a moment.` };
+        this.#credentials = undefined;
+        return undefined;
+      }
+    }
+    return undefined;
+  }
+
+  /**
+   * Runs a session until it ends, or until a better server is found, which it returns.
+   * @param {Greeted} greeted
+   * @param {Device} device
+   */
+  async #serve(greeted, device) {
+    const session = new Session(greeted, device, this.#emit);
+    const over = new AbortController();
+    const ticks = setInterval(() => {
+      session.keepalive.tick();
+      session.sender?.tick();
+    }, TICK_MS);
+    this.#session = session;
+    if (this.#stop.signal.aborted) session.close();
+    const better = this.#findBetter(session, over.signal);
+    const error = await this.#runSession(session, over.signal).catch(
+      (/** @type {unknown} */ why) => why,
+    );
+    over.abort();
+    clearInterval(ticks);
+    session.close();
+    this.#session = undefined;
+    this.#cursor = session.cursor ?? this.#cursor;
+    if (session.isReady) this.#lostAt = performance.now();
+    const next = await better;
+    await this.#onEnd(session, error);
+    return next;
+  }
+
+  /**
+   * @param {Session} session
+   * @param {AbortSignal} over
+   */
+  async #runSession(session, over) {
+    await session.logIn(this.#credentials);
+    // The password is kept until the session is ready, since the device may have to be renewed.
+    if (this.#credentials?.kind === "link") this.#credentials = undefined;
+    if (this.#credentials) this.#credentials = { ...this.#credentials, kind: "password" };
+    let hasBegun = false;
+    session.onChange = () => {
+      if (!session.isReady) return;
+      if (!hasBegun) this.#onReady(session, over);
+      hasBegun = true;
+      this.#report(session.isReadOnly ? "read-only" : "live");
+    };
+    await session.run(this.#cursor);
+  }
+
+  /**
+   * @param {Session} session
+   * @param {AbortSignal} over
+   */
+  #onReady(session, over) {
+    this.#credentials = undefined;
+    this.#problem = undefined;
+    this.#servers.hasServed(session.connection.url);
+    session.connection.send({ setPresence: { visible: true, others: true } });
+    session.connection.send({ watchPeople: {} });
+    session.connection.send({ suggestDeviceName: { name: deviceName(navigator.userAgent) } });
+    void this.#followUrls(session, over);
+  }
+
+  /**
+   * @param {Session} session
+   * @param {AbortSignal} over
+   */
+  async #followUrls(session, over) {
+    for (let waitMs = MISSING_URLS_MS; !over.aborted; waitMs = Math.min(2 * waitMs, URLS_MS)) {
+      const { webUrls } = await session.requests
+        .ask({ askWebUrls: {} })
+        .catch(() => ({ webUrls: undefined }));
+      if (webUrls) await this.#servers.learn(webUrls, session.device).catch(() => {});
+      await pause(webUrls?.complete ? URLS_MS : waitMs, over);
+    }
+  }
+
+  /**
+   * While the server is silent or has no leader, asks the others. Ends the session only for one
+   * that is better, so a slow network causes no change.
+   * @param {Session} session
+   * @param {AbortSignal} over
+   */
+  async #findBetter(session, over) {
+    for (let askedAt = 0; !over.aborted; await pause(TICK_MS, over)) {
+      const since = Math.max(askedAt, session.leaderlessSince ?? Infinity);
+      if (!session.keepalive.isSilent && performance.now() < since + LOOK_AROUND_MS) continue;
+      const found = await this.#servers.dial(session.device, over, session.connection.url);
+      askedAt = performance.now();
+      if (!found) continue;
+      const state = found.welcome.state;
+      const isStuck =
+        session.leaderlessSince !== undefined && !session.isReady && !session.isReadOnly;
+      const isBetter = hasLeader(state) ? session.leaderlessSince !== undefined : isStuck;
+      const isUsable = hasLeader(state) || (!hasMajority(state) && !this.#credentials);
+      if (isUsable && (session.keepalive.isSilent || isBetter)) {
+        session.close();
+        return found;
+      }
+      found.connection.close();
+    }
+    return undefined;
+  }
+
+  /**
+   * @param {Session} session
+   * @param {unknown} error
+   */
+  async #onEnd(session, error) {
+    if (this.#stop.signal.aborted || (error instanceof Renewed && this.#credentials)) return;
+    const retryAfterMs = error instanceof SentAway ? error.retryAfterMs : 0;
+    // A server without a leader may be behind, so its refusal is not final.
+    const isTemporary = session.isReadOnly || hasCode(error, Code.DISCONNECTED, Code.OVERLOADED);
+    if (!(error instanceof Refusal) || isTemporary) {
+      // This is how a read-only session ends when a leader is back.
+      const mayReturn = session.isReadOnly && error instanceof SentAway && retryAfterMs === 0;
+      if (!mayReturn) this.#servers.rest(session.connection.url, retryAfterMs);
+      if (!session.isReady && !hasCode(error, Code.DISCONNECTED))
+        this.#problem = { text: explain(error) };
+      const isLate = performance.now() + retryAfterMs > this.#lostAt + LOGIN_MS;
+      if (isLate) this.#credentials = undefined;
+      return;
+    }
+    const isLoggedOut = hasCode(error, Code.UNKNOWN_DEVICE, Code.BAD_CREDENTIALS);
+    if (!this.#credentials && !isLoggedOut && session.isReady) {
+      this.#emit({ type: "warning", text: error.message });
+      return this.#servers.rest(session.connection.url, LOGIN_MS);
+    }
+    const isRevoked = !this.#credentials && isLoggedOut && !(error instanceof Renewed);
+    const text = isRevoked ? "This device was logged out. Log in again." : explain(error);
+    this.#problem = { code: error.code, text };
+    this.#credentials = undefined;
+    await storage.change((stored) => {
+      stored.device &&= { ...stored.device, token: undefined };
+    });
+    await storage.save("conversations", []);
+  }
+}

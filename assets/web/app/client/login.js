@@ -1,0 +1,106 @@
+// Proves to a server who the user is, and stores the device that results.
+
+import { concat, hex, randomId, toUtf8, userKey } from "../protocol/bytes.js";
+import { Code, Refusal, hasCode } from "../protocol/codes.js";
+import { preparedPassword } from "../text/password.js";
+import * as storage from "./storage.js";
+
+/** @import { Authenticated, Welcome } from "../generated.js" */
+/** @import { Bytes } from "../protocol/bytes.js" */
+/** @import { Request } from "../protocol/codec.js" */
+/** @import { Device, Unsent } from "./storage.js" */
+/**
+ * @typedef {{kind: "password", name: string, password: string}
+ *   | {kind: "register", name: string, password: string, invite: string}
+ *   | {kind: "link", device: Bytes, secret: Bytes}} Credentials
+ */
+/** @typedef {(attempt: Request) => Promise<Authenticated>} Ask */
+
+/** @returns {Promise<Device>} */
+export async function newDevice() {
+  const generated = crypto.subtle.generateKey("Ed25519", false, ["sign"]);
+  const keys = /** @type {CryptoKeyPair | undefined} */ (await generated.catch(() => undefined));
+  return { id: randomId(), nextNumber: 1n, keys };
+}
+
+/**
+ * The device that logs in with these credentials. It is stored first: a registration whose answer
+ * is lost can be repeated only by the same device. A link brings the ID of its own.
+ * @param {Credentials | undefined} credentials
+ * @returns {Promise<Device>}
+ */
+export async function deviceFor(credentials) {
+  const known = await storage.load("device");
+  if (known && credentials?.kind !== "link") return known;
+  const fresh = await newDevice();
+  if (credentials?.kind === "link") return { ...fresh, id: credentials.device };
+  return storage.change((stored) => (stored.device ??= fresh));
+}
+
+/**
+ * @param {Device} device
+ * @param {Credentials | undefined} credentials Without them, the token is used.
+ * @param {Welcome} welcome
+ * @param {Ask} ask
+ */
+export async function logIn(device, credentials, welcome, ask) {
+  if (!credentials) {
+    const signed = [
+      toUtf8("rustchat device login 1"),
+      welcome.cluster,
+      device.id,
+      welcome.challenge,
+    ];
+    const key = device.keys?.privateKey;
+    const signature =
+      key && new Uint8Array(await crypto.subtle.sign("Ed25519", key, concat(signed)));
+    await ask({ token: { name: device.account?.name, token: device.token, signature } });
+    return device;
+  }
+  const key = device.keys?.publicKey;
+  const deviceKey = key && new Uint8Array(await crypto.subtle.exportKey("raw", key));
+  const { user, name, token } = await prove(credentials, deviceKey, ask);
+  if (!user) throw new Refusal(Code.BAD_CREDENTIALS);
+  const loggedIn = { ...device, token, account: { user, name } };
+  const before = (await storage.load("device"))?.account;
+  if (before && userKey(before.user) !== userKey(user)) await storage.forgetUser();
+  await storage.change((stored) => {
+    if (stored.device && hex(stored.device.id) !== hex(device.id)) {
+      stored.outbox = stored.outbox.map((entry) => held(entry, "it is from an earlier login"));
+    }
+    stored.device = loggedIn;
+  });
+  return loggedIn;
+}
+
+/**
+ * @param {Credentials} credentials
+ * @param {Bytes | undefined} deviceKey
+ * @param {Ask} ask
+ */
+async function prove(credentials, deviceKey, ask) {
+  if (credentials.kind === "link") return ask({ pair: { secret: credentials.secret, deviceKey } });
+  const prepared = { ...credentials, password: preparedPassword(credentials.password), deviceKey };
+  if (credentials.kind === "register") return ask({ register: prepared });
+  try {
+    return await ask({ login: prepared });
+  } catch (error) {
+    // The first release hashed passwords as they were typed.
+    const hasOtherForm = prepared.password !== credentials.password;
+    if (!hasOtherForm || !hasCode(error, Code.BAD_CREDENTIALS)) throw error;
+    return ask({ login: { ...credentials, deviceKey } });
+  }
+}
+
+/**
+ * A message that is sent only if the user asks for it again.
+ * @param {Unsent} entry
+ * @param {string} failure
+ * @returns {Unsent}
+ */
+export const held = (entry, failure) => ({
+  ...entry,
+  number: undefined,
+  isAccepted: false,
+  failure: entry.failure ?? failure,
+});

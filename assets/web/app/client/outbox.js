@@ -1,0 +1,112 @@
+// The rules of the outbox, without I/O. A message gets the device's next number before it is first
+// sent, and keeps it until it has an outcome. Servers accept each number once.
+
+import { hex } from "../protocol/bytes.js";
+import { Code, Refusal } from "../protocol/codes.js";
+import { held } from "./login.js";
+
+/** @import { Outcome } from "../generated.js" */
+/** @import { Device, Unsent } from "./storage.js" */
+/** @typedef {{device: Device, outbox: Unsent[]}} Outbox */
+/** @typedef {Unsent & {number: bigint}} Numbered */
+/** @typedef {{entry: Numbered, outcome: Outcome, seq: bigint}} Committed */
+
+/**
+ * Messages that have a number, and no outcome yet, in order.
+ * @param {Outbox} stored
+ */
+export function inFlight({ outbox }) {
+  const numbered = outbox.filter((entry) => entry.number !== undefined && !entry.isAccepted);
+  return /** @type {Numbered[]} */ (numbered).sort((a, b) => Number(a.number - b.number));
+}
+
+/**
+ * All numbers up to this one have an outcome.
+ * @param {Outbox} stored
+ */
+export const confirmed = (stored) =>
+  (inFlight(stored).at(0)?.number ?? stored.device.nextNumber) - 1n;
+
+/**
+ * Numbers the messages that are ready. That of a file waits for its upload, and delays no other.
+ * @param {Outbox} stored
+ */
+export function assignNumbers(stored) {
+  let { nextNumber } = stored.device;
+  stored.outbox = stored.outbox.map((entry) => {
+    const isReady =
+      entry.number === undefined && !entry.failure && (entry.file?.isUploaded ?? true);
+    return isReady ? { ...entry, number: nextNumber++ } : entry;
+  });
+  if (nextNumber !== stored.device.nextNumber) stored.device = { ...stored.device, nextNumber };
+}
+
+/**
+ * Whether a message with this outcome must be sent again under its number.
+ * @param {Outcome} outcome
+ */
+export const isUndecided = ({ refusal }) =>
+  refusal === Code.OVERLOADED || refusal === Code.UNKNOWN_DEVICE;
+
+/**
+ * @param {Outcome[]} outcomes
+ * @param {bigint | undefined} number
+ */
+const outcomeOf = (outcomes, number = 0n) =>
+  outcomes.find(
+    ({ firstNumber, count }) => firstNumber <= number && number < firstNumber + BigInt(count),
+  );
+
+/**
+ * Applies outcomes. Returns the messages that are committed, and so have left the outbox.
+ * @param {Outbox} stored
+ * @param {Outcome[]} outcomes
+ */
+export function settle(stored, outcomes) {
+  /** @type {Committed[]} */
+  const committed = [];
+  stored.outbox = stored.outbox.flatMap((entry) => {
+    const { number } = entry;
+    const outcome = outcomeOf(outcomes, number);
+    if (!outcome || !number || isUndecided(outcome)) return [entry];
+    if (outcome.refusal) return [held(entry, new Refusal(outcome.refusal).message)];
+    if (outcome.firstSeq === 0n) return [entry.isAccepted ? entry : { ...entry, isAccepted: true }];
+    const seq = outcome.firstSeq + number - outcome.firstNumber;
+    committed.push({ entry: { ...entry, number }, outcome, seq });
+    return [];
+  });
+  return committed.sort((a, b) => Number(a.seq - b.seq));
+}
+
+/**
+ * Compares the outbox with the cluster's record of the device, at the start of a session. Returns
+ * false if the cluster has lost acknowledged messages. Linked clusters may still have them, so
+ * their numbers must not be used again, and the device is of no further use.
+ * @param {Outbox} stored
+ * @param {object} session
+ * @param {bigint} session.lastNumber
+ * @param {Outcome[]} session.unplaced The accepted messages that are not in their rooms.
+ * @param {NonNullable<Device["cluster"]>} session.cluster
+ */
+export function resume(stored, { lastNumber, unplaced, cluster }) {
+  const before = stored.device.cluster ?? cluster;
+  const isRestored = hex(before.id) !== hex(cluster.id) || before.generation !== cluster.generation;
+  const isIntact = lastNumber >= confirmed(stored);
+  const isKnown = (/** @type {Unsent} */ { number }) =>
+    number !== undefined && number <= lastNumber;
+  let { nextNumber } = stored.device;
+  if (isRestored || !isIntact) {
+    // The ID of a conversation that was lost may now be that of another one.
+    const why = "the cluster was restored to an earlier state; check where this goes";
+    stored.outbox = stored.outbox.map((entry) => (isKnown(entry) ? entry : held(entry, why)));
+    nextNumber = 0n;
+  }
+  if (nextNumber <= lastNumber) nextNumber = lastNumber + 1n;
+  stored.device = { ...stored.device, cluster, nextNumber };
+  stored.outbox = stored.outbox.filter(
+    (entry) => !entry.isAccepted || outcomeOf(unplaced, entry.number),
+  );
+  settle(stored, unplaced);
+  if (!isIntact) stored.outbox = stored.outbox.filter((entry) => !isKnown(entry));
+  return isIntact;
+}

@@ -1,0 +1,195 @@
+// Sends the outbox during one session. Each step is stored before its effect leaves the browser.
+
+import { concat, hex, toUtf8 } from "../protocol/bytes.js";
+import { Code, Kind, disconnected, hasCode } from "../protocol/codes.js";
+import { textWithFile } from "../text/file-line.js";
+import { held } from "./login.js";
+import { assignNumbers, confirmed, inFlight, isUndecided, settle } from "./outbox.js";
+import * as storage from "./storage.js";
+
+/** @import { Ack, Run } from "../generated.js" */
+/** @import { Connection } from "../protocol/connection.js" */
+/** @import { ClientEvent } from "./events.js" */
+/** @import { Committed, Outbox } from "./outbox.js" */
+/** @import { Device, Unsent } from "./storage.js" */
+
+/** Messages in flight. Even the longest ones stay within the server's window. */
+const WINDOW = 32;
+/** Messages without an outcome are sent again after this time. */
+const RESEND_MS = 4000;
+/** Pause after a temporary refusal. */
+const UNDECIDED_MS = 500;
+
+export class Sender {
+  #connection;
+  #device;
+  #emit;
+  #upload;
+  /** The steps run one after the other, in the order of the frames that cause them. */
+  #steps = Promise.resolve();
+  #isPumpDue = false;
+  #isUploading = false;
+  #sentNumber = 0n;
+  /** @type {number | undefined} */
+  #resendAt;
+  #isPaused = false;
+
+  /**
+   * @param {Connection} connection
+   * @param {Device} device
+   * @param {(event: ClientEvent) => void} emit
+   * @param {(entry: Unsent) => Promise<void>} upload
+   */
+  constructor(connection, device, emit, upload) {
+    this.#connection = connection;
+    this.#device = device;
+    this.#emit = emit;
+    this.#upload = upload;
+  }
+
+  /** Call this whenever the outbox may have changed. */
+  pump() {
+    if (this.#isPumpDue) return;
+    this.#isPumpDue = true;
+    this.#step(async () => {
+      this.#isPumpDue = false;
+      const { stored, isChanged } = await this.#change((stored) => {
+        const before = stored.device;
+        assignNumbers(stored);
+        return { stored, isChanged: stored.device !== before };
+      });
+      if (isChanged) this.#emit({ type: "outbox" });
+      if (!this.#isPaused) this.#send(stored);
+      const file = stored.outbox.find(
+        (entry) => entry.file?.isUploaded === false && !entry.failure,
+      );
+      if (file && !this.#isUploading) void this.#uploadFile(file);
+    });
+  }
+
+  /** @param {Ack} ack */
+  onAck({ outcomes, expected }) {
+    this.#step(async () => {
+      const committed = await this.#change((stored) => settle(stored, outcomes));
+      if (!this.#isPaused) this.#resendAt = undefined;
+      if (expected || outcomes.some(isUndecided)) this.resendAfter(UNDECIDED_MS);
+      // A server does not push a device's own messages to it.
+      const runs = committed.map((one) => this.#runOf(one));
+      this.#emit({ type: "outbox", sent: committed.map(({ entry }) => entry.key), runs });
+      this.pump();
+    });
+  }
+
+  /**
+   * The push of an own message is the outcome of one that another cluster has ordered.
+   * @param {Run[]} runs
+   */
+  onPush(runs) {
+    const own = runs.filter((run) => run.group === 0 && hex(run.device) === hex(this.#device.id));
+    if (own.length === 0) return;
+    this.#step(async () => {
+      const outcomes = own.map((run) => ({ ...run, count: run.bodies.length, refusal: 0 }));
+      const committed = await this.#change((stored) => settle(stored, outcomes));
+      if (committed.length === 0) return;
+      this.#emit({ type: "outbox", sent: committed.map(({ entry }) => entry.key) });
+      this.pump();
+    });
+  }
+
+  /** @param {number} ms */
+  resendAfter(ms) {
+    this.#isPaused = true;
+    this.#resendAt = performance.now() + ms;
+  }
+
+  tick() {
+    if (this.#resendAt === undefined || performance.now() < this.#resendAt) return;
+    this.#isPaused = false;
+    this.#resendAt = undefined;
+    this.#sentNumber = 0n;
+    this.pump();
+  }
+
+  /** @param {Outbox} stored */
+  #send(stored) {
+    const window = inFlight(stored).slice(0, WINDOW);
+    for (const { number, to, kind, text, refersTo, file } of window) {
+      if (number <= this.#sentNumber) continue;
+      this.#sentNumber = number;
+      const data = file ? concat([file.id, toUtf8(text)]) : toUtf8(text);
+      const body = { kind: file ? Kind.FILE : kind, data, refersTo };
+      const runs = [{ ...to, firstNumber: number, bodies: [body] }];
+      this.#connection.send({ send: { runs, confirmed: confirmed(stored) } });
+    }
+    if (window.length > 0) this.#resendAt ??= performance.now() + RESEND_MS;
+  }
+
+  /** @param {Unsent} entry */
+  async #uploadFile(entry) {
+    this.#isUploading = true;
+    /** @type {(stored: Unsent) => Unsent} */
+    let update = (stored) => ({
+      ...stored,
+      file: stored.file && { ...stored.file, isUploaded: true },
+    });
+    try {
+      await this.#upload(entry);
+    } catch (error) {
+      if (hasCode(error, Code.DISCONNECTED)) return;
+      update = (stored) => held(stored, error instanceof Error ? error.message : String(error));
+    }
+    this.#step(async () => {
+      await this.#change((stored) => {
+        stored.outbox = stored.outbox.map((other) =>
+          other.key === entry.key ? update(other) : other,
+        );
+      });
+      this.#isUploading = false;
+      this.#emit({ type: "outbox" });
+      this.pump();
+    });
+  }
+
+  /**
+   * @param {Committed} committed
+   * @returns {Run}
+   */
+  #runOf({ entry, outcome, seq }) {
+    const { account, cluster, id } = this.#device;
+    const text = entry.file ? textWithFile(entry.text, entry.file.info) : entry.text;
+    return {
+      conversation: outcome.conversation,
+      firstSeq: seq,
+      atMs: outcome.atMs,
+      sender: account?.user,
+      senderName: account?.name ?? "",
+      origin: cluster?.id ?? concat([]),
+      device: id,
+      group: 0,
+      firstNumber: entry.number,
+      bodies: [{ kind: entry.kind, data: toUtf8(text), refersTo: entry.refersTo }],
+    };
+  }
+
+  /**
+   * Fails if the stored device is not that of this session, as after a logout in another tab.
+   * @template T
+   * @param {(stored: Outbox) => T} edit
+   */
+  #change(edit) {
+    return storage.change((stored) => {
+      const { device } = stored;
+      if (!device || hex(device.id) !== hex(this.#device.id)) throw disconnected();
+      return edit(Object.assign(stored, { device }));
+    });
+  }
+
+  /**
+   * A step that fails ends the session. The next one begins with what is stored.
+   * @param {() => Promise<void>} work
+   */
+  #step(work) {
+    const unlessClosed = () => (this.#connection.isClosed ? undefined : work());
+    this.#steps = this.#steps.then(unlessClosed).catch(() => this.#connection.close());
+  }
+}

@@ -1,0 +1,237 @@
+// The state of one tab, and what its user can do. Views read it, and are told when it has changed.
+
+import { LIMITS } from "../generated.js";
+import { Client } from "../client/client.js";
+import * as storage from "../client/storage.js";
+import { messageKey } from "../protocol/bytes.js";
+import { Kind, Role, explain } from "../protocol/codes.js";
+import { roomKey } from "./conversation.js";
+import { reactionKey } from "./message.js";
+import { Model } from "./model.js";
+import { Timeline } from "./timeline.js";
+
+/** @import { Attribute, MessageId, RoomAction } from "../generated.js" */
+/** @import { ClientEvent, Status } from "../client/events.js" */
+/** @import { Unsent } from "../client/storage.js" */
+/** @import { Partly } from "../protocol/codec.js" */
+/** @import { Conversation } from "./conversation.js" */
+/** @import { Message } from "./message.js" */
+
+/** Conversations whose messages stay in memory after they were open. */
+const KEPT_TIMELINES = 8;
+/** The body of a deletion, which must not be empty. */
+const DELETED = "deleted";
+
+export class Chat {
+  onChange = () => {};
+  /** @type {(text: string) => void} */
+  onWarning = () => {};
+  /** @type {Model["onNews"]} */
+  onNews = () => {};
+  client = new Client((event) => this.#onEvent(event));
+  /** Missing while nobody is logged in. @type {Model | undefined} */
+  model;
+  /** @type {Status} */
+  status = { phase: "connecting" };
+  /** Since when nothing can be committed, by `performance.now()`. @type {number | undefined} */
+  troubleSince = performance.now();
+  /** @type {Unsent[]} */
+  outbox = [];
+  /** The stored part of each upload, by the key of its entry. @type {Map<number | undefined, number>} */
+  uploads = new Map();
+  openKey = "";
+  /** @type {Conversation[]} */
+  #recent = [];
+  /** Entries that were sent after the outbox was last read. @type {Set<number | undefined>} */
+  #sent = new Set();
+  #savedList = "";
+
+  async start() {
+    const [device, listed] = await Promise.all([
+      storage.load("device"),
+      storage.load("conversations"),
+    ]);
+    if (device?.token) this.model = this.#newModel(device, listed ?? []);
+    else this.status = { phase: "logged-out" };
+    await this.#loadOutbox();
+    this.client.start();
+  }
+
+  get open() {
+    return this.model?.conversations.get(this.openKey);
+  }
+
+  /** @param {string} key */
+  show(key) {
+    this.openKey = key;
+    this.onChange();
+  }
+
+  /** @param {Conversation} conversation */
+  timelineOf(conversation) {
+    if (conversation.timeline) return conversation.timeline;
+    const source = {
+      request: this.client.request.bind(this.client),
+      onChange: () => this.onChange(),
+    };
+    conversation.timeline = new Timeline(conversation, source);
+    this.#recent = [conversation, ...this.#recent.filter((other) => other !== conversation)];
+    for (const old of this.#recent.splice(KEPT_TIMELINES)) old.timeline = undefined;
+    return conversation.timeline;
+  }
+
+  /**
+   * @param {Conversation} conversation
+   * @param {Pick<Unsent, "kind" | "text" | "refersTo" | "file">[]} bodies
+   * @param {string} [draft] The key of the draft that they were.
+   */
+  write(conversation, bodies, draft) {
+    const { key: place, title, target: to } = conversation;
+    return this.client.write(
+      bodies.map((body) => ({ ...body, place, title, to })),
+      draft,
+    );
+  }
+
+  /**
+   * @param {Conversation} conversation
+   * @param {MessageId[]} messages
+   */
+  delete(conversation, messages) {
+    return this.write(
+      conversation,
+      messages.map((refersTo) => ({ kind: Kind.DELETION, text: DELETED, refersTo })),
+    );
+  }
+
+  /**
+   * @param {Conversation} conversation
+   * @param {Message} message
+   * @param {string} text
+   */
+  async toggleReaction(conversation, message, text) {
+    const same = message.reactions.get(reactionKey(text)) ?? [];
+    const own = same.filter(({ senderKey }) => senderKey === this.model?.me);
+    const keys = [message, ...own].map(({ key }) => key);
+    const isOnItsWay = (/** @type {Unsent} */ { kind, text: other, refersTo, failure }) =>
+      !failure &&
+      refersTo &&
+      keys.includes(messageKey(refersTo)) &&
+      (kind === Kind.DELETION || other === text);
+    if (this.outbox.some(isOnItsWay)) return;
+    if (own.length > 0)
+      await this.delete(
+        conversation,
+        own.map(({ id }) => id),
+      );
+    else await this.write(conversation, [{ kind: Kind.REACTION, text, refersTo: message.id }]);
+  }
+
+  /**
+   * @param {Conversation} conversation
+   * @param {bigint} seq
+   */
+  markRead(conversation, seq) {
+    if (seq <= conversation.read) return;
+    conversation.markRead(seq);
+    this.#sendMarker(conversation);
+    this.onChange();
+  }
+
+  /**
+   * @param {bigint | undefined} room
+   * @param {Partly<RoomAction>} action
+   */
+  changeRoom(room, action) {
+    return this.client.request({ changeRoom: { room, action } });
+  }
+
+  /** @param {bigint} room */
+  async join(room) {
+    await this.changeRoom(room, { role: { role: Role.MEMBER } });
+    return roomKey(room);
+  }
+
+  /** @param {Partly<Attribute>} attribute */
+  setAttribute(attribute) {
+    return this.client.request({ setAttribute: { attribute } });
+  }
+
+  /**
+   * @param {Model["device"]} device
+   * @param {storage.Listed[]} listed
+   */
+  #newModel(device, listed) {
+    const model = new Model(device, listed);
+    model.onNews = (conversation, message) => this.onNews(conversation, message);
+    model.onUnsentMarker = (conversation) => this.#sendMarker(conversation);
+    return model;
+  }
+
+  /** @param {Conversation} conversation */
+  #sendMarker({ id: conversation, read }) {
+    this.client.send({ mark: { marks: [{ conversation, read, delivered: read }] } });
+  }
+
+  /** @param {ClientEvent} event */
+  #onEvent(event) {
+    switch (event.type) {
+      case "status":
+        this.#onStatus(event.status);
+        break;
+      case "ready":
+        this.model ??= this.#newModel(event.device, []);
+        this.model.beginSession(event.device, event.welcome, event.frames);
+        this.#saveList();
+        break;
+      case "frame":
+        this.model?.onFrame(event.frame);
+        if (event.frame.conversations) this.#saveList();
+        if (event.frame.presence?.writing.length)
+          setTimeout(() => this.onChange(), LIMITS.writingMs);
+        break;
+      case "outbox":
+        for (const key of event.sent ?? []) this.#sent.add(key);
+        this.outbox = this.outbox.filter(({ key }) => !this.#sent.has(key));
+        this.model?.onRuns(event.runs ?? []);
+        this.#loadOutbox().catch((/** @type {unknown} */ error) => this.onWarning(explain(error)));
+        break;
+      case "upload":
+        this.uploads.set(event.key, event.fraction);
+        break;
+      case "warning":
+        this.onWarning(explain(event.text));
+    }
+    this.onChange();
+  }
+
+  /** @param {Status} status */
+  #onStatus(status) {
+    this.status = status;
+    const isWell = status.phase === "live" && status.server?.cluster?.leaderSeat;
+    this.troubleSince = isWell ? undefined : (this.troubleSince ?? performance.now());
+    if (status.phase !== "logged-out") return;
+    this.model = undefined;
+    this.#recent = [];
+    this.#savedList = "";
+  }
+
+  async #loadOutbox() {
+    const stored = await storage.loadOutbox();
+    this.outbox = stored.filter(({ key }) => !this.#sent.has(key));
+    const keys = new Set(stored.map(({ key }) => key));
+    for (const known of [this.#sent, this.uploads]) {
+      for (const key of known.keys()) if (!keys.has(key)) known.delete(key);
+    }
+    this.onChange();
+  }
+
+  /** With the names of the conversations, the user can write while no server answers. */
+  #saveList() {
+    const listed = this.model?.listed ?? [];
+    const summary = listed.map(({ key, title }) => key + title).join();
+    if (summary === this.#savedList || !this.client.isLeader) return;
+    this.#savedList = summary;
+    storage.save("conversations", listed).catch(() => (this.#savedList = ""));
+  }
+}

@@ -1,0 +1,171 @@
+// A room or a direct conversation, and what is unread in it.
+
+import { messageKey, userKey } from "../protocol/bytes.js";
+import { Kind, Notify, Role } from "../protocol/codes.js";
+
+/** @import { Conversation as Info, Details, RoomInfo, UserId } from "../generated.js" */
+/** @import { Listed } from "../client/storage.js" */
+/** @import { Message } from "./message.js" */
+/** @import { Timeline } from "./timeline.js" */
+
+/** Unread messages are remembered one by one up to this number, so that a deletion uncounts them. */
+const MOST_KNOWN = 1000;
+
+/** @param {bigint} id */
+export const roomKey = (id) => `room-${id}`;
+
+/** A direct conversation gets its ID only with its first message. @param {UserId} other */
+export const directKey = (other) => `user-${userKey(other)}`;
+
+/** @param {RoomInfo | undefined} room */
+export const isMember = (room) =>
+  room !== undefined && room.role >= Role.MEMBER && room.role <= Role.OWNER;
+
+export class Conversation {
+  /** @type {RoomInfo | undefined} */
+  room;
+  /** @type {Details | undefined} */
+  details;
+  /** Only while it is open, or was so lately. @type {Timeline | undefined} */
+  timeline;
+  /** @type {Map<string, string>} */
+  memberNames = new Map();
+  lastSeq = 0n;
+  lastAtMs = 0;
+  read = 0n;
+  /** Up to this seq, the other user of a direct conversation has read. */
+  readByOther = 0n;
+  /** Messages up to this seq cause no notification. */
+  announced = 0n;
+  /** The keys of unread messages that were pushed, by seq. @type {Map<bigint, string>} */
+  #known = new Map();
+  /** The number of other unread messages, and a seq that none of them is above. */
+  #others = { count: 0, to: 0n };
+  /** The server has counted the messages up to this seq. */
+  #countedTo = 0n;
+
+  /** @param {Listed} listed */
+  constructor({ key, title, id, other }) {
+    this.key = key;
+    this.title = title;
+    this.id = id;
+    this.other = other;
+  }
+
+  get isRoom() {
+    return this.other === undefined;
+  }
+
+  get isInvitation() {
+    return this.room?.role === Role.INVITED;
+  }
+
+  get isModerator() {
+    return this.room?.role === Role.MODERATOR || this.room?.role === Role.OWNER;
+  }
+
+  get target() {
+    return this.id === undefined ? { user: this.other } : { conversation: this.id };
+  }
+
+  get unread() {
+    return this.#known.size + this.#others.count + Number(this.details?.unreadMark?.count ?? 0n);
+  }
+
+  get mentions() {
+    if (this.isInvitation) return 1;
+    return (
+      this.details?.mentions.filter((seq) => this.read < seq && seq <= this.lastSeq).length ?? 0
+    );
+  }
+
+  /** Unread messages that the user wants to be told of. */
+  get alerts() {
+    if (this.room?.notify === Notify.NOTHING) return 0;
+    return this.room?.notify === Notify.MENTIONS
+      ? this.mentions
+      : Math.max(this.unread, this.mentions);
+  }
+
+  /** @param {bigint} seq */
+  isAlert(seq) {
+    if (this.room?.notify === Notify.NOTHING || !this.#known.has(seq)) return false;
+    return this.room?.notify !== Notify.MENTIONS || Boolean(this.details?.mentions.includes(seq));
+  }
+
+  /**
+   * @param {Info} info
+   * @param {string} me
+   */
+  describe({ id, room, members, lastSeq, lastAtMs, title }, me) {
+    if (this.lastSeq === 0n && room) this.announced = lastSeq;
+    const other = members.find(({ user }) => userKey(user) !== me) ?? members.at(0);
+    this.id = id;
+    this.room = room;
+    this.title = room ? `#${title}` : (other?.name ?? "");
+    this.memberNames = new Map(members.map(({ user, name }) => [userKey(user), name]));
+    this.lastSeq = lastSeq;
+    this.lastAtMs = Number(lastAtMs);
+    this.readByOther = room ? 0n : (other?.read ?? 0n);
+    const stored = room?.read ?? members.find(({ user }) => userKey(user) === me)?.read ?? 0n;
+    if (room) {
+      this.#countedTo = lastSeq;
+      this.markRead(stored);
+      this.#others = { count: Math.max(Number(room.unread) - this.#known.size, 0), to: lastSeq };
+    }
+    this.markRead(stored);
+    return stored;
+  }
+
+  /** @param {bigint} seq */
+  markRead(seq) {
+    if (seq > this.read) this.read = seq;
+    for (const known of this.#known.keys()) if (known <= this.read) this.#known.delete(known);
+    this.#others.count = Math.max(
+      Math.min(this.#others.count, Number(this.#others.to - this.read)),
+      0,
+    );
+  }
+
+  /**
+   * Each session pushes the unread messages again.
+   * @param {Message} message
+   * @param {string} me
+   */
+  onMessage(message, me) {
+    const { seq } = message;
+    if (seq > this.lastSeq) {
+      this.lastSeq = seq;
+      if (message.kind === Kind.TEXT) this.lastAtMs = message.atMs;
+    }
+    if (message.isDeleted) this.#known.delete(seq);
+    if (message.kind === Kind.DELETION && message.refersTo) {
+      const deleted = messageKey(message.refersTo);
+      for (const [known, key] of this.#known) if (key === deleted) this.#known.delete(known);
+    }
+    const isNews =
+      !message.isChange &&
+      !message.isDeleted &&
+      message.kind !== Kind.NOTE &&
+      message.senderKey !== me;
+    if (!isNews || seq <= this.read || this.#known.has(seq)) return;
+    const isCounted = seq <= this.#countedTo;
+    if (isCounted) this.#others.count = Math.max(this.#others.count - 1, 0);
+    this.#known.set(seq, message.key);
+    if (this.#known.size > MOST_KNOWN) {
+      const [oldest] = this.#known.keys();
+      this.#known.delete(oldest);
+      this.#others = {
+        count: this.#others.count + 1,
+        to: oldest > this.#others.to ? oldest : this.#others.to,
+      };
+    }
+  }
+
+  /** Forgets what is unread, before a new session reports it. */
+  beginSession() {
+    this.details = undefined;
+    this.#known.clear();
+    this.#others = { count: 0, to: 0n };
+  }
+}

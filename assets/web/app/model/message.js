@@ -1,0 +1,106 @@
+// A message, with the edits, reactions and deletion that have followed it.
+
+import { fromUtf8, messageKey, userKey } from "../protocol/bytes.js";
+import { Kind } from "../protocol/codes.js";
+
+/** @import { MessageId, Run, UserId } from "../generated.js" */
+
+const CHANGES = [Kind.EDIT, Kind.DELETION, Kind.REACTION, Kind.TOMBSTONE];
+/** Asks for the picture of an emoji. Some keyboards send it, others do not. */
+const EMOJI_SELECTOR = "\ufe0f";
+
+export class Message {
+  /** Rises with each change, so that a view knows when to draw it again. */
+  revision = 0;
+  /** Its edits and reactions, by their keys. @type {Map<string, Message>} */
+  changes = new Map();
+
+  /**
+   * @param {Run} run
+   * @param {number} index
+   */
+  constructor(run, index) {
+    const { kind, data, refersTo } = run.bodies[index];
+    const { origin, device, group } = run;
+    /** @type {MessageId} */
+    this.id = { origin, device, group, number: run.firstNumber + BigInt(index) };
+    this.key = messageKey(this.id);
+    this.seq = run.firstSeq + BigInt(index);
+    this.atMs = Number(run.atMs);
+    /** @type {UserId | undefined} */
+    this.sender = run.sender;
+    this.senderKey = userKey(run.sender);
+    this.senderName = run.senderName;
+    this.kind = kind;
+    this.written = fromUtf8(data);
+    this.refersTo = refersTo;
+    this.isChange = refersTo !== undefined && CHANGES.includes(kind);
+  }
+
+  get isDeleted() {
+    return this.kind === Kind.TOMBSTONE;
+  }
+
+  /** Stands for a message that retention has removed, with all before it. */
+  get isPlaceholder() {
+    return this.isDeleted && this.sender?.number === 0n && this.id.group !== 0;
+  }
+
+  get lastEdit() {
+    const edits = [...this.changes.values()].filter(({ kind }) => kind === Kind.EDIT);
+    return edits.sort((a, b) => Number(a.seq - b.seq)).at(-1);
+  }
+
+  /** @returns {string} */
+  get text() {
+    return (this.lastEdit ?? this).written;
+  }
+
+  /** The same reactions of any number of people together, in the order of the first of each. */
+  get reactions() {
+    /** @type {Map<string, Message[]>} */
+    const byText = new Map();
+    for (const change of this.changes.values()) {
+      if (change.kind !== Kind.REACTION) continue;
+      const key = reactionKey(change.written);
+      const same = byText.get(key);
+      if (same) same.push(change);
+      else byText.set(key, [change]);
+    }
+    return byText;
+  }
+
+  /**
+   * @param {Message} change It refers to this message, or deletes one of its changes.
+   * @param {boolean} isInRoom The cluster has checked who may delete there.
+   */
+  apply(change, isInRoom) {
+    const targetKey = change.refersTo ? messageKey(change.refersTo) : "";
+    const target = targetKey === this.key ? this : this.changes.get(targetKey);
+    if (this.isDeleted || !target) return;
+    const isByAuthor = change.senderKey === target.senderKey;
+    if (change.kind === Kind.DELETION && (isByAuthor || isInRoom)) {
+      this.changes.delete(targetKey);
+      if (target === this) {
+        this.kind = Kind.TOMBSTONE;
+        this.written = "";
+        this.changes.clear();
+      }
+    } else if (change.kind === Kind.TOMBSTONE) {
+      this.changes.delete(change.key);
+    } else if (
+      target === this &&
+      (change.kind === Kind.REACTION || (change.kind === Kind.EDIT && isByAuthor))
+    ) {
+      this.changes.set(change.key, change);
+    }
+    this.revision++;
+  }
+}
+
+/** @param {string} text */
+export const reactionKey = (text) => text.replaceAll(EMOJI_SELECTOR, "");
+
+/** @param {Run[]} runs */
+export const messagesOf = (runs) =>
+  runs.flatMap((run) => run.bodies.map((_, index) => new Message(run, index)));

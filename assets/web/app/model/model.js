@@ -1,0 +1,167 @@
+// What one tab knows of the cluster. It is built from the frames of the session.
+
+import { hex, userKey } from "../protocol/bytes.js";
+import { Role } from "../protocol/codes.js";
+import { Conversation, directKey, isMember, roomKey } from "./conversation.js";
+import { messagesOf } from "./message.js";
+import { People } from "./people.js";
+
+/** @import { Conversation as Info, Details, Run, ServerFrame, UserId, Welcome } from "../generated.js" */
+/** @import { Device, Listed } from "../client/storage.js" */
+/** @import { Message } from "./message.js" */
+
+export class Model {
+  /** @type {Map<string, Conversation>} */
+  conversations = new Map();
+  people = new People();
+  /** Gets each pushed message once. @type {(conversation: Conversation, message: Message) => void} */
+  onNews = () => {};
+  /** A marker that the server lacks, as after reading without a majority. @type {(conversation: Conversation) => void} */
+  onUnsentMarker = () => {};
+  /** @type {Map<bigint, Conversation>} */
+  #byId = new Map();
+  /** They come before their conversation. @type {Map<bigint, Details>} */
+  #earlyDetails = new Map();
+  #history = "";
+
+  /**
+   * @param {Omit<Device, "keys" | "token">} device
+   * @param {Listed[]} listed What the last visit has stored, until a server answers.
+   */
+  constructor(device, listed) {
+    this.device = device;
+    for (const one of listed) this.conversations.set(one.key, new Conversation(one));
+  }
+
+  get me() {
+    return userKey(this.device.account?.user);
+  }
+
+  get myName() {
+    return this.device.account?.name ?? "";
+  }
+
+  /** @returns {Listed[]} */
+  get listed() {
+    return [...this.#byId.values()].map(({ key, title, id, other }) => ({ key, title, id, other }));
+  }
+
+  /** @param {bigint} id */
+  byId(id) {
+    return this.#byId.get(id);
+  }
+
+  /**
+   * The conversation with a user, which need not exist yet.
+   * @param {UserId} other
+   * @param {string} name
+   */
+  direct(other, name) {
+    const key = directKey(other);
+    const conversation =
+      this.conversations.get(key) ?? new Conversation({ key, title: name, other });
+    this.conversations.set(key, conversation);
+    return conversation;
+  }
+
+  /**
+   * @param {Conversation | undefined} conversation
+   * @param {string} user
+   * @param {string} [nameThen]
+   */
+  nameOf(conversation, user, nameThen = "") {
+    const name =
+      this.people.byKey.get(user)?.name ?? conversation?.memberNames.get(user) ?? nameThen;
+    return name || (user.endsWith("-0") ? "an administrator" : "(deleted)");
+  }
+
+  /**
+   * @param {Omit<Device, "keys" | "token">} device
+   * @param {Welcome} welcome
+   * @param {ServerFrame[]} frames
+   */
+  beginSession(device, welcome, frames) {
+    const history = `${hex(welcome.cluster)} ${welcome.generation} ${userKey(device.account?.user)}`;
+    const isFirst = history !== this.#history;
+    if (isFirst && this.#history) {
+      this.conversations.clear();
+      this.people = new People();
+    }
+    this.#history = history;
+    this.device = device;
+    this.#byId.clear();
+    this.#earlyDetails.clear();
+    this.people.online.clear();
+    for (const conversation of this.conversations.values()) conversation.beginSession();
+    for (const frame of frames) this.onFrame(frame);
+    for (const conversation of this.conversations.values()) {
+      if (isFirst) conversation.announced = conversation.lastSeq;
+      if (conversation.id !== undefined && this.#byId.get(conversation.id) !== conversation)
+        this.#remove(conversation);
+      conversation.timeline?.refresh();
+    }
+  }
+
+  /** @param {ServerFrame} frame */
+  onFrame({ conversations, details, push, marked, people, presence }) {
+    for (const info of conversations?.conversations ?? []) this.#describe(info);
+    if (details) {
+      const conversation = this.#byId.get(details.conversation);
+      if (conversation) conversation.details = details;
+      else this.#earlyDetails.set(details.conversation, details);
+    }
+    if (push) this.onRuns(push.runs);
+    for (const { conversation: id, user, read } of marked?.marks ?? []) {
+      const conversation = this.#byId.get(id);
+      if (userKey(user) === this.me) conversation?.markRead(read);
+      else if (conversation && !conversation.isRoom) conversation.readByOther = read;
+    }
+    if (people) this.people.onPeople(people.people);
+    if (presence) this.people.onPresence(presence);
+  }
+
+  /** @param {Run[]} runs */
+  onRuns(runs) {
+    for (const run of runs) {
+      const conversation = this.#byId.get(run.conversation);
+      if (!conversation) continue;
+      const messages = messagesOf([run]);
+      this.people.stopWriting(run.conversation, userKey(run.sender));
+      for (const message of messages) {
+        conversation.onMessage(message, this.me);
+        if (message.seq <= conversation.announced) continue;
+        conversation.announced = message.seq;
+        this.onNews(conversation, message);
+      }
+      conversation.timeline?.onPush(messages);
+    }
+  }
+
+  /** @param {Info} info */
+  #describe(info) {
+    const users = info.members.map(({ user }) => user);
+    const other = info.room
+      ? undefined
+      : (users.find((user) => userKey(user) !== this.me) ?? users.at(0));
+    const key = other ? directKey(other) : roomKey(info.id);
+    const conversation = this.conversations.get(key) ?? new Conversation({ key, title: "", other });
+    conversation.id = info.id;
+    if (info.room && !isMember(info.room) && info.room.role !== Role.INVITED)
+      return this.#remove(conversation);
+    const wasInvitation = conversation.isInvitation;
+    this.conversations.set(key, conversation);
+    this.#byId.set(info.id, conversation);
+    conversation.details = this.#earlyDetails.get(info.id) ?? conversation.details;
+    this.#earlyDetails.delete(info.id);
+    if (conversation.describe(info, this.me) < conversation.read) this.onUnsentMarker(conversation);
+    if (wasInvitation !== conversation.isInvitation) conversation.timeline = undefined;
+    conversation.timeline?.onPush([]);
+  }
+
+  /** @param {Conversation} conversation */
+  #remove(conversation) {
+    conversation.timeline = undefined;
+    this.conversations.delete(conversation.key);
+    if (conversation.id !== undefined) this.#byId.delete(conversation.id);
+  }
+}

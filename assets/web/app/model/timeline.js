@@ -1,0 +1,278 @@
+// The part of a conversation's history that is in memory: one range of seqs, of bounded length.
+
+import { messageKey } from "../protocol/bytes.js";
+import { Code, Kind, explain, hasCode } from "../protocol/codes.js";
+import { messagesOf } from "./message.js";
+
+/** @import { MessageId, ServerFrame } from "../generated.js" */
+/** @import { Request } from "../protocol/codec.js" */
+/** @import { Conversation } from "./conversation.js" */
+/** @import { Message } from "./message.js" */
+/** @typedef {{request: (frame: Request) => Promise<ServerFrame>, onChange: () => void}} Source */
+/** @typedef {{from: bigint, to: bigint, messages: Message[]}} Page Later changes follow its messages. */
+
+const PAGE = 50n;
+const MOST_MESSAGES = 150;
+const MOST_DETACHED = 200;
+/** More pushes during a read make it start again. */
+const MOST_HELD_BACK = 5000;
+const RETRY_MS = 1000;
+
+export class Timeline {
+  /** Without changes, in order. @type {Message[]} */
+  messages = [];
+  from = 1n;
+  to = 0n;
+  isLoaded = false;
+  /** The reader is at the end, so older messages may make way for new ones. */
+  isPinned = true;
+  problem = "";
+  #conversation;
+  #source;
+  /** Retention has removed everything up to this seq. */
+  #removedTo = 0n;
+  /** Messages outside the range that are quoted or pinned. @type {Map<string, Message | "loading" | "missing">} */
+  #detached = new Map();
+  /** Pushes that arrive during a read, whose answer may be older. @type {Message[] | undefined} */
+  #heldBack;
+  #isFollowing = true;
+  /** The range that replaces the present one next. @type {{from: bigint, to?: bigint} | "end" | undefined} */
+  #wanted = "end";
+  #isWaiting = false;
+
+  /**
+   * @param {Conversation} conversation
+   * @param {Source} source
+   */
+  constructor(conversation, source) {
+    this.#conversation = conversation;
+    this.#source = source;
+  }
+
+  get #firstSeq() {
+    const visible = this.#conversation.room?.visibleFrom ?? 0n;
+    return visible > this.#removedTo ? visible : this.#removedTo + 1n;
+  }
+
+  get hasOlder() {
+    return this.from > this.#firstSeq;
+  }
+
+  /** Newer messages exist, and are read only on request. */
+  get hasNewer() {
+    return !this.#isFollowing && this.to < this.#conversation.lastSeq;
+  }
+
+  /** The range is about to be replaced. */
+  get isMoving() {
+    return this.#wanted !== undefined;
+  }
+
+  /** @param {bigint} [seq] The newest messages if it is missing. */
+  show(seq) {
+    const isThere = seq === undefined ? this.#isFollowing : this.from <= seq && seq <= this.to;
+    if (isThere && this.isLoaded && !this.isMoving) return;
+    this.#wanted = seq === undefined ? "end" : { from: seq - PAGE / 5n };
+    this.#advance();
+  }
+
+  /** Reads the range again, since changes are pushed only while there is a session. */
+  refresh() {
+    this.#detached.clear();
+    this.#isWaiting = false;
+    this.#wanted ??= this.#isFollowing && this.isPinned ? "end" : { from: this.from, to: this.to };
+    this.#advance();
+  }
+
+  loadOlder() {
+    if (!this.hasOlder || this.isMoving) return;
+    this.#read(this.from - PAGE, this.from - 1n, (page) => {
+      const newer = this.messages;
+      const to = this.to;
+      this.#replace(page);
+      this.messages.push(...newer);
+      this.to = to;
+      this.#trim("newer");
+    });
+  }
+
+  loadNewer() {
+    if (this.to >= this.#conversation.lastSeq || this.isMoving) return;
+    this.#read(this.to + 1n, this.to + PAGE, (page) => {
+      for (const message of page.messages) this.#add(message, message.seq <= page.to);
+      this.#isFollowing ||= this.to >= this.#conversation.lastSeq;
+      this.#trim("older");
+    });
+  }
+
+  /** @param {Message[]} messages */
+  onPush(messages) {
+    for (const message of messages) {
+      if (this.#heldBack) this.#heldBack.push(message);
+      else this.#add(message, this.#isFollowing);
+    }
+    if (this.#heldBack && this.#heldBack.length > MOST_HELD_BACK) {
+      this.#heldBack.length = 0;
+      this.#wanted = "end";
+    }
+    this.#trim(this.isPinned ? "older" : "newer");
+    this.#advance();
+  }
+
+  /**
+   * A message of this conversation. One that is not in memory is requested, and missing for now.
+   * @param {MessageId} id
+   */
+  find(id) {
+    const key = messageKey(id);
+    const known = this.messages.find((message) => message.key === key) ?? this.#detached.get(key);
+    if (!known) void this.#fetchDetached(id);
+    return typeof known === "object" && known.seq >= this.#firstSeq ? known : undefined;
+  }
+
+  /** @param {MessageId} id */
+  async #fetchDetached(id) {
+    const key = messageKey(id);
+    const [oldest] = this.#detached.keys();
+    if (this.#detached.size >= MOST_DETACHED) this.#detached.delete(oldest);
+    this.#detached.set(key, "loading");
+    const fetchMessage = { conversation: this.#conversation.id, message: id, withChanges: true };
+    const answer = await this.#source.request({ fetchMessage }).catch(() => undefined);
+    const [message, ...changes] = messagesOf(answer?.history?.runs ?? []);
+    for (const change of changes) message.apply(change, this.#conversation.isRoom);
+    // A change that came meanwhile has removed the entry, and the answer may be older.
+    if (this.#detached.get(key) === "loading") this.#detached.set(key, message ?? "missing");
+    this.#source.onChange();
+  }
+
+  /**
+   * @param {Message} message
+   * @param {boolean} mayExtend Whether the range may grow by it.
+   */
+  #add(message, mayExtend) {
+    if (message.isChange && message.refersTo)
+      this.#applyChange(message, messageKey(message.refersTo));
+    if (!mayExtend || message.seq !== this.to + 1n) return;
+    this.to = message.seq;
+    if (message.isPlaceholder) this.#removedTo = message.seq;
+    else if (!message.isChange) this.messages.push(message);
+  }
+
+  /**
+   * @param {Message} change
+   * @param {string} key
+   */
+  #applyChange(change, key) {
+    if (this.#detached.get(key) === "loading") this.#detached.delete(key);
+    for (const message of [...this.messages, ...this.#detached.values()]) {
+      if (typeof message === "string" || (message.key !== key && !message.changes.has(key)))
+        continue;
+      // Only the last edit was read, so the text before it is unknown.
+      const undoesEdit = change.kind === Kind.DELETION && message.lastEdit?.key === key;
+      message.apply(change, this.#conversation.isRoom);
+      if (undoesEdit) this.#wanted ??= { from: this.from, to: this.to };
+    }
+  }
+
+  /** @param {Page} page */
+  #replace(page) {
+    this.messages = [];
+    this.from = page.from;
+    this.to = page.from - 1n;
+    for (const message of page.messages) this.#add(message, message.seq <= page.to);
+  }
+
+  /** @param {"older" | "newer"} side */
+  #trim(side) {
+    this.messages = this.messages.filter(({ seq }) => seq >= this.#firstSeq);
+    const excess = this.messages.length - MOST_MESSAGES;
+    if (excess <= 0) return;
+    if (side === "older") {
+      this.messages.splice(0, excess);
+      this.from = this.messages[0].seq;
+    } else {
+      this.to = this.messages.splice(-excess)[0].seq - 1n;
+      this.#isFollowing = false;
+    }
+  }
+
+  /** Begins the read that is due. */
+  #advance() {
+    const { lastSeq } = this.#conversation;
+    const isBehind = this.#isFollowing && this.to < lastSeq;
+    if (isBehind && this.isPinned && lastSeq - this.to > PAGE) this.#wanted ??= "end";
+    const wanted = this.#wanted;
+    if (!wanted) {
+      if (isBehind) this.loadNewer();
+      return;
+    }
+    const from = wanted === "end" ? lastSeq - PAGE + 1n : wanted.from;
+    const to = wanted === "end" ? lastSeq : (wanted.to ?? from + PAGE);
+    this.#read(from, to, (page) => {
+      if (this.#wanted !== wanted) return;
+      this.#wanted = undefined;
+      this.#replace(page);
+      this.isLoaded = true;
+      this.#isFollowing = to >= lastSeq;
+      this.#trim("older");
+    });
+  }
+
+  /**
+   * Does nothing while another read runs.
+   * @param {bigint} from
+   * @param {bigint} to
+   * @param {(page: Page) => void} use
+   */
+  #read(from, to, use) {
+    if (this.#heldBack || this.#isWaiting) return;
+    /** @type {Message[]} */
+    const heldBack = (this.#heldBack = []);
+    const onFailure = (/** @type {unknown} */ error) => {
+      this.#isWaiting = true;
+      // The next session refreshes it.
+      if (hasCode(error, Code.DISCONNECTED)) return;
+      this.problem = explain(error);
+      setTimeout(() => {
+        this.#isWaiting = false;
+        this.#source.onChange();
+        if (this.#conversation.timeline === this) this.#advance();
+      }, RETRY_MS);
+    };
+    const onPage = (/** @type {Page} */ page) => {
+      this.problem = "";
+      use(page);
+    };
+    void this.#fetch(from, to)
+      .then(onPage, onFailure)
+      .then(() => {
+        this.#heldBack = undefined;
+        this.onPush(heldBack);
+        this.#source.onChange();
+      });
+  }
+
+  /**
+   * @param {bigint} wantedFrom
+   * @param {bigint} wantedTo
+   * @returns {Promise<Page>}
+   */
+  async #fetch(wantedFrom, wantedTo) {
+    const { id: conversation, lastSeq } = this.#conversation;
+    const to = wantedTo < lastSeq ? wantedTo : lastSeq;
+    const from = wantedFrom > this.#firstSeq ? wantedFrom : this.#firstSeq;
+    /** @type {Map<bigint, Message>} */
+    const bySeq = new Map();
+    for (let next = from; next <= to;) {
+      const { history } = await this.#source.request({
+        fetch: { conversation, from: next, to, withChanges: true },
+      });
+      const messages = messagesOf(history?.runs ?? []);
+      if (!history || messages[0]?.seq !== next)
+        throw new Error("this server does not have these messages yet");
+      for (const message of messages) bySeq.set(message.seq, message);
+      next = history.to + 1n;
+    }
+    return { from, to, messages: [...bySeq.values()].sort((a, b) => Number(a.seq - b.seq)) };
+  }
+}

@@ -1,0 +1,38 @@
+// Conversions of bytes, and of the IDs that consist of them.
+
+/** @import { MessageId, UserId } from "../generated.js" */
+/** @typedef {Uint8Array<ArrayBuffer>} Bytes */
+
+const encoder = new TextEncoder();
+const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
+
+/** @param {string} text */
+export const toUtf8 = (text) => encoder.encode(text);
+
+/** @param {Bytes} bytes */
+export const fromUtf8 = (bytes) => decoder.decode(bytes);
+
+/** @param {Bytes} bytes */
+export const hex = (bytes) => Array.from(bytes, (n) => n.toString(16).padStart(2, "0")).join("");
+
+export const randomId = () => crypto.getRandomValues(new Uint8Array(16));
+
+/** @param {Bytes[]} parts */
+export function concat(parts) {
+  const all = new Uint8Array(parts.reduce((length, part) => length + part.length, 0));
+  let at = 0;
+  for (const part of parts) {
+    all.set(part, at);
+    at += part.length;
+  }
+  return all;
+}
+
+/** @param {Bytes} bytes */
+export const sha256 = async (bytes) => new Uint8Array(await crypto.subtle.digest("SHA-256", bytes));
+
+/** @param {UserId | undefined} user */
+export const userKey = (user) => (user ? `${hex(user.cluster)}-${user.number}` : "");
+
+/** @param {MessageId} id */
+export const messageKey = (id) => `${hex(id.origin)}-${hex(id.device)}-${id.group}-${id.number}`;

@@ -1,0 +1,180 @@
+// The subset of Markdown that the terminal shows; tests/shared/text.json keeps the two the same. It
+// only adds style: every character but the fences of a block stays, because `*` and backticks also
+// occur in commands that people run.
+
+import { findCode, lines } from "./code.js";
+import { findLinks } from "./links.js";
+import { findMentions } from "./mentions.js";
+
+/** @import { Span } from "./code.js" */
+/** @typedef {{text: string, marks: number, link?: string}} Part */
+/** @typedef {{kind: "prose" | "code" | "language", parts: Part[]}} Line */
+/** @typedef {Span & {address: string}} Link */
+
+export const Mark = { BOLD: 1, ITALIC: 2, CODE: 4, QUOTE: 8, LINK: 16, DELIMITER: 32, MENTION: 64 };
+
+/** @type {Record<string, number | undefined>} */
+const EMPHASIS = {
+  "*": Mark.ITALIC,
+  "**": Mark.BOLD,
+  "***": Mark.BOLD | Mark.ITALIC,
+  _: Mark.ITALIC,
+};
+const MAY_PRECEDE = /^[\s([{"'*_~>]?$/;
+const MAY_FOLLOW = /^[\s)\]}"'*_~.,;:!?]?$/;
+const BULLET = /^(?:[-*+]|\d{1,9}[.)])(?= )/;
+const QUOTE = /^>(?:$|[ >])/;
+const LANGUAGE = /^[a-z0-9+#-]{1,16}$/i;
+
+/**
+ * @param {Uint8Array} marks
+ * @param {number} start
+ * @param {number} end
+ * @param {number} mark
+ */
+function set(marks, start, end, mark) {
+  for (let at = start; at < end; at++) marks[at] |= mark;
+}
+
+/**
+ * @param {string} line
+ * @param {Uint8Array} marks
+ * @returns {Link[]}
+ */
+const markAddresses = (line, marks) =>
+  findLinks(line).map(({ start, end }) => {
+    set(marks, start, end, Mark.LINK);
+    return { start, end, address: line.slice(start, end) };
+  });
+
+/**
+ * Adds the labels of `[label](address)`. The address stays visible, so no label hides where it leads.
+ * @param {string} line
+ * @param {Uint8Array} marks
+ * @param {Link[]} addresses
+ */
+function markLabels(line, marks, addresses) {
+  /** @type {Link[]} */
+  const links = [];
+  for (const link of addresses) {
+    const from = links.at(-1)?.end ?? 0;
+    const before = line.slice(from, link.start);
+    const start = from + before.lastIndexOf("[") + 1;
+    const end = link.start - 2;
+    const isEnclosed = before.endsWith("](") && line[link.end] === ")";
+    if (isEnclosed && start > from && start < end && !(marks[link.start] & Mark.CODE)) {
+      set(marks, start - 1, start, Mark.DELIMITER);
+      set(marks, start, end, Mark.LINK);
+      set(marks, end, link.end + 1, Mark.DELIMITER);
+      links.push({ start, end, address: link.address });
+    }
+    links.push(link);
+  }
+  return links;
+}
+
+/**
+ * Both delimiters must be at word boundaries, so that `2*3*4` and `snake_case` stay as they are.
+ * @param {string} line
+ * @param {Uint8Array} marks
+ */
+function markEmphasis(line, marks) {
+  /** @type {Map<string, number>} */
+  const open = new Map();
+  for (const { index: start, 0: run } of line.matchAll(/\*+|_+/g)) {
+    const style = EMPHASIS[run];
+    if (!style || marks[start] !== 0) continue;
+    const end = start + run.length;
+    const left = line.charAt(start - 1);
+    const right = line.charAt(end);
+    const from = open.get(run);
+    if (from !== undefined && left.trim() && MAY_FOLLOW.test(right)) {
+      set(marks, from, from + run.length, Mark.DELIMITER);
+      set(marks, start, end, Mark.DELIMITER);
+      set(marks, from, end, style);
+      for (const [other, at] of open) if (at >= from) open.delete(other);
+    } else if (right.trim() && MAY_PRECEDE.test(left)) {
+      open.set(run, start);
+    }
+  }
+}
+
+/**
+ * Groups the characters of a line by their marks.
+ * @param {string} line
+ * @param {Uint8Array} marks
+ * @param {Link[]} links
+ */
+function group(line, marks, links) {
+  /** @type {Part[]} */
+  const parts = [];
+  let next = 0;
+  for (let start = 0, end = 0; start < line.length; start = end) {
+    while (end < line.length && marks[end] === marks[start]) end++;
+    while (next < links.length && links[next].end <= start) next++;
+    const link = links.at(next);
+    const address = link && link.start <= start ? link.address : undefined;
+    parts.push({ text: line.slice(start, end), marks: marks[start], link: address });
+  }
+  return parts;
+}
+
+/**
+ * @param {string} line
+ * @param {Uint8Array} marks
+ * @returns {Line}
+ */
+function prose(line, marks) {
+  const links = markLabels(line, marks, markAddresses(line, marks));
+  markEmphasis(line, marks);
+  const text = line.trimStart();
+  const indent = line.length - text.length;
+  if (QUOTE.test(text)) set(marks, 0, line.length, Mark.QUOTE);
+  set(marks, indent, indent + (BULLET.exec(text)?.[0].length ?? 0), Mark.BOLD);
+  return { kind: "prose", parts: group(line, marks, links) };
+}
+
+/**
+ * @param {string} line
+ * @returns {Line}
+ */
+function codeLine(line) {
+  const marks = new Uint8Array(line.length);
+  return { kind: "code", parts: group(line, marks, markAddresses(line, marks)) };
+}
+
+/**
+ * @param {string} written
+ * @param {string} reader The name whose mentions are marked.
+ */
+export function parse(written, reader) {
+  const text = written.replaceAll("\r\n", "\n");
+  const marks = new Uint8Array(text.length);
+  for (const { start, end } of findMentions(text, reader)) set(marks, start, end, Mark.MENTION);
+  const code = findCode(text);
+  for (const { whole, content } of code.filter(({ info }) => info === undefined)) {
+    set(marks, whole.start, content.start, Mark.DELIMITER);
+    set(marks, content.start, content.end, Mark.CODE);
+    set(marks, content.end, whole.end, Mark.DELIMITER);
+  }
+  const blocks = code.filter(({ info }) => info !== undefined);
+  /** @type {Line[]} */
+  const parsed = [];
+  for (const { start, line } of lines(text)) {
+    if (blocks.length > 0 && blocks[0].whole.end < start) blocks.shift();
+    const block = blocks.at(0);
+    if (!block || start < block.whole.start) {
+      parsed.push(prose(line, marks.subarray(start, start + line.length)));
+    } else if (start === block.whole.start) {
+      const { info = "", content } = block;
+      const isEmpty = content.start === content.end;
+      // People also begin their code directly after the fence.
+      if (!isEmpty && LANGUAGE.test(info))
+        parsed.push({ kind: "language", parts: [{ text: info, marks: 0 }] });
+      else if (isEmpty || info) parsed.push(codeLine(info));
+    } else if (start < block.content.end) {
+      parsed.push(codeLine(line));
+    }
+  }
+  return parsed;
+}

@@ -1,0 +1,80 @@
+// Finds where a text mentions its reader, as crates/chat/src/mentions.rs does. This is only for
+// highlighting: the servers decide who is told.
+
+import { findCode } from "./code.js";
+
+/** @import { Span } from "./code.js" */
+
+const FOR_ALL = ["all", "here", "channel", "everyone"];
+const SIGN = /(?<![\w.-])@(?=([\w.-]*)(?:@([\w.-]*))?)/g;
+const ADDRESS = /^([\w.-]+):(?=[ \t\n\f\r]|$)/;
+/** Latin, Greek and Cyrillic, which put spaces between words. */
+const LETTER = /(?![×÷])[\u00c0-\u052f\u1e00-\u1fff]/;
+
+/**
+ * A `.`, `-` or `_` at the end may belong to the sentence.
+ * @param {string} word
+ */
+function withoutEnd(word) {
+  let end = word.length;
+  while (end > 0 && "._-".includes(word[end - 1])) end--;
+  return word.slice(0, end);
+}
+
+/**
+ * The mentions among characters without a space. A link takes all the rest.
+ * @param {string} word
+ */
+function inWord(word) {
+  const link = word.search(/:\/\/|www\./);
+  const found = [];
+  let lastEnd = NaN;
+  for (const { index: start, 1: name, 2: cluster = "" } of word.matchAll(SIGN)) {
+    if (link >= 0 && start >= link) break;
+    const written = withoutEnd(cluster) ? `${name}@${withoutEnd(cluster)}` : withoutEnd(name);
+    const end = start + 1 + written.length;
+    const before = word.charAt(start - 1);
+    // A slash makes a path or the name of a package, unless it separates two mentions.
+    const isPath =
+      (before === "/" && lastEnd !== start - 1) || (word[end] === "/" && word[end + 1] !== "@");
+    if (!written || isPath || LETTER.test(before + word.charAt(end))) continue;
+    lastEnd = end;
+    found.push({
+      start,
+      end,
+      names: [name, written],
+      isForAll: FOR_ALL.includes(written.toLowerCase()),
+    });
+  }
+  return found;
+}
+
+/**
+ * @param {string} text
+ * @param {string} reader
+ * @returns {Span[]}
+ */
+export function findMentions(text, reader) {
+  const isReader = (/** @type {string} */ name) => name.toLowerCase() === reader;
+  const found = [];
+  const addressed = ADDRESS.exec(text)?.[1];
+  if (addressed && [addressed, withoutEnd(addressed)].some(isReader)) {
+    found.push({ start: 0, end: withoutEnd(addressed).length });
+  }
+  if (!text.includes("@")) return found;
+  let from = 0;
+  for (const code of [
+    ...findCode(text).map(({ whole }) => whole),
+    { start: text.length, end: 0 },
+  ]) {
+    for (const word of text.slice(from, code.start).matchAll(/[^ \t\n\f\r]+/g)) {
+      const offset = from + word.index;
+      for (const { start, end, names, isForAll } of inWord(word[0])) {
+        if (isForAll || names.some(isReader))
+          found.push({ start: offset + start, end: offset + end });
+      }
+    }
+    from = code.end;
+  }
+  return found;
+}

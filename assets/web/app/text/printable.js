@@ -1,0 +1,21 @@
+// Keeps other people's text from reordering or hiding anything, as crates/chat/src/text.rs does.
+// Tabs and line breaks stay.
+
+import { LIMITS } from "../generated.js";
+
+const CONTROL = /(?![\t\n\x80-\x9f])\p{Cc}/gu;
+/** Joiners and variation selectors are invisible too, but words and emoji need them. */
+const INVISIBLE =
+  /(?![\u200c\u200d]|\p{Variation_Selector}|\u034f)[\x80-\x9f\p{Default_Ignorable_Code_Point}\u2028\u2029\ufff9-\ufffb]/gu;
+/** A joiner is valid only between two emoji or two letters of a joining script. */
+const BARE_JOINER =
+  /(?<![\u0300-\u{10ffff}])[\u200c\u200d]|[\u200c\u200d](?![\u0300-\u{10ffff}])|[\u200c\u200d](?=[\p{Mn}\p{Cf}])/gu;
+const PILED_MARKS = new RegExp(`([\\p{Mn}\\p{Me}]{${LIMITS.marks}})[\\p{Mn}\\p{Me}]+`, "gu");
+
+/** @param {string} text */
+export const printable = (text) =>
+  text
+    .replace(CONTROL, (c) => String.fromCharCode(0x2400 + Math.min(c.charCodeAt(0), 0x21)))
+    .replace(BARE_JOINER, "\ufffd")
+    .replace(INVISIBLE, "\ufffd")
+    .replace(PILED_MARKS, "$1");

@@ -1,0 +1,143 @@
+// The user's account: profile, password, devices, the servers that this browser reaches, and logout.
+
+import { isReachable } from "../../client/servers.js";
+import * as storage from "../../client/storage.js";
+import { preparedPassword } from "../../text/password.js";
+import { h } from "../dom.js";
+import { attempt } from "../notices.js";
+import { button, counted, field } from "../widgets.js";
+import { listDevices } from "./devices.js";
+import { confirm, form, openDialog, submit } from "./dialog.js";
+
+/** @import { Chat } from "../../model/chat.js" */
+
+const KEYS = [
+  ["Ctrl K", "find a room or person"],
+  ["Ctrl Shift F", "search"],
+  ["Alt ↑ ↓", "previous or next conversation; with Shift an unread one"],
+  ["Shift Enter", "new line"],
+  ["↑", "select a message; then r replies, + reacts, e edits, d deletes, p pins, y copies"],
+  ["Esc", "back to the input"],
+];
+
+/** @param {Chat} chat */
+export const confirmLogout = (chat) =>
+  attempt(async () => {
+    const lost =
+      chat.outbox.length > 0
+        ? ` That includes ${counted(chat.outbox.length, "unsent message")}.`
+        : "";
+    const canRevoke = chat.troubleSince === undefined || !chat.model;
+    const stays = canRevoke
+      ? ""
+      : " The servers cannot be told now: log this device out from another one later.";
+    if (
+      !(await confirm(
+        "Log out?",
+        `All that this browser has stored is removed.${lost}${stays}`,
+        "Log out",
+      ))
+    )
+      return;
+    const device = chat.model?.device.id;
+    if (device && canRevoke) await chat.client.request({ revoke: { device } });
+    await chat.client.forgetUser();
+    location.replace("/");
+  });
+
+/** @param {Chat} chat */
+function changePassword(chat) {
+  const old = h("input", {
+    name: "old",
+    type: "password",
+    autocomplete: "current-password",
+    required: true,
+    autofocus: true,
+  });
+  const fresh = h("input", {
+    name: "new",
+    type: "password",
+    autocomplete: "new-password",
+    required: true,
+  });
+  const keep = h("input", { name: "keep", type: "checkbox" });
+  const change = async () => {
+    const passwords = { old: preparedPassword(old.value), new: preparedPassword(fresh.value) };
+    await chat.client.request({ changePassword: { ...passwords, keepDevices: keep.checked } });
+    dialog.close();
+  };
+  const others = h("label", { class: "check" }, keep, "Keep my other devices logged in");
+  const content = form(
+    () => dialog.attempt(change),
+    field("Present password", old),
+    field("New password", fresh),
+    others,
+    submit("Change password"),
+  );
+  content.className = "stack";
+  const dialog = openDialog("Change the password", [content], "small");
+}
+
+/**
+ * @param {HTMLElement} list
+ * @param {Pick<storage.Device, "id">} device
+ */
+async function listServers(list, device) {
+  for (const url of (await storage.load("urls")) ?? [location.origin]) {
+    const state = h("small", {}, "Trying…");
+    list.append(h("li", {}, h("span", { class: "title" }, url, state)));
+    void isReachable(url, device).then((answers) => {
+      state.textContent = answers
+        ? "Answers"
+        : "Down, or this browser does not trust its certificate";
+    });
+  }
+}
+
+/** @param {Chat} chat */
+export function showAccount(chat) {
+  const { model } = chat;
+  if (!model) return;
+  const person = model.people.byKey.get(model.me);
+  const fullName = h("input", { name: "full-name", value: person?.fullName, autocomplete: "name" });
+  const away = h("input", {
+    name: "away",
+    value: person?.away,
+    autocomplete: "off",
+    placeholder: "Empty while you are here",
+  });
+  const save = async () => {
+    await chat.setAttribute({ fullName: fullName.value.trim() });
+    await chat.setAttribute({ away: away.value.trim() });
+    dialog.close();
+  };
+  const devices = h("ul", { class: "entries" });
+  const servers = h("ul", { class: "entries" });
+  const keys = h(
+    "dl",
+    {},
+    ...KEYS.flatMap(([key, meaning]) => [h("dt", {}, h("kbd", {}, key)), h("dd", {}, meaning)]),
+  );
+  const dialog = openDialog(model.myName, [
+    form(
+      () => dialog.attempt(save),
+      field("Full name", fullName),
+      field("Away, because", away),
+      submit("Save"),
+    ),
+    h("h3", {}, "Devices"),
+    devices,
+    h("h3", {}, "Servers"),
+    servers,
+    h("section", { class: "keys" }, h("h3", {}, "Keys"), keys),
+    h(
+      "div",
+      { class: "buttons" },
+      button("Change password", () => changePassword(chat)),
+      button("Log out", () => confirmLogout(chat)),
+    ),
+  ]);
+  void dialog.attempt(() =>
+    Promise.all([listDevices(chat, devices, dialog.attempt), listServers(servers, model.device)]),
+  );
+}

@@ -1,0 +1,104 @@
+// Modal dialogs. The browser keeps the focus in them, closes them on Escape, and returns the focus.
+
+import { explain } from "../../protocol/codes.js";
+import { fill, h } from "../dom.js";
+import { button, foreign, iconButton } from "../widgets.js";
+
+/** @import { Child } from "../dom.js" */
+
+/** Called whenever the page is drawn. @type {Set<() => void>} */
+const followers = new Set();
+
+export const drawDialogs = () => followers.forEach((draw) => draw());
+
+export function closeDialogs() {
+  for (const dialog of document.querySelectorAll("dialog")) dialog.close();
+}
+
+/**
+ * @param {string} title
+ * @param {Child[]} children
+ * @param {string} [className]
+ */
+export function openDialog(title, children, className) {
+  /** @type {() => void} */
+  const close = () => element.close();
+  const problem = h("div", { class: "problem", role: "alert" });
+  const head = h(
+    "div",
+    { class: "bar" },
+    h("h2", {}, foreign(title)),
+    iconButton("close", "Close", close),
+  );
+  const element = h(
+    "dialog",
+    { class: className, "aria-label": title },
+    head,
+    problem,
+    h("div", { class: "body" }, ...children),
+  );
+  element.addEventListener("close", () => element.remove());
+  element.addEventListener("mousedown", (event) => event.target === element && close());
+  document.body.appendChild(element).showModal();
+  return {
+    element,
+    close,
+    /**
+     * Runs something that the user has asked for, and shows here why it fails.
+     * @param {() => Promise<unknown>} action
+     */
+    async attempt(action) {
+      fill(problem);
+      await action().catch((/** @type {unknown} */ error) =>
+        fill(problem, foreign(explain(error))),
+      );
+    },
+    /** @param {() => void} draw Keeps the content up to date while the dialog is open. */
+    follow(draw) {
+      followers.add(draw);
+      element.addEventListener("close", () => followers.delete(draw));
+      draw();
+    },
+  };
+}
+
+/**
+ * @param {() => unknown} onSubmit
+ * @param {Child[]} children
+ */
+export function form(onSubmit, ...children) {
+  const element = h("form", {}, ...children);
+  element.addEventListener("submit", (event) => {
+    event.preventDefault();
+    onSubmit();
+  });
+  return element;
+}
+
+/** @param {string} label */
+export const submit = (label) => h("button", { class: "button", name: label }, label);
+
+/**
+ * @param {string} question
+ * @param {string} details
+ * @param {string} label
+ * @returns {Promise<boolean>}
+ */
+export const confirm = (question, details, label) =>
+  new Promise((resolve) => {
+    const answer = (/** @type {boolean} */ isYes) => () => {
+      resolve(isYes);
+      dialog.close();
+    };
+    // A key that was meant for something else must not confirm.
+    const buttons = [
+      button("Cancel", answer(false), { autofocus: true }),
+      button(label, answer(true), { class: "button primary" }),
+    ];
+    const dialog = openDialog(
+      question,
+      [h("p", {}, foreign(details)), h("div", { class: "buttons" }, ...buttons)],
+      "small",
+    );
+    dialog.element.addEventListener("close", () => resolve(false));
+  });

@@ -1,0 +1,27 @@
+// All messages in the outbox, also those of conversations that the user has left.
+
+import { arrange, h } from "../dom.js";
+import { drawUnsent } from "../unsent-row.js";
+import { foreign } from "../widgets.js";
+import { openDialog } from "./dialog.js";
+
+/** @param {import("../../model/chat.js").Chat} chat */
+export function showUnsent(chat) {
+  const list = h("div");
+  const dialog = openDialog("Unsent messages", [list]);
+  /** @type {Map<number | undefined, {section: HTMLElement, row: HTMLElement}>} */
+  const known = new Map();
+  dialog.follow(() => {
+    if (chat.outbox.length === 0) dialog.close();
+    const sections = chat.outbox.map((entry) => {
+      const row = known.get(entry.key)?.row ?? h("div", { class: "unsent", tabindex: -1 });
+      const section =
+        known.get(entry.key)?.section ??
+        h("div", {}, h("h3", {}, foreign(`To ${entry.title}`)), row);
+      known.set(entry.key, { section, row });
+      drawUnsent(row, chat, entry);
+      return section;
+    });
+    arrange(list, sections);
+  });
+}

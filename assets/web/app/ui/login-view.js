@@ -1,0 +1,180 @@
+// The screen before the login: with a password, an invitation, or the link of another device.
+
+import * as storage from "../client/storage.js";
+import { Code } from "../protocol/codes.js";
+import { confirmLogout } from "./dialogs/account.js";
+import { h, update } from "./dom.js";
+import { fragment } from "./navigation.js";
+import { button, counted, field, foreign, verbatimInput } from "./widgets.js";
+
+/** @import { Credentials } from "../client/login.js" */
+/** @import { Chat } from "../model/chat.js" */
+
+const DEVICE_BYTES = 16;
+const SECRET_BYTES = 32;
+const TEXTS = {
+  password: { title: "Log in", submit: "Log in", other: "New here? Create an account" },
+  register: { title: "Create your account", submit: "Create account", other: "I have an account" },
+  link: {
+    title: "Add this device",
+    submit: "Log in on this device",
+    other: "Log in with a password",
+  },
+};
+
+/**
+ * Missing if the link was cut or changed.
+ * @returns {Credentials | undefined}
+ */
+function deviceLink() {
+  const code = fragment().get("device") ?? "";
+  if (!/^[\w-]*$/.test(code) || code.length !== ((DEVICE_BYTES + SECRET_BYTES) * 4) / 3)
+    return undefined;
+  const bytes = Uint8Array.from(atob(code.replaceAll("-", "+").replaceAll("_", "/")), (c) =>
+    c.charCodeAt(0),
+  );
+  return { kind: "link", device: bytes.slice(0, DEVICE_BYTES), secret: bytes.slice(DEVICE_BYTES) };
+}
+
+export class LoginView {
+  #chat;
+  /** @type {Credentials["kind"]} */
+  #mode = "password";
+  /** The kind of the attempt that the status is about. @type {Credentials["kind"] | undefined} */
+  #tried;
+  #name = verbatimInput({
+    name: "username",
+    autocomplete: "username",
+    required: true,
+    maxlength: 64,
+  });
+  #password = h("input", { name: "password", type: "password", required: true });
+  #invite = verbatimInput({ name: "invite" });
+  #fields = h("div", { class: "fields" });
+  #problem = h("div", { class: "problem", role: "alert" });
+  #submit = h("button", { class: "button primary" });
+  #more = h("div", { class: "more" });
+  #hasAccount = false;
+
+  /** @param {Chat} chat */
+  constructor(chat) {
+    this.#chat = chat;
+    const form = h(
+      "form",
+      {},
+      h("img", { src: "/icon.svg", alt: "rustchat" }),
+      this.#fields,
+      this.#problem,
+      this.#submit,
+      this.#more,
+    );
+    this.element = h("main", { class: "login" }, form);
+    form.addEventListener("submit", (event) => {
+      event.preventDefault();
+      this.#logIn();
+    });
+  }
+
+  /** Call this when the screen appears, and when a link is opened on it. */
+  async begin() {
+    const link = fragment();
+    this.#mode = link.has("device") ? "link" : link.has("invite") ? "register" : "password";
+    this.#tried = undefined;
+    this.#invite.value = link.get("invite") ?? "";
+    const device = await storage.load("device").catch(() => undefined);
+    this.#hasAccount = device?.account !== undefined;
+    if (this.#mode === "password") this.#name.value ||= device?.account?.name ?? "";
+    this.#chat.onChange();
+  }
+
+  end() {
+    this.#password.value = "";
+  }
+
+  draw() {
+    const { status, outbox } = this.#chat;
+    const mode = this.#mode;
+    const isBusy = status.phase !== "logged-out";
+    const needsCode = !fragment().get("invite");
+    this.#password.autocomplete = mode === "register" ? "new-password" : "current-password";
+    update(this.#fields, [mode, needsCode], () => {
+      const title = h("h1", {}, TEXTS[mode].title);
+      queueMicrotask(() => (mode === "link" ? this.#submit : this.#name).focus());
+      if (mode === "link")
+        return [
+          title,
+          h(
+            "p",
+            {},
+            "Continue only if you have made this link yourself, with ",
+            h("code", {}, "rustchat devices add"),
+            ".",
+          ),
+        ];
+      const isNew = mode === "register";
+      return [
+        title,
+        field(
+          "Name",
+          this.#name,
+          isNew ? "Letters a–z, digits, dot, hyphen and underscore." : undefined,
+        ),
+        field("Password", this.#password),
+        isNew && needsCode && field("Invitation code", this.#invite, "If you were given one."),
+      ];
+    });
+    const problem = isBusy ? "" : this.#problemText();
+    update(this.#problem, [problem], () => [problem !== "" && foreign(problem)]);
+    this.#submit.textContent = isBusy ? "One moment…" : TEXTS[mode].submit;
+    this.#submit.ariaDisabled = String(isBusy);
+    update(this.#more, [mode, outbox.length, this.#hasAccount], () => [
+      button(
+        TEXTS[mode].other,
+        () => this.#switchTo(mode === "password" ? "register" : "password"),
+        { class: "link-button", name: "switch" },
+      ),
+      outbox.length > 0 &&
+        h(
+          "p",
+          {},
+          `This browser keeps ${counted(outbox.length, "unsent message")} until you are logged in again.`,
+        ),
+      this.#hasAccount &&
+        button("Remove the previous account from this browser", () => confirmLogout(this.#chat), {
+          class: "link-button",
+        }),
+    ]);
+  }
+
+  #problemText() {
+    const { problem } = this.#chat.status;
+    if (this.#mode === "link" && !deviceLink())
+      return "This link is incomplete. Scan or copy all of it.";
+    if (!problem || (this.#tried ?? "password") !== this.#mode) return "";
+    if (problem.code === Code.INVITATION_NEEDED)
+      return "New users need an invitation. Ask an administrator for a link.";
+    if (problem.code === Code.DEVICE_TAKEN)
+      return "This browser was used with another account. Remove that first.";
+    const isSpent = problem.code === Code.UNKNOWN_DEVICE && this.#mode === "link";
+    return isSpent ? "This link is used or has expired. Make a new one." : problem.text;
+  }
+
+  /** @param {Credentials["kind"]} mode */
+  #switchTo(mode) {
+    this.#mode = mode;
+    this.#chat.onChange();
+  }
+
+  #logIn() {
+    const kind = this.#mode;
+    const typed = {
+      name: this.#name.value.trim(),
+      password: this.#password.value,
+      invite: this.#invite.value.trim(),
+    };
+    const credentials = kind === "link" ? deviceLink() : { kind, ...typed };
+    if (!credentials || this.#chat.status.phase !== "logged-out") return;
+    this.#tried = kind;
+    this.#chat.client.logIn(credentials);
+  }
+}

@@ -1,0 +1,105 @@
+// Tells the user of messages while the page is open but not looked at.
+
+import { messageKey } from "../protocol/bytes.js";
+import { Kind } from "../protocol/codes.js";
+import { announce } from "./notices.js";
+import { excerpt } from "./text.js";
+
+/** @import { Chat } from "../model/chat.js" */
+/** @import { Conversation } from "../model/conversation.js" */
+/** @import { Message } from "../model/message.js" */
+
+/** Another tab or device may mark the message as read meanwhile. */
+const DELAY_MS = 500;
+
+export class Notifications {
+  #chat;
+  /** The latest message of each conversation whose notification is due. @type {Map<Conversation, Message>} */
+  #due = new Map();
+  /** @type {Map<Conversation, Message>} */
+  #shown = new Map();
+
+  /** @param {Chat} chat */
+  constructor(chat) {
+    this.#chat = chat;
+  }
+
+  /**
+   * @param {Conversation} conversation
+   * @param {Message} message
+   */
+  onNews(conversation, message) {
+    const shown = this.#shown.get(conversation);
+    if (
+      message.kind === Kind.EDIT &&
+      message.refersTo &&
+      messageKey(message.refersTo) === shown?.key
+    )
+      void this.#close(conversation);
+    if (message.kind !== Kind.TEXT || message.senderKey === this.#chat.model?.me) return;
+    const isAlert = conversation.isAlert(message.seq);
+    if (isAlert || conversation === this.#chat.open)
+      announce(`${this.#title(conversation, message)}: ${excerpt(message)}`);
+    if (!isAlert) return;
+    if (!this.#due.has(conversation)) setTimeout(() => void this.#show(conversation), DELAY_MS);
+    this.#due.set(conversation, message);
+  }
+
+  /** Updates the title, and withdraws notifications of messages that are read or deleted. */
+  draw() {
+    const { model, open } = this.#chat;
+    const alerts = [...(model?.conversations.values() ?? [])].reduce(
+      (sum, one) => sum + one.alerts,
+      0,
+    );
+    const title =
+      (alerts > 0 ? `(${alerts}) ` : "") +
+      [open?.title, model?.device.cluster?.name ?? "rustchat"].filter(Boolean).join(" · ");
+    if (title !== document.title) {
+      document.title = title;
+      if ("setAppBadge" in navigator) navigator.setAppBadge(alerts).catch(() => {});
+    }
+    for (const [conversation, { seq }] of this.#shown) {
+      if (!conversation.isAlert(seq) || model?.conversations.get(conversation.key) !== conversation)
+        void this.#close(conversation);
+    }
+  }
+
+  /**
+   * @param {Conversation} conversation
+   * @param {Message} message
+   */
+  #title(conversation, { senderKey, senderName }) {
+    const name = this.#chat.model?.nameOf(conversation, senderKey, senderName) ?? "";
+    return conversation.isRoom ? `${name} in ${conversation.title}` : name;
+  }
+
+  /** @param {Conversation} conversation */
+  async #show(conversation) {
+    const message = this.#due.get(conversation);
+    this.#due.delete(conversation);
+    const mayShow =
+      "Notification" in window &&
+      Notification.permission === "granted" &&
+      this.#chat.client.isLeader;
+    if (!message || !mayShow || !conversation.isAlert(message.seq)) return;
+    this.#shown.set(conversation, message);
+    // Phones show only the notifications of a service worker.
+    const registration = await navigator.serviceWorker.ready;
+    const options = {
+      body: excerpt(message),
+      tag: conversation.key,
+      icon: "/icon.png",
+      renotify: true,
+    };
+    await registration.showNotification(this.#title(conversation, message), options);
+  }
+
+  /** @param {Conversation} conversation */
+  async #close(conversation) {
+    this.#shown.delete(conversation);
+    const registration = await navigator.serviceWorker.ready;
+    for (const notification of await registration.getNotifications({ tag: conversation.key }))
+      notification.close();
+  }
+}

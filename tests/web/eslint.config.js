@@ -1,0 +1,28 @@
+// Used from the project's root, by tests/web/run.
+
+import js from "@eslint/js";
+import globals from "globals";
+
+const NO_HTML = "Build elements with ui/dom.js: users' text must never be parsed as HTML.";
+const HTML_SINKS = ["innerHTML", "outerHTML", "insertAdjacentHTML", "setHTMLUnsafe", "srcdoc"];
+
+export default [
+  js.configs.recommended,
+  { rules: { eqeqeq: "error", "no-eval": "error", "no-var": "error", "prefer-const": "error" } },
+  {
+    files: ["assets/web/app/**"],
+    languageOptions: { globals: globals.browser },
+    rules: {
+      "no-restricted-properties": [
+        "error",
+        ...HTML_SINKS.map((property) => ({ property, message: NO_HTML })),
+      ],
+    },
+  },
+  { files: ["assets/web/service-worker.js"], languageOptions: { globals: globals.serviceworker } },
+  // Tests also have functions that run in the page.
+  {
+    files: ["tests/web/**"],
+    languageOptions: { globals: { ...globals.node, ...globals.browser } },
+  },
+];
