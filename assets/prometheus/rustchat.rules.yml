@@ -117,8 +117,8 @@ groups:
         for: 1h
         labels: { severity: warning }
         annotations:
-          summary: "the certificate of {{ $labels.instance }} for IRC and webhooks expires within 10 days"
-          action: "renew the files in tls_cert and tls_key; no restart is needed"
+          summary: "a certificate of {{ $labels.instance }} for IRC, webhooks or browsers expires within 10 days"
+          action: "renew the files in tls_cert and tls_key, or web.pem with rustchat keys web; no restart is needed"
 
       - alert: RustchatStorageDown
         expr: rustchat_storage_up == 0

@@ -649,5 +649,5 @@ tests:
         instance: n1
         severity: warning
       exp_annotations:
-        summary: the certificate of n1 for IRC and webhooks expires within 10 days
-        action: renew the files in tls_cert and tls_key; no restart is needed
+        summary: a certificate of n1 for IRC, webhooks or browsers expires within 10 days
+        action: renew the files in tls_cert and tls_key, or web.pem with rustchat keys web; no restart is needed
