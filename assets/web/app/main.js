@@ -111,7 +111,7 @@ async function start() {
   };
   await chat.start();
   chat.onChange = scheduleDraw;
-  for (const name of ["focus", "online", "offline"]) addEventListener(name, scheduleDraw);
+  addEventListener("focus", scheduleDraw);
   document.addEventListener("visibilitychange", scheduleDraw);
   addEventListener("hashchange", () => screen === "login" && login.begin());
   navigator.serviceWorker?.addEventListener("message", ({ data }) => navigation.open(data));

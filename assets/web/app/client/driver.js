@@ -34,6 +34,7 @@ export class Driver {
   #servers = new Servers();
   #stop = new AbortController();
   #emit;
+  /** @type {Credentials | undefined} */
   #credentials;
   /** When the last session ended, or the login began. */
   #lostAt = performance.now();
@@ -166,7 +167,10 @@ export class Driver {
     await session.logIn(this.#credentials);
     // The password is kept until the session is ready, since the device may have to be renewed.
     if (this.#credentials?.kind === "link") this.#credentials = undefined;
-    if (this.#credentials) this.#credentials = { ...this.#credentials, kind: "password" };
+    if (this.#credentials?.kind === "register") {
+      const { name, password } = this.#credentials;
+      this.#credentials = { kind: "password", name, password };
+    }
     let hasBegun = false;
     session.onChange = () => {
       if (!session.isReady) return;

@@ -62,11 +62,17 @@ export async function logIn(device, credentials, welcome, ask) {
   const { user, name, token } = await prove(credentials, deviceKey, ask);
   if (!user) throw new Refusal(Code.BAD_CREDENTIALS);
   const loggedIn = { ...device, token, account: { user, name } };
-  const before = (await storage.load("device"))?.account;
-  if (before && userKey(before.user) !== userKey(user)) await storage.forgetUser();
   await storage.change((stored) => {
-    if (stored.device && hex(stored.device.id) !== hex(device.id)) {
-      stored.outbox = stored.outbox.map((entry) => held(entry, "it is from an earlier login"));
+    const { id = device.id, account } = stored.device ?? {};
+    const isOtherUser = account !== undefined && userKey(account.user) !== userKey(user);
+    if (isOtherUser || hex(id) !== hex(device.id)) {
+      const why = `it is from an earlier login of ${account?.name}`;
+      stored.outbox = stored.outbox.map((entry) =>
+        held(
+          entry,
+          entry.number ? `${why}, and may have arrived: check before you send it again` : why,
+        ),
+      );
     }
     stored.device = loggedIn;
   });

@@ -53,7 +53,7 @@ export const isUndecided = ({ refusal }) =>
  * @param {bigint | undefined} number
  */
 const outcomeOf = (outcomes, number = 0n) =>
-  outcomes.find(
+  outcomes.findLast(
     ({ firstNumber, count }) => firstNumber <= number && number < firstNumber + BigInt(count),
   );
 

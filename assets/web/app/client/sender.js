@@ -7,7 +7,7 @@ import { held } from "./login.js";
 import { assignNumbers, confirmed, inFlight, isUndecided, settle } from "./outbox.js";
 import * as storage from "./storage.js";
 
-/** @import { Ack, Run } from "../generated.js" */
+/** @import { Ack, Outcome, Run } from "../generated.js" */
 /** @import { Connection } from "../protocol/connection.js" */
 /** @import { ClientEvent } from "./events.js" */
 /** @import { Committed, Outbox } from "./outbox.js" */
@@ -27,6 +27,8 @@ export class Sender {
   #upload;
   /** The steps run one after the other, in the order of the frames that cause them. */
   #steps = Promise.resolve();
+  /** Those that are not stored yet. @type {Outcome[]} */
+  #outcomes = [];
   #isPumpDue = false;
   #isUploading = false;
   #sentNumber = 0n;
@@ -69,10 +71,14 @@ export class Sender {
 
   /** @param {Ack} ack */
   onAck({ outcomes, expected }) {
+    if (expected || outcomes.some(isUndecided)) this.resendAfter(UNDECIDED_MS);
+    this.#outcomes.push(...outcomes);
     this.#step(async () => {
-      const committed = await this.#change((stored) => settle(stored, outcomes));
+      // All that have arrived meanwhile share one sync of the disk.
+      const all = this.#outcomes.splice(0);
+      if (all.length === 0) return;
+      const committed = await this.#change((stored) => settle(stored, all));
       if (!this.#isPaused) this.#resendAt = undefined;
-      if (expected || outcomes.some(isUndecided)) this.resendAfter(UNDECIDED_MS);
       // A server does not push a device's own messages to it.
       const runs = committed.map((one) => this.#runOf(one));
       this.#emit({ type: "outbox", sent: committed.map(({ entry }) => entry.key), runs });

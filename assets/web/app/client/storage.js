@@ -43,6 +43,28 @@ export const storageEvents = new EventTarget();
 let database;
 
 /**
+ * An open transaction of a frozen tab would block all other tabs.
+ * @type {Set<IDBTransaction>}
+ */
+const uncommitted = new Set();
+/** @type {Promise<unknown> | undefined} */
+let resumed;
+
+document.addEventListener("freeze", () => {
+  resumed = new Promise((resolve) => document.addEventListener("resume", resolve, { once: true }));
+  uncommitted.forEach(abort);
+});
+
+/** @param {IDBTransaction} transaction */
+function abort(transaction) {
+  try {
+    transaction.abort();
+  } catch {
+    // It has ended already.
+  }
+}
+
+/**
  * @template T
  * @param {IDBRequest<T>} request
  * @returns {Promise<T>}
@@ -70,7 +92,8 @@ async function open() {
 }
 
 /**
- * Resolves once the transaction is committed. `work` may await nothing but its requests.
+ * Resolves once the transaction is committed. `work` may await nothing but its requests, and make
+ * further ones after that only in the mode "strict".
  * @template T
  * @param {"readonly" | "relaxed" | "strict"} mode With "strict", the commit is synced.
  * @param {(transaction: IDBTransaction) => T | Promise<T>} work
@@ -78,6 +101,7 @@ async function open() {
 async function transact(mode, work) {
   try {
     const opened = await (database ??= open());
+    await resumed;
     const transaction =
       mode === "readonly"
         ? opened.transaction(STORES)
@@ -87,11 +111,18 @@ async function transact(mode, work) {
       transaction.onabort = () => reject(transaction.error ?? new Error("it was aborted"));
     });
     const workOrAbort = async () => {
+      uncommitted.add(transaction);
       try {
-        return await work(transaction);
+        const value = work(transaction);
+        // From here on, the transaction ends without this tab.
+        if (mode === "strict") await value;
+        transaction.commit();
+        return value;
       } catch (error) {
-        if (!transaction.error) transaction.abort();
+        abort(transaction);
         throw error;
+      } finally {
+        uncommitted.delete(transaction);
       }
     };
     const [value] = await Promise.all([workOrAbort(), committed]);

@@ -4,7 +4,7 @@ import { LIMITS } from "../generated.js";
 import { Client } from "../client/client.js";
 import * as storage from "../client/storage.js";
 import { messageKey } from "../protocol/bytes.js";
-import { Kind, Role, explain } from "../protocol/codes.js";
+import { Code, Kind, Refusal, Role, explain } from "../protocol/codes.js";
 import { roomKey } from "./conversation.js";
 import { reactionKey } from "./message.js";
 import { Model } from "./model.js";
@@ -19,6 +19,8 @@ import { Timeline } from "./timeline.js";
 
 /** Conversations whose messages stay in memory after they were open. */
 const KEPT_TIMELINES = 8;
+/** Servers do not report what retention removes, so messages are read again at this interval. */
+const RETENTION_CHECK_MS = 5 * 60_000;
 /** The body of a deletion, which must not be empty. */
 const DELETED = "deleted";
 
@@ -45,6 +47,8 @@ export class Chat {
   /** Entries that were sent after the outbox was last read. @type {Set<number | undefined>} */
   #sent = new Set();
   #savedList = "";
+  #isOutboxStale = false;
+  #isLoadingOutbox = false;
 
   async start() {
     const [device, listed] = await Promise.all([
@@ -55,10 +59,11 @@ export class Chat {
     else this.status = { phase: "logged-out" };
     await this.#loadOutbox();
     this.client.start();
+    setInterval(() => this.#rereadTimelines(), RETENTION_CHECK_MS);
   }
 
   get open() {
-    return this.model?.conversations.get(this.openKey);
+    return this.model?.find(this.openKey);
   }
 
   /** @param {string} key */
@@ -85,7 +90,10 @@ export class Chat {
    * @param {Pick<Unsent, "kind" | "text" | "refersTo" | "file">[]} bodies
    * @param {string} [draft] The key of the draft that they were.
    */
-  write(conversation, bodies, draft) {
+  async write(conversation, bodies, draft) {
+    // A server would end each session in which such a message is sent.
+    const hasChange = bodies.some(({ kind }) => kind !== Kind.TEXT);
+    if (hasChange && !this.model?.acceptsChanges) throw new Refusal(Code.NO_EDITS_YET);
     const { key: place, title, target: to } = conversation;
     return this.client.write(
       bodies.map((body) => ({ ...body, place, title, to })),
@@ -216,8 +224,30 @@ export class Chat {
     this.#savedList = "";
   }
 
+  #rereadTimelines() {
+    if (!this.status.server) return;
+    for (const conversation of this.#recent) {
+      if (conversation === this.open) conversation.timeline?.refresh();
+      else conversation.timeline = undefined;
+    }
+  }
+
   async #loadOutbox() {
-    const stored = await storage.loadOutbox();
+    this.#isOutboxStale = true;
+    if (this.#isLoadingOutbox) return;
+    this.#isLoadingOutbox = true;
+    try {
+      while (this.#isOutboxStale) {
+        this.#isOutboxStale = false;
+        this.#setOutbox(await storage.loadOutbox());
+      }
+    } finally {
+      this.#isLoadingOutbox = false;
+    }
+  }
+
+  /** @param {Unsent[]} stored */
+  #setOutbox(stored) {
     this.outbox = stored.filter(({ key }) => !this.#sent.has(key));
     const keys = new Set(stored.map(({ key }) => key));
     for (const known of [this.#sent, this.uploads]) {

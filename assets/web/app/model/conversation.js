@@ -11,11 +11,13 @@ import { Kind, Notify, Role } from "../protocol/codes.js";
 /** Unread messages are remembered one by one up to this number, so that a deletion uncounts them. */
 const MOST_KNOWN = 1000;
 
+export const DIRECT = "user-";
+
 /** @param {bigint} id */
 export const roomKey = (id) => `room-${id}`;
 
 /** A direct conversation gets its ID only with its first message. @param {UserId} other */
-export const directKey = (other) => `user-${userKey(other)}`;
+export const directKey = (other) => DIRECT + userKey(other);
 
 /** @param {RoomInfo | undefined} room */
 export const isMember = (room) =>
@@ -43,6 +45,8 @@ export class Conversation {
   #others = { count: 0, to: 0n };
   /** The server has counted the messages up to this seq. */
   #countedTo = 0n;
+  /** Retention has removed everything up to this seq. */
+  #removedTo = 0n;
 
   /** @param {Listed} listed */
   constructor({ key, title, id, other }) {
@@ -62,6 +66,18 @@ export class Conversation {
 
   get isModerator() {
     return this.room?.role === Role.MODERATOR || this.room?.role === Role.OWNER;
+  }
+
+  /** The first seq that the user can read, as far as is known. */
+  get firstSeq() {
+    const visible = this.room?.visibleFrom ?? 0n;
+    return visible > this.#removedTo ? visible : this.#removedTo + 1n;
+  }
+
+  /** @param {bigint} seq Retention has removed all messages up to this one. */
+  onRemoved(seq) {
+    if (seq > this.#removedTo) this.#removedTo = seq;
+    for (const known of this.#known.keys()) if (known <= seq) this.#known.delete(known);
   }
 
   get target() {
@@ -138,6 +154,7 @@ export class Conversation {
       this.lastSeq = seq;
       if (message.kind === Kind.TEXT) this.lastAtMs = message.atMs;
     }
+    if (message.isPlaceholder) this.onRemoved(seq);
     if (message.isDeleted) this.#known.delete(seq);
     if (message.kind === Kind.DELETION && message.refersTo) {
       const deleted = messageKey(message.refersTo);

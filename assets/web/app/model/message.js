@@ -1,6 +1,6 @@
 // A message, with the edits, reactions and deletion that have followed it.
 
-import { fromUtf8, messageKey, userKey } from "../protocol/bytes.js";
+import { fromUtf8, hex, messageKey, userKey } from "../protocol/bytes.js";
 import { Kind } from "../protocol/codes.js";
 
 /** @import { MessageId, Run, UserId } from "../generated.js" */
@@ -8,10 +8,10 @@ import { Kind } from "../protocol/codes.js";
 const CHANGES = [Kind.EDIT, Kind.DELETION, Kind.REACTION, Kind.TOMBSTONE];
 /** Asks for the picture of an emoji. Some keyboards send it, others do not. */
 const EMOJI_SELECTOR = "\ufe0f";
+/** The last 8 bytes of a placeholder's device, which follow the ID of its conversation. */
+const PLACEHOLDER_DEVICE = 2n ** 64n - 1n;
 
 export class Message {
-  /** Rises with each change, so that a view knows when to draw it again. */
-  revision = 0;
   /** Its edits and reactions, by their keys. @type {Map<string, Message>} */
   changes = new Map();
 
@@ -34,16 +34,15 @@ export class Message {
     this.kind = kind;
     this.written = fromUtf8(data);
     this.refersTo = refersTo;
+    /** Stands for a message that retention has removed, with all before it. */
+    this.isPlaceholder =
+      group !== 0 &&
+      BigInt(`0x0${hex(device)}`) === ((run.conversation << 64n) | PLACEHOLDER_DEVICE);
     this.isChange = refersTo !== undefined && CHANGES.includes(kind);
   }
 
   get isDeleted() {
     return this.kind === Kind.TOMBSTONE;
-  }
-
-  /** Stands for a message that retention has removed, with all before it. */
-  get isPlaceholder() {
-    return this.isDeleted && this.sender?.number === 0n && this.id.group !== 0;
   }
 
   get lastEdit() {
@@ -94,7 +93,6 @@ export class Message {
     ) {
       this.changes.set(change.key, change);
     }
-    this.revision++;
   }
 }
 

@@ -1,14 +1,16 @@
 // What one tab knows of the cluster. It is built from the frames of the session.
 
-import { hex, userKey } from "../protocol/bytes.js";
-import { Role } from "../protocol/codes.js";
-import { Conversation, directKey, isMember, roomKey } from "./conversation.js";
+import { hex, messageKey, userKey } from "../protocol/bytes.js";
+import { Feature, Kind, Role } from "../protocol/codes.js";
+import { Conversation, DIRECT, directKey, isMember, roomKey } from "./conversation.js";
 import { messagesOf } from "./message.js";
 import { People } from "./people.js";
 
 /** @import { Conversation as Info, Details, Run, ServerFrame, UserId, Welcome } from "../generated.js" */
 /** @import { Device, Listed } from "../client/storage.js" */
 /** @import { Message } from "./message.js" */
+
+const MOST_DELETED = 1000;
 
 export class Model {
   /** @type {Map<string, Conversation>} */
@@ -23,6 +25,9 @@ export class Model {
   /** They come before their conversation. @type {Map<bigint, Details>} */
   #earlyDetails = new Map();
   #history = "";
+  #features = 0n;
+  /** The keys of the last messages that were deleted. @type {Set<string>} */
+  deleted = new Set();
 
   /**
    * @param {Omit<Device, "keys" | "token">} device
@@ -37,6 +42,10 @@ export class Model {
     return userKey(this.device.account?.user);
   }
 
+  get acceptsChanges() {
+    return Boolean(this.#features & Feature.EDITS);
+  }
+
   get myName() {
     return this.device.account?.name ?? "";
   }
@@ -44,6 +53,13 @@ export class Model {
   /** @returns {Listed[]} */
   get listed() {
     return [...this.#byId.values()].map(({ key, title, id, other }) => ({ key, title, id, other }));
+  }
+
+  /** @param {string} key That of a direct conversation may be from before its first message. */
+  find(key) {
+    const known = this.conversations.get(key);
+    const person = known ? undefined : this.people.byKey.get(key.replace(DIRECT, ""));
+    return person?.user && person.name ? this.direct(person.user, person.name) : known;
   }
 
   /** @param {bigint} id */
@@ -88,6 +104,7 @@ export class Model {
       this.people = new People();
     }
     this.#history = history;
+    this.#features = welcome.features;
     this.device = device;
     this.#byId.clear();
     this.#earlyDetails.clear();
@@ -103,7 +120,8 @@ export class Model {
   }
 
   /** @param {ServerFrame} frame */
-  onFrame({ conversations, details, push, marked, people, presence }) {
+  onFrame({ conversations, details, push, marked, people, presence, features }) {
+    if (features) this.#features = features.features;
     for (const info of conversations?.conversations ?? []) this.#describe(info);
     if (details) {
       const conversation = this.#byId.get(details.conversation);
@@ -129,12 +147,20 @@ export class Model {
       this.people.stopWriting(run.conversation, userKey(run.sender));
       for (const message of messages) {
         conversation.onMessage(message, this.me);
+        if (message.kind === Kind.DELETION && message.refersTo)
+          this.#onDeleted(messageKey(message.refersTo));
         if (message.seq <= conversation.announced) continue;
         conversation.announced = message.seq;
         this.onNews(conversation, message);
       }
       conversation.timeline?.onPush(messages);
     }
+  }
+
+  /** @param {string} key */
+  #onDeleted(key) {
+    const [oldest] = this.deleted.add(key);
+    if (this.deleted.size > MOST_DELETED) this.deleted.delete(oldest);
   }
 
   /** @param {Info} info */

@@ -1,5 +1,6 @@
 // The part of a conversation's history that is in memory: one range of seqs, of bounded length.
 
+import { pause } from "../client/time.js";
 import { messageKey } from "../protocol/bytes.js";
 import { Code, Kind, explain, hasCode } from "../protocol/codes.js";
 import { messagesOf } from "./message.js";
@@ -29,8 +30,6 @@ export class Timeline {
   problem = "";
   #conversation;
   #source;
-  /** Retention has removed everything up to this seq. */
-  #removedTo = 0n;
   /** Messages outside the range that are quoted or pinned. @type {Map<string, Message | "loading" | "missing">} */
   #detached = new Map();
   /** Pushes that arrive during a read, whose answer may be older. @type {Message[] | undefined} */
@@ -49,13 +48,8 @@ export class Timeline {
     this.#source = source;
   }
 
-  get #firstSeq() {
-    const visible = this.#conversation.room?.visibleFrom ?? 0n;
-    return visible > this.#removedTo ? visible : this.#removedTo + 1n;
-  }
-
   get hasOlder() {
-    return this.from > this.#firstSeq;
+    return this.from > this.#conversation.firstSeq;
   }
 
   /** Newer messages exist, and are read only on request. */
@@ -127,7 +121,9 @@ export class Timeline {
     const key = messageKey(id);
     const known = this.messages.find((message) => message.key === key) ?? this.#detached.get(key);
     if (!known) void this.#fetchDetached(id);
-    return typeof known === "object" && known.seq >= this.#firstSeq ? known : undefined;
+    return typeof known === "object" && known.seq >= this.#conversation.firstSeq
+      ? known
+      : undefined;
   }
 
   /** @param {MessageId} id */
@@ -137,7 +133,11 @@ export class Timeline {
     if (this.#detached.size >= MOST_DETACHED) this.#detached.delete(oldest);
     this.#detached.set(key, "loading");
     const fetchMessage = { conversation: this.#conversation.id, message: id, withChanges: true };
-    const answer = await this.#source.request({ fetchMessage }).catch(() => undefined);
+    const answer = await this.#source.request({ fetchMessage }).catch(async (error) => {
+      if (!hasCode(error, Code.OVERLOADED, Code.HOLDERS_DOWN)) return undefined;
+      await pause(RETRY_MS);
+      this.#detached.delete(key);
+    });
     const [message, ...changes] = messagesOf(answer?.history?.runs ?? []);
     for (const change of changes) message.apply(change, this.#conversation.isRoom);
     // A change that came meanwhile has removed the entry, and the answer may be older.
@@ -150,12 +150,12 @@ export class Timeline {
    * @param {boolean} mayExtend Whether the range may grow by it.
    */
   #add(message, mayExtend) {
+    if (message.isPlaceholder) this.#conversation.onRemoved(message.seq);
     if (message.isChange && message.refersTo)
       this.#applyChange(message, messageKey(message.refersTo));
     if (!mayExtend || message.seq !== this.to + 1n) return;
     this.to = message.seq;
-    if (message.isPlaceholder) this.#removedTo = message.seq;
-    else if (!message.isChange) this.messages.push(message);
+    if (!message.isChange) this.messages.push(message);
   }
 
   /**
@@ -184,7 +184,10 @@ export class Timeline {
 
   /** @param {"older" | "newer"} side */
   #trim(side) {
-    this.messages = this.messages.filter(({ seq }) => seq >= this.#firstSeq);
+    this.messages = this.messages.filter(({ seq }) => seq >= this.#conversation.firstSeq);
+    const { firstSeq } = this.#conversation;
+    if (this.from < firstSeq) this.from = firstSeq;
+    if (this.to < firstSeq) this.to = firstSeq - 1n;
     const excess = this.messages.length - MOST_MESSAGES;
     if (excess <= 0) return;
     if (side === "older") {
@@ -260,7 +263,8 @@ export class Timeline {
   async #fetch(wantedFrom, wantedTo) {
     const { id: conversation, lastSeq } = this.#conversation;
     const to = wantedTo < lastSeq ? wantedTo : lastSeq;
-    const from = wantedFrom > this.#firstSeq ? wantedFrom : this.#firstSeq;
+    const from =
+      wantedFrom > this.#conversation.firstSeq ? wantedFrom : this.#conversation.firstSeq;
     /** @type {Map<bigint, Message>} */
     const bySeq = new Map();
     for (let next = from; next <= to;) {

@@ -29,6 +29,8 @@ export const Code = {
   DEVICE_TAKEN: 9,
   OVERLOADED: 10,
   INVITATION_NEEDED: 16,
+  NO_EDITS_YET: 33,
+  HOLDERS_DOWN: 47,
 };
 
 export class Refusal extends Error {

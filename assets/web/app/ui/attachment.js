@@ -107,7 +107,12 @@ export class Attachment {
     image.alt = printable(info.name);
     const click = () => {
       const large = h("img", { src: image.src, alt: image.alt });
-      openDialog(image.alt, [large, button("Save", () => save(info.name, bytes))], "viewer");
+      const { close } = openDialog(
+        image.alt,
+        [large, button("Save", () => save(info.name, bytes))],
+        "viewer",
+      );
+      this.#removed.signal.addEventListener("abort", close);
     };
     this.element.prepend(
       h(

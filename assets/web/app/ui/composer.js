@@ -8,7 +8,7 @@ import { Kind, explain } from "../protocol/codes.js";
 import { sizeInWords } from "../text/file-line.js";
 import { Completion } from "./completion.js";
 import { confirm } from "./dialogs/dialog.js";
-import { fill, h, isComposing } from "./dom.js";
+import { h, isComposing, update } from "./dom.js";
 import { warn } from "./notices.js";
 import { excerpt } from "./text.js";
 import { foreign, icon, iconButton } from "./widgets.js";
@@ -21,7 +21,7 @@ import { foreign, icon, iconButton } from "./widgets.js";
 const MOST_FILES = 8;
 /** The line that names a file must fit into its message, too. */
 const FILE_LINE_BYTES = 2 * LIMITS.fileNameBytes;
-const touch = matchMedia("(hover: none)");
+const touch = matchMedia("(pointer: coarse)");
 
 export class Composer {
   onSent = () => {};
@@ -73,6 +73,7 @@ export class Composer {
   }
 
   draw() {
+    this.#drawExtras();
     const label = `Message ${this.#conversation.title}`;
     if (this.input.placeholder !== label) this.input.placeholder = this.input.ariaLabel = label;
   }
@@ -103,7 +104,7 @@ export class Composer {
       before: mode === "edit" ? this.input.value : "",
     };
     if (mode === "edit") this.input.value = message.text;
-    this.#onChange(excerpt(message));
+    this.#onChange();
     this.input.focus();
   }
 
@@ -122,9 +123,8 @@ export class Composer {
     this.#resize();
   }
 
-  /** @param {string} [quoted] */
-  #onChange(quoted) {
-    this.#drawExtras(quoted);
+  #onChange() {
+    this.#drawExtras();
     this.#resize();
     this.#saveDraft();
   }
@@ -143,13 +143,20 @@ export class Composer {
     this.input.style.height = `${this.input.scrollHeight}px`;
   }
 
-  /** @param {string} [quoted] */
-  #drawExtras(quoted) {
+  #drawExtras() {
     const subject = this.#subject;
+    const answered = subject?.mode === "reply" && this.#conversation.timeline?.find(subject.id);
+    const quoted = answered ? `: ${excerpt(answered)}` : "";
     const text =
-      subject?.mode === "edit"
-        ? "Editing your message"
-        : `Replying to ${subject?.label}${quoted ? `: ${quoted}` : ""}`;
+      subject?.mode === "edit" ? "Editing your message" : `Replying to ${subject?.label}${quoted}`;
+    update(this.#extras, [text, ...this.#files.map(({ name }) => name)], () =>
+      this.#extraElements(text),
+    );
+  }
+
+  /** @param {string} text Describes the reply or the edit. */
+  #extraElements(text) {
+    const subject = this.#subject;
     const cancel = () => {
       this.#dropSubject();
       this.input.focus();
@@ -167,18 +174,16 @@ export class Composer {
         iconButton("close", "Remove this file", remove),
       );
     });
-    fill(
-      this.#extras,
+    const head =
       subject &&
-        h(
-          "div",
-          { class: "extra" },
-          icon(subject.mode),
-          foreign(text),
-          iconButton("close", "Cancel", cancel),
-        ),
-      ...files,
-    );
+      h(
+        "div",
+        { class: "extra" },
+        icon(subject.mode),
+        foreign(text),
+        iconButton("close", "Cancel", cancel),
+      );
+    return [head, ...files];
   }
 
   #onInput() {

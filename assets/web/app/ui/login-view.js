@@ -52,7 +52,7 @@ export class LoginView {
   #invite = verbatimInput({ name: "invite" });
   #fields = h("div", { class: "fields" });
   #problem = h("div", { class: "problem", role: "alert" });
-  #submit = h("button", { class: "button primary" });
+  #submit = h("button", { class: "button primary", name: "submit" });
   #more = h("div", { class: "more" });
   #hasAccount = false;
 

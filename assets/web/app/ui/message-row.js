@@ -76,7 +76,7 @@ export class MessageRow {
             "p",
             {},
             foreign(`${name} ${noteInWords(message.text)}`),
-            " ",
+            " · ",
             time(message.atMs, "clock"),
           ),
         ];
@@ -109,10 +109,13 @@ export class MessageRow {
       actions.map(({ label }) => label),
       () =>
         actions.map(({ icon, label, key }) => {
-          const run = () =>
+          const run = () => {
+            // A dialog returns the focus, and this button is hidden by then.
+            this.element.focus({ preventScroll: true });
             actionsFor(this.#context, this.message)
               .find((action) => action.key === key)
               ?.run();
+          };
           return iconButton(icon, `${label} (${key})`, run);
         }),
     );

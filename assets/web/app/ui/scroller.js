@@ -6,6 +6,12 @@ import { h } from "./dom.js";
 /** Within this distance the reader counts as being at the end. */
 const END_PX = 24;
 
+/**
+ * The first row loses its heading when older ones come, so its top does not stay.
+ * @param {HTMLElement} row
+ */
+const bottomOf = (row) => row.offsetTop + row.offsetHeight;
+
 export class Scroller {
   rows = h("div", { class: "rows" });
   element = h(
@@ -47,8 +53,7 @@ export class Scroller {
       ...this.rows.querySelectorAll(":scope > [data-seq]"),
     ]);
     return all.filter(
-      (row) =>
-        row.offsetTop + row.offsetHeight > scrollTop && row.offsetTop < scrollTop + clientHeight,
+      (row) => bottomOf(row) > scrollTop && row.offsetTop < scrollTop + clientHeight,
     );
   }
 
@@ -63,7 +68,7 @@ export class Scroller {
   /** Makes the present position the one to keep. */
   hold() {
     const row = this.visibleRows.at(0);
-    this.#anchor = row && { row, offset: row.offsetTop - this.element.scrollTop };
+    this.#anchor = row && { row, offset: bottomOf(row) - this.element.scrollTop };
     this.#lastTop = this.element.scrollTop;
   }
 
@@ -72,7 +77,7 @@ export class Scroller {
     const anchor = this.#anchor;
     let top = this.element.scrollTop;
     if (this.isAtEnd) top += this.pixelsBelow;
-    else if (anchor?.row.isConnected) top = anchor.row.offsetTop - anchor.offset;
+    else if (anchor?.row.isConnected) top = bottomOf(anchor.row) - anchor.offset;
     // Any assignment ends the momentum of a swipe.
     if (Math.abs(top - this.element.scrollTop) >= 1) this.element.scrollTop = top;
     this.hold();

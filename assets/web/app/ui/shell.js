@@ -3,7 +3,7 @@
 import { ConversationView } from "./conversation-view.js";
 import { showSearch } from "./dialogs/search.js";
 import { showSwitcher } from "./dialogs/switcher.js";
-import { arrange, h } from "./dom.js";
+import { arrange, h, update } from "./dom.js";
 import { Sidebar, inOrder } from "./sidebar.js";
 import { button } from "./widgets.js";
 
@@ -13,13 +13,14 @@ import { button } from "./widgets.js";
 
 /** Here list and conversation are side by side. styles/layout.css has the same width. */
 const wide = matchMedia("(min-width: 720px)");
-const touch = matchMedia("(hover: none)");
+const touch = matchMedia("(pointer: coarse)");
 
 export class Shell {
   #chat;
   #navigation;
   #sidebar;
   #main = h("main");
+  #greeting = h("div");
   #empty;
   /** @type {ConversationView | undefined} */
   #view;
@@ -35,13 +36,7 @@ export class Shell {
     const find = button("Find a room or person", () => showSwitcher(chat, navigation), {
       class: "button primary",
     });
-    this.#empty = h(
-      "div",
-      { class: "empty" },
-      h("h1", {}, "Welcome"),
-      h("p", {}, "Join a room, make a new one, or write to somebody."),
-      find,
-    );
+    this.#empty = h("div", { class: "empty" }, this.#greeting, find);
     this.element = h("div", { class: "shell" }, this.#sidebar.element, this.#main);
     document.addEventListener("keydown", (event) => this.#onKey(event));
     document.addEventListener("dragover", (event) => this.#onDrag(event));
@@ -52,7 +47,7 @@ export class Shell {
   /** @param {Model} model */
   draw(model) {
     const chat = this.#chat;
-    if (!chat.open && wide.matches && chat.status.server) {
+    if (!chat.openKey && wide.matches && chat.status.server) {
       const [latest] = [...model.conversations.values()].sort((a, b) => b.lastAtMs - a.lastAtMs);
       if (latest) this.#navigation.open(latest.key);
     }
@@ -65,6 +60,12 @@ export class Shell {
     }
     const view = this.#view;
     this.element.classList.toggle("is-open", view !== undefined);
+    // No other conversation takes its place, where the rest of a sentence would be sent.
+    const isGone = chat.openKey !== "" && chat.status.server !== undefined;
+    update(this.#greeting, [isGone], () => [
+      h("h1", {}, isGone ? "You are not in this conversation" : "Welcome"),
+      h("p", {}, "Join a room, make a new one, or write to somebody."),
+    ]);
     arrange(this.#main, [view?.element ?? this.#empty]);
     if (view && this.#navigation.seq) view.timeline.jumpTo(this.#navigation.seq);
     this.#navigation.seq = undefined;

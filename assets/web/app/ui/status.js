@@ -19,11 +19,7 @@ export function statusLine({ status: { server } }) {
 /** @param {Chat} chat */
 function trouble({ status: { server, problem } }) {
   const cluster = server?.cluster;
-  if (!cluster)
-    return (
-      problem?.text ??
-      (navigator.onLine ? "No server answers. Trying all of them." : "This device is offline.")
-    );
+  if (!cluster) return problem?.text ?? "No server answers. Trying all of them.";
   if (hasMajority(cluster) && !hasLeader(cluster)) return "The servers are electing a leader.";
   return `No majority (${cluster.live} of ${cluster.voters} servers up). You can read and search.`;
 }

@@ -201,7 +201,7 @@ export class TimelineView {
     const { isLoaded, hasOlder, hasNewer, problem } = this.#timeline;
     const waiting =
       problem || (chat.status.server ? "Loading…" : "Messages appear as soon as a server answers.");
-    const isCut = (conversation.room?.visibleFrom ?? 0n) > 1n || this.#timeline.from > 1n;
+    const isCut = conversation.firstSeq > 1n;
     const beginning = isCut
       ? "Earlier messages are from before you joined, or were removed."
       : `This is the beginning of ${conversation.isRoom ? "" : "your conversation with "}${conversation.title}.`;

@@ -28,7 +28,7 @@ pub struct Page(BTreeMap<String, PageFile>);
 pub struct PageFile {
     content_type: &'static str,
     content: Bytes,
-    /// Its path changes with its content.
+    /// A module or a style, whose path changes with its content.
     is_immutable: bool,
     compressed: OnceLock<Option<Bytes>>,
 }
@@ -62,15 +62,21 @@ impl Page {
         if ![Method::GET, Method::HEAD].contains(request.method()) {
             return refusal(StatusCode::METHOD_NOT_ALLOWED, "Only GET and HEAD are allowed.");
         }
-        let sockets = if has_tls { "wss:" } else { "wss: ws:" };
-        let caching = if file.is_immutable { "max-age=31536000, immutable" } else { "no-cache" };
         let response = hyper::Response::builder()
             .header(CONTENT_TYPE, file.content_type)
-            .header(CONTENT_SECURITY_POLICY, format!("{POLICY}; connect-src 'self' {sockets}"))
-            .header(CACHE_CONTROL, caching)
             .header(VARY, ACCEPT_ENCODING)
-            .header(X_CONTENT_TYPE_OPTIONS, "nosniff")
-            .header(REFERRER_POLICY, "no-referrer");
+            .header(X_CONTENT_TYPE_OPTIONS, "nosniff");
+        // The policy of the document covers its modules and styles. Repeated for each of them, it
+        // would be a fifth of the page's size.
+        let response = if file.is_immutable {
+            response.header(CACHE_CONTROL, "max-age=31536000, immutable")
+        } else {
+            let sockets = if has_tls { "wss:" } else { "wss: ws:" };
+            response
+                .header(CACHE_CONTROL, "no-cache")
+                .header(CONTENT_SECURITY_POLICY, format!("{POLICY}; connect-src 'self' {sockets}"))
+                .header(REFERRER_POLICY, "no-referrer")
+        };
         let encodings = request.headers().get(ACCEPT_ENCODING).and_then(|all| all.to_str().ok());
         let takes_gzip = encodings.is_some_and(|all| all.split(',').any(|it| it.trim() == "gzip"));
         let response = match takes_gzip.then(|| file.compressed()).flatten() {

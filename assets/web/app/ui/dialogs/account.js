@@ -104,7 +104,6 @@ export function showAccount(chat) {
     name: "away",
     value: person?.away,
     autocomplete: "off",
-    placeholder: "Empty while you are here",
   });
   const save = async () => {
     await chat.setAttribute({ fullName: fullName.value.trim() });
@@ -122,7 +121,7 @@ export function showAccount(chat) {
     form(
       () => dialog.attempt(save),
       field("Full name", fullName),
-      field("Away, because", away),
+      field("Away message", away),
       submit("Save"),
     ),
     h("h3", {}, "Devices"),

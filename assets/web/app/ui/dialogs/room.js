@@ -100,7 +100,7 @@ export function showRoom(chat, conversation, navigation) {
   const dialog = openDialog(title, [
     form(() => dialog.attempt(setTopic), field("Topic", topic), submit("Set topic")),
     field("Notify me of", level),
-    form(() => dialog.attempt(invite), field("Invite somebody by name", guest), submit("Invite")),
+    form(() => dialog.attempt(invite), field("Invite by name", guest), submit("Invite")),
     heading,
     list,
     button("Leave this room", () => dialog.attempt(leave)),

@@ -10,6 +10,7 @@ import { resultItem } from "./results.js";
 
 /** @import { Run } from "../../generated.js" */
 /** @import { Chat } from "../../model/chat.js" */
+/** @import { Conversation } from "../../model/conversation.js" */
 /** @import { Navigation } from "../navigation.js" */
 
 const MOST = 100;
@@ -58,6 +59,8 @@ export function showSearch(chat, navigation) {
     'Narrow it down with "exact words", from:bob, in:#ops, after:2h or before:2026-12-24.',
   );
   const list = h("ul", { class: "results" });
+  /** @type {Map<HTMLElement, {conversation: Conversation, key: string}>} */
+  const shown = new Map();
   let searches = 0;
 
   /** @param {Run} run @param {string[]} words */
@@ -70,12 +73,14 @@ export function showSearch(chat, navigation) {
         dialog.close();
         navigation.open(conversation.key, message.seq);
       };
-      list.append(resultItem(model, conversation, message, open, aroundMatch(message.text, words)));
+      const item = resultItem(model, conversation, message, open, aroundMatch(message.text, words));
+      shown.set(list.appendChild(item), { conversation, key: message.key });
     }
   };
   const run = async () => {
     const own = ++searches;
     const search = { ...parseSearch(input.value, Date.now()), limit: MOST };
+    shown.clear();
     fill(list);
     fill(summary, "Searching…");
     try {
@@ -96,4 +101,10 @@ export function showSearch(chat, navigation) {
     [form(() => dialog.attempt(run), input, submit("Search")), summary, list],
     "tall",
   );
+  dialog.follow(() => {
+    for (const [item, { conversation, key }] of shown) {
+      if (chat.model?.deleted.has(key) || chat.model?.find(conversation.key) !== conversation)
+        item.remove();
+    }
+  });
 }

@@ -1,0 +1,199 @@
+// A real browser, and the page as its user sees it.
+
+import assert from "node:assert/strict";
+import fs from "node:fs";
+import path from "node:path";
+import { after } from "node:test";
+import puppeteer from "puppeteer-core";
+import { passwordOf } from "./cluster.js";
+import { DEADLINE_MS, becomes } from "./wait.js";
+
+export const IS_FIREFOX = process.env.RUSTCHAT_TEST_BROWSER === "firefox";
+/** The options of a test that needs Chromium's own protocol. */
+export const ONLY_CHROMIUM = { skip: IS_FIREFOX && "needs Chromium's debugging protocol" };
+export const DESKTOP = { width: 1440, height: 900 };
+export const PHONE = { width: 360, height: 740, hasTouch: !IS_FIREFOX, isMobile: !IS_FIREFOX };
+
+function executable() {
+  const names = IS_FIREFOX
+    ? ["firefox", "firefox-esr"]
+    : ["chromium", "chromium-browser", "google-chrome"];
+  const paths = process.env.PATH.split(":").flatMap((dir) =>
+    names.map((name) => path.join(dir, name)),
+  );
+  return paths.find((file) => fs.existsSync(file)) ?? assert.fail(`${names[0]} is not in PATH`);
+}
+
+export function launch({ args = [], ...options } = {}) {
+  const sandbox = process.getuid() === 0 ? ["--no-sandbox"] : [];
+  const quiet = [
+    "--disable-gpu",
+    "--disable-quic",
+    "--disable-component-update",
+    "--no-proxy-server",
+  ];
+  const mouse = "--blink-settings=primaryHoverType=2,primaryPointerType=4";
+  const own = IS_FIREFOX
+    ? { browser: "firefox" }
+    : { args: [...sandbox, ...quiet, mouse, ...args], pipe: true };
+  return puppeteer.launch({
+    executablePath: executable(),
+    defaultViewport: DESKTOP,
+    timeout: 2 * DEADLINE_MS,
+    ...own,
+    ...options,
+  });
+}
+
+let shared;
+after(async () => (await shared)?.close());
+
+/** Storage of its own, as on another machine. */
+export async function profile(t, options) {
+  const context = await (await (shared ??= launch())).createBrowserContext(options);
+  t.after(async () => {
+    for (const page of t.passed ? [] : await context.pages()) {
+      const shown = await page.evaluate(() => document.body.innerText.slice(-600)).catch(String);
+      t.diagnostic(`${page.url()} shows: ${shown.replace(/\s+/g, " ")}`);
+    }
+    await context.close();
+  });
+  return context;
+}
+
+export class Tab {
+  /** Uncaught errors, which fail the test. */
+  errors = [];
+
+  static async open(t, context, url, { viewport, before } = {}) {
+    const tab = new Tab();
+    tab.page = await context.newPage();
+    tab.context = context;
+    tab.page.setDefaultTimeout(DEADLINE_MS);
+    tab.page.on("pageerror", (error) => {
+      tab.errors.push(error);
+      t.diagnostic(`uncaught in the page: ${error.stack}`);
+    });
+    t.after(() => assert.deepEqual(tab.errors, []));
+    if (viewport) await tab.page.setViewport(viewport);
+    await before?.(tab.page);
+    await tab.page.goto(url);
+    return tab;
+  }
+
+  /** A new user in a new profile, with #ops open and all servers known. */
+  static async join(t, cluster, name, options = {}) {
+    const tab = await Tab.open(
+      t,
+      options.context ?? (await profile(t)),
+      options.url ?? cluster.url(1),
+      options,
+    );
+    await tab.press("switch");
+    await becomes(() => tab.text("h1"), "Create your account");
+    await tab.logIn(name);
+    if (options.viewport === PHONE) await tab.press("#ops");
+    await tab.page.waitForSelector(".message");
+    await becomes(
+      async () =>
+        ((await tab.call("client/storage.js", "load", "urls"))?.length ?? 1) >= cluster.ids.length,
+      true,
+    );
+    return tab;
+  }
+
+  async logIn(name, password = passwordOf(name)) {
+    await this.fill("username", name);
+    await this.fill("password", password);
+    await this.page.keyboard.press("Enter");
+  }
+
+  /** Calls a function that one of the page's modules exports. */
+  call(module, name, ...values) {
+    const run = async (module, name, values) => {
+      const base = document.querySelector("script[type=module]").src;
+      return (await import(new URL(module, base)))[name](...values);
+    };
+    return this.page.evaluate(run, module, name, values);
+  }
+
+  /** Clicks the control with this name; in the topmost dialog, if one is open. */
+  async press(name, within = "") {
+    const scope = within || ((await this.page.$("dialog[open]")) ? "dialog:last-of-type" : "");
+    await this.page.locator(`${scope} [name="${name}"]`).setWaitForStableBoundingBox(false).click();
+  }
+
+  async fill(name, text) {
+    const input = await this.page.waitForSelector(`:is(input, textarea)[name="${name}"]`, {
+      visible: true,
+    });
+    await input.evaluate((element) => (element.focus(), element.select()));
+    await this.insert(text);
+  }
+
+  insert(text) {
+    return this.page.evaluate((text) => document.execCommand("insertText", false, text), text);
+  }
+
+  async keys(...names) {
+    for (const name of names) {
+      const [key, ...held] = name.split("-").reverse();
+      for (const one of held) await this.page.keyboard.down(one);
+      await this.page.keyboard.press(key);
+      for (const one of held) await this.page.keyboard.up(one);
+    }
+  }
+
+  /** Types each text and Enter without waiting, then waits until the input is empty. */
+  async say(...texts) {
+    await this.page.waitForSelector("textarea", { visible: true });
+    await this.page.focus("textarea");
+    for (const text of texts) {
+      await this.insert(text);
+      await this.keys(this.page.viewport().hasTouch ? "Control-Enter" : "Enter");
+    }
+    await becomes(() => this.input(), "");
+  }
+
+  /** Opens a room or person by the keyboard. */
+  async goTo(name) {
+    await this.keys("Control-k");
+    await this.fill("find", name);
+    await becomes(() => this.text("[aria-selected=true] .name"), name.replace("#", ""));
+    await this.keys("Enter");
+    await becomes(() => this.text("main h1"), new RegExp(`^${name}`));
+  }
+
+  /** Selects the last message with this text, and presses a key on it. */
+  async act(text, key) {
+    const row = await this.page.waitForFunction(
+      (text) =>
+        [...document.querySelectorAll(".message")].findLast((row) =>
+          row.querySelector(".text")?.textContent.includes(text),
+        ),
+      {},
+      text,
+    );
+    await row.focus();
+    await this.keys(key);
+  }
+
+  input = () => this.page.$eval("textarea", (input) => input.value);
+  texts = (selector) => this.page.$$eval(selector, (all) => all.map((one) => one.textContent));
+  text = async (selector) => (await this.texts(selector)).join("\n");
+  messages = () => this.texts(".message .text");
+  count = (selector) => this.page.$$eval(selector, (all) => all.length);
+
+  /** The node ID of its server; undefined while it has none. */
+  async server() {
+    return Number(/Server (\d+)/.exec(await this.text(".account small"))?.[1]) || undefined;
+  }
+
+  /** Waits until the browser has a copy of the page. */
+  async installed() {
+    await becomes(
+      () => this.page.evaluate(() => navigator.serviceWorker.controller?.state),
+      "activated",
+    );
+  }
+}

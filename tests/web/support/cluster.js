@@ -1,0 +1,171 @@
+// Real servers on loopback addresses of their own, and users of the terminal client.
+
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { randomInt } from "node:crypto";
+import { once } from "node:events";
+import fs from "node:fs";
+import os from "node:os";
+import path from "node:path";
+import { text } from "node:stream/consumers";
+import { eventually } from "./wait.js";
+
+const PROGRAM = path.resolve(process.env.RUSTCHAT);
+const CLIENT_PORT = 7101;
+export const WEB_PORT = 8080;
+/** The first format with pins, the directory and files. */
+const FORMAT = 6;
+
+export const passwordOf = (name) => `the password of ${name}`;
+
+export class Cluster {
+  dir = fs.mkdtempSync(path.join(os.tmpdir(), "rustchat-web-"));
+  #subnet = `127.${randomInt(200, 255)}.${randomInt(256)}`;
+  #processes = new Map();
+  #inherited = Object.entries(process.env).filter(([name]) => !name.startsWith("RUSTCHAT"));
+  #environment = {
+    ...Object.fromEntries(this.#inherited),
+    HOME: this.dir,
+    XDG_STATE_HOME: this.dir,
+    XDG_CONFIG_HOME: this.dir,
+    RUSTCHAT_CONFIG: "/dev/null",
+    RUSTCHAT_NODES: path.join(this.dir, "nodes.conf"),
+  };
+
+  /** Starts no server. Everything ends with the test. */
+  constructor(t, { size = 3, name = "west" } = {}) {
+    this.ids = Array.from({ length: size }, (_, index) => index + 1);
+    const node = (id) =>
+      `[[node]]\nid = ${id}\nhost = "${this.host(id)}"\nclient = ${CLIENT_PORT}\npeer = 7201\nadmin = 7301\n`;
+    fs.writeFileSync(
+      this.file("nodes.conf"),
+      `cluster = "${name}"\ndiscovery = 0\n${this.ids.map(node).join("")}`,
+    );
+    t.after(async () => {
+      await Promise.all(this.ids.map((id) => this.kill(id)));
+      fs.rmSync(this.dir, { recursive: true, force: true });
+    });
+  }
+
+  /** A running cluster with the room #ops, which its owner bob has made a default one. */
+  static async start(t, options = {}) {
+    const cluster = new Cluster(t, options);
+    await cluster.run(["keys", "init"]);
+    await options.prepare?.(cluster);
+    for (const id of cluster.ids) cluster.up(id);
+    await cluster.ready();
+    await cluster.send("bob", "bob", []);
+    await cluster.run(["rooms", "add", "ops", "--owner", "bob"]);
+    await cluster.run(["rooms", "set", "ops", "--default", "on", "--shared-history", "on"]);
+    return cluster;
+  }
+
+  host = (id) => `${this.#subnet}.${id}`;
+  address = (id) => `${this.host(id)}:${CLIENT_PORT}`;
+  url = (id) => `http://${this.host(id)}:${WEB_PORT}`;
+  file = (name) => path.join(this.dir, name);
+
+  /** The server ends when its standard input closes, so it never outlives the test. */
+  up(id, ...options) {
+    const own = [
+      "--node",
+      id,
+      "--data",
+      this.file(`data-${id}`),
+      "--web",
+      `${this.host(id)}:${WEB_PORT}`,
+    ];
+    const log = fs.openSync(this.file(`log-${id}`), "a");
+    const stdio = ["pipe", "ignore", log];
+    const words = ["serve", "--until-stdin-closes", ...own, ...options];
+    this.#processes.set(id, spawn(PROGRAM, words, { env: this.#environment, stdio }));
+    fs.closeSync(log);
+  }
+
+  async kill(id, signal = "SIGKILL") {
+    const server = this.#processes.get(id);
+    this.#processes.delete(id);
+    if (server?.kill(signal)) await once(server, "exit");
+  }
+
+  signal(id, name) {
+    this.#processes.get(id).kill(name);
+  }
+
+  /** Waits until all running servers follow one leader in the newest format. Returns its ID. */
+  ready() {
+    return eventually(async () => {
+      const { nodes } = JSON.parse(await this.run(["status", "--json"], { mayFail: true }));
+      const running = nodes.filter(({ id }) => this.#processes.has(Number(id)));
+      assert.equal(running.length, this.#processes.size);
+      for (const node of running)
+        assert(node.ready && node.format.current >= FORMAT, JSON.stringify(node));
+      return Number(running.find(({ role }) => role === "leader").id);
+    });
+  }
+
+  /** Runs the program, and returns its standard output. */
+  async run(words, { input = "", mayFail = false } = {}) {
+    const child = spawn(PROGRAM, words, { env: this.#environment, cwd: this.dir });
+    child.stdin.on("error", () => {}).end(input);
+    const [out, errors, [code]] = await Promise.all([
+      text(child.stdout),
+      text(child.stderr),
+      once(child, "exit"),
+    ]);
+    assert(code === 0 || mayFail, `rustchat ${words.join(" ")}: exit ${code}: ${out}${errors}`);
+    this.lastErrors = errors;
+    return out;
+  }
+
+  async fingerprint() {
+    return (this.key ??= JSON.parse(await this.run(["keys", "show", "--json"])).key);
+  }
+
+  /** Runs a user's command in the terminal client. */
+  async as(name, words, options) {
+    const password = this.file(`${name}.password`);
+    fs.writeFileSync(password, passwordOf(name));
+    const servers = [...this.#processes.keys()].flatMap((id) => ["--server", this.address(id)]);
+    const login = [
+      "--user",
+      name,
+      "--password-file",
+      password,
+      "--state",
+      this.file(`state-${name}`),
+    ];
+    return this.run(
+      [...words, ...login, ...servers, "--discovery", 0, "--fingerprint", await this.fingerprint()],
+      options,
+    );
+  }
+
+  /** Sends each text as a message, and returns them as JSON. Registers the user if needed. */
+  async send(name, to, texts, ...options) {
+    const input = texts.map((line) => `${line}\n`).join("");
+    return jsonLines(
+      await this.as(name, ["chat", "--register", "--send", to, "--json", ...options], { input }),
+    );
+  }
+
+  /** The texts of a user's messages, as the servers have them, in order. */
+  async stored(author, reader = "bob") {
+    const found = jsonLines(
+      await this.as(reader, ["search", `from:${author}`, "--limit", 1000, "--json"], {
+        mayFail: true,
+      }),
+    );
+    return found.sort((a, b) => a.seq - b.seq);
+  }
+
+  async storedTexts(author, reader) {
+    return (await this.stored(author, reader)).map(({ text }) => text);
+  }
+}
+
+const jsonLines = (out) =>
+  out
+    .split("\n")
+    .filter(Boolean)
+    .map((line) => JSON.parse(line));
