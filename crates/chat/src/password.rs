@@ -45,24 +45,6 @@ mod tests {
     use super::*;
 
     #[test]
-    fn passwords_are_normalized() {
-        let composed = "caf\u{e9} 🔑 pass wort";
-        let others = [
-            "cafe\u{301} 🔑 pass wort",
-            "\u{feff}caf\u{e9} 🔑 pass wort",
-            "caf\u{e9}\u{a0}🔑\u{3000}pass wort",
-            "caf\u{e9} 🔑 pass wort\r",
-        ];
-        assert_eq!(prepared(composed), composed);
-        for other in others {
-            assert_eq!(prepared(other), composed, "{other:?}");
-        }
-        for different in ["cafe 🔑 pass wort", "Café 🔑 pass wort", " café 🔑 pass wort"] {
-            assert_ne!(prepared(different), composed);
-        }
-    }
-
-    #[test]
     fn a_password_as_it_was_given_is_among_its_forms() {
         assert_eq!(forms("secret"), ["secret"]);
         let decomposed = "cafe\u{301}";

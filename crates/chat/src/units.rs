@@ -136,9 +136,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn sizes_are_rounded_to_a_tenth_of_their_unit() {
-        let sizes = [1023, 1024, 1_258_291, (25 << 20) - 1, u64::MAX].map(size_in_words);
-        assert_eq!(sizes, ["1023 B", "1 KiB", "1.2 MiB", "25 MiB", "16777216 TiB"]);
+    fn the_largest_size_does_not_overflow() {
+        assert_eq!(size_in_words(u64::MAX), "16777216 TiB");
     }
 
     #[test]

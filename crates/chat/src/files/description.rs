@@ -132,23 +132,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn hostile_names_become_harmless() {
-        let long = format!("{}.png", "ä".repeat(150));
-        for (name, safe) in [
-            ("../x", "x"),
-            ("/x", "x"),
-            ("..\\..\\x.txt", "x.txt"),
-            ("..", "file"),
-            ("", "file"),
-            ("dir/", "dir"),
-            (".bashrc", "bashrc"),
-            ("-rf", "rf"),
-            ("a\u{1b}[2Jb\n", "a_[2Jb_"),
-            ("a\u{202e}gnp.exe", "a_gnp.exe"),
-            ("größe 1, 2.txt", "größe 1, 2.txt"),
-            (&long, &format!("{}.png", "ä".repeat(125))),
-        ] {
-            assert_eq!(safe_name(name), safe);
+    fn servers_accept_a_name_that_was_made_safe() {
+        for name in ["", "..\\a/b", "a\u{1b}[2Jb\n", &"ä".repeat(150)] {
             assert!(FileInfo::new(name, 1, [0; 32]).is_valid(), "{name:?}");
         }
     }
@@ -162,9 +147,6 @@ mod tests {
             assert_eq!(info.text_with(&text), text);
             let expected = FileLine { caption, line, name: &info.name, size: "1.2 MiB" };
             assert_eq!(FileLine::of(&text), Some(expected));
-        }
-        for text in ["", "]", "[file: a]", "[file: a, b]", "x [file: a, 1 B]", "[file: a, 1 B]\n"] {
-            assert_eq!(FileLine::of(text), None, "{text}");
         }
     }
 }

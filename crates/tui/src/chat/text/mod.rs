@@ -8,5 +8,7 @@ pub(super) mod long;
 pub(super) mod markdown;
 pub(super) mod notes;
 pub(super) mod paths;
+#[cfg(test)]
+mod shared_cases;
 
 pub(super) use rustchat_chat::text::links;
