@@ -25,11 +25,7 @@ pub(super) async fn serve(
     peer: SocketAddr,
     permits: Permits,
 ) -> Result<(), ConnError> {
-    let config = WebSocketConfig::default()
-        .read_buffer_size(BUFFER_BYTES)
-        .max_frame_size(Some(limits::WEB_MESSAGE))
-        .max_message_size(Some(limits::WEB_MESSAGE));
-    let socket = WebSocketStream::from_raw_socket(connection, Role::Server, Some(config)).await;
+    let socket = accept(connection).await;
     let (near, far) = tokio::io::duplex(limits::WEB_MESSAGE);
     let (read, write) = tokio::io::split(near);
     let reader = FrameReader::new(read, limits::FRAME_BEFORE_LOGIN);
@@ -47,6 +43,17 @@ pub(super) async fn serve(
             session.await
         }
     }
+}
+
+async fn accept<S: AsyncRead + AsyncWrite + Unpin>(connection: S) -> WebSocketStream<S> {
+    let config = WebSocketConfig::default()
+        .read_buffer_size(BUFFER_BYTES)
+        .write_buffer_size(0)
+        // Else the answers to pings pile up while the client does not read.
+        .max_write_buffer_size(4 * BUFFER_BYTES)
+        .max_frame_size(Some(limits::WEB_MESSAGE))
+        .max_message_size(Some(limits::WEB_MESSAGE));
+    WebSocketStream::from_raw_socket(connection, Role::Server, Some(config)).await
 }
 
 /// Copies in both directions until both have ended, or one has failed.
@@ -79,4 +86,22 @@ async fn relay(
         }
     };
     tokio::try_join!(inward, outward).map(drop)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn pongs_for_a_client_that_does_not_read_are_dropped() {
+        let (mut browser, connection) = tokio::io::duplex(BUFFER_BYTES);
+        let (_session, far) = tokio::io::duplex(1);
+        tokio::spawn(relay(accept(connection).await, far));
+        // A masked ping of 125 bytes.
+        let ping = [&[0x89, 0xfd][..], &[0; 4 + 125]].concat();
+        browser.write_all(&ping.repeat(2000)).await.unwrap();
+        let mut pongs = Vec::new();
+        drop(timeout(limits::WEB_NUDGE * 2, browser.read_to_end(&mut pongs)).await);
+        assert!((1..8 * BUFFER_BYTES).contains(&pongs.len()), "{} bytes", pongs.len());
+    }
 }
