@@ -91,6 +91,7 @@ pub(super) async fn run(args: &ServeArgs) -> Outcome {
     {
         tracing::warn!("{warning}");
     }
+    let web = running.web(args.page_release.unwrap_or_else(page::release))?.map(Arc::new);
     open_files();
     let is_added =
         !args.new && setup::is_added_later(&running.keys.value) && !data::has_record(&running);
@@ -110,7 +111,6 @@ pub(super) async fn run(args: &ServeArgs) -> Outcome {
     let reload_failed = watch::Sender::new(false);
     let config =
         server_config(args, &running, &data, shards.subscribe(), reload_failed.subscribe());
-    let web = running.web(args.page_release.unwrap_or_else(page::release))?.map(Arc::new);
     let config = ServerConfig { keys, first_commands, web, ..config };
     let (ready, listening) = oneshot::channel();
     let (pulse, pulses) = watch::channel(Liveness::default());

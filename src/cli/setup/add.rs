@@ -24,7 +24,7 @@ pub(super) fn run(args: &AddArgs) -> Outcome {
     server::check_data(&args.data)?;
     let dir = directory(args.dir.as_deref())?;
     let file = dir.join(NODES);
-    let nodes = config::read(&file)?;
+    let mut nodes = config::read(&file)?;
     let web = WebPlan::read(&dir)?;
     let node_id = node_id(args, &nodes, &dir)?;
     let archive = dir.join(server::archive_name(&nodes.cluster, node_id));
@@ -32,16 +32,17 @@ pub(super) fn run(args: &AddArgs) -> Outcome {
         return Err(failed(&archive, &std::io::ErrorKind::AlreadyExists.into()));
     }
     let (text, node) = with_server(&file, &nodes, node_id, &args.host)?;
+    nodes.nodes.push(node.clone());
+    // This may fail for want of a key, and must then leave the list of servers as it was.
+    if let Some(warning) = web.issue(&dir, &nodes)?.as_ref().and_then(web_keys::left_out) {
+        warn(&warning);
+    }
     match tls::make_node(&dir.join("keys"), node_id, false, SystemTime::now()) {
         Ok(_) | Err(KeysError::Exists(_)) => {}
         Err(why) => return Err(why.into()),
     }
     rustchat_os::files::replace(&file, text.as_bytes(), PUBLIC)
         .map_err(|why| failed(&file, &why))?;
-    let nodes = config::read(&file)?;
-    if let Some(warning) = web.issue(&dir, &nodes)?.as_ref().and_then(web_keys::left_out) {
-        warn(&warning);
-    }
     let mut files = server::files(&dir, &nodes, node_id, &args.data, &web)?;
     let note =
         "This server joins its cluster at its first start, as with `rustchat serve --rejoin`.\n";
