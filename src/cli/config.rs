@@ -6,10 +6,13 @@ use super::outcome::{End, Failure, Outcome};
 use super::output::output;
 use super::setting_args::{AFTER_HELP, SettingArgs};
 use super::{service, start};
+use crate::page;
 use clap::{Args, Subcommand};
 use rustchat_chat::text::{printable, printable_json};
 use serde_json::{Map, Value, json};
 use std::io::{IsTerminal, Write};
+use std::sync::Arc;
+use std::time::SystemTime;
 
 #[derive(Clone, Debug, Args)]
 pub struct ConfigArgs {
@@ -71,10 +74,10 @@ fn check(effective: &Effective) -> Result<Vec<String>, Failure> {
     warnings.extend(effective.compare_store()?);
     warnings.extend(start::keys::check(effective)?);
     warnings.extend(start::data::check(effective)?);
-    let web = effective.web(crate::page::release())?;
-    let public = effective.public_certificate().map(std::sync::Arc::new);
+    let web = effective.web(page::release())?;
+    let public = effective.public_certificate().map(Arc::new);
     for certificate in public.into_iter().chain(web.and_then(|web| web.certificate)) {
-        let unusable = certificate.load(std::time::SystemTime::now()).err();
+        let unusable = certificate.load(SystemTime::now()).err();
         warnings.extend(unusable.map(|why| why.to_string()));
     }
     service::check(effective)?;

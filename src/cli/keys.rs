@@ -15,7 +15,8 @@ use rustchat_chat::text::printable;
 use rustchat_client::security::Pins;
 use rustchat_net::tls::{self, Identity, KeysError, NodeKeys, Validity};
 use serde_json::json;
-use std::io::{ErrorKind, Write};
+use std::fs::Metadata;
+use std::io::{self, ErrorKind, Write};
 use std::os::unix::fs::{MetadataExt, lchown};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -213,7 +214,7 @@ fn node(node_id: NodeId, renew: bool, key_dir: &KeyDirArgs) -> Outcome {
         return Err(Failure::usage(text));
     }
     let dir = key_dir.dir()?;
-    let owner = std::fs::metadata(tls::node_file(&dir, node_id)).map(|old| (old.uid(), old.gid()));
+    let old = tls::node_file(&dir, node_id).metadata();
     let created =
         tls::make_node(&dir, node_id, renew, SystemTime::now()).map_err(|why| match why {
             KeysError::Exists(file) => Failure::usage(format!(
@@ -227,13 +228,18 @@ fn node(node_id: NodeId, renew: bool, key_dir: &KeyDirArgs) -> Outcome {
             )),
             why => why.into(),
         })?;
-    // The server must be able to read a key that root has renewed.
-    if let Ok((uid, gid)) = owner
-        && rustix::process::geteuid().is_root()
-    {
-        lchown(&created, Some(uid), Some(gid))?;
+    if let Ok(old) = old {
+        give_to_owner_of(&old, &created)?;
     }
     print(&[format!("{}: for server {node_id}", created.display())])
+}
+
+/// The server must be able to read a key that root has made.
+pub(super) fn give_to_owner_of(model: &Metadata, key: &Path) -> io::Result<()> {
+    if rustix::process::geteuid().is_root() {
+        lchown(key, Some(model.uid()), Some(model.gid()))?;
+    }
+    Ok(())
 }
 
 fn show(key_dir: &KeyDirArgs, state: Option<&Path>, as_json: bool) -> Outcome {

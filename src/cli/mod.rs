@@ -5,9 +5,7 @@ pub mod args;
 pub mod help;
 pub mod outcome;
 pub(crate) mod proto;
-mod qr_code;
 pub mod usage;
-mod web_keys;
 
 mod account;
 mod archive;
@@ -38,6 +36,7 @@ mod manual;
 mod operate;
 mod output;
 mod pipe;
+mod qr_code;
 mod recover;
 mod reload;
 mod runtime;
@@ -60,6 +59,7 @@ mod systemd;
 mod tail;
 mod targets;
 mod unit;
+mod web_keys;
 
 use args::Command;
 use outcome::Outcome;

@@ -1,7 +1,7 @@
 //! `rustchat keys web`: the certificate for browsers, for clusters without a public one.
 
 use super::installed::Machine;
-use super::keys::KeyDirArgs;
+use super::keys::{KeyDirArgs, give_to_owner_of};
 use super::operate::print::print;
 use super::outcome::{Failure, Outcome};
 use super::shell;
@@ -11,7 +11,6 @@ use rustchat_net::tls::KeysError;
 use rustchat_net::tls::web_authority::{self, AUTHORITY_FILE, Host, Issued, KEY_FILE, SERVER_FILE};
 use serde_json::json;
 use std::collections::BTreeSet;
-use std::os::unix::fs::{MetadataExt, lchown};
 use std::path::Path;
 use std::time::SystemTime;
 
@@ -41,11 +40,8 @@ pub(super) fn run(args: &WebKeysArgs) -> Outcome {
     };
     let dir = args.key_dir.dir()?;
     let issued = issue(&dir, &nodes, &args.hosts, args.replace)?;
-    // An installed server owns its directory of keys, and must be able to read what root has made.
-    if rustix::process::geteuid().is_root() {
-        let owner = dir.metadata()?;
-        lchown(dir.join(SERVER_FILE), Some(owner.uid()), Some(owner.gid()))?;
-    }
+    // An installed server owns its directory of keys.
+    give_to_owner_of(&dir.metadata()?, &dir.join(SERVER_FILE))?;
     let file = |name| shell::path(&dir.join(name));
     let mut lines = vec![format!(
         "{}: for {}, valid until {}.\nCopy it to each server's keys, and set web = \

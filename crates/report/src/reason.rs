@@ -61,7 +61,7 @@ pub enum Reason {
     Flapping,
     /// The node's certificate expires soon, or has expired.
     CertExpiring,
-    /// The same for its certificate for IRC and webhooks.
+    /// The same for a certificate of its gateways.
     TlsCertExpiring,
     /// The node's clock differs from those of the others.
     ClockSkew,

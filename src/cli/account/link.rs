@@ -30,7 +30,8 @@ pub(super) async fn add(client: &Client, as_json: bool) -> Outcome {
     let link = format!("{url}/#device={code}");
     let valid = limits::DEVICE_LINK_TIME;
     let text = format!(
-        "{}\n{link}\nScan or open this within {}. It logs one browser in as you: show it to nobody.",
+        "{}\n{link}\nScan or open this within {}. It logs one browser in as you: show it to \
+         nobody.",
         qr_code(&link),
         in_words(valid)
     );

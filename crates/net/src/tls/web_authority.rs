@@ -1,5 +1,5 @@
-//! A second authority, for browsers, which accept no Ed25519. People import it, so it is constrained
-//! to the cluster's hosts: whoever steals its key cannot pose as any other site.
+//! A second authority, for browsers, which accept no Ed25519. People import it, so it is
+//! constrained to the cluster's hosts: whoever steals its key cannot pose as any other site.
 
 use super::authority::{AUTHORITY_DAYS, CERTIFICATE_TAG, KEY_TAG, failed, named};
 use super::{KeysError, date, file};
@@ -13,7 +13,7 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::path::Path;
 use std::time::SystemTime;
 use x509_parser::extensions::{GeneralName, ParsedExtension};
-use x509_parser::prelude::X509Certificate;
+use x509_parser::prelude::{FromDer, X509Certificate};
 
 /// The certificate and key that all servers share.
 pub const SERVER_FILE: &str = "web.pem";
@@ -188,7 +188,6 @@ fn new_key() -> Result<KeyPair, KeysError> {
 
 /// The hosts that a server's certificate is for, or to which an authority's is constrained.
 fn hosts_in(certificate: &[u8]) -> Vec<Host> {
-    use x509_parser::prelude::FromDer;
     let Ok((_, certificate)) = X509Certificate::from_der(certificate) else { return Vec::new() };
     let mut names = Vec::new();
     for extension in certificate.extensions() {

@@ -94,8 +94,8 @@ impl Protocol for WebGateway {
     }
 
     async fn reject(mut stream: Stream) -> Result<(), ConnError> {
-        let answer = "HTTP/1.1 503 Service Unavailable\r\nretry-after: 1\r\nconnection: close\r\n\r\n\
-                      The server is busy. Try again.\n";
+        let answer = "HTTP/1.1 503 Service Unavailable\r\nretry-after: 1\r\n\
+                      connection: close\r\n\r\nThe server is busy. Try again.\n";
         stream.write_all(answer.as_bytes()).await?;
         stream.shutdown().await?;
         tokio::io::copy(&mut stream, &mut tokio::io::sink()).await?;
