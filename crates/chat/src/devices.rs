@@ -134,7 +134,7 @@ impl State {
         row.revoked = false;
         row.key.clone_from(key);
         if self.meta.format >= SAFEGUARDS_FORMAT {
-            // A link is a token until it is used. A new password must revoke its device, too.
+            // A link is a token until it is used. Its device may then do all that others may.
             row.token = None;
         }
         self.insert_device(changes, row);

@@ -6,8 +6,8 @@ mod room_deletion;
 
 use super::{founded, loaded};
 use crate::command::{
-    AccountCommand, AddToken, Attach, ChangeRoom, ChangeUser, Command, HookPost, RemoveDevice,
-    Requester, RoomAction, RoomSetting, SessionRef, UserAction,
+    AccountCommand, AddDevice, AddToken, Attach, ChangeRoom, ChangeUser, Command, HookPost,
+    RemoveDevice, Requester, RoomAction, RoomSetting, SessionRef, UserAction,
 };
 use crate::event::Event;
 use crate::hook_posts::RECENT_POSTS;
@@ -15,7 +15,7 @@ use crate::ids::{ChangeId, ConversationId, LoginId};
 use crate::message::Body;
 use crate::refusal::Refusal;
 use crate::scripts::{self, device, seeds, user};
-use crate::state::{EDITS_FORMAT, FORMAT, State};
+use crate::state::{EDITS_FORMAT, FORMAT, SHARDS_FORMAT, State};
 use crate::write::RoomRole;
 use rand::Rng;
 use rand::seq::IndexedRandom;
@@ -154,6 +154,32 @@ fn tokens_are_suspended_while_their_user_is_disabled() {
     change(&mut state, 1, UserAction::Enable).unwrap();
     assert_eq!(log_in(&mut state, 11), Ok(()));
     assert_eq!(log_in(&mut state, 1), Err(Refusal::UnknownDevice), "it needs the password");
+}
+
+#[test]
+fn a_link_becomes_an_ordinary_device_but_not_in_earlier_formats() {
+    let reset = UserAction::ResetPassword { password_hash: "new".into(), keep_devices: false };
+    for (format, action, is_revoked) in [
+        (FORMAT, reset, true),
+        (FORMAT, UserAction::Disable, true),
+        (SHARDS_FORMAT, UserAction::Disable, false),
+    ] {
+        let mut state = team(format);
+        apply(&mut state, AccountCommand::AddToken(token(1, 11, None)));
+        let pair = AddDevice {
+            user: user(1),
+            device: device(11),
+            token_hash: [12; 32],
+            device_key: Default::default(),
+            session: LoginId([12; 16]),
+            after: 0,
+            passwords: 0,
+        };
+        state.apply(0, &[Command::AddDevice(pair)]);
+        assert_eq!(state.may_attach(device(11), &[12; 32]), Ok(()));
+        change(&mut state, 1, action).unwrap();
+        assert_eq!(state.device(device(11)).unwrap().row.revoked, is_revoked, "format {format}");
+    }
 }
 
 #[test]

@@ -4,7 +4,7 @@
 use super::fixture::Server;
 use super::login::{hello, server};
 use crate::placement::Destination;
-use crate::session::{Output, PeerKind, Query, QueryResult, Session};
+use crate::session::{Entrance, Output, PeerKind, Query, QueryResult, Session};
 use bytes::Bytes;
 use rustchat_chat::command::{AddDevice, Command};
 use rustchat_chat::ids::{ClusterId, DeviceId, LoginId, NodeId, UserId};

@@ -3,7 +3,9 @@
 use super::fixture::{Server, block_on};
 use crate::hub::{SessionEvent, SessionEvents};
 use crate::placement::Destination;
-use crate::session::{Failure, Output, PeerKind, Query, QueryResult, Session, Verified, queries};
+use crate::session::{
+    Entrance, Failure, Output, PeerKind, Query, QueryResult, Session, Verified, queries,
+};
 use bytes::Bytes;
 use rustchat_chat::command::{AddDevice, Advance, Attach, Command, Register, Send, Target};
 use rustchat_chat::event::Event;
@@ -91,11 +93,11 @@ fn credentials(name: &str) -> Credentials {
     Credentials { name, password, ..Credentials::default() }
 }
 
-fn shown(name: &str, token: Bytes) -> ClientMsg {
+pub(super) fn shown(name: &str, token: Bytes) -> ClientMsg {
     ClientMsg::Token { name: name.to_owned(), token, signature: Bytes::new() }
 }
 
-fn refusal(outputs: &[Output]) -> Option<(Refusal, bool)> {
+pub(super) fn refusal(outputs: &[Output]) -> Option<(Refusal, bool)> {
     outputs.iter().find_map(|output| match output {
         Output::Send(ServerMsg::Refused { refusal, .. }) => {
             Some((*refusal, outputs.contains(&Output::Close)))
@@ -118,6 +120,20 @@ fn a_hello_that_does_not_fit_is_refused() {
     }
     let early = outputs_after(&mut session(&server), ClientMsg::Login(credentials("alice")));
     assert_eq!(refusal(&early), Some((Refusal::Protocol, true)));
+}
+
+#[test]
+fn a_browser_may_only_chat() {
+    let server = server(Vec::new());
+    let greet = |purpose| {
+        let hello = ClientMsg::Hello(Hello { purpose, ..hello(1) });
+        outputs_after(&mut session(&server).through(Entrance::Web), hello)
+    };
+    for purpose in [Purpose::Where, Purpose::Status, Purpose::Link, Purpose::Visit, Purpose::Admin]
+    {
+        assert_eq!(refusal(&greet(purpose)), Some((Refusal::Protocol, true)), "{purpose:?}");
+    }
+    assert_eq!(greet(Purpose::Chat), [Output::Ask(Query::Destination { placed: true })]);
 }
 
 /// Another cluster gets a welcome and a challenge. The session ends there.

@@ -5,6 +5,7 @@ mod guests;
 mod hostile;
 mod irc;
 mod login;
+mod pairing;
 mod presence;
 mod read_only;
 mod reads;

@@ -4,7 +4,7 @@ use super::fixture::Server;
 use super::login::{hello, server};
 use super::reads::{Caller, session, talk};
 use crate::placement::Destination;
-use crate::session::{Output, Query, QueryResult, Session};
+use crate::session::{Entrance, Output, Query, QueryResult, Session};
 use bytes::Bytes;
 use rustchat_chat::command::{
     AccountCommand, AddDevice, ChangeUser, Command, Target, UserAction as Action,
