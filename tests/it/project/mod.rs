@@ -22,6 +22,9 @@ fn files(dir: &str, ending: &str) -> Vec<File> {
     let mut found = Vec::new();
     for entry in std::fs::read_dir(project().join(dir)).unwrap().map(Result::unwrap) {
         let name = format!("{dir}/{}", entry.file_name().display());
+        if entry.file_name() == "node_modules" {
+            continue;
+        }
         if entry.file_type().unwrap().is_dir() {
             found.extend(files(&name, ending));
         } else if name.ends_with(ending) {
