@@ -1,6 +1,8 @@
 //! The demo leaves nothing behind: no process, no directory.
 
-use crate::harness::{Terminal, program, signal, texts, wait_until};
+use crate::harness::{Guard, Terminal, program, signal, texts, wait_until};
+use crate::web::browser::get;
+use std::fs::File;
 use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdout, Command, Stdio};
@@ -90,6 +92,22 @@ fn its_commands_work_and_a_signal_removes_everything() {
 }
 
 #[test]
+fn it_serves_the_page_at_the_address_that_it_prints() {
+    let home = TempDir::with_prefix("rustchat-it-").unwrap();
+    let notes = home.path().join("notes");
+    let mut command = program(home.path());
+    command.arg("demo").env("TMPDIR", home.path()).stdin(Stdio::null()).stdout(Stdio::null());
+    let mut demo = Guard(command.stderr(File::create(&notes).unwrap()).spawn().unwrap());
+    let address = wait_until(START, "the demo prints the page's address", || {
+        let text = std::fs::read_to_string(&notes).unwrap();
+        text.split_once("open http://")?.1.split_once('\n')?.0.parse().ok()
+    });
+    assert_eq!(get(address, "/", "").status, 200);
+    signal(demo.0.id(), "INT");
+    wait_until(END, "the demo ends", || demo.0.try_wait().unwrap());
+}
+
+#[test]
 fn a_killed_server_comes_back_and_ends_with_the_demo() {
     let mut demo = Demo::start(&[]);
     let alice = demo.command();
@@ -158,6 +176,7 @@ fn in_a_terminal_it_opens_the_chat_and_cleans_up_on_every_way_out() {
         });
         terminal.keys("\t");
         terminal.wait_for(START, "Welcome, alice.");
+        terminal.wait_for(START, "http://127.0.0.1:");
         let dir = dirs(home.path()).pop().expect("a directory");
         // The welcome names the command for a second user, short enough to be copied.
         let second = format!("sh {}", dir.join("bob").display());

@@ -100,5 +100,6 @@ mod slow_disk;
 mod startup;
 mod trust;
 mod users;
+mod web;
 #[cfg(not(feature = "mongodb"))]
 mod without_mongodb;

@@ -11,6 +11,7 @@ mod states;
 mod stores;
 mod support_bundle;
 mod upkeep;
+mod web;
 
 use crate::harness::{PROGRAM, Person, ends, program, signal, texts, wait_until};
 use crate::support::subnet::Subnet;
@@ -33,6 +34,11 @@ struct Site {
 impl Site {
     /// Sets up and installs `n` servers, but starts none. Their data path contains a space.
     fn of(n: u32, invitations: &str) -> Self {
+        Self::with(n, &["--invitations", invitations])
+    }
+
+    /// The same with these options of `setup`.
+    fn with(n: u32, options: &[&str]) -> Self {
         let site = Self {
             servers: BTreeMap::new(),
             subnet: Subnet::take(),
@@ -41,12 +47,7 @@ impl Site {
         let hosts: Vec<_> = (1..=n).map(|node_id| site.subnet.host(node_id).to_string()).collect();
         let mut setup = program(site.home.path());
         setup.args(["setup", "--cluster", "west", "--hosts", &hosts.join(",")]);
-        setup.args([
-            "--invitations",
-            invitations,
-            "--discovery",
-            &site.subnet.discovery.to_string(),
-        ]);
+        setup.args(options).args(["--discovery", &site.subnet.discovery.to_string()]);
         ends(&setup.arg("--data").arg(site.path("the data")).output().unwrap(), 0);
         for id in 1..=n {
             site.run(

@@ -83,11 +83,15 @@ fn setup_asks_again_after_a_wrong_answer() {
         ("Addresses", "\r"),
         ("at least one server", "a.example b.example, c.example\r"),
         ("invitations", "3\r"),
+        ("Page for browsers", "yes\r"),
+        ("write off, own or public", "own\r"),
+        ("One host name", "chat.example\r"),
     ] {
         terminal.wait_for(SOON, shown);
         terminal.keys(typed);
     }
     assert_eq!(terminal.ended(SOON), 0);
+    assert!(fs::read_to_string(out.join("web.toml")).unwrap().contains("chat.example"));
     assert!(out.join("chat-3.tar.gz").is_file());
     assert_eq!(fs::read_to_string(out.join("invitations.txt")).unwrap().lines().count(), 3);
 }
