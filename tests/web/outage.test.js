@@ -196,7 +196,7 @@ test("text stays in the input if storage fails, and lost storage needs the passw
 test("after a restore, unsent messages wait for their user", async (t) => {
   const cluster = await Cluster.start(t, { size: 1 });
   const alice = await Tab.join(t, cluster, "alice");
-  await cluster.run(["backup", "create", "--output", "backup"]);
+  await cluster.run(["backup", "create", "--out", "backup"]);
   await cluster.run(["rooms", "add", "lost", "--owner", "alice", "--private"]);
   await alice.press("#lost");
   await alice.say("acknowledged");

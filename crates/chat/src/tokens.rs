@@ -4,7 +4,7 @@ use super::account::emit_change_result;
 use super::changes::Changes;
 use super::command::{AddToken, Requester};
 use super::refusal::Refusal;
-use super::state::State;
+use super::state::{SAFEGUARDS_FORMAT, State};
 use super::write::{self, Token};
 
 /// Maximum length of a token's label, which must fit into a table column.
@@ -15,6 +15,8 @@ pub const USER_TOKENS: usize = 256;
 /// Maximum number of tokens that a user can ever create, because rows of revoked ones stay in the
 /// state.
 const USER_TOKENS_EVER: usize = 4096;
+/// A user with this many devices creates no tokens, since a used link is not counted as one.
+pub(crate) const USER_DEVICES: usize = 2 * USER_TOKENS_EVER;
 
 impl State {
     /// The command's result, derived from the state; `None` while it can still be applied.
@@ -38,6 +40,10 @@ impl State {
                 return Err(Refusal::NotAllowed);
             }
             if owned.is_some_and(|owned| owned.tokens_ever >= USER_TOKENS_EVER) {
+                return Err(Refusal::TooManyTokens);
+            }
+            let has_links = self.meta.format >= SAFEGUARDS_FORMAT;
+            if has_links && owned.is_some_and(|owned| owned.all.len() >= USER_DEVICES) {
                 return Err(Refusal::TooManyTokens);
             }
         }

@@ -71,6 +71,8 @@ export class Tab {
     tab.context = context;
     tab.page.setDefaultTimeout(DEADLINE_MS);
     tab.page.on("pageerror", (error) => {
+      // Firefox also reports sockets that fail, or that the page closes while they open.
+      if (/ wss?:\/\//.test(error.message)) return;
       tab.errors.push(error);
       t.diagnostic(`uncaught in the page: ${error.stack}`);
     });
@@ -119,6 +121,8 @@ export class Tab {
 
   /** Clicks the control with this name; in the topmost dialog, if one is open. */
   async press(name, within = "") {
+    // Firefox does not draw a window that another one covers.
+    if (IS_FIREFOX) await this.page.bringToFront();
     const scope = within || ((await this.page.$("dialog[open]")) ? "dialog:last-of-type" : "");
     await this.page.locator(`${scope} [name="${name}"]`).setWaitForStableBoundingBox(false).click();
   }
@@ -178,11 +182,17 @@ export class Tab {
     await this.keys(key);
   }
 
-  input = () => this.page.$eval("textarea", (input) => input.value);
-  texts = (selector) => this.page.$$eval(selector, (all) => all.map((one) => one.textContent));
+  // Not by $$eval, which takes milliseconds for each element.
+  texts = (selector) =>
+    this.page.evaluate(
+      (selector) => Array.from(document.querySelectorAll(selector), (one) => one.textContent),
+      selector,
+    );
   text = async (selector) => (await this.texts(selector)).join("\n");
+  count = (selector) =>
+    this.page.evaluate((selector) => document.querySelectorAll(selector).length, selector);
   messages = () => this.texts(".message .text");
-  count = (selector) => this.page.$$eval(selector, (all) => all.length);
+  input = () => this.page.evaluate(() => document.querySelector("textarea").value);
 
   /** The node ID of its server; undefined while it has none. */
   async server() {

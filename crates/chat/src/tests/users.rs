@@ -11,11 +11,12 @@ use crate::command::{
 };
 use crate::event::Event;
 use crate::hook_posts::RECENT_POSTS;
-use crate::ids::{ChangeId, ConversationId, LoginId};
+use crate::ids::{ChangeId, ConversationId, DeviceId, LoginId};
 use crate::message::Body;
 use crate::refusal::Refusal;
 use crate::scripts::{self, device, seeds, user};
 use crate::state::{EDITS_FORMAT, FORMAT, SHARDS_FORMAT, State};
+use crate::tokens::USER_DEVICES;
 use crate::write::RoomRole;
 use rand::Rng;
 use rand::seq::IndexedRandom;
@@ -180,6 +181,33 @@ fn a_link_becomes_an_ordinary_device_but_not_in_earlier_formats() {
         change(&mut state, 1, action).unwrap();
         assert_eq!(state.device(device(11)).unwrap().row.revoked, is_revoked, "format {format}");
     }
+}
+
+#[test]
+fn links_add_only_a_bounded_number_of_devices() {
+    let mut state = team(FORMAT);
+    let epoch = state.device(device(1)).unwrap().row.epoch;
+    let by = Requester::User { user: user(1), by: SessionRef { device: device(1), epoch } };
+    for number in 1..=2 * USER_DEVICES as u128 {
+        let device = DeviceId((number << 8).to_be_bytes());
+        let link = AddToken { by, device, ..token(1, 11, None) };
+        let pair = AddDevice {
+            user: user(1),
+            device,
+            token_hash: [12; 32],
+            device_key: Default::default(),
+            session: LoginId([12; 16]),
+            after: 0,
+            passwords: 0,
+        };
+        if let Some(outcome) = state.token_outcome(&link) {
+            assert_eq!(outcome, Err(Refusal::TooManyTokens));
+            break;
+        }
+        let add = Command::Account(AccountCommand::AddToken(link));
+        state.apply(0, &[add, Command::AddDevice(pair)]);
+    }
+    assert_eq!(state.devices_of(user(1)).count(), USER_DEVICES);
 }
 
 #[test]
