@@ -1,4 +1,5 @@
-// Measures the page, on a quiet machine: RUSTCHAT=target/release/rustchat tests/web/run tests/web/figures.js
+// Measures the page. On a quiet machine:
+// RUSTCHAT=target/release/rustchat tests/web/run tests/web/figures.js
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

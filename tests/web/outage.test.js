@@ -78,12 +78,34 @@ test("the page leaves a frozen server, reads without a majority, and writes with
   await alice.say("discarded", "without any server");
   await alice.press("Discard", ".unsent:nth-last-of-type(2)");
   await becomes(() => alice.texts(".unsent .text"), ["without a majority", "without any server"]);
+  assert.equal(
+    await alice.text(".edge:first-child"),
+    "Messages appear as soon as a server answers.",
+  );
   cluster.up(2);
   cluster.up(3);
   const all = ["past the frozen one", "without a majority", "without any server"];
   await becomes(() => alice.messages(), all);
   await becomes(() => alice.text(".banner"), "");
   assert.deepEqual(await cluster.storedTexts("alice"), all);
+});
+
+test("history whose only holder is down appears when that is back", async (t) => {
+  const settings = (id) => ["--copies", 1, "--capacity", id === 3 ? 1 : 0];
+  const cluster = await Cluster.start(t, { settings });
+  await cluster.send("bob", "#ops", ["only on server 3"]);
+  const alice = await Tab.join(t, cluster, "alice");
+  await cluster.run(["status", "--wait", "settled"], { mayFail: true });
+  await cluster.kill(3);
+  // The first two servers drop their copies in the background.
+  await becomes(async () => {
+    await alice.page.reload();
+    await alice.page.waitForFunction(() => /server 3|are down/.test(document.body.innerText));
+    return alice.text(".edge");
+  }, /the servers that hold them are down/);
+  await alice.say("written meanwhile");
+  cluster.up(3, ...settings(3));
+  await becomes(() => alice.messages(), ["only on server 3", "written meanwhile"]);
 });
 
 test("the browser starts while the page's server is dead", async (t) => {

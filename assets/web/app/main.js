@@ -1,6 +1,6 @@
 // Starts the page, and draws it whenever the chat has changed.
 //
-// protocol → client → model → ui; text and files serve the last two.
+// protocol → client → model → ui; text and files are beside them.
 
 import { Chat } from "./model/chat.js";
 import { explain } from "./protocol/codes.js";

@@ -53,19 +53,15 @@ export class Upgrades {
     this.#registration = registration;
     const offer = () => registration.waiting && registration.active && this.onReady();
     const follow = () => {
-      registration.installing?.addEventListener("statechange", offer);
-      offer();
+      const worker = registration.installing;
+      worker?.addEventListener("statechange", () => {
+        // The browser removes a registration whose first installation fails.
+        if (worker.state === "redundant" && !registration.active) this.#registration = undefined;
+        offer();
+      });
     };
     registration.addEventListener("updatefound", follow);
-    registration.addEventListener("updatefound", () => {
-      // A registration whose first installation fails is removed.
-      const first = registration.active ? undefined : registration.installing;
-      first?.addEventListener(
-        "statechange",
-        () =>
-          !registration.active && first.state === "redundant" && (this.#registration = undefined),
-      );
-    });
     follow();
+    offer();
   }
 }

@@ -29,11 +29,11 @@ pub(super) async fn add(client: &Client, as_json: bool) -> Outcome {
     let code = BASE64_URL_SAFE_NO_PAD.encode([&device.0[..], &secret].concat());
     let link = format!("{url}/#device={code}");
     let valid = limits::DEVICE_LINK_TIME;
+    // The code comes last, since it fills a small terminal.
     let text = format!(
-        "{}\n{link}\nScan or open this within {}. It logs one browser in as you: show it to \
-         nobody.",
-        qr_code(&link),
-        in_words(valid)
+        "Scan or open this within {}. It logs one browser in as you: show it to nobody.\n{link}\n{}",
+        in_words(valid),
+        qr_code(&link)
     );
     let device = device.to_string();
     print(as_json, &json!({ "device": device, "link": link, "valid_s": valid.as_secs() }), &text)

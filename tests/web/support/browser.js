@@ -71,8 +71,8 @@ export class Tab {
     tab.context = context;
     tab.page.setDefaultTimeout(DEADLINE_MS);
     tab.page.on("pageerror", (error) => {
-      // Firefox also reports sockets that fail, or that the page closes while they open.
-      if (/ wss?:\/\//.test(error.message)) return;
+      // Firefox also reports sockets that fail, and the refusal of HTML even if that is caught.
+      if (/ wss?:\/\/|^Content-Security-Policy.*injection sink/.test(error.message)) return;
       tab.errors.push(error);
       t.diagnostic(`uncaught in the page: ${error.stack}`);
     });

@@ -52,7 +52,7 @@ export class Cluster {
     const cluster = new Cluster(t, options);
     await cluster.run(["keys", "init"]);
     await options.prepare?.(cluster);
-    for (const id of cluster.ids) cluster.up(id);
+    for (const id of cluster.ids) cluster.up(id, ...(options.settings?.(id) ?? []));
     await cluster.ready();
     await cluster.send("bob", "bob", []);
     await cluster.run(["rooms", "add", "ops", "--owner", "bob"]);

@@ -9,18 +9,14 @@ import { becomes } from "./wait.js";
 export async function incident(t, cluster, options) {
   for (const name of ["carol", "dave"]) await cluster.send(name, name, []);
   const alice = await Tab.join(t, cluster, "alice", options);
-  await cluster.run([
-    "rooms",
-    "set",
-    "ops",
-    "--topic",
-    "Checkout is slow since 14:02 · commander: bob",
-  ]);
+  await cluster.run(["rooms", "set", "ops", "--topic", "Checkout is slow · commander: bob"]);
   await cluster.run(["rooms", "role", "ops", "alice", "moderator"]);
   for (const room of [["deploys"], ["security", "--private"], ["support"]])
     await cluster.run(["rooms", "add", ...room, "--owner", "alice"]);
   await cluster.run(["rooms", "join", "support", "dave"]);
-  await cluster.send("bob", "#ops", ["Status: 12 % of checkouts time out. Next update at 14:30."]);
+  await cluster.send("bob", "#ops", [
+    "Status: 12 % of checkouts time out. Next update in 15 minutes.",
+  ]);
   fs.writeFileSync(cluster.file("latency.png"), await chart(alice));
   const [graph] = await cluster.send(
     "carol",

@@ -3,12 +3,13 @@
 import { concat, hex, randomId, toUtf8, userKey } from "../protocol/bytes.js";
 import { Code, Refusal, hasCode } from "../protocol/codes.js";
 import { preparedPassword } from "../text/password.js";
+import { held } from "./outbox.js";
 import * as storage from "./storage.js";
 
 /** @import { Authenticated, Welcome } from "../generated.js" */
 /** @import { Bytes } from "../protocol/bytes.js" */
 /** @import { Request } from "../protocol/codec.js" */
-/** @import { Device, Unsent } from "./storage.js" */
+/** @import { Device } from "./storage.js" */
 /**
  * @typedef {{kind: "password", name: string, password: string}
  *   | {kind: "register", name: string, password: string, invite: string}
@@ -97,16 +98,3 @@ async function prove(credentials, deviceKey, ask) {
     return ask({ login: { ...credentials, deviceKey } });
   }
 }
-
-/**
- * A message that is sent only if the user asks for it again.
- * @param {Unsent} entry
- * @param {string} failure
- * @returns {Unsent}
- */
-export const held = (entry, failure) => ({
-  ...entry,
-  number: undefined,
-  isAccepted: false,
-  failure: entry.failure ?? failure,
-});

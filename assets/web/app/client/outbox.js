@@ -3,13 +3,25 @@
 
 import { hex } from "../protocol/bytes.js";
 import { Code, Refusal } from "../protocol/codes.js";
-import { held } from "./login.js";
 
 /** @import { Outcome } from "../generated.js" */
 /** @import { Device, Unsent } from "./storage.js" */
 /** @typedef {{device: Device, outbox: Unsent[]}} Outbox */
 /** @typedef {Unsent & {number: bigint}} Numbered */
 /** @typedef {{entry: Numbered, outcome: Outcome, seq: bigint}} Committed */
+
+/**
+ * A message that is sent only if the user asks for it again.
+ * @param {Unsent} entry
+ * @param {string} failure
+ * @returns {Unsent}
+ */
+export const held = (entry, failure) => ({
+  ...entry,
+  number: undefined,
+  isAccepted: false,
+  failure: entry.failure ?? failure,
+});
 
 /**
  * Messages that have a number, and no outcome yet, in order.

@@ -3,8 +3,7 @@
 import { concat, hex, toUtf8 } from "../protocol/bytes.js";
 import { Code, Kind, disconnected, hasCode } from "../protocol/codes.js";
 import { textWithFile } from "../text/file-line.js";
-import { held } from "./login.js";
-import { assignNumbers, confirmed, inFlight, isUndecided, settle } from "./outbox.js";
+import { assignNumbers, confirmed, held, inFlight, isUndecided, settle } from "./outbox.js";
 import * as storage from "./storage.js";
 
 /** @import { Ack, Outcome, Run } from "../generated.js" */

@@ -56,6 +56,11 @@ export class Conversation {
     this.other = other;
   }
 
+  /** False while only its name is known, from an earlier visit. */
+  get isDescribed() {
+    return this.id === undefined || this.room !== undefined || this.memberNames.size > 0;
+  }
+
   get isRoom() {
     return this.other === undefined;
   }

@@ -201,6 +201,7 @@ export class Timeline {
 
   /** Begins the read that is due. */
   #advance() {
+    if (!this.#conversation.isDescribed) return;
     const { lastSeq } = this.#conversation;
     const isBehind = this.#isFollowing && this.to < lastSeq;
     if (isBehind && this.isPinned && lastSeq - this.to > PAGE) this.#wanted ??= "end";
