@@ -1,5 +1,5 @@
-// The page's rules for text and bytes, in a real browser. The terminal client is checked against the
-// same cases.
+// The page's rules for text and bytes, in a real browser. The terminal client is checked against
+// the same cases.
 
 import assert from "node:assert/strict";
 import fs from "node:fs";
@@ -11,7 +11,7 @@ const CASES = JSON.parse(fs.readFileSync(new URL("../shared/text.json", import.m
 const LETTERS = { b: 1, i: 2, c: 4, q: 8, l: 16, m: 64 };
 const DELIMITER = 32;
 
-/** Marked parts are in braces, after the letters of their marks. Delimiters are in angle brackets. */
+/** Marked parts are in braces, after their marks' letters. Delimiters are in angle brackets. */
 function shown(lines) {
   const part = ({ text, marks }) => {
     const letters = Object.keys(LETTERS).filter((letter) => marks & LETTERS[letter]);

@@ -8,7 +8,7 @@ import { Kind, Notify, Role } from "../protocol/codes.js";
 /** @import { Message } from "./message.js" */
 /** @import { Timeline } from "./timeline.js" */
 
-/** Unread messages are remembered one by one up to this number, so that a deletion uncounts them. */
+/** This many unread messages are remembered one by one, so that a deletion uncounts them. */
 const MOST_KNOWN = 1000;
 
 export const DIRECT = "user-";

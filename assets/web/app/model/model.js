@@ -6,7 +6,8 @@ import { Conversation, DIRECT, directKey, isMember, roomKey } from "./conversati
 import { messagesOf } from "./message.js";
 import { People } from "./people.js";
 
-/** @import { Conversation as Info, Details, Run, ServerFrame, UserId, Welcome } from "../generated.js" */
+/** @import { Conversation as Info, Details, Run, ServerFrame } from "../generated.js" */
+/** @import { UserId, Welcome } from "../generated.js" */
 /** @import { Device, Listed } from "../client/storage.js" */
 /** @import { Message } from "./message.js" */
 

@@ -10,7 +10,10 @@ import { messagesOf } from "./message.js";
 /** @import { Conversation } from "./conversation.js" */
 /** @import { Message } from "./message.js" */
 /** @typedef {{request: (frame: Request) => Promise<ServerFrame>, onChange: () => void}} Source */
-/** @typedef {{from: bigint, to: bigint, messages: Message[]}} Page Later changes follow its messages. */
+/**
+ * Its messages are followed by their later changes.
+ * @typedef {{from: bigint, to: bigint, messages: Message[]}} Page
+ */
 
 const PAGE = 50n;
 const MOST_MESSAGES = 150;

@@ -1,5 +1,5 @@
-// The messages of one conversation. It asks for more as the reader scrolls, and marks what they have
-// seen as read.
+// The messages of one conversation. It asks for more as the reader scrolls, and marks what they
+// have seen as read.
 
 import { hex } from "../protocol/bytes.js";
 import { Kind } from "../protocol/codes.js";

@@ -1,4 +1,4 @@
-// The user's account: profile, password, devices, the servers that this browser reaches, and logout.
+// The user's account: profile, password, devices, reachable servers, and logout.
 
 import { isReachable } from "../../client/servers.js";
 import * as storage from "../../client/storage.js";

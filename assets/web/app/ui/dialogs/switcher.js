@@ -10,7 +10,13 @@ import { form, openDialog, submit } from "./dialog.js";
 /** @import { Chat } from "../../model/chat.js" */
 /** @import { Model } from "../../model/model.js" */
 /** @import { Navigation } from "../navigation.js" */
-/** @typedef {{title: string, about: string, isOnline?: boolean, open: () => Promise<string | undefined>}} Choice */
+/**
+ * @typedef {object} Choice
+ * @property {string} title
+ * @property {string} about
+ * @property {boolean} [isOnline]
+ * @property {() => Promise<string | undefined>} open Returns the key of the conversation.
+ */
 
 const MOST = 50;
 
