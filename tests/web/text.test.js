@@ -47,6 +47,19 @@ test("text and protocol", async (t) => {
     });
   }
 
+  await t.test("a range that the server does not have yet is read as its end", async () => {
+    const ranges = await tab.page.evaluate(async () => {
+      const base = document.querySelector("script[type=module]").src;
+      const { Timeline } = await import(new URL("model/timeline.js", base));
+      const ranges = [];
+      const request = ({ fetch }) => new Promise(() => ranges.push(`${fetch.from}-${fetch.to}`));
+      for (const seq of [40n, 500n])
+        new Timeline({ isDescribed: true, firstSeq: 1n, lastSeq: 100n }, { request }).show(seq);
+      return ranges;
+    });
+    assert.deepEqual(ranges, ["30-80", "51-100"]);
+  });
+
   await t.test("Markdown loses no character", async () => {
     const pieces = [..."*_`> \n1.-é", "```", "**", "[a](", "http://a.bc", ")", "@alice"];
     let state = 1;

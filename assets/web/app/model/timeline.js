@@ -213,8 +213,10 @@ export class Timeline {
       if (isBehind) this.loadNewer();
       return;
     }
-    const from = wanted === "end" ? lastSeq - PAGE + 1n : wanted.from;
-    const to = wanted === "end" ? lastSeq : (wanted.to ?? from + PAGE);
+    // A server that is behind may have nothing of the range yet.
+    const isEnd = wanted === "end" || wanted.from > lastSeq;
+    const from = isEnd ? lastSeq - PAGE + 1n : wanted.from;
+    const to = isEnd ? lastSeq : (wanted.to ?? from + PAGE);
     this.#read(from, to, (page) => {
       if (this.#wanted !== wanted) return;
       this.#wanted = undefined;
