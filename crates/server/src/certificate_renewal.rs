@@ -76,7 +76,7 @@ fn report(renewed: Result<bool, KeysError>, identity: &Identity, failed: &mut Op
 /// Loads a certificate of the gateways whenever its files change, and warns daily before it
 /// expires. Files that cannot be used do not stop the server: the cluster needs its vote.
 pub(super) async fn follow_public(certificate: Arc<PublicCertificate>, stop: CancellationToken) {
-    let name = certificate.name();
+    let wording = certificate.wording();
     let watch = async {
         let mut failed = None;
         let mut warned_on_day = None;
@@ -91,9 +91,9 @@ pub(super) async fn follow_public(certificate: Arc<PublicCertificate>, stop: Can
                 Err(why) => Err(why.to_string()),
             };
             match &loaded {
-                Ok(true) => tracing::info!("{name} is renewed and in use"),
+                Ok(true) => tracing::info!("{}", wording.renewed),
                 Err(why) if failed.as_ref() != Some(why) => {
-                    tracing::error!(why, "check {name}");
+                    tracing::error!(why, "{}", wording.unusable);
                 }
                 _ => {}
             }

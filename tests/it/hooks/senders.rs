@@ -32,6 +32,8 @@ fn curl_posts_over_tls_before_and_after_a_renewal() {
     wait_until(SOON, "the certificate is in use", || post_trusting("first"));
     issue("second");
     wait_until(SOON, "the new certificate is in use", || post_trusting("second"));
+    let renewed = "a new certificate for IRC and webhooks is in use";
+    wait_until(SOON, "it is logged", || hooked.cluster.log(1).find(renewed));
     assert_eq!(post_trusting("first"), None);
     let mut old = Command::new("curl");
     old.args(["-q", "--noproxy", "*", "--cacert", "second", "--tls-max", "1.2", &hooked.url]);

@@ -41,7 +41,7 @@ pub use identity::{Identity, NodeKeys, Validity};
 pub use origin::Origin;
 pub use patience::is_patient;
 pub use peer::Peers;
-pub use public::{ByNameOrAddress, PublicCertificate};
+pub use public::{ByNameOrAddress, CertificateWording, PublicCertificate};
 pub use server::Server;
 pub use stream::{Proof, ReadHalf, Stream, WriteHalf};
 

@@ -15,12 +15,30 @@ use std::time::SystemTime;
 /// The time left at which a renewal is overdue: certificates of 45 days are renewed with 15 left.
 const EXPIRING_S: u64 = 10 * 86_400;
 
+/// What the log says about a certificate. Operators' alerts may match these lines.
+#[derive(Debug)]
+pub struct CertificateWording {
+    name: &'static str,
+    pub renewed: &'static str,
+    pub unusable: &'static str,
+}
+
+const OF_TLS_CERT: CertificateWording = CertificateWording {
+    name: "the certificate for IRC and webhooks (tls_cert)",
+    renewed: "a new certificate for IRC and webhooks is in use",
+    unusable: "check tls_cert and tls_key, which IRC and webhooks need",
+};
+const FOR_BROWSERS: CertificateWording = CertificateWording {
+    name: "the certificate for browsers (`rustchat keys web`)",
+    renewed: "a new certificate for browsers is in use",
+    unusable: "check the certificate for browsers (`rustchat keys web`)",
+};
+
 /// A certificate chain and its key in PEM files, which another program renews. Handshakes fail
 /// until they have been loaded.
 #[derive(Debug)]
 pub struct PublicCertificate {
-    /// How messages call it.
-    name: &'static str,
+    wording: &'static CertificateWording,
     chain_file: PathBuf,
     key_file: PathBuf,
     current: RwLock<Option<Arc<CertifiedKey>>>,
@@ -30,21 +48,19 @@ impl PublicCertificate {
     /// The operator's own certificate.
     #[must_use]
     pub fn new(chain_file: PathBuf, key_file: PathBuf) -> Self {
-        let name = "the certificate for IRC and webhooks (tls_cert)";
-        Self { name, chain_file, key_file, current: RwLock::new(None) }
+        Self { wording: &OF_TLS_CERT, chain_file, key_file, current: RwLock::new(None) }
     }
 
     /// The certificate of the cluster's authority for browsers, if `dir` has one.
     #[must_use]
     pub fn for_browsers(dir: &Path) -> Option<Self> {
         let file = dir.join(web_authority::SERVER_FILE);
-        let name = "the certificate for browsers (`rustchat keys web`)";
-        file.exists().then(|| Self { name, ..Self::new(file.clone(), file) })
+        file.exists().then(|| Self { wording: &FOR_BROWSERS, ..Self::new(file.clone(), file) })
     }
 
     #[must_use]
-    pub const fn name(&self) -> &'static str {
-        self.name
+    pub const fn wording(&self) -> &'static CertificateWording {
+        self.wording
     }
 
     fn current(&self) -> Option<Arc<CertifiedKey>> {
@@ -63,7 +79,7 @@ impl PublicCertificate {
     pub fn expiry_warning(&self, now_s: u64) -> Option<String> {
         let until = self.expires_at_s().filter(|until| until.saturating_sub(now_s) < EXPIRING_S)?;
         let verb = if until < now_s { "expired" } else { "expires" };
-        Some(format!("{} {verb} on {}", self.name, date(until)))
+        Some(format!("{} {verb} on {}", self.wording.name, date(until)))
     }
 
     /// Reads the files. Returns whether they have a new certificate.
