@@ -221,6 +221,24 @@ test("an invitation's link registers once, and a device's link logs in once", as
   assert.equal(devices.find(({ name }) => name === "my phone").revoked, true);
 });
 
+test("the password is changed only with the present one", async (t) => {
+  const cluster = await Cluster.start(t, { size: 1 });
+  const alice = await Tab.join(t, cluster, "alice");
+  await alice.press("account");
+  await alice.press("Change password");
+  await alice.fill("old", "not the password");
+  await alice.fill("new", "a new password");
+  await alice.keys("Enter");
+  await becomes(() => alice.text("dialog.small .problem"), /password/);
+  await alice.fill("old", passwordOf("alice"));
+  await alice.keys("Enter");
+  await becomes(() => alice.count("dialog.small"), 0);
+
+  const other = await Tab.open(t, await profile(t), cluster.url(1));
+  await other.logIn("alice", "a new password");
+  await other.page.waitForSelector(".message");
+});
+
 test("a mention elsewhere notifies, until it is read or deleted", ONLY_CHROMIUM, async (t) => {
   const cluster = await Cluster.start(t, { size: 1 });
   // Private profiles show no notifications.

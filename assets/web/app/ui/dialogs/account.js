@@ -7,7 +7,7 @@ import { h } from "../dom.js";
 import { attempt } from "../notices.js";
 import { button, counted, field } from "../widgets.js";
 import { listDevices } from "./devices.js";
-import { confirm, form, openDialog, submit } from "./dialog.js";
+import { confirm, form, openDialog, openForm, submit } from "./dialog.js";
 
 /** @import { Chat } from "../../model/chat.js" */
 
@@ -64,18 +64,16 @@ function changePassword(chat) {
   const change = async () => {
     const passwords = { old: preparedPassword(old.value), new: preparedPassword(fresh.value) };
     await chat.client.request({ changePassword: { ...passwords, keepDevices: keep.checked } });
-    dialog.close();
   };
   const others = h("label", { class: "check" }, keep, "Keep my other devices logged in");
-  const content = form(
-    () => dialog.attempt(change),
+  openForm(
+    "Change the password",
+    change,
     field("Present password", old),
     field("New password", fresh),
     others,
     submit("Change password"),
   );
-  content.className = "stack";
-  const dialog = openDialog("Change the password", [content], "small");
 }
 
 /**

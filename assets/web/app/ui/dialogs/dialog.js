@@ -75,6 +75,18 @@ export function form(onSubmit, ...children) {
   return element;
 }
 
+/**
+ * A dialog that is one form. It closes when the action has succeeded.
+ * @param {string} title
+ * @param {() => Promise<unknown>} action
+ * @param {Child[]} children
+ */
+export function openForm(title, action, ...children) {
+  const content = form(() => dialog.attempt(() => action().then(dialog.close)), ...children);
+  content.className = "stack";
+  const dialog = openDialog(title, [content], "small");
+}
+
 /** @param {string} label */
 export const submit = (label) => h("button", { class: "button", name: label }, label);
 

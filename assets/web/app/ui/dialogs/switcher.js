@@ -4,7 +4,7 @@ import { userKey } from "../../protocol/bytes.js";
 import { directKey, roomKey } from "../../model/conversation.js";
 import { h, isComposing, update } from "../dom.js";
 import { avatar, counted, field, foreign, icon, verbatimInput } from "../widgets.js";
-import { form, openDialog, submit } from "./dialog.js";
+import { openDialog, openForm, submit } from "./dialog.js";
 
 /** @import { Conversation as Info } from "../../generated.js" */
 /** @import { Chat } from "../../model/chat.js" */
@@ -194,7 +194,6 @@ function createRoom(chat, navigation, suggestion) {
     await chat.changeRoom(undefined, {
       create: { name: title, topic: topic.value.trim(), private: isPrivate.checked },
     });
-    dialog.close();
     const room = [...(chat.model?.conversations.values() ?? [])].find(
       (one) => one.title === `#${title}`,
     );
@@ -206,13 +205,12 @@ function createRoom(chat, navigation, suggestion) {
     isPrivate,
     "Private: only those who are invited can join",
   );
-  const content = form(
-    () => dialog.attempt(create),
+  openForm(
+    "New room",
+    create,
     field("Name", name),
     field("Topic", topic),
     privacy,
     submit("Create room"),
   );
-  content.className = "stack";
-  const dialog = openDialog("New room", [content], "small");
 }
