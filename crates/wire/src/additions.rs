@@ -107,9 +107,9 @@ pub enum Notice {
     },
     WebUrls {
         request: u32,
-        /// Where the members serve the page, the answering one first.
+        /// The members' URLs of the page, those of the answering server first.
         urls: Vec<String>,
-        /// No member's are missing.
+        /// The URLs of all members are known.
         complete: bool,
     },
 }

@@ -1,4 +1,4 @@
-//! What browsers need of the protocol: the links with which a user adds a device.
+//! Device links, which log a browser in without the password, and the feature bit of the page.
 
 use crate::message::PublicKey;
 

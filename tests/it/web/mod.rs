@@ -140,7 +140,7 @@ fn forwarded(address: SocketAddr, client: &str, device: u8) -> Socket {
     Socket::welcomed(address, &format!("x-forwarded-for: {client}\n"), DeviceId([device; 16]))
 }
 
-/// Where the audit trail says that alice has registered from.
+/// The address that the audit trail records for alice's registration.
 fn registered_from(cluster: &Cluster) -> String {
     wait_until(LEADER, "the audit trail has the registration", || {
         let trail = cluster.done(&["events", "--json", "--kind", "audit"]);

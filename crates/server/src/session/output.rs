@@ -130,7 +130,7 @@ pub(crate) enum Query {
     IrcAccess { request: u32, user: UserId },
     /// The servers that offer IRC. Answered with [`QueryResult::Request`].
     IrcServers { request: u32 },
-    /// Where the members serve the page. Answered with [`QueryResult::Request`].
+    /// List the members' URLs of the page. Answered with [`QueryResult::Request`].
     WebUrls { request: u32 },
     /// List rooms after a quorum read. Answered with [`QueryResult::Request`].
     Rooms(RoomListRequest),

@@ -1,5 +1,5 @@
-//! Where the members serve the page. Each has its own settings, so this server asks them. It keeps
-//! the answers on disk: after a restart, it must accept the page of a server that is still down.
+//! Collects the members' URLs of the page. They are not replicated, so this server asks for them.
+//! It keeps them on disk: after a restart, it must accept the page of a server that is still down.
 
 use super::Origin;
 use crate::config::ServerConfig;
@@ -43,7 +43,7 @@ pub(crate) struct WebUrls {
 pub(crate) struct KnownUrls {
     /// This server's first.
     pub urls: Vec<String>,
-    /// No member's are missing.
+    /// The URLs of all members are known.
     pub complete: bool,
 }
 
