@@ -213,7 +213,7 @@ fn irc_sees_a_line_that_names_the_file() {
 #[ignore = "needs released programs: tests/all"]
 fn files_wait_until_the_last_server_is_upgraded() {
     let mut cluster = Cluster::of(3);
-    cluster.node(3).runs_on(&crate::released::releases().pop().unwrap().program);
+    cluster.node(3).runs_on(&crate::released::V0_2_0.program());
     cluster.start_all();
     cluster.leader();
     let alice = cluster.person("alice");

@@ -1,6 +1,7 @@
 //! Files for scripts: `--send --file`, `download`, and what `--json` and exports say about them.
 
 use crate::harness::{Cluster, Guard, Person, ends, noise, texts, wait_until};
+use crate::released::{V0_1_0, V0_3_0, releases};
 use crate::rooms::create;
 use serde_json::{Value, json};
 use std::fs;
@@ -270,8 +271,8 @@ fn an_upload_outlasts_the_leader() {
 
 #[test]
 #[ignore = "needs released programs: tests/all"]
-fn earlier_releases_show_a_file_as_text_and_leave_a_waiting_one_alone() {
-    for release in crate::released::releases() {
+fn earlier_releases_show_a_file_as_text_and_lose_no_waiting_one() {
+    for release in releases() {
         let mut cluster = Cluster::start(1);
         let (alice, bob) = people(&cluster);
         cluster.kill_all();
@@ -279,13 +280,17 @@ fn earlier_releases_show_a_file_as_text_and_leave_a_waiting_one_alone() {
         ends(&alice.run(&["--send", "#ops", "--file", &file, "--within", "2s"], &[]), 75);
         cluster.start_all();
         cluster.leader();
-        let old = cluster.person("alice").with_program(&release.program);
-        ends(&old.run(&["--send", "bob"], &[]), 74);
-        alice.send("#ops", &[]);
+        let old = cluster.person("alice").with_program(&release.program());
+        if release < V0_3_0 {
+            ends(&old.run(&["--send", "bob"], &[]), 74);
+            alice.send("#ops", &[]);
+        } else {
+            old.send("#ops", &[]);
+        }
         assert_room(&bob, &["[file: core, 7 B]"], b"content");
         alice.send_file("bob", "core", b"content");
         old.register();
-        let heard = bob.with_program(&release.program).tail().wait_for(1, SOON);
+        let heard = bob.with_program(&release.program()).tail().wait_for(1, SOON);
         assert_eq!(heard[0].text, "[file: core, 7 B]");
     }
 }
@@ -294,7 +299,7 @@ fn earlier_releases_show_a_file_as_text_and_leave_a_waiting_one_alone() {
 #[ignore = "needs released programs: tests/all"]
 fn a_server_of_an_earlier_release_has_no_files() {
     let mut cluster = Cluster::of(1);
-    cluster.node(1).runs_on(&crate::released::first_release());
+    cluster.node(1).runs_on(&V0_1_0.program());
     cluster.start_all();
     let alice = cluster.person("alice");
     let file = alice.file("core", b"content");

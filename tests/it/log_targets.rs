@@ -1,8 +1,8 @@
 //! The targets of log lines are an interface: filters, log queries and the support bundle use them.
-//! The same checks run on the newest release.
+//! The same checks run on the releases since 0.2.0.
 
 use crate::harness::{Cluster, PROGRAM, ends, program_at, wait_until};
-use crate::released::releases;
+use crate::released::{V0_2_0, releases_since};
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -73,6 +73,8 @@ fn filters_lines_and_bundles_name_modules_below_rustchat() {
 
 #[test]
 #[ignore = "needs released programs: tests/all"]
-fn the_newest_release_names_them_in_the_same_way() {
-    check(&releases().pop().unwrap().program);
+fn earlier_releases_name_them_in_the_same_way() {
+    for release in releases_since(V0_2_0) {
+        check(&release.program());
+    }
 }

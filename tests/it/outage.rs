@@ -6,7 +6,7 @@ use crate::harness::{
 };
 use crate::offline::{SOON, config, run, start, until};
 use crate::recover;
-use crate::released::releases;
+use crate::released::{V0_3_0, releases};
 use crate::rooms::create;
 use crate::support::slow_fsync;
 use rustchat::client::{Body, Client, ClientEvent, Connection, Security, StartOptions};
@@ -306,20 +306,25 @@ fn a_reader_follows_a_recovery_and_does_not_return_to_old_or_lost_data() {
 
 #[test]
 #[ignore = "needs released programs: tests/all"]
-fn earlier_releases_take_the_entry_of_an_idle_log_and_let_nobody_read() {
+fn earlier_releases_take_the_entry_of_an_idle_log_and_are_read_since_0_3_0() {
     for release in releases() {
         let clock = Clock::new();
         let mut cluster = clock.setup().of(3);
-        cluster.node(2).runs_on(&release.program);
-        cluster.node(3).runs_on(&release.program);
+        cluster.node(2).runs_on(&release.program());
+        cluster.node(3).runs_on(&release.program());
         cluster.start_all();
         cluster.make_leader(2);
         let (_, bob) = talk(&cluster);
         clock.pass_idle_hours(&cluster, 1);
         leave_only_server_1(&mut cluster);
-        assert_eq!(search(&bob, &["runbook"]).0, [RUNBOOK], "{release:?}");
+        assert_eq!(search(&bob, &["runbook"]).0, [RUNBOOK], "{release}");
         cluster.kill(1);
         cluster.up(2);
+        if release >= V0_3_0 {
+            let (found, err) = search(&bob, &["runbook"]);
+            assert!(found == [RUNBOOK] && err.contains(BEHIND), "{release}: {found:?} {err}");
+            continue;
+        }
         run(async {
             let (_client, mut events) = reader(&cluster, &bob);
             waits(&mut events, "no majority").await;

@@ -137,7 +137,7 @@ fn go_on_after_the_cut(releases: &[Release]) {
     let bob = cluster.person("bob");
     bob.register();
     let old = releases.iter().enumerate().map(|(n, release)| {
-        cluster.person("bob").elsewhere(&format!("old{n}")).with_program(&release.program)
+        cluster.person("bob").elsewhere(&format!("old{n}")).with_program(&release.program())
     });
     let tails: Vec<Tail> = [bob].into_iter().chain(old).map(|one| Tail::start(&one)).collect();
     wait_until(SOON, "all devices listen", || {
@@ -269,7 +269,7 @@ fn released_clients_understand_a_refusal_at_the_quota() {
     cluster.person("alice").send("alice", &[&"x".repeat(850)]);
     for (n, release) in releases().iter().enumerate() {
         let old = cluster.person("alice").elsewhere(&format!("old{n}"));
-        ends(&old.with_program(&release.program).run(&["--send", "alice"], &["more"]), 5);
+        ends(&old.with_program(&release.program()).run(&["--send", "alice"], &["more"]), 5);
     }
 }
 

@@ -32,6 +32,6 @@ fn check(program: &Path, words: &str, ours: &Command) -> usize {
 #[ignore = "needs released programs: tests/all"]
 fn the_spellings_of_all_releases_are_accepted() {
     for release in releases() {
-        assert!(check(&release.program, "", &Cli::command()) > 200, "{release:?}");
+        assert!(check(&release.program(), "", &Cli::command()) > 200, "{release}");
     }
 }

@@ -1,29 +1,62 @@
 //! The data that each release has stored: servers, keys, devices, tokens and a backup.
+//! `data/README.md` describes it.
 
-use super::{FIRST, Release, SOON, releases};
+use super::{Release, SOON, V0_1_0, V0_2_0, V0_3_0};
 use crate::harness::{Cluster, Person, copy, ends, texts, wait_until};
 use crate::irc::socket::Irc;
+use crate::support::project;
+use flate2::read::GzDecoder;
 use serde_json::Value;
-use std::path::Path;
+use std::fs::{self, File};
 
 /// Messages in the stored conversation of alice and bob.
 const STORED: u64 = 304;
 const HOOK_PORT: u16 = 7443;
 const IRC_PORT: u16 = 6667;
 
-/// A user, with the devices stored in this release's data.
-fn stored_person(cluster: &Cluster, data: &Path, name: &str) -> Person {
-    let person =
-        cluster.person(name).with_password(&std::fs::read_to_string(data.join("pw")).unwrap());
-    copy(&data.join(format!("home-{name}")).join("state"), &person.home().join("state"));
-    person.known()
+#[test]
+fn v0_1_0_still_opens() {
+    check(V0_1_0);
 }
 
-fn start_on(release: &Release) -> Cluster {
-    let mut cluster = Cluster::setup().named("west").of(3);
-    copy(&release.data.join("keys"), &cluster.home().join("keys"));
+#[test]
+fn v0_2_0_still_opens() {
+    check(V0_2_0);
+}
+
+#[test]
+fn v0_3_0_still_opens() {
+    check(V0_3_0);
+}
+
+fn check(release: Release) {
+    let mut cluster = start_on(release);
+    check_direct_messages(&cluster);
+    if release >= V0_2_0 {
+        check_rooms(&cluster);
+        check_hook_and_tokens(&cluster);
+    }
+    if release >= V0_3_0 {
+        check_pin_file_and_full_name(&cluster);
+    }
+    cluster.same_state();
+    cluster.done(&["verify"]);
+    cluster.done(&["backup", "verify", "stored/west.backup"]);
     for node_id in cluster.node_ids() {
-        copy(&release.data.join(format!("n{node_id}")), &cluster.node(node_id).data);
+        cluster.signal(node_id, "TERM");
+        assert!(cluster.node(node_id).ended(SOON).success());
+        ends(&cluster.node(node_id).check(&[]), 0);
+    }
+}
+
+fn start_on(release: Release) -> Cluster {
+    let mut cluster = Cluster::setup().named("west").of(3);
+    let archive = project().join(format!("tests/it/released/data/{release}.tar.gz"));
+    let data = cluster.home().join("stored");
+    tar::Archive::new(GzDecoder::new(File::open(archive).unwrap())).unpack(&data).unwrap();
+    copy(&data.join("keys"), &cluster.home().join("keys"));
+    for node_id in cluster.node_ids() {
+        fs::rename(data.join(format!("n{node_id}")), &cluster.node(node_id).data).unwrap();
         let host = cluster.host(node_id);
         let hooks = format!("{host}:{HOOK_PORT}");
         let irc = format!("{host}:{IRC_PORT}");
@@ -35,72 +68,79 @@ fn start_on(release: &Release) -> Cluster {
     cluster
 }
 
-#[test]
-#[ignore = "needs the data of releases: tests/all"]
-fn keys_devices_messages_and_backups_still_open() {
-    for release in releases() {
-        let mut cluster = start_on(&release);
-        let data = release.data;
-        let person = |name| stored_person(&cluster, &data, name);
-        let alice = person("alice");
-        let bob = person("bob");
-        let carol = person("carol");
-        let unread = carol.tail().wait_for(1, SOON);
-        assert_eq!(unread.len(), 1, "{unread:?}");
-        assert_eq!(unread[0].from, "alice");
-        // The device's stored token is still valid.
-        let printed = alice.without_password().send("bob", &["after the upgrade"]);
-        assert_eq!(printed[0].seq, STORED + 1, "every stored message is there");
-        let tail = bob.tail();
-        let heard = wait_until(SOON, "bob hears it", || {
-            tail.messages().into_iter().find(|message| message.seq == STORED + 1)
-        });
-        assert_eq!(heard.text, "after the upgrade");
-        tail.end();
-        cluster.same_state();
-        let backup = data.join("west.backup");
-        ends(&cluster.program().args(["backup", "verify"]).arg(&backup).output().unwrap(), 0);
-        for node_id in cluster.node_ids() {
-            cluster.signal(node_id, "TERM");
-            assert!(cluster.node(node_id).ended(SOON).success());
-            ends(&cluster.node(node_id).check(&[]), 0);
-        }
-    }
+fn stored_text(cluster: &Cluster, name: &str) -> String {
+    fs::read_to_string(cluster.home().join("stored").join(name)).unwrap()
 }
 
-/// The messages of a JSON export, without the servers' events.
+/// A user who logs in with the token of the stored device.
+fn stored_person(cluster: &Cluster, name: &str) -> Person {
+    let person = cluster.person(name);
+    if !person.state().exists() {
+        copy(&cluster.home().join(format!("stored/home-{name}")), person.home());
+    }
+    person.known().without_password()
+}
+
+fn check_direct_messages(cluster: &Cluster) {
+    let [alice, bob, carol] = ["alice", "bob", "carol"].map(|name| stored_person(cluster, name));
+    let unread = carol.tail().wait_for(1, SOON);
+    assert_eq!(unread.len(), 1, "{unread:?}");
+    assert_eq!(unread[0].from, "alice");
+    let printed = alice.send("bob", &["after the upgrade"]);
+    assert_eq!(printed[0].seq, STORED + 1, "every stored message is there");
+    let tail = bob.tail();
+    let heard = wait_until(SOON, "bob hears it", || {
+        tail.messages().into_iter().find(|message| message.seq == STORED + 1)
+    });
+    assert_eq!(heard.text, "after the upgrade");
+    tail.end();
+    let new_device = cluster.person("bob").known().elsewhere("laptop");
+    new_device.with_password(&stored_text(cluster, "pw")).send("alice", &["my password works"]);
+}
+
+/// The messages and pins of a JSON export, without the servers' events.
 fn messages(export: &str) -> Vec<Value> {
     let lines = export.lines().map(|line| serde_json::from_str::<Value>(line).unwrap());
     lines.filter(|line| line["seq"].is_u64()).collect()
 }
 
-#[test]
-#[ignore = "needs the data of releases: tests/all"]
-fn rooms_hooks_and_tokens_still_work() {
-    for release in releases().into_iter().filter(|release| release.version > FIRST) {
-        let cluster = start_on(&release);
-        let stored = |name: &str| std::fs::read_to_string(release.data.join(name)).unwrap();
-        let erin = stored_person(&cluster, &release.data, "erin").without_password();
-        for room in ["ops", "board"] {
-            let export = erin.command("export", &[&format!("#{room}"), "--format", "json"]);
-            let (export, error) = texts(&export);
-            assert_eq!(messages(&export), messages(&stored(&format!("{room}.jsonl"))), "{error}");
-        }
-        let frank = stored_person(&cluster, &release.data, "frank").without_password();
-        let (export, _) = texts(&frank.command("export", &["#board"]));
-        assert!(!export.contains("for members only"), "{export}");
+#[track_caller]
+pub(super) fn export(person: &Person, conversation: &str) -> Vec<Value> {
+    let output = person.command("export", &[conversation, "--format", "json"]);
+    ends(&output, 0);
+    messages(&texts(&output).0)
+}
 
-        let token: Value = serde_json::from_str(&stored("irc.json")).unwrap();
-        let address = (cluster.host(1), IRC_PORT).into();
-        let mut irc = Irc::log_in(address, "erin", token["token"].as_str().unwrap(), "server-time");
-        let url = stored("hook.url");
-        let path = url[url.find("/hooks/").unwrap()..].trim();
-        crate::hooks::deliver((cluster.host(2), HOOK_PORT).into(), path, "", "after the upgrade");
-        irc.until("after the upgrade");
-        let bot = cluster.person("helper").known().with_password(stored("helper.token").trim());
-        bot.send("erin", &["the bot is back"]);
-        irc.until("the bot is back");
-        assert!(cluster.done(&["user", "list"]).contains("operator"));
-        cluster.done(&["verify"]);
+fn check_rooms(cluster: &Cluster) {
+    let erin = stored_person(cluster, "erin");
+    for room in ["ops", "board"] {
+        let expected = messages(&stored_text(cluster, &format!("{room}.jsonl")));
+        assert_eq!(export(&erin, &format!("#{room}")), expected);
     }
+    let (printed, _) = texts(&stored_person(cluster, "frank").command("export", &["#board"]));
+    assert!(!printed.contains("for members only"), "{printed}");
+}
+
+fn check_hook_and_tokens(cluster: &Cluster) {
+    let token: Value = serde_json::from_str(&stored_text(cluster, "irc.json")).unwrap();
+    let address = (cluster.host(1), IRC_PORT).into();
+    let mut irc = Irc::log_in(address, "erin", token["token"].as_str().unwrap(), "server-time");
+    let url = stored_text(cluster, "hook.url");
+    let path = url[url.find("/hooks/").unwrap()..].trim();
+    crate::hooks::deliver((cluster.host(2), HOOK_PORT).into(), path, "", "after the upgrade");
+    irc.until("after the upgrade");
+    let token = stored_text(cluster, "helper.token");
+    let bot = cluster.person("helper").known().with_password(token.trim());
+    bot.send("erin", &["the bot is back"]);
+    irc.until("the bot is back");
+    assert!(cluster.done(&["user", "list"]).contains("operator"));
+}
+
+fn check_pin_file_and_full_name(cluster: &Cluster) {
+    let frank = stored_person(cluster, "frank");
+    assert_eq!(export(&frank, "#ops")[0]["pinned"], "status: red");
+    let file = frank.fetch_file(&stored_text(cluster, "file.id"));
+    assert_eq!(file, stored_text(cluster, "trace ü.txt").as_bytes());
+    let erin = cluster.done(&["user", "show", "erin"]);
+    assert!(erin.contains("Erin Ü"), "{erin}");
 }

@@ -1,6 +1,6 @@
 //! Servers and clusters of a release beside those of this version.
 
-use super::{FIRST, SOON, first_release, releases, replace};
+use super::{SOON, V0_1_0, V0_2_0, releases_since, replace};
 use crate::harness::{Cluster, PROGRAM, wait_until};
 use crate::presence::Watcher;
 use crate::rooms;
@@ -12,7 +12,7 @@ use std::path::Path;
 #[ignore = "needs released programs: tests/all"]
 fn a_server_of_the_first_release_gets_no_presence() {
     let mut cluster = Cluster::setup().proxied().of(3);
-    cluster.node(3).runs_on(&first_release());
+    cluster.node(3).runs_on(&V0_1_0.program());
     cluster.start_all();
     cluster.leader();
     let mut alice = Watcher::register(&cluster, 1, "alice");
@@ -30,7 +30,7 @@ fn a_server_of_the_first_release_gets_no_presence() {
 #[ignore = "needs released programs: tests/all"]
 fn a_server_without_user_commands_is_called_too_old() {
     let mut cluster = Cluster::of(1);
-    cluster.node(1).runs_on(&first_release());
+    cluster.node(1).runs_on(&V0_1_0.program());
     cluster.start_all();
     cluster.leader();
     assert!(cluster.fails(64, &["user", "list"]).contains("Upgrade that server"));
@@ -42,7 +42,7 @@ fn a_server_without_user_commands_is_called_too_old() {
 fn a_linked_cluster_of_the_first_release_gets_no_rooms() {
     let west = Cluster::setup().named("west").start(1);
     let mut east = Cluster::setup().named("east").of(1);
-    east.node(1).runs_on(&first_release());
+    east.node(1).runs_on(&V0_1_0.program());
     east.start_all();
     west.leader();
     east.leader();
@@ -72,10 +72,10 @@ fn a_linked_cluster_of_the_first_release_gets_no_rooms() {
 #[test]
 #[ignore = "needs released programs: tests/all"]
 fn a_linked_cluster_of_a_later_release_shares_rooms_and_edits() {
-    for release in releases().into_iter().filter(|release| release.version > FIRST) {
+    for release in releases_since(V0_2_0) {
         let west = Cluster::setup().named("west").start(1);
         let mut east = Cluster::setup().named("east").of(1);
-        east.node(1).runs_on(&release.program);
+        east.node(1).runs_on(&release.program());
         east.start_all();
         west.leader();
         east.leader();
@@ -105,7 +105,7 @@ fn a_linked_cluster_of_a_later_release_shares_rooms_and_edits() {
     }
 }
 
-/// Commands whose rules are stricter in this version. Whether they succeed does not matter here.
+/// Commands whose rules are stricter since format 6. Whether they succeed does not matter here.
 fn use_changed_rules(cluster: &Cluster, round: u32) {
     let [open, board, typo] = ["open", "board", "typo"].map(|name| format!("{name}{round}"));
     let alice = cluster.person("alice").elsewhere(&open);
@@ -132,9 +132,9 @@ fn use_changed_rules(cluster: &Cluster, round: u32) {
 #[test]
 #[ignore = "needs released programs: tests/all"]
 fn changed_rules_keep_the_state_of_a_mixed_cluster_equal() {
-    for release in releases().into_iter().filter(|release| release.version > FIRST) {
+    for release in releases_since(V0_2_0) {
         let mut cluster = Cluster::of(3);
-        cluster.node(3).runs_on(&release.program);
+        cluster.node(3).runs_on(&release.program());
         cluster.start_all();
         cluster.leader();
         use_changed_rules(&cluster, 1);
@@ -148,12 +148,12 @@ fn changed_rules_keep_the_state_of_a_mixed_cluster_equal() {
     }
 }
 
-/// A release would stop at the new commands, and drop a label.
+/// Version 0.2.0 would stop at the new commands, and drop a label.
 #[test]
 #[ignore = "needs released programs: tests/all"]
 fn users_are_added_and_rooms_deleted_only_after_the_upgrade() {
     let mut cluster = Cluster::of(3);
-    cluster.node(3).runs_on(&releases().pop().unwrap().program);
+    cluster.node(3).runs_on(&V0_2_0.program());
     cluster.start_all();
     cluster.leader();
     rooms::create(&cluster, &["ops"]);

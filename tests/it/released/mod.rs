@@ -1,61 +1,56 @@
-//! Earlier releases stay compatible: their servers and clients work in one cluster with the current
-//! ones, and their stored data can be read. `RUSTCHAT_TEST_RELEASED` names a directory with
-//! `COMMIT/rustchat` and `COMMIT/data` for each release; `tests/all` sets it.
+//! The releases in `tests/releases` stay compatible: their servers and clients work in one cluster
+//! with the current ones, and their stored data can be read. `tests/all` provides their programs.
 
 mod command_line;
 mod data;
 mod mixed;
 mod upgrade;
 
-use crate::harness::{Cluster, PROGRAM, texts, wait_until};
+use crate::harness::{Cluster, wait_until};
+use crate::support::project;
+use std::fmt;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 use std::time::Duration;
 
 const SOON: Duration = Duration::from_secs(20);
 
-type Version = [u32; 3];
+/// Has no rooms, edits, presence or user administration.
+pub(crate) const V0_1_0: Release = Release([0, 1, 0]);
+/// Has no files, pins or full names, and lets nobody read without a majority.
+pub(crate) const V0_2_0: Release = Release([0, 2, 0]);
+pub(crate) const V0_3_0: Release = Release([0, 3, 0]);
 
-/// The version without rooms, edits, presence and user administration.
-const FIRST: Version = [0, 1, 0];
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Release([u32; 3]);
 
-#[derive(Debug)]
-pub(crate) struct Release {
-    pub program: PathBuf,
-    version: Version,
-    data: PathBuf,
+impl Release {
+    fn parse(version: &str) -> Self {
+        let parts: Vec<u32> = version.split('.').map(|part| part.parse().unwrap()).collect();
+        Self(parts.try_into().unwrap())
+    }
+
+    pub fn program(self) -> PathBuf {
+        let program = project().join(format!("target/released/{self}/rustchat"));
+        assert!(program.exists(), "no {program:?}: see docs/development.md, \"Earlier releases\"");
+        program
+    }
 }
 
-fn version_of(program: &Path) -> Version {
-    let (text, _) = texts(&Command::new(program).arg("--version").output().unwrap());
-    let number = text.split_whitespace().nth(1).unwrap_or_else(|| panic!("{program:?}: {text}"));
-    let parts: Vec<u32> = number.split('.').map(|part| part.parse().unwrap()).collect();
-    parts.try_into().unwrap()
+impl fmt::Display for Release {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let [major, minor, patch] = self.0;
+        write!(formatter, "{major}.{minor}.{patch}")
+    }
 }
 
 /// All releases, oldest first.
 pub(crate) fn releases() -> Vec<Release> {
-    let dir = std::env::var_os("RUSTCHAT_TEST_RELEASED")
-        .expect("RUSTCHAT_TEST_RELEASED is not set: see docs/development.md, \"Earlier releases\"");
-    let entries = std::fs::read_dir(&dir).unwrap_or_else(|why| panic!("{dir:?}: {why}"));
-    let release = |dir: PathBuf| {
-        let program = dir.join("rustchat");
-        Release { version: version_of(&program), program, data: dir.join("data") }
-    };
-    let mut all: Vec<_> = entries.map(|entry| release(entry.unwrap().path())).collect();
-    all.sort_by_key(|release| release.version);
-    let newest = all.last().unwrap_or_else(|| panic!("{dir:?} has no release"));
-    assert!(
-        newest.version < version_of(Path::new(PROGRAM)),
-        "{newest:?} is not older than this program: raise the version in Cargo.toml"
-    );
-    all
+    let lines = include_str!("../../releases").lines().filter(|line| !line.starts_with('#'));
+    lines.map(|line| Release::parse(line.split_once(' ').unwrap().0)).collect()
 }
 
-/// The program of version 0.1.0.
-pub(crate) fn first_release() -> PathBuf {
-    let first = releases().into_iter().find(|release| release.version == FIRST);
-    first.expect("version 0.1.0 is among the releases").program
+pub(crate) fn releases_since(oldest: Release) -> impl Iterator<Item = Release> {
+    releases().into_iter().filter(move |release| *release >= oldest)
 }
 
 /// Restarts a server with another build, and waits until all servers are ready.

@@ -11,11 +11,12 @@ use std::process::Command;
 fn servers_are_upgraded_one_by_one_while_people_write_and_one_goes_back() {
     let today = Path::new(PROGRAM);
     for release in releases() {
-        let old = release.program;
+        let old = release.program();
         let mut cluster = Cluster::of(3);
         cluster.node_ids().into_iter().for_each(|node_id| cluster.node(node_id).runs_on(&old));
         cluster.start_all();
         cluster.leader();
+        let raises_format = cluster.status_of(3).unwrap().known_format < FORMAT;
         let alice = cluster.person("alice").with_program(&old);
         let bob = cluster.person("bob");
         alice.register();
@@ -35,7 +36,7 @@ fn servers_are_upgraded_one_by_one_while_people_write_and_one_goes_back() {
             replace(&mut cluster, node_id, today);
             write(&format!("server {node_id} upgraded"));
         }
-        shows_both_versions(&cluster);
+        shows_both_versions(&cluster, raises_format);
         let backup = cluster.home().join("before.backup");
         cluster.done(&["backup", "create", "--out", backup.to_str().unwrap()]);
         replace(&mut cluster, 2, &old);
@@ -43,10 +44,18 @@ fn servers_are_upgraded_one_by_one_while_people_write_and_one_goes_back() {
         replace(&mut cluster, 2, today);
         write("server 2 upgraded again");
         replace(&mut cluster, 3, today);
-        shows_the_raised_format(&cluster);
-        write("all upgraded");
-        refuses_a_downgrade(&mut cluster, &old);
-        write("server 2 could not go back");
+        if raises_format {
+            shows_the_raised_format(&cluster);
+            write("all upgraded");
+            refuses_a_downgrade(&mut cluster, &old);
+            write("server 2 could not go back");
+        } else {
+            write("all upgraded");
+            for node_id in cluster.node_ids() {
+                replace(&mut cluster, node_id, &old);
+                write(&format!("server {node_id} downgraded"));
+            }
+        }
         cluster.same_state();
         let program = old;
         let (old, new): (Vec<_>, Vec<_>) =
@@ -69,11 +78,11 @@ fn servers_are_upgraded_one_by_one_while_people_write_and_one_goes_back() {
     }
 }
 
-fn shows_both_versions(cluster: &Cluster) {
+fn shows_both_versions(cluster: &Cluster, raises_format: bool) {
     let new = format!("on n3; {} (up to format {FORMAT}) on n1, n2", env!("CARGO_PKG_VERSION"));
     wait_until(SOON, "status shows each server's version", || {
         let (text, _) = texts(&cluster.rustchat(&["status"]));
-        (text.contains(&new) && text.contains("\nupgrade: ")).then_some(())
+        (text.contains(&new) && text.contains("\nupgrade: ") == raises_format).then_some(())
     });
 }
 

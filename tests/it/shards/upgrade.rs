@@ -4,7 +4,7 @@ use super::disks::assert_as_planned;
 use super::{History, SOON, Sharded};
 use crate::harness::{Cluster, PROGRAM, texts};
 use crate::operators::rolling::Writer;
-use crate::released::{first_release, replace};
+use crate::released::{V0_1_0, replace};
 use rustchat::chat::command::Target;
 use rustchat::chat::message::Body;
 use std::path::Path;
@@ -12,7 +12,7 @@ use std::path::Path;
 #[test]
 #[ignore = "needs released programs: tests/all"]
 fn five_released_servers_share_their_history_once_the_last_one_is_upgraded() {
-    let old = first_release();
+    let old = V0_1_0.program();
     let mut cluster = Sharded::around(Cluster::of(5));
     cluster.node_ids().into_iter().for_each(|node_id| cluster.node(node_id).runs_on(&old));
     cluster.start_all();
