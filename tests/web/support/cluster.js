@@ -8,11 +8,18 @@ import fs from "node:fs";
 import os from "node:os";
 import path from "node:path";
 import { text } from "node:stream/consumers";
+import { serveTree } from "./tree-server.js";
 import { eventually } from "./wait.js";
 
-const PROGRAM = path.resolve(process.env.RUSTCHAT);
+const { RUSTCHAT, RUSTCHAT_TEST_PAGE } = process.env;
+export const PROGRAM = RUSTCHAT.includes("/") ? path.resolve(RUSTCHAT) : RUSTCHAT;
+const IS_TREE = RUSTCHAT_TEST_PAGE === "tree";
+/** The options of a test of how the program itself serves the page. */
+export const ONLY_EMBEDDED = { skip: IS_TREE && "needs the page that is in the program" };
 const CLIENT_PORT = 7101;
 export const WEB_PORT = 8080;
+/** The port of a server whose page comes from the working tree. */
+const UPSTREAM_PORT = 8081;
 /** The first format with pins, the directory and files. */
 const FORMAT = 6;
 
@@ -22,6 +29,7 @@ export class Cluster {
   dir = fs.mkdtempSync(path.join(os.tmpdir(), "rustchat-web-"));
   #subnet = `127.${randomInt(200, 255)}.${randomInt(256)}`;
   #processes = new Map();
+  #treeServers = new Map();
   #inherited = Object.entries(process.env).filter(([name]) => !name.startsWith("RUSTCHAT"));
   #environment = {
     ...Object.fromEntries(this.#inherited),
@@ -33,7 +41,8 @@ export class Cluster {
   };
 
   /** Starts no server. Everything ends with the test. */
-  constructor(t, { size = 3, name = "west" } = {}) {
+  constructor(t, { size = 3, name = "west", program = PROGRAM } = {}) {
+    this.program = program;
     this.ids = Array.from({ length: size }, (_, index) => index + 1);
     const node = (id) =>
       `[[node]]\nid = ${id}\nhost = "${this.host(id)}"\nclient = ${CLIENT_PORT}\npeer = 7201\nadmin = 7301\n`;
@@ -67,24 +76,25 @@ export class Cluster {
 
   /** The server ends when its standard input closes, so it never outlives the test. */
   up(id, ...options) {
-    const own = [
-      "--node",
-      id,
-      "--data",
-      this.file(`data-${id}`),
-      "--web",
-      `${this.host(id)}:${WEB_PORT}`,
-    ];
+    const own = ["--node", id, "--data", this.file(`data-${id}`)];
+    if (IS_TREE && this.program === PROGRAM) {
+      const upstream = new URL(`http://${this.host(id)}:${UPSTREAM_PORT}`);
+      this.#treeServers.set(id, serveTree(upstream).listen(WEB_PORT, this.host(id)));
+      own.push("--web", upstream.host, "--web-urls", this.url(id));
+    } else {
+      own.push("--web", `${this.host(id)}:${WEB_PORT}`);
+    }
     const log = fs.openSync(this.file(`log-${id}`), "a");
     const stdio = ["pipe", "ignore", log];
     const words = ["serve", "--until-stdin-closes", ...own, ...options];
-    this.#processes.set(id, spawn(PROGRAM, words, { env: this.#environment, stdio }));
+    this.#processes.set(id, spawn(this.program, words, { env: this.#environment, stdio }));
     fs.closeSync(log);
   }
 
   async kill(id, signal = "SIGKILL") {
     const server = this.#processes.get(id);
     this.#processes.delete(id);
+    this.#treeServers.get(id)?.close().closeAllConnections();
     if (server?.kill(signal)) await once(server, "exit");
   }
 
@@ -106,7 +116,7 @@ export class Cluster {
 
   /** Runs the program, and returns its standard output. */
   async run(words, { input = "", mayFail = false } = {}) {
-    const child = spawn(PROGRAM, words, { env: this.#environment, cwd: this.dir });
+    const child = spawn(this.program, words, { env: this.#environment, cwd: this.dir });
     child.stdin.on("error", () => {}).end(input);
     const [out, errors, [code]] = await Promise.all([
       text(child.stdout),
@@ -157,6 +167,21 @@ export class Cluster {
       }),
     );
     return found.sort((a, b) => a.seq - b.seq);
+  }
+
+  /** Returns a user's messages once there are this many. The server that answers may be behind. */
+  waitForStored(author, count) {
+    return eventually(async () => {
+      const stored = await this.stored(author);
+      assert.equal(stored.length, count);
+      return stored;
+    });
+  }
+
+  /** The content of a message's file. */
+  async download({ id }) {
+    await this.as("bob", ["download", id, "--output", id]);
+    return fs.readFileSync(this.file(id));
   }
 
   async storedTexts(author, reader) {
