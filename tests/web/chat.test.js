@@ -48,8 +48,8 @@ test("two people write, reply, edit, react, pin and delete", async (t) => {
   await alice.press("Delete");
   await both(async (tab) => (await tab.text("main")).includes("disk"), false);
   await both((tab) => tab.text(".quoted bdi"), "alice: (deleted)");
-  assert.deepEqual(await cluster.storedTexts("alice"), []);
-  assert.deepEqual(await cluster.storedTexts("carol"), ["which one?"]);
+  await becomes(() => cluster.storedTexts("alice"), []);
+  await becomes(() => cluster.storedTexts("carol"), ["which one?"]);
 });
 
 test("unread counts, mentions, direct messages, presence and search", async (t) => {

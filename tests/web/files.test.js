@@ -10,30 +10,9 @@ import { Cluster } from "./support/cluster.js";
 import { chart } from "./support/pictures.js";
 import { becomes } from "./support/wait.js";
 
-/** Pastes or drops a file, as the browser reports that. */
-const give = (tab, how, name, bytes) =>
-  tab.page.evaluate(
-    (how, name, base64) => {
-      const data = new DataTransfer();
-      data.items.add(new File([Uint8Array.from(atob(base64), (c) => c.charCodeAt(0))], name));
-      const event = new Event(how, { bubbles: true, cancelable: true });
-      document
-        .querySelector("textarea")
-        .dispatchEvent(Object.assign(event, { clipboardData: data, dataTransfer: data }));
-    },
-    how,
-    name,
-    bytes.toString("base64"),
-  );
-
 async function sendFile(cluster, name, bytes) {
   fs.writeFileSync(cluster.file(name), bytes);
   return (await cluster.send("bob", "#ops", [], "--file", name))[0];
-}
-
-async function fetchFile(cluster, { id }) {
-  await cluster.as("bob", ["download", id, "--output", id]);
-  return fs.readFileSync(cluster.file(id));
 }
 
 const withDownloads = (t, cluster) =>
@@ -55,20 +34,28 @@ test("a pasted image is shown, and a dropped file survives a dead server and a r
     url: cluster.url(2),
   });
   await alice.installed();
-  await give(alice, "paste", "image.png", await chart(alice));
+  await alice.give("paste", "image.png", await chart(alice));
   await alice.say("look");
   for (const tab of [alice, carol])
     await becomes(() => tab.page.$eval(".picture img", (image) => image.naturalWidth), 480);
 
+  // The network stalls until the reload, so the upload cannot end before its server does.
+  await alice.page.evaluate(() => {
+    const { send } = WebSocket.prototype;
+    let bytesLeft = 1 << 20;
+    WebSocket.prototype.send = function (bytes) {
+      bytesLeft -= bytes.length;
+      if (bytesLeft > 0) send.call(this, bytes);
+    };
+  });
   const large = randomBytes(4 << 20);
-  await give(alice, "drop", "../core.bin", large);
+  await alice.give("drop", "../core.bin", large);
   await alice.say("the dump");
   await becomes(() => alice.text(".unsent .state"), /Uploading, [1-9]/);
   await cluster.kill(await alice.server());
   await alice.page.reload();
   await becomes(() => carol.texts(".file .name"), ["image.png", "core.bin"]);
-  const stored = await cluster.stored("alice");
-  assert.equal(stored.length, 2);
+  const stored = await cluster.waitForStored("alice", 2);
   assert.equal(stored[1].text, "the dump\n[file: core.bin, 4 MiB]");
   await carol.press("file", ".message:last-of-type");
   await becomes(() => fs.readFileSync(cluster.file("saved/core.bin")).equals(large), true);
@@ -84,11 +71,11 @@ test("a file that is refused says why, and a long text is offered as a file", as
   const cluster = await Cluster.start(t, { size: 1 });
   await cluster.run(["retention", "set", "--file-size", "64KiB"]);
   const alice = await Tab.join(t, cluster, "alice");
-  await give(alice, "drop", "empty", Buffer.alloc(0));
+  await alice.give("drop", "empty", Buffer.alloc(0));
   await alice.keys("Enter");
   await becomes(() => alice.text(".warnings"), /“empty” is empty/);
   await alice.press("close", ".extras");
-  await give(alice, "drop", "large", randomBytes(100_000));
+  await alice.give("drop", "large", randomBytes(100_000));
   await alice.say("too large");
   await becomes(() => alice.text(".unsent .state"), /Not sent.*64 KiB/);
   await alice.press("Discard");
@@ -102,7 +89,7 @@ test("a file that is refused says why, and a long text is offered as a file", as
   await alice.keys("Enter");
   await alice.press("Send as a file");
   await becomes(() => alice.texts(".file .name"), ["message.txt"]);
-  assert.equal(String(await fetchFile(cluster, (await cluster.stored("alice"))[0])), log);
+  assert.equal(String(await cluster.download((await cluster.stored("alice"))[0])), log);
   assert.equal(await alice.count(".unsent"), 0);
 });
 
@@ -152,14 +139,13 @@ test("a photo loses its position, exactly as in the terminal client", async (t) 
       riff("XMP ", Buffer.from(xmp)),
     ]),
   };
-  for (const [name, bytes] of Object.entries(photos)) await give(alice, "drop", name, bytes);
+  for (const [name, bytes] of Object.entries(photos)) await alice.give("drop", name, bytes);
   await alice.keys("Enter");
-  await becomes(async () => (await cluster.stored("alice")).length, 3);
-  const stored = await cluster.stored("alice");
+  const stored = await cluster.waitForStored("alice", 3);
   for (const [index, [name, bytes]] of Object.entries(photos).entries()) {
-    const sent = await fetchFile(cluster, stored[index]);
+    const sent = await cluster.download(stored[index]);
     assert(!sent.includes(latitude) && !sent.includes("52,31N") && sent.includes("kept"), name);
-    assert(sent.equals(await fetchFile(cluster, await sendFile(cluster, name, bytes))), name);
+    assert(sent.equals(await cluster.download(await sendFile(cluster, name, bytes))), name);
   }
 });
 

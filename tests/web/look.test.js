@@ -8,14 +8,14 @@ import { buffer } from "node:stream/consumers";
 import { test } from "node:test";
 import axe from "axe-core";
 import { DESKTOP, IS_FIREFOX, ONLY_CHROMIUM, PHONE, Tab, profile } from "./support/browser.js";
-import { Cluster, passwordOf } from "./support/cluster.js";
+import { Cluster, ONLY_EMBEDDED, passwordOf } from "./support/cluster.js";
 import { incident } from "./support/incident.js";
 import { becomes, numbered } from "./support/wait.js";
 
 const SCREENSHOTS = process.env.RUSTCHAT_TEST_SCREENSHOTS;
 
 async function inspect({ page }, name) {
-  await page.evaluate(axe.source);
+  if (await page.evaluate(() => !window.axe)) await page.evaluate(axe.source);
   for (const value of IS_FIREFOX ? ["light"] : ["light", "dark"]) {
     if (!IS_FIREFOX) await page.emulateMediaFeatures([{ name: "prefers-color-scheme", value }]);
     const screen = `${name}-${page.viewport().width}-${value}`;
@@ -38,10 +38,12 @@ async function inspect({ page }, name) {
 for (const viewport of [DESKTOP, PHONE]) {
   test(`every screen fits ${viewport.width} × ${viewport.height}, and axe finds nothing`, async (t) => {
     const cluster = await Cluster.start(t);
-    await inspect(
-      await Tab.open(t, await profile(t), `${cluster.url(1)}/#invite=abc`, { viewport }),
-      "register",
-    );
+    const guest = await Tab.open(t, await profile(t), `${cluster.url(1)}/#invite=abc`, {
+      viewport,
+    });
+    await guest.page.waitForSelector("[name=username]");
+    await inspect(guest, "register");
+    await guest.page.close();
     const alice = await incident(t, cluster, { viewport });
     await inspect(alice, "room");
     const inDialog = async (name, open, shown) => {
@@ -121,7 +123,7 @@ test("the page can be installed as an app", ONLY_CHROMIUM, async (t) => {
   assert.deepEqual((await control.send("Page.getInstallabilityErrors")).installabilityErrors, []);
 });
 
-test("a first visit takes at most 150 KB", async (t) => {
+test("a first visit takes at most 150 KB", ONLY_EMBEDDED, async (t) => {
   const cluster = await Cluster.start(t, { size: 1 });
   const worker = await (await fetch(`${cluster.url(1)}/service-worker.js`)).text();
   const paths = /const PATHS = "([^"]*)"/.exec(worker)[1].split(" ");

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import fs from "node:fs";
 import { test } from "node:test";
-import { ONLY_CHROMIUM, Tab, launch } from "./support/browser.js";
+import { ONLY_CHROMIUM, Tab, withBrowser } from "./support/browser.js";
 import { Cluster, passwordOf } from "./support/cluster.js";
 import { becomes, numbered } from "./support/wait.js";
 
@@ -14,8 +14,8 @@ test("servers die and the page is reloaded while its user writes", async (t) => 
   const all = [];
   for (const fault of ["own server", "leader", "own server"]) {
     const leader = await cluster.ready();
-    await becomes(async () => Boolean(await alice.server()), true);
-    const victim = fault === "leader" ? leader : await alice.server();
+    const own = await alice.server();
+    const victim = fault === "leader" ? leader : own;
     const texts = numbered(`round ${all.length}`, 30);
     all.push(...texts);
     await alice.say(...texts.slice(0, 10));
@@ -87,7 +87,7 @@ test("the page leaves a frozen server, reads without a majority, and writes with
   const all = ["past the frozen one", "without a majority", "without any server"];
   await becomes(() => alice.messages(), all);
   await becomes(() => alice.text(".banner"), "");
-  assert.deepEqual(await cluster.storedTexts("alice"), all);
+  await becomes(() => cluster.storedTexts("alice"), all);
 });
 
 test("history whose only holder is down appears when that is back", async (t) => {
@@ -111,28 +111,19 @@ test("history whose only holder is down appears when that is back", async (t) =>
 test("the browser starts while the page's server is dead", async (t) => {
   const cluster = await Cluster.start(t);
   const userDataDir = cluster.file("browser");
-  const first = await launch({ userDataDir });
-  t.after(() => first.close());
-  const before = await Tab.join(t, cluster, "alice", { context: first });
-  await before.installed();
-  await before.fill("message", "a draft");
-  const key = new URL(before.page.url()).hash.split("=")[1];
-  await becomes(
-    async () => (await before.call("client/storage.js", "loadDraft", key))?.text,
-    "a draft",
-  );
-  await first.close();
+  await withBrowser({ userDataDir }, async (context) => {
+    const alice = await Tab.join(t, cluster, "alice", { context });
+    await alice.installed();
+    await alice.writeDraft("a draft");
+  });
 
   await cluster.kill(1);
-  const second = await launch({ userDataDir });
-  try {
-    const alice = await Tab.open(t, second, cluster.url(1));
+  await withBrowser({ userDataDir }, async (browser) => {
+    const alice = await Tab.open(t, browser, cluster.url(1));
     await becomes(() => alice.input(), "a draft");
     await alice.say(" that is sent");
     await becomes(() => cluster.storedTexts("alice"), ["a draft that is sent"]);
-  } finally {
-    await second.close();
-  }
+  });
 });
 
 test("two tabs send 100 messages each, and one of them is closed", async (t) => {
@@ -155,9 +146,9 @@ test("two tabs send 100 messages each, and one of them is closed", async (t) => 
   await second.page.close();
   await first.page.bringToFront();
   await becomes(() => first.input(), "");
-  await becomes(async () => (await cluster.stored("alice")).length >= 200, true);
+  await cluster.waitForStored("alice", 200);
   await becomes(() => first.count(".unsent, dialog, .warnings p"), 0);
-  const stored = await cluster.storedTexts("alice");
+  const stored = (await cluster.waitForStored("alice", 200)).map(({ text }) => text);
   assert.deepEqual(
     stored.filter((text) => text.startsWith("first")),
     ofFirst,

@@ -5,8 +5,8 @@ import { execFileSync } from "node:child_process";
 import fs from "node:fs";
 import { test } from "node:test";
 import jsQR from "jsqr";
-import { IS_FIREFOX, Tab, launch } from "./support/browser.js";
-import { Cluster, WEB_PORT } from "./support/cluster.js";
+import { IS_FIREFOX, Tab, withBrowser } from "./support/browser.js";
+import { Cluster, ONLY_EMBEDDED, WEB_PORT } from "./support/cluster.js";
 import { becomes } from "./support/wait.js";
 
 /** Reads a code that is drawn with half blocks, as a camera would see it on a dark terminal. */
@@ -24,36 +24,35 @@ function scan(printed) {
   return jsQR(pixels, width, height, { inversionAttempts: "dontInvert" }).data;
 }
 
-test("with the imported authority, a scanned invitation leads into a page that outlives its server", async (t) => {
-  const cluster = await Cluster.start(t, { prepare: (cluster) => cluster.run(["keys", "web"]) });
-  const home = cluster.file("browser");
-  const database = IS_FIREFOX ? home : `${home}/.pki/nssdb`;
-  fs.mkdirSync(database, { recursive: true });
-  const certutil = (...words) => execFileSync("certutil", ["-d", `sql:${database}`, ...words]);
-  certutil("-N", "--empty-password");
-  certutil("-A", "-n", "west", "-t", "C,,", "-i", cluster.file("keys/web-authority.crt"));
+test(
+  "with the imported authority, a scanned invitation leads into a page that outlives its server",
+  ONLY_EMBEDDED,
+  async (t) => {
+    const cluster = await Cluster.start(t, { prepare: (cluster) => cluster.run(["keys", "web"]) });
+    const home = cluster.file("browser");
+    const database = IS_FIREFOX ? home : `${home}/.pki/nssdb`;
+    fs.mkdirSync(database, { recursive: true });
+    const certutil = (...words) => execFileSync("certutil", ["-d", `sql:${database}`, ...words]);
+    certutil("-N", "--empty-password");
+    certutil("-A", "-n", "west", "-t", "C,,", "-i", cluster.file("keys/web-authority.crt"));
 
-  const code = (await cluster.run(["invite", "add"])).trim();
-  const link = scan(cluster.lastErrors);
-  assert.match(link, new RegExp(`^https://127[.\\d]+:${WEB_PORT}/#invite=${code}$`));
-  const browser = await launch({
-    userDataDir: home,
-    env: { ...process.env, HOME: home, XDG_DATA_HOME: home },
-  });
-  try {
-    const alice = await Tab.open(t, browser, link);
-    await alice.logIn("alice");
-    await alice.installed();
-    await becomes(async () => (await alice.call("client/storage.js", "load", "urls"))?.length, 3);
-    assert.match(
-      scan(await cluster.as("alice", ["devices", "add"])),
-      /^https:.*#device=[\w-]{64}$/,
-    );
-    await cluster.kill(await alice.server());
-    await alice.page.reload();
-    await alice.say("over TLS");
-    await becomes(() => cluster.storedTexts("alice"), ["over TLS"]);
-  } finally {
-    await browser.close();
-  }
-});
+    const code = (await cluster.run(["invite", "add"])).trim();
+    const link = scan(cluster.lastErrors);
+    assert.match(link, new RegExp(`^https://127[.\\d]+:${WEB_PORT}/#invite=${code}$`));
+    const env = { ...process.env, HOME: home, XDG_DATA_HOME: home };
+    await withBrowser({ userDataDir: home, env }, async (browser) => {
+      const alice = await Tab.open(t, browser, link);
+      await alice.logIn("alice");
+      await alice.installed();
+      await becomes(async () => (await alice.call("client/storage.js", "load", "urls"))?.length, 3);
+      assert.match(
+        scan(await cluster.as("alice", ["devices", "add"])),
+        /^https:.*#device=[\w-]{64}$/,
+      );
+      await cluster.kill(await alice.server());
+      await alice.page.reload();
+      await alice.say("over TLS");
+      await becomes(() => cluster.storedTexts("alice"), ["over TLS"]);
+    });
+  },
+);

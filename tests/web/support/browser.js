@@ -6,7 +6,7 @@ import path from "node:path";
 import { after } from "node:test";
 import puppeteer from "puppeteer-core";
 import { passwordOf } from "./cluster.js";
-import { DEADLINE_MS, becomes } from "./wait.js";
+import { DEADLINE_MS, becomes, eventually } from "./wait.js";
 
 export const IS_FIREFOX = process.env.RUSTCHAT_TEST_BROWSER === "firefox";
 /** The options of a test that needs Chromium's own protocol. */
@@ -24,13 +24,15 @@ function executable() {
   return paths.find((file) => fs.existsSync(file)) ?? assert.fail(`${names[0]} is not in PATH`);
 }
 
-export function launch({ args = [], ...options } = {}) {
+function launch({ args = [], ...options } = {}) {
   const sandbox = process.getuid() === 0 ? ["--no-sandbox"] : [];
   const quiet = [
     "--disable-gpu",
     "--disable-quic",
     "--disable-component-update",
     "--no-proxy-server",
+    // Otherwise each window starts renderers for its address bar and for a next page.
+    "--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup,SpareRendererForSitePerProcess",
   ];
   const mouse = "--blink-settings=primaryHoverType=2,primaryPointerType=4";
   const own = IS_FIREFOX
@@ -43,6 +45,16 @@ export function launch({ args = [], ...options } = {}) {
     ...own,
     ...options,
   });
+}
+
+/** A browser of its own, for a profile on disk. It is closed before the test removes that. */
+export async function withBrowser(options, use) {
+  const browser = await launch(options);
+  try {
+    return await use(browser);
+  } finally {
+    await browser.close();
+  }
 }
 
 let shared;
@@ -110,11 +122,13 @@ export class Tab {
     await this.page.keyboard.press("Enter");
   }
 
-  /** Calls a function that one of the page's modules exports. */
+  /** Calls a function that one of the page's modules exports. Bigints return as strings. */
   call(module, name, ...values) {
     const run = async (module, name, values) => {
       const base = document.querySelector("script[type=module]").src;
-      return (await import(new URL(module, base)))[name](...values);
+      const result = await (await import(new URL(module, base)))[name](...values);
+      const replace = (_, value) => (typeof value === "bigint" ? String(value) : value);
+      return JSON.parse(JSON.stringify(result ?? null, replace));
     };
     return this.page.evaluate(run, module, name, values);
   }
@@ -159,6 +173,30 @@ export class Tab {
     await becomes(() => this.input(), "");
   }
 
+  /** Fills the input, and waits until the page has stored it. */
+  async writeDraft(text) {
+    await this.fill("message", text);
+    const key = new URL(this.page.url()).hash.split("=")[1];
+    await becomes(async () => (await this.call("client/storage.js", "loadDraft", key))?.text, text);
+  }
+
+  /** Pastes or drops a file, as the browser reports that. */
+  give(how, name, bytes) {
+    return this.page.evaluate(
+      (how, name, base64) => {
+        const data = new DataTransfer();
+        data.items.add(new File([Uint8Array.from(atob(base64), (c) => c.charCodeAt(0))], name));
+        const event = new Event(how, { bubbles: true, cancelable: true });
+        document
+          .querySelector("textarea")
+          .dispatchEvent(Object.assign(event, { clipboardData: data, dataTransfer: data }));
+      },
+      how,
+      name,
+      bytes.toString("base64"),
+    );
+  }
+
   /** Opens a room or person by the keyboard. */
   async goTo(name) {
     await this.keys("Control-k");
@@ -194,9 +232,13 @@ export class Tab {
   messages = () => this.texts(".message .text");
   input = () => this.page.evaluate(() => document.querySelector("textarea").value);
 
-  /** The node ID of its server; undefined while it has none. */
-  async server() {
-    return Number(/Server (\d+)/.exec(await this.text(".account small"))?.[1]) || undefined;
+  /** Waits until it has a server, and returns the node ID. */
+  server() {
+    return eventually(async () => {
+      const found = /Server (\d+)/.exec(await this.text(".account small"));
+      assert(found, "the page has no server");
+      return Number(found[1]);
+    });
   }
 
   /** Waits until the browser has a copy of the page. */

@@ -45,8 +45,7 @@ export async function incident(t, cluster, options) {
   await alice.act("Status:", "p");
   await alice.act("roll it back", "r");
   await alice.say("Rolling back now, about two minutes.");
-  await becomes(async () => (await cluster.stored("alice")).length, 1);
-  const [{ id }] = await cluster.stored("alice");
+  const [{ id }] = await cluster.waitForStored("alice", 1);
   for (const name of ["bob", "carol"]) await cluster.send(name, "#ops", ["🙏"], "--react", id);
   await cluster.send("dave", "#support", [
     "Three customers have asked.",

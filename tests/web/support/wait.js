@@ -4,16 +4,20 @@ import assert from "node:assert/strict";
 import { setTimeout } from "node:timers/promises";
 
 export const DEADLINE_MS = 40_000;
-const POLL_MS = 50;
+/** The pause between two checks grows, since a check may start a program. */
+const FIRST_PAUSE_MS = 50;
+const LONGEST_PAUSE_MS = 500;
 
 /** Repeats `check` until it passes without throwing, and returns its result. */
 export async function eventually(check, deadlineMs = DEADLINE_MS) {
-  for (const end = Date.now() + deadlineMs; ; await setTimeout(POLL_MS)) {
+  const end = Date.now() + deadlineMs;
+  for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(1.2 * pauseMs, LONGEST_PAUSE_MS)) {
     try {
       return await check();
     } catch (error) {
       if (Date.now() > end) throw error;
     }
+    await setTimeout(pauseMs);
   }
 }
 
