@@ -1,0 +1,79 @@
+// What a released page has stored in a browser opens whole in today's page.
+
+import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
+import fs from "node:fs";
+import path from "node:path";
+import { test } from "node:test";
+import { Tab, withBrowser } from "../support/browser.js";
+import { Cluster, PROGRAM } from "../support/cluster.js";
+import { becomes } from "../support/wait.js";
+
+const ROOT = path.join(import.meta.dirname, "../../..");
+const WITHOUT_PAGE = ["0.1.0", "0.2.0"];
+const releases = fs.readFileSync(`${ROOT}/tests/releases`, "utf8").match(/^[\d.]+/gm);
+const versions = releases.filter((version) => !WITHOUT_PAGE.includes(version));
+assert(versions.length > 0, "tests/releases names no release with a page");
+
+const UNSENT = ["an unsent text", "the dump\n[file: core.bin, 300 KiB]"];
+
+const mainModule = (tab) => tab.page.$eval("script[type=module]", ({ src }) => src);
+
+for (const version of versions) {
+  test(`a profile of ${version} keeps its login, draft, unsent text and unsent file`, async (t) => {
+    const program = `${ROOT}/target/released/${version}/rustchat`;
+    assert(fs.existsSync(program), `${program} is missing: run tests/web/run released`);
+    const cluster = await Cluster.start(t, { size: 1, program });
+    const userDataDir = cluster.file("browser");
+    const content = randomBytes(300 << 10);
+
+    const releasedModule = await withBrowser({ userDataDir }, async (context) => {
+      const alice = await Tab.join(t, cluster, "alice", { context });
+      await alice.installed();
+      await alice.say("sent before");
+      await becomes(() => alice.messages(), ["sent before"]);
+      await cluster.kill(1, "SIGTERM");
+      await alice.say("an unsent text");
+      await alice.give("drop", "core.bin", content);
+      await alice.say("the dump");
+      await alice.act("sent before", "r");
+      await alice.writeDraft("a draft");
+      return mainModule(alice);
+    });
+
+    cluster.program = PROGRAM;
+    cluster.up(1);
+    await cluster.ready();
+    await withBrowser({ userDataDir }, async (browser) => {
+      // The browser first opens its copy of the released page, which must not empty the outbox.
+      const before = (page) =>
+        page.evaluateOnNewDocument(() => {
+          window.WebSocket = class extends WebSocket {
+            constructor(url) {
+              super(url);
+              if (!window.mayConnect) this.close();
+            }
+          };
+        });
+      const alice = await Tab.open(t, browser, cluster.url(1), { before });
+      assert.equal(await mainModule(alice), releasedModule);
+      await alice.page.evaluate(async () => void (await navigator.serviceWorker.ready).update());
+      await Promise.all([alice.page.waitForNavigation(), alice.press("Reload")]);
+      assert.notEqual(await mainModule(alice), releasedModule);
+      await alice.press("#ops");
+      await becomes(() => alice.input(), "a draft");
+      await becomes(() => alice.count(".unsent"), UNSENT.length);
+
+      await alice.page.evaluate(() => (window.mayConnect = true));
+      await becomes(() => alice.count(".unsent"), 0);
+      await alice.say(" that is sent");
+      await becomes(() => alice.text(".quoted bdi"), "alice: sent before");
+    });
+    await becomes(
+      () => cluster.storedTexts("alice"),
+      ["sent before", ...UNSENT, "a draft that is sent"],
+    );
+    const stored = await cluster.stored("alice");
+    assert(content.equals(await cluster.download(stored[2])));
+  });
+}
