@@ -13,3 +13,4 @@ mod files;
 mod paths;
 mod v0_1_0;
 mod v0_2_0;
+mod v0_3_0;

@@ -51,6 +51,13 @@ macro_rules! enums {
     )*};
 }
 
+/// Reads each constant.
+macro_rules! constants {
+    ($($($path:ident)::+: $type:ty;)*) => {$(
+        const _: $type = $($path)::+;
+    )*};
+}
+
 /// Calls each function.
 macro_rules! functions {
     ($($($path:ident)::+ ($($argument:ty),* $(,)?) -> $result:ty;)*) => {$(
