@@ -6,12 +6,29 @@ use clap::{Arg, Command, CommandFactory};
 use rustchat::cli::args::Cli;
 use std::path::Path;
 
+/// The commands that a help lists. Since 0.3.0, the first page has them in groups.
+fn commands(text: &str) -> impl Iterator<Item = &str> {
+    let headings = ["Commands", "Start", "Chat", "Administer", "Repair"];
+    let lines = headings.into_iter().flat_map(|heading| help::section(text, heading));
+    let described = lines.filter_map(|line| line[2..].split("  ").next());
+    let others = text.lines().filter_map(|line| line.strip_prefix("Also: ")?.strip_suffix('.'));
+    let names = described.chain(others).flat_map(|names| names.split(", "));
+    names.filter(|name| !["", "help"].contains(name))
+}
+
+/// The long options that a help lists. Since 0.3.0, it only names those that commands share.
+fn options(text: &str) -> impl Iterator<Item = &str> {
+    let described =
+        text.lines().filter_map(|line| line.strip_prefix("      --")?.split(' ').next());
+    let shared = text.lines().filter_map(|line| line.strip_prefix("  --"));
+    described.chain(shared.flat_map(|line| line.split(" --")))
+}
+
 /// Returns the number of options that were checked.
 fn check(program: &Path, words: &str, ours: &Command) -> usize {
     let text = help::of(program, words);
-    let options = text.lines().filter_map(|line| line.strip_prefix("      --"));
     let mut count = 0;
-    for flag in options.filter_map(|line| line.split(' ').next()) {
+    for flag in options(&text) {
         let is_it = |arg: &Arg| {
             arg.get_long() == Some(flag)
                 || arg.get_all_aliases().is_some_and(|it| it.contains(&flag))
@@ -19,8 +36,7 @@ fn check(program: &Path, words: &str, ours: &Command) -> usize {
         assert!(ours.get_arguments().any(is_it), "{program:?} has `{words} --{flag}`");
         count += 1;
     }
-    let names = help::section(&text, "Commands").filter_map(|line| line[2..].split(' ').next());
-    for name in names.filter(|name| !["", "help"].contains(name)) {
+    for name in commands(&text) {
         let words = format!("{words} {name}");
         let below = ours.find_subcommand(name);
         count += check(program, &words, below.unwrap_or_else(|| panic!("no `{words}`")));
@@ -31,7 +47,10 @@ fn check(program: &Path, words: &str, ours: &Command) -> usize {
 #[test]
 #[ignore = "needs released programs: tests/all"]
 fn the_spellings_of_all_releases_are_accepted() {
+    let mut ours = Cli::command();
+    // Passes global options on to the subcommands.
+    ours.build();
     for release in releases() {
-        assert!(check(&release.program(), "", &Cli::command()) > 200, "{release}");
+        assert!(check(&release.program(), "", &ours) > 200, "{release}");
     }
 }
