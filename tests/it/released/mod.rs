@@ -4,6 +4,8 @@
 mod command_line;
 mod data;
 mod mixed;
+#[cfg(feature = "mongodb")]
+mod mongodb;
 mod upgrade;
 
 use crate::harness::{Cluster, wait_until};
@@ -68,4 +70,17 @@ fn all_take_part(cluster: &Cluster) {
         let serve = |node: &crate::harness::NodeStatus| node.json["ready"] == true;
         (all.len() == cluster.node_ids().len() && all.iter().all(serve)).then_some(())
     });
+}
+
+#[test]
+fn every_release_has_stored_data_and_a_library_program() {
+    let current = Release::parse(env!("CARGO_PKG_VERSION"));
+    for release in releases() {
+        assert!(release < current, "{release} is released: raise the version in Cargo.toml");
+        let name = format!("v{release}").replace('.', "_");
+        let has_data = include_str!("data.rs").contains(&format!("check({})", name.to_uppercase()));
+        assert!(has_data, "no test opens data of {release}: see tests/it/released/data/README.md");
+        let has_program = include_str!("../library/mod.rs").contains(&format!("\nmod {name};"));
+        assert!(has_program, "tests/it/library has no module {name}");
+    }
 }

@@ -1,0 +1,77 @@
+//! What a release has written to MongoDB.
+
+use super::data::export;
+use super::{SOON, V0_3_0, releases_since, replace};
+use crate::edits::change;
+use crate::harness::{Cluster, PROGRAM, Person, Stores, ends, noise};
+use crate::offline::{run, start};
+use crate::rooms;
+use rustchat::client::{MessageId, Pin, Seq, StartOptions};
+use serde_json::Value;
+use std::path::Path;
+
+const CONVERSATIONS: [&str; 3] = ["#ops", "#board", "frank"];
+
+fn write_history(cluster: &Cluster, erin: &Person, frank: &Person) {
+    erin.register();
+    rooms::create(cluster, &["ops", "--owner", "erin"]);
+    rooms::create(cluster, &["board", "--private", "--owner", "erin"]);
+    let sent = erin.send("#ops", &["the disk is ful", "a secret"]);
+    change(erin, "#ops", &["--edit", &sent[0].id], &["the disk is full"]);
+    change(erin, "#ops", &["--delete", &sent[1].id], &[]);
+    erin.send("#board", &["for members only"]);
+    frank.send("#ops", &["which one?"]);
+    frank.send("erin", &["call me"]);
+    let laptop = cluster.person("erin").elsewhere("laptop");
+    run(async {
+        let (client, _events) = start(cluster, &laptop, &StartOptions::new());
+        let ops = client.join_room("#ops").await.unwrap();
+        let pin = Pin { message: MessageId::parse(&sent[0].id).unwrap(), seq: Seq(sent[0].seq) };
+        client.set_pinned(ops, pin, true).await.unwrap();
+        client.name_device(client.device(), "laptop").await.unwrap();
+        client.close().await;
+    });
+}
+
+/// The IDs and names of a user's devices.
+fn devices(person: &Person) -> Vec<[String; 2]> {
+    let output = person.command("devices", &["--json"]);
+    ends(&output, 0);
+    let json: Value = serde_json::from_slice(&output.stdout).unwrap();
+    let devices = json["devices"].as_array().unwrap().iter();
+    devices.map(|device| ["id", "name"].map(|key| device[key].as_str().unwrap().into())).collect()
+}
+
+#[test]
+#[ignore = "needs a MongoDB server and released programs: tests/all"]
+fn the_database_of_a_release_opens_whole() {
+    for release in releases_since(V0_3_0) {
+        let old = release.program();
+        let mut cluster = Stores::Mongo.of(1);
+        cluster.node(1).runs_on(&old);
+        cluster.up(1);
+        cluster.leader();
+        let [erin, frank] = ["erin", "frank"].map(|name| cluster.person(name).with_program(&old));
+        write_history(&cluster, &erin, &frank);
+        let content = noise(300_000);
+        let file = erin.send_file("#ops", "core", &content);
+        let old_exports = CONVERSATIONS.map(|name| export(&erin, name));
+        assert_eq!(old_exports[0][0]["pinned"], "the disk is full");
+        let old_devices = devices(&erin);
+        assert!(old_devices.iter().any(|[_, name]| name == "laptop"), "{old_devices:?}");
+
+        replace(&mut cluster, 1, Path::new(PROGRAM));
+        cluster.newest_format();
+        let [erin, frank] =
+            ["erin", "frank"].map(|name| cluster.person(name).known().without_password());
+        assert_eq!(CONVERSATIONS.map(|name| export(&erin, name)), old_exports);
+        assert_eq!(devices(&erin), old_devices);
+        assert_eq!(frank.fetch_file(&file.id), content);
+        assert!(!frank.run(&["--send", "#board"], &["may I?"]).status.success());
+        assert_eq!(frank.send("#ops", &["after the upgrade"])[0].seq, file.seq + 1);
+        cluster.done(&["verify"]);
+        cluster.signal(1, "TERM");
+        assert!(cluster.node(1).ended(SOON).success());
+        ends(&cluster.node(1).check(&[]), 0);
+    }
+}
