@@ -2,6 +2,7 @@
 //! cluster recovers once there is space. Uses small file systems inside mount namespaces.
 
 use crate::harness::{Cluster, inside, wait_until};
+use rustchat_store::disk::Disk;
 use std::path::Path;
 use std::time::Duration;
 
@@ -13,6 +14,11 @@ const SOON: Duration = Duration::from_secs(20);
 pub fn mount(data: &Path, mib: u32) {
     std::fs::create_dir_all(data).unwrap();
     inside::sh(&format!("mount -t tmpfs -o size={mib}m tmpfs {}", data.display()));
+}
+
+fn resize(data: &Path, bytes: u64) {
+    // The present options name the owner by an ID that a user namespace does not have.
+    inside::sh(&format!("mount --options-mode ignore -o remount,size={bytes} {}", data.display()));
 }
 
 fn is_full(cluster: &Cluster) -> bool {
@@ -54,12 +60,56 @@ fn a_full_disk_keeps_messages_waiting_and_nothing_else() {
     assert!(is_full(&cluster) && cluster.node(1).runs());
 
     std::fs::remove_file(ballast).unwrap();
-    // The present options name the owner by an ID that a user namespace does not have.
-    inside::sh(&format!("mount --options-mode ignore -o remount,size=400m {}", data.display()));
+    resize(&data, 400 << 20);
+    wait_until(LONG, "the server has space again", || {
+        assert!(cluster.node(1).runs());
+        (!is_full(&cluster)).then_some(())
+    });
     assert_eq!(sending.ended(LONG).len(), lines.len());
     let got = tail.wait_for(lines.len(), LONG);
     assert!(got.iter().map(|message| &message.text).eq(&lines), "once, and in order");
     assert!(cluster.node(1).runs() && !is_full(&cluster));
+}
+
+#[test]
+#[ignore = "needs namespaces: tests/all"]
+fn a_write_that_finds_no_space_ends_no_server() {
+    if !inside::is() {
+        return inside::run_again("full_disk::a_write_that_finds_no_space_ends_no_server");
+    }
+    inside::sh("mount --make-rprivate / && ip link set lo up");
+    let mut cluster = Cluster::of(1);
+    let data = cluster.node(1).data.clone();
+    mount(&data, 1000);
+    cluster.up(1);
+    cluster.leader();
+    let alice = cluster.person("alice");
+    let bob = cluster.person("bob");
+    bob.register();
+    let mut sent = Vec::new();
+    // Repeated, since the server may measure the disk before its next write.
+    wait_until(LONG, "a write fails", || {
+        let line = |n| format!("{n} {}", "z".repeat(8000));
+        let lines: Vec<_> = (sent.len()..).take(500).map(line).collect();
+        let sending = alice.start_sending("bob", &lines);
+        sending.wait_for(1, SOON);
+        cluster.signal(1, "STOP");
+        let disk = Disk::of(&data).unwrap();
+        resize(&data, disk.total - disk.free);
+        cluster.signal(1, "CONT");
+        wait_until(SOON, "status names the full disk", || {
+            assert!(cluster.node(1).runs());
+            is_full(&cluster).then_some(())
+        });
+        let has_failed = cluster.status()[0].role == "down";
+        resize(&data, disk.total);
+        assert_eq!(sending.ended(LONG).len(), lines.len());
+        sent.extend(lines);
+        has_failed.then_some(())
+    });
+    let got = bob.tail().wait_for(sent.len(), LONG);
+    assert!(got.iter().map(|message| &message.text).eq(&sent), "once, and in order");
+    cluster.done(&["verify"]);
 }
 
 #[test]

@@ -106,7 +106,8 @@ impl Node {
         let token = token.child_token();
         let term = ctx.store.vote().map_or(0, |vote| vote.term);
         ctx.events.record(if ctx.config().resumes {
-            EventBuilder::new(term, EventKind::Storage).granted(true).text("the database is back")
+            let text = format!("the {} is back", ctx.store.medium());
+            EventBuilder::new(term, EventKind::Storage).granted(true).text(text)
         } else {
             EventBuilder::new(term, EventKind::Started).text("the server starts")
         });

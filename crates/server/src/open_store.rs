@@ -1,11 +1,12 @@
-//! Opens a server's store: at the start, again after the database was unavailable, and from scratch
-//! when `--rejoin` replaces rejected data.
+//! Opens a server's store: at the start, again after it was unavailable, and from scratch when
+//! `--rejoin` replaces rejected data.
 
 use super::audit;
 use super::config::{ServeError, ServerConfig, StoreSpec};
 use crate::mongo::{self, DatabaseLocation};
 use rustchat_os::threads::spawn_blocking;
 use rustchat_report::shell;
+use rustchat_store::disk::Disk;
 use rustchat_store::embedded::{self, Embedded};
 use rustchat_store::{Store, StoreError};
 use std::io::ErrorKind;
@@ -34,9 +35,11 @@ pub(super) async fn open(config: &ServerConfig, again: bool) -> Result<OpenedSto
         StoreSpec::Embedded => {
             let config = config.clone();
             // On a blocking thread, since it waits for the disk.
-            let opened = spawn_blocking(move || open_embedded(&config, rejoin)).await;
+            let opened = spawn_blocking(move || {
+                if again { reopen_embedded(&config) } else { open_embedded(&config, rejoin) }
+            });
             let failed = |why| ServeError::Failed(format!("opening the store: {why}"));
-            let (store, fresh) = opened.map_err(failed)??;
+            let (store, fresh) = opened.await.map_err(failed)??;
             Ok(OpenedStore { store: Arc::new(store), fresh })
         }
         StoreSpec::Mongo(url) => {
@@ -124,6 +127,19 @@ fn open_embedded(config: &ServerConfig, rejoin: bool) -> Result<(Embedded, bool)
             Ok((open(None).map_err(|why| explained(dir, why))?, false))
         }
         opened => Ok((opened.map_err(|why| explained(dir, why))?, fresh)),
+    }
+}
+
+/// Opens the embedded store after its disk was full, if there is space now.
+fn reopen_embedded(config: &ServerConfig) -> Result<(Embedded, bool), ServeError> {
+    let dir = &config.data;
+    let full = || ServeError::Unavailable(format!("the disk of {} is full", dir.display()));
+    if Disk::is_spent(dir) {
+        return Err(full());
+    }
+    match open_embedded(config, false) {
+        Err(ServeError::Disk(_)) if Disk::is_spent(dir) => Err(full()),
+        opened => opened,
     }
 }
 

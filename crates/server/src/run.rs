@@ -45,6 +45,7 @@ use rustchat_net::socket::TcpListener;
 use rustchat_net::tls::{self, Identity};
 use rustchat_os::task_thread::TaskThread;
 use rustchat_raft::{EventKind, Node, RaftConfig, StopReason};
+use rustchat_report::reason::Reason;
 use rustchat_store::{Store, StoreError};
 use rustchat_wire::message::{CERTIFIES, ServerAddress};
 use std::path::Path;
@@ -59,8 +60,9 @@ use tokio_util::task::TaskTracker;
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Runs a server until `stop` is cancelled, or until it fails permanently. `ready` is signalled
-/// once it listens and its node runs, with or without a leader. From then on an unavailable
-/// database does not end the server: it waits and serves again. `liveness` gets its keepalives.
+/// once it listens and its node runs, with or without a leader. From then on neither an unavailable
+/// database nor a full disk ends the server: it waits and serves again. `liveness` gets its
+/// keepalives.
 ///
 /// # Errors
 /// See [`ServeError`]. Nothing is left running then, and the store is closed.
@@ -185,7 +187,7 @@ struct Supervisor {
     /// Signalled once.
     ready: Option<oneshot::Sender<()>>,
     liveness: watch::Sender<Liveness>,
-    /// Answers clients while an unavailable database leaves the server without a node.
+    /// Answers clients while an unavailable store leaves the server without a node.
     responder: Option<Responder>,
     started: Instant,
     /// The last node was drained, and so the next one is.
@@ -213,8 +215,9 @@ impl Supervisor {
                     // Only logged: closing writes what is left, which fails while the store is
                     // unavailable.
                     tracing::debug!(?closed, "closed the unavailable store");
+                    let medium = store.medium();
                     drop(store);
-                    let Some(back) = Box::pin(self.wait_for_store(why)).await? else {
+                    let Some(back) = Box::pin(self.wait_for_store(medium, why)).await? else {
                         return Ok(());
                     };
                     store = back;
@@ -246,9 +249,10 @@ impl Supervisor {
     /// Retries until the store opens; `None` if the server is stopped first.
     async fn wait_for_store(
         &mut self,
+        medium: &str,
         mut why: String,
     ) -> Result<Option<Arc<dyn Store>>, ServeError> {
-        tracing::warn!(%why, "the database is unavailable: clients must use other servers");
+        tracing::warn!(%why, "the {medium} is unavailable: clients must use other servers");
         let mut next_attempt = Instant::now() + self.pause;
         loop {
             if let Some(responder) = &self.responder {
@@ -267,12 +271,12 @@ impl Supervisor {
             let Some(opened) = self.stop.run_until_cancelled(again).await else { return Ok(None) };
             match opened {
                 Ok(opened) => {
-                    tracing::info!("the database is back");
+                    tracing::info!("the {medium} is back");
                     return Ok(Some(opened.store));
                 }
                 Err(ServeError::Unavailable(text)) => {
                     if text != why {
-                        tracing::warn!(why = %text, "the database is still unavailable");
+                        tracing::warn!(why = %text, "the {medium} is still unavailable");
                     }
                     why = text;
                 }
@@ -352,12 +356,17 @@ impl Supervisor {
             () = self.stop.cancelled() => None,
             reason = node.stopping() => Some(reason),
         };
-        let is_poisoned = reason.is_some() && server.state.integrity.poison().is_some();
-        if is_poisoned || matches!(reason, Some(StopReason::Unavailable(_))) {
+        let outage = match &reason {
+            Some(_) if server.state.integrity.poison().is_some() => Some(Reason::PoisonEntry),
+            Some(StopReason::Unavailable(_)) => Some(Reason::StorageUnavailable),
+            Some(StopReason::Disk(_)) if server.store.ran_out_of_space() => Some(Reason::DiskFull),
+            _ => None,
+        };
+        if let Some(outage) = outage {
             server.stop.cancel();
             let last = status::current(&running.reporter);
             let events = Arc::new(node.event_pages());
-            self.responder = Some(Responder::open(self.listener.clone(), last, events));
+            self.responder = Some(Responder::open(self.listener.clone(), outage, last, events));
         }
         self.phase.send_replace(match &self.responder {
             Some(responder) => admin::ServerPhase::Unavailable(responder.last_known()),
@@ -371,7 +380,12 @@ impl Supervisor {
         if let Some(responder) = &self.responder {
             responder.set_leader(leader_after(&node, self.config.node_id));
         }
-        reason.and_then(ServeError::of_stop).map_or(Ok(()), Err)
+        match reason {
+            Some(StopReason::Disk(why)) if outage == Some(Reason::DiskFull) => {
+                Err(ServeError::Unavailable(why))
+            }
+            reason => reason.and_then(ServeError::of_stop).map_or(Ok(()), Err),
+        }
     }
 
     /// The configuration of the next node, without its TLS settings.

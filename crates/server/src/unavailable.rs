@@ -1,6 +1,6 @@
-//! Answers clients while an unavailable database or a poison entry leaves the server without a
-//! node. It reports the server's status, its events and the last known leader, and sends all other
-//! clients to another server.
+//! Answers clients while an unavailable database, a full disk or a poison entry leaves the server
+//! without a node. It reports the server's status, its events and the last known leader, and sends
+//! all other clients to another server.
 
 use super::listener::ClientListener;
 use super::login_limits::PendingLogins;
@@ -57,8 +57,13 @@ pub(super) struct Responder {
 impl Responder {
     /// Answers clients that connect through `listener`. `last` is the server's last status.
     #[must_use]
-    pub(super) fn open(listener: ClientListener, last: Status, events: EventPages) -> Self {
-        let status = watch::Sender::new(without_node(last));
+    pub(super) fn open(
+        listener: ClientListener,
+        reason: Reason,
+        last: Status,
+        events: EventPages,
+    ) -> Self {
+        let status = watch::Sender::new(without_node(reason, last));
         let known = LastKnown { status: status.subscribe(), events };
         let stop = CancellationToken::new();
         let tasks = TaskTracker::new();
@@ -79,10 +84,10 @@ impl Responder {
 
     /// Whether the node has stopped at a log entry that it cannot apply.
     pub(super) fn is_poisoned(&self) -> bool {
-        is_poisoned(&self.status.borrow())
+        Reason::PoisonEntry.is_reported_by(&self.status.borrow())
     }
 
-    /// Sets why the database is still unavailable.
+    /// Sets why the store is still unavailable.
     pub(super) fn set_why(&self, why: &str) {
         self.status.send_modify(|status| why.clone_into(&mut status.why));
     }
@@ -106,13 +111,8 @@ impl Drop for Responder {
     }
 }
 
-fn is_poisoned(status: &Status) -> bool {
-    Reason::PoisonEntry.is_reported_by(status)
-}
-
 /// The status of a server without a node, derived from its last one.
-fn without_node(last: Status) -> Status {
-    let reason = if is_poisoned(&last) { Reason::PoisonEntry } else { Reason::StorageUnavailable };
+fn without_node(reason: Reason, last: Status) -> Status {
     Status {
         role: Role::Down.into(),
         leader: last.leader.filter(|leader| *leader != last.seat),
@@ -255,15 +255,18 @@ mod tests {
     fn status(leader: Option<NodeId>) -> Status {
         let servers =
             (1..=3).map(|node_id| ServerAddress { seat: node_id, ..ServerAddress::default() });
-        without_node(Status {
-            seat: 1,
-            leader: leader.map(|leader| leader.0),
-            servers: servers.collect(),
-            cluster: ClusterId([7; 16]),
-            term: 4,
-            why: "it is away".into(),
-            ..Status::default()
-        })
+        without_node(
+            Reason::StorageUnavailable,
+            Status {
+                seat: 1,
+                leader: leader.map(|leader| leader.0),
+                servers: servers.collect(),
+                cluster: ClusterId([7; 16]),
+                term: 4,
+                why: "it is away".into(),
+                ..Status::default()
+            },
+        )
     }
 
     #[test]

@@ -4,7 +4,7 @@
 use crate::poller::Poller;
 use std::path::Path;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
 /// Bounds of the reserve, in bytes; between them it is a twentieth of the disk. The minimum covers
@@ -57,6 +57,12 @@ impl Disk {
         Some(Self { free: stat.f_bavail * stat.f_frsize, total: stat.f_blocks * stat.f_frsize })
     }
 
+    /// Whether the disk that holds `path` has too little space to open a store on it.
+    #[must_use]
+    pub fn is_spent(path: &Path) -> bool {
+        Self::of(path).is_some_and(|disk| disk.space(DiskSpace::Spent) == DiskSpace::Spent)
+    }
+
     /// Bytes that new messages must leave free.
     #[must_use]
     pub fn reserve(&self) -> u64 {
@@ -96,6 +102,7 @@ struct SeenDisk {
     free: AtomicU64,
     total: AtomicU64,
     space: AtomicU64,
+    was_spent: AtomicBool,
 }
 
 impl Gauge {
@@ -119,6 +126,11 @@ impl Gauge {
         DiskSpace::of_number(self.seen.space.load(Ordering::Relaxed) as u32)
     }
 
+    /// Whether any measurement has found the reserve used up.
+    pub(super) fn was_spent(&self) -> bool {
+        self.seen.was_spent.load(Ordering::Relaxed)
+    }
+
     pub(super) fn close(&self) {
         self.poller.close();
     }
@@ -133,7 +145,9 @@ impl SeenDisk {
         let before = DiskSpace::of_number(self.space.load(Ordering::Relaxed) as u32);
         self.free.store(disk.free, Ordering::Relaxed);
         self.total.store(disk.total, Ordering::Relaxed);
-        self.space.store(disk.space(before) as u64, Ordering::Relaxed);
+        let space = disk.space(before);
+        self.space.store(space as u64, Ordering::Relaxed);
+        self.was_spent.fetch_or(space == DiskSpace::Spent, Ordering::Relaxed);
         if disk.free > PLENTY * disk.reserve() { POLL_INTERVAL.0 } else { POLL_INTERVAL.1 }
     }
 }

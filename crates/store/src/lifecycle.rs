@@ -10,6 +10,11 @@ pub trait Lifecycle: Send + Sync + 'static {
     /// The backend, as status shows it: `embedded` or `mongodb`.
     fn kind(&self) -> &'static str;
 
+    /// What holds the data, in messages to people.
+    fn medium(&self) -> &'static str {
+        "database"
+    }
+
     fn identity(&self) -> Identity;
 
     /// Replaces the identity; durable on return.
@@ -25,6 +30,12 @@ pub trait Lifecycle: Send + Sync + 'static {
     /// machine. Does not block.
     fn disk(&self) -> Option<(Disk, DiskSpace)> {
         None
+    }
+
+    /// Whether that disk has run out of space since the store was opened. An error does not tell:
+    /// after a write fails in the background, the next ones only report that one has failed.
+    fn ran_out_of_space(&self) -> bool {
+        false
     }
 
     /// The bytes that files may still take, as last measured; `None` if that is unknown. Does not

@@ -19,7 +19,7 @@ pub(crate) enum ServerPhase {
     #[default]
     Starting,
     Serving(Arc<AdminServices>),
-    /// It waits for its database.
+    /// It waits for its database, or for space on its disk.
     Unavailable(LastKnown),
 }
 

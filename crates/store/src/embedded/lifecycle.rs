@@ -12,6 +12,10 @@ impl Lifecycle for Embedded {
         "embedded"
     }
 
+    fn medium(&self) -> &'static str {
+        "data disk"
+    }
+
     fn identity(&self) -> Identity {
         self.inner.identity()
     }
@@ -33,6 +37,10 @@ impl Lifecycle for Embedded {
     fn disk(&self) -> Option<(Disk, DiskSpace)> {
         let gauge = &self.inner.gauge;
         Some((gauge.disk(), gauge.space())).filter(|(disk, _)| disk.total > 0)
+    }
+
+    fn ran_out_of_space(&self) -> bool {
+        self.inner.gauge.was_spent() || Disk::is_spent(&self.inner.dir)
     }
 
     async fn close(&self) -> Result<(), StoreError> {
