@@ -241,7 +241,9 @@ fn settle_view(model: &mut Model) -> Vec<Effect> {
     let Some(chat) = model.current() else { return effects };
     let key = chat.key;
     let frame = Frame::new(model, layout.timeline);
-    let bottom = chat.scroll == Scroll::Bottom || frame.window(chat).at_bottom;
+    // Unread messages arrive after their count. Until then, the last row is not the end.
+    let has_end = chat.unread() == 0 || chat.messages.contains_key(&chat.last_seq);
+    let bottom = chat.scroll == Scroll::Bottom || (has_end && frame.window(chat).at_bottom);
     let lacks = ready && !chat.is_fully_loaded();
     let view = lacks.then(|| (frame.window(chat), chat.may_fetch(now_ms).then(|| frame.gap(chat))));
     let newest = if model.is_plain { UNREAD_SHOWN } else { 0 };

@@ -244,6 +244,18 @@ fn many_unread_open_at_the_first_of_them() {
 }
 
 #[test]
+fn many_unread_open_at_the_first_of_them_also_before_they_have_arrived() {
+    let mut b = Bench::new(80, 24, 0);
+    b.talk(1, &[ALICE, BOB], 60, 0);
+    b.keys("tab");
+    b.say(1, BOB, 1, &["the first"]);
+    b.say(1, BOB, 2, &["a later one"; 59]);
+    assert!(b.screen().contains("the first"), "{}", b.screen());
+    assert_eq!(b.model.unread(), 60);
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
 fn a_client_with_nothing_pages_back_through_five_thousand() {
     let mut b = Bench::new(80, 24, 5_000);
     let mut asked = Vec::new();
