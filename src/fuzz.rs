@@ -20,6 +20,7 @@ use std::path::Path;
 const CONF: &str = include_str!("../nodes.conf");
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn nodes_conf() {
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("nodes.conf");
@@ -54,6 +55,7 @@ fn round(rng: &mut StdRng) -> Round {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn recordings() {
     fuzz("fuzz::recordings", |rng| {
         let valid = |rng: &mut StdRng| Bytes::from(record::write(&round(rng), Verdict::Healthy));
@@ -81,6 +83,7 @@ fn device(state: &Path) {
 /// Whatever a device's files hold, the next process can use the device or gets an error, and finds
 /// no messages that were never written.
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_devices_files() {
     let home = tempfile::tempdir().unwrap();
     device(home.path());

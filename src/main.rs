@@ -7,6 +7,11 @@ use rustchat::{cli, telemetry};
 use std::io::Write;
 use std::process::ExitCode;
 
+/// musl's allocator has one lock for all threads.
+#[cfg(target_env = "musl")]
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 fn main() -> ExitCode {
     telemetry::panics();
     let cli = match cli::usage::parse(&std::env::args_os().collect::<Vec<_>>()) {

@@ -13,7 +13,9 @@ use std::process::Command;
 use std::time::Duration;
 
 over_every_store! {
+    #[ignore = "slow: tests/all"]
     a_revoked_device_is_disconnected_and_needs_the_password_again,
+    #[ignore = "slow: tests/all"]
     registration_can_require_an_invitation,
 }
 
@@ -30,7 +32,7 @@ fn refused(person: &Person, options: &[&str]) -> String {
 
 #[test]
 fn a_name_belongs_to_whoever_registered_it() {
-    let cluster = Cluster::start(3);
+    let cluster = Cluster::setup().real_hashes().start(3);
     cluster.leader();
     let alice = cluster.person("alice");
     alice.register();
@@ -45,8 +47,9 @@ fn a_name_belongs_to_whoever_registered_it() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_wrong_password_and_an_unknown_name_get_one_answer() {
-    let cluster = Cluster::start(1);
+    let cluster = Cluster::setup().real_hashes().start(1);
     cluster.leader();
     cluster.person("alice").register();
     let wrong = cluster.person("alice").elsewhere("thief").with_password("guessed").known();
@@ -57,6 +60,7 @@ fn a_wrong_password_and_an_unknown_name_get_one_answer() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_device_needs_its_password_once() {
     let cluster = Cluster::start(1);
     cluster.leader();
@@ -138,6 +142,7 @@ fn a_revoked_device_is_disconnected_and_needs_the_password_again(stores: Stores)
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn logout_leaves_nothing_behind() {
     let cluster = Cluster::start(1);
     cluster.leader();
@@ -167,6 +172,7 @@ fn logout_leaves_nothing_behind() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn another_password_logs_the_other_devices_out() {
     let cluster = Cluster::start(3);
     let leader = cluster.leader().node_id;
@@ -196,6 +202,7 @@ fn another_password_logs_the_other_devices_out() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_password_file_works_in_any_encoding() {
     let cluster = Cluster::start(1);
     cluster.leader();
@@ -239,6 +246,7 @@ fn await_hidden_input(terminal: &Terminal, question: &str) {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_person_is_asked_for_the_password_once() {
     let cluster = Cluster::start(1);
     cluster.leader();
@@ -263,6 +271,7 @@ fn a_person_is_asked_for_the_password_once() {
 
 /// An attacker replays everything that a device sent when it logged in.
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_recorded_login_cannot_be_replayed() {
     let cluster = Cluster::start(1);
     let leader = cluster.leader().node_id;

@@ -10,12 +10,15 @@ use std::path::{Path, PathBuf};
 use std::process::{Output, Stdio};
 use std::time::Duration;
 
-over_every_store!(
+over_every_store! {
+    #[ignore = "slow: tests/all"]
     old_clients_resume_on_a_restored_cluster,
+    #[ignore = "slow: tests/all"]
     a_stopped_server_is_backed_up_and_nothing_is_overwritten,
+    #[ignore = "slow: tests/all"]
     a_running_cluster_is_backed_up,
     a_restore_names_the_access_and_the_old_data_that_it_leaves,
-);
+}
 
 /// Exit code: refused by a safety check.
 const REFUSED: i32 = 5;
@@ -179,6 +182,7 @@ fn answers(answer: Vec<u8>) -> (String, std::thread::JoinHandle<String>) {
 
 /// `backup create` with different answers of a running server.
 #[test]
+#[ignore = "slow: tests/all"]
 fn an_online_backup_counts_only_when_complete() {
     let mut cluster = Cluster::start(1);
     cluster.leader();

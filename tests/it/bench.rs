@@ -76,6 +76,7 @@ fn one_sender_and_one_receiver() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn messages_at_a_rate_take_the_time_that_was_planned() {
     let (code, rate) = example("rate", &["--insecure-plain"]);
     assert_eq!((code, &rate["job"], &rate["rate"]), (Some(0), &"rate".into(), &400.into()));
@@ -85,6 +86,7 @@ fn messages_at_a_rate_take_the_time_that_was_planned() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn many_pairs_share_the_messages_and_every_device_gets_all() {
     let (code, pairs) = example("pairs", &["--insecure-plain"]);
     assert_eq!((code, &pairs["job"], &pairs["pairs"]), (Some(0), &"pairs".into(), &5.into()));
@@ -95,6 +97,7 @@ fn many_pairs_share_the_messages_and_every_device_gets_all() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn connected_members_of_a_room_get_all_messages() {
     let (code, rooms) = example("rooms", &[]);
     assert_eq!((code, &rooms["job"], &rooms["verdict"]), (Some(0), &"rooms".into(), &Value::Null));
@@ -113,6 +116,7 @@ fn connected_members_of_a_room_get_all_messages() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_stream_into_a_room_has_a_bound_of_its_own() {
     let words = ["rooms", "--members", "3", "--messages", "20", "--rate", "20", "--seconds", "1"];
     let more = ["--servers", "1", "--insecure-plain", "--min-rate", "1e12", "--max-p99", "600000"];
@@ -123,6 +127,7 @@ fn a_stream_into_a_room_has_a_bound_of_its_own() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn searches_read_every_message() {
     let (code, report) = example("search", &[]);
     assert_eq!(
@@ -136,6 +141,7 @@ fn searches_read_every_message() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn the_verdict_is_the_exit_code() {
     let stream = ["stream", "--messages", "50", "--servers", "1", "--insecure-plain"];
     let with = |more: &[&'static str]| [&stream[..], more].concat();
@@ -173,6 +179,7 @@ fn came_back(kill: &Value, clients: f64) {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn idle_clients_come_back_when_their_server_is_killed() {
     let bounds = ["--max-client-bytes", "1000000000", "--max-resume", "0.000001"];
     let (code, result) = example("connections", &bounds);
@@ -199,6 +206,7 @@ fn idle_clients_come_back_when_their_server_is_killed() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn the_bytes_of_presence_are_counted() {
     let (code, presence) = example("presence", &["--max-client-rate", "0.000001"]);
     assert_eq!((code, &presence["job"]), (Some(1), &"presence".into()), "{presence}");
@@ -211,6 +219,7 @@ fn the_bytes_of_presence_are_counted() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn between_clusters_too() {
     let (code, links) = example("links", &["--min-rate", "1e12"]);
     assert_eq!((code, &links["job"]), (Some(1), &"links".into()), "{links}");
@@ -229,6 +238,7 @@ fn times(times: &Value, rounds: usize) {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn no_message_is_lost_when_leaders_are_killed_and_hand_over() {
     let (code, failover) = example("failover", &["--max-median", "600"]);
     assert_eq!((code, &failover["job"]), (Some(0), &"failover".into()), "{failover}");
@@ -246,6 +256,7 @@ fn no_message_is_lost_when_leaders_are_killed_and_hand_over() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_history_is_stored_and_read_again() {
     let (code, history) = example("history", &["--insecure-plain", "--min-ratio", "1e9"]);
     assert_eq!((code, &history["job"]), (Some(1), &"history".into()), "a bound was missed");
@@ -272,6 +283,7 @@ fn a_history_is_stored_and_read_again() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_sharded_history_is_compared_with_a_whole_one_and_gets_a_sixth_server() {
     let more = ["--seconds=1", "--max-slowdown=1e-9", "--max-remote=1e9"];
     let (code, shards) = example("shards", &more);
@@ -295,6 +307,7 @@ fn a_sharded_history_is_compared_with_a_whole_one_and_gets_a_sixth_server() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_stream_reaches_an_irc_client_over_tls() {
     let (code, report) = example("irc", &[]);
     assert_eq!(code, Some(0), "{report}");
@@ -303,6 +316,7 @@ fn a_stream_reaches_an_irc_client_over_tls() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn files_are_stored_while_others_chat() {
     let (code, files) = example("files", &["--rate=200", "--min-pace=1e9", "--max-slowdown=1e9"]);
     assert_eq!((code, &files["job"]), (Some(1), &"files".into()), "a bound was missed");

@@ -211,12 +211,15 @@ fn the_directory_has_everybody_and_devices_have_names(stores: Stores) {
     });
 }
 
-over_every_store!(
+over_every_store! {
+    #[ignore = "slow: tests/all"]
     mentions_threads_and_pins_outlast_a_restart,
+    #[ignore = "slow: tests/all"]
     the_directory_has_everybody_and_devices_have_names,
-);
+}
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_room_of_more_than_twenty_has_presence_and_mentions_of_everybody() {
     let (cluster, runtime) = start(Stores::Embedded, 1);
     runtime.block_on(async {

@@ -35,6 +35,7 @@ fn write_settings(person: &Person, text: &str) {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_new_user_is_asked_once_and_two_more_terminals_ask_nothing() {
     let cluster = Cluster::start(1);
     cluster.leader();
@@ -63,6 +64,7 @@ fn a_new_user_is_asked_once_and_two_more_terminals_ask_nothing() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_wrong_password_does_not_register_a_user() {
     let cluster = Cluster::start(1);
     cluster.leader();
@@ -83,6 +85,7 @@ fn a_wrong_password_does_not_register_a_user() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn the_plain_mode_greets_once_and_only_the_user_can_read_the_log() {
     let cluster = Cluster::start(1);
     cluster.leader();
@@ -98,6 +101,7 @@ fn the_plain_mode_greets_once_and_only_the_user_can_read_the_log() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_command_gives_the_password() {
     let cluster = Cluster::start(1);
     cluster.leader();
@@ -110,6 +114,7 @@ fn a_command_gives_the_password() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_command_with_a_wrong_password_runs_once() {
     let cluster = Cluster::start(1);
     cluster.leader();
@@ -124,6 +129,7 @@ fn a_command_with_a_wrong_password_runs_once() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn settings_apply_and_their_mistakes_are_named() {
     let cluster = Cluster::start(1);
     cluster.leader();
@@ -194,6 +200,7 @@ fn notifications_use_the_terminals_protocol() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_late_answer_about_the_background_types_nothing() {
     let cluster = Cluster::start(1);
     cluster.leader();
@@ -209,6 +216,7 @@ fn a_late_answer_about_the_background_types_nothing() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn the_editor_works_without_a_screen_too() {
     let cluster = Cluster::start(1);
     cluster.leader();
@@ -235,6 +243,7 @@ fn the_editor_works_without_a_screen_too() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn everything_works_in_line_mode() {
     let cluster = Cluster::start(1);
     cluster.leader();

@@ -21,6 +21,7 @@ fn run(words: &[&str]) -> (i32, String, String) {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn every_error_has_an_exit_code_and_a_hint() {
     let table: &[(&[&str], i32, &str)] = &[
         (&[], 64, "Usage"),
@@ -73,6 +74,7 @@ fn every_error_has_an_exit_code_and_a_hint() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_variable_is_no_argument_and_an_empty_one_is_not_set() {
     let home = TempDir::new().unwrap();
     let run = |nodes: &str, words: &[&str]| {
@@ -89,6 +91,7 @@ fn a_variable_is_no_argument_and_an_empty_one_is_not_set() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn help_and_version_exit_with_zero() {
     for words in [&["--help"][..], &["serve", "--help"], &["--version"], &["chat", "-h"]] {
         let (code, out, err) = run(words);
@@ -100,6 +103,7 @@ fn help_and_version_exit_with_zero() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn the_exit_code_of_status_gives_the_severity() {
     let mut cluster = Cluster::of(3);
     let status = |cluster: &Cluster| {
@@ -122,6 +126,7 @@ fn the_exit_code_of_status_gives_the_severity() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_server_stops_cleanly_on_sigterm() {
     let mut cluster = Cluster::start(3);
     let leader = cluster.leader().node_id;
@@ -132,6 +137,7 @@ fn a_server_stops_cleanly_on_sigterm() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn two_servers_do_not_share_a_data_directory() {
     let mut cluster = Cluster::of(1);
     cluster.up(1);

@@ -45,6 +45,7 @@ fn has_reason(cluster: &Cluster, reason: &str) -> bool {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn one_start_with_a_clock_ahead_affects_no_later_time() {
     let (mut cluster, clock, _dir) = cluster(1);
     std::fs::write(&clock, (300 * DAY).to_string()).unwrap();
@@ -63,6 +64,7 @@ fn one_start_with_a_clock_ahead_affects_no_later_time() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_permanent_jump_is_accepted_after_some_seconds() {
     let (mut cluster, clock, _dir) = cluster(1);
     cluster.up(1);
@@ -84,6 +86,7 @@ fn a_permanent_jump_is_accepted_after_some_seconds() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_leader_whose_clock_jumps_keeps_to_the_others_time() {
     let (mut cluster, clock, _dir) = cluster(3);
     cluster.start_all();

@@ -70,6 +70,7 @@ fn agree(person: &Person, other: &Cluster) {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_restored_test_copy_attracts_no_clients() {
     let (mut real, alice, bob) = known_cluster();
     let backup = real.home().join("test.backup");
@@ -109,6 +110,7 @@ fn a_restored_test_copy_attracts_no_clients() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_second_restore_of_one_backup_needs_the_users_confirmation() {
     let (mut cluster, alice, bob) = known_cluster();
     let backup = cluster.home().join("test.backup");
@@ -140,6 +142,7 @@ fn a_second_restore_of_one_backup_needs_the_users_confirmation() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_recreated_cluster_needs_the_users_confirmation() {
     let (mut real, alice, bob) = known_cluster();
     let mut other = beside(&real);
@@ -169,6 +172,7 @@ fn a_recreated_cluster_needs_the_users_confirmation() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_renamed_cluster_is_still_the_one_that_is_known() {
     let (mut cluster, alice, bob) = known_cluster();
     let conf = std::fs::read_to_string(cluster.conf()).unwrap();

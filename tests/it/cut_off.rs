@@ -19,6 +19,7 @@ fn serving(cluster: &Cluster) -> u32 {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_listener_leaves_a_server_that_is_cut_off_from_the_others() {
     let cluster = Cluster::setup().proxied().start(3);
     cluster.healthy();
@@ -43,6 +44,7 @@ fn a_listener_leaves_a_server_that_is_cut_off_from_the_others() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn without_a_majority_anywhere_a_listener_stays_where_it_is() {
     let mut cluster = Cluster::start(3);
     cluster.healthy();
@@ -75,6 +77,7 @@ fn without_a_majority_anywhere_a_listener_stays_where_it_is() {
 /// The last server is not drained. If it fails, a drained one serves the clients, and sends them
 /// away when it is drained again.
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_second_drain_moves_the_clients_of_a_drained_server() {
     let mut cluster = Cluster::start(3);
     cluster.healthy();

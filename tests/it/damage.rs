@@ -47,6 +47,7 @@ fn damages() -> [Damage; 3] {
 /// Whatever happens to the newest file of a voter's log, the server does not vote with less than it
 /// acknowledged. `--rejoin` restores everything.
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_damaged_log_does_not_vote_and_rejoins() {
     let mut cluster = Cluster::setup().proxied().start(3);
     let alice = cluster.person("alice");
@@ -126,6 +127,7 @@ const WAYS: [Damage; 6] = [
 /// exits and explains how to recover. It makes the files that it uses private to their owner,
 /// whatever their mode was.
 #[test]
+#[ignore = "slow: tests/all"]
 fn with_any_damage_a_server_has_everything_or_explains_recovery() {
     let mut cluster = Cluster::start(1);
     cluster.leader();
@@ -184,6 +186,7 @@ fn with_any_damage_a_server_has_everything_or_explains_recovery() {
 /// A voter with an emptied directory is not accepted as a new voter: its peers know its
 /// incarnation.
 #[test]
+#[ignore = "slow: tests/all"]
 fn an_emptied_directory_is_refused_and_rejoins() {
     let mut cluster = Cluster::setup().proxied().start(3);
     let bob = cluster.person("bob");
@@ -222,6 +225,7 @@ impl Drop for Ended {
 
 /// Directories of another node or another cluster, and one that is in use.
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_foreign_or_locked_directory_is_refused() {
     let mut cluster = Cluster::start(3);
     cluster.leader();

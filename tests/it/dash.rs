@@ -50,6 +50,7 @@ fn await_restored(terminal: &Terminal) {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn an_election_is_seen_as_it_happens() {
     let mut cluster = Cluster::start(3);
     let old = cluster.leader();
@@ -114,6 +115,7 @@ fn an_election_is_seen_as_it_happens() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn the_terminal_is_restored_and_small_sizes_work() {
     let cluster = Cluster::start(1);
     cluster.leader();
@@ -144,6 +146,7 @@ fn the_terminal_is_restored_and_small_sizes_work() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_pipe_gets_one_plain_frame_and_the_exit_code_of_status() {
     let mut cluster = Cluster::of(3);
     let conf = cluster.conf();
@@ -170,6 +173,7 @@ fn a_pipe_gets_one_plain_frame_and_the_exit_code_of_status() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_recording_can_be_replayed() {
     // The proxy keeps the leader's port open, so there is none for long enough to be recorded.
     let mut cluster = Cluster::setup().proxied().start(3);

@@ -10,6 +10,7 @@ use rustchat::wire::message::{ClientMsg, ConversationInfo, Cursor, MarkEntry, Se
 use std::time::{Duration, Instant};
 
 over_every_store! {
+    #[ignore = "slow: tests/all"]
     at_login_the_unread_messages_come_and_not_the_history,
 }
 
@@ -101,6 +102,7 @@ fn last_push(raw: &mut Raw, seq: u64) -> ConversationId {
 /// A client that stops reading stays connected, delays nobody, and gets everything once it reads
 /// again.
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_reader_that_stops_reading_stays_and_catches_up() {
     let cluster = Cluster::start(3);
     let (mut alice, mut bob) = pair(&cluster);
@@ -160,6 +162,7 @@ fn resident(cluster: &Cluster, node_ids: [u32; 2]) -> [u64; 2] {
 /// Clients that stop reading cost their server at most 1 MiB each, on top of what the messages cost
 /// a server without clients.
 #[test]
+#[ignore = "slow: tests/all"]
 fn readers_that_stop_reading_cost_little_memory() {
     let cluster = Cluster::start(3);
     let leader = cluster.leader().node_id;
@@ -219,6 +222,7 @@ impl Flood {
 
 /// `--tail --all` continues where this device stopped, whatever the user's other devices have read.
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_device_prints_what_another_one_has_read_meanwhile() {
     let cluster = Cluster::start(3);
     let phone = cluster.person("alice");
@@ -245,6 +249,7 @@ fn a_device_prints_what_another_one_has_read_meanwhile() {
 
 /// A session handles frames and deliveries in batches, and loses none between two batches.
 #[test]
+#[ignore = "slow: tests/all"]
 fn every_frame_of_a_burst_is_answered() {
     let cluster = Cluster::start(1);
     let mut alice = Raw::connect(cluster.address(cluster.leader().node_id), DeviceId([1; 16]));

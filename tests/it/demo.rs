@@ -108,6 +108,7 @@ fn it_serves_the_page_at_the_address_that_it_prints() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_killed_server_comes_back_and_ends_with_the_demo() {
     let mut demo = Demo::start(&[]);
     let alice = demo.command();
@@ -152,6 +153,7 @@ fn kept_data_stays_and_its_servers_do_not() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn servers_do_not_outlive_a_demo_that_is_killed() {
     let mut demo = Demo::start(&[]);
     demo.command();
@@ -162,6 +164,7 @@ fn servers_do_not_outlive_a_demo_that_is_killed() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn in_a_terminal_it_opens_the_chat_and_cleans_up_on_every_way_out() {
     for way_out in ["keys", "TERM", "HUP"] {
         let home = TempDir::with_prefix("rustchat-it-").unwrap();

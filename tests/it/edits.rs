@@ -10,7 +10,9 @@ use serde_json::{Value, json};
 use std::time::Duration;
 
 over_every_store! {
+    #[ignore = "slow: tests/all"]
     a_deleted_text_leaves_no_copy_although_servers_die,
+    #[ignore = "slow: tests/all"]
     topics_and_messages_of_an_archived_room_are_deleted,
 }
 
@@ -156,6 +158,7 @@ fn lines_say_what_became_of_a_message() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn an_older_client_gets_an_edit_as_a_text() {
     let cluster = Cluster::start(1);
     cluster.leader();
@@ -178,6 +181,7 @@ fn an_older_client_gets_an_edit_as_a_text() {
 
 /// This holds even if the other cluster has not pulled the text yet.
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_text_is_deleted_in_the_other_cluster_too() {
     let (mut west, mut east) = linked(Stores::Embedded);
     let alice = west.person("alice");
@@ -203,6 +207,7 @@ fn a_text_is_deleted_in_the_other_cluster_too() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn another_cluster_gets_no_edit_of_an_earlier_message_and_follows_deleted_topics() {
     let (west, mut east) = linked(Stores::Embedded);
     let alice = west.person("alice");

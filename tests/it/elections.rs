@@ -7,6 +7,7 @@ use rustchat::wire::peer::MessageKind;
 use std::time::Duration;
 
 over_every_store! {
+    #[ignore = "slow: tests/all"]
     a_leader_that_dies_or_stops_is_replaced,
 }
 
@@ -123,6 +124,7 @@ fn a_leader_that_is_cut_off_is_replaced_and_comes_back_as_a_follower() {
 
 /// Its heartbeats would keep that follower from voting, and the others are too few without it.
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_leader_that_reaches_only_one_follower_lets_the_others_elect() {
     let mut cluster = Cluster::setup().proxied().start(5);
     let old = cluster.healthy();

@@ -29,6 +29,7 @@ fn events(cluster: &Cluster, more: &[&str]) -> (Option<i32>, Vec<Value>) {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn the_surviving_servers_report_the_whole_election() {
     let mut cluster = Cluster::start(3);
     let old = cluster.leader();
@@ -80,6 +81,7 @@ fn the_surviving_servers_report_the_whole_election() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn events_are_followed_until_a_signal() {
     let mut cluster = Cluster::start(3);
     let old = cluster.leader();
@@ -121,6 +123,7 @@ fn events_are_followed_until_a_signal() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_script_waits_for_what_it_needs() {
     let mut cluster = Cluster::of(3);
     let wait = |cluster: &Cluster, goal: &str, within: &str| {
@@ -143,6 +146,7 @@ fn a_script_waits_for_what_it_needs() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_cluster_is_discovered_without_an_address() {
     let cluster = Cluster::start(3);
     cluster.leader();

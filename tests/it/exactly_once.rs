@@ -55,6 +55,7 @@ fn a_resend_after_the_leader_died_with_its_answer_stands_once(stores: Stores) {
 
 /// The server never guesses what belongs into a gap: it names the number that it expects.
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_gap_in_the_numbers_is_answered_with_the_number_that_is_expected() {
     let cluster = Cluster::start(3);
     let leader = cluster.leader().node_id;
@@ -104,6 +105,7 @@ fn history(raw: &mut Raw, conversation: rustchat::chat::ids::ConversationId) -> 
 /// One device is connected to two servers. The older connection gets `GoAway`, and what it still
 /// sends is not stored. Messages without a known outcome are sent again, and stored once.
 #[test]
+#[ignore = "slow: tests/all"]
 fn the_newer_connection_of_a_device_replaces_the_older_on_any_server() {
     let cluster = Cluster::start(3);
     let leader = cluster.leader().node_id;

@@ -12,6 +12,7 @@ use std::os::unix::fs::PermissionsExt;
 use std::process::Command;
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn an_export_tells_what_people_and_servers_did() {
     let mut cluster = Cluster::start(3);
     let leader = cluster.healthy().node_id;

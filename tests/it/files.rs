@@ -74,6 +74,7 @@ fn a_file_is_for_those_who_may_read_its_message() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn files_stay_in_their_cluster_and_are_fetched_through_the_link() {
     let west = Cluster::setup().named("west").start(1);
     let mut east = Cluster::setup().named("east").beside(&west).start(1);
@@ -115,6 +116,7 @@ fn files_stay_in_their_cluster_and_are_fetched_through_the_link() {
 
 /// The guests are not linked to each other, and their copies begin at different seqs of the room.
 #[test]
+#[ignore = "slow: tests/all"]
 fn the_owner_of_a_room_passes_files_from_one_guest_to_another() {
     let west = Cluster::setup().named("west").start(1);
     let [mut east, north] =
@@ -154,6 +156,7 @@ fn the_owner_of_a_room_passes_files_from_one_guest_to_another() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn an_age_for_files_removes_them_and_keeps_their_messages() {
     let cluster = Cluster::start(1);
     cluster.newest_format();
@@ -179,6 +182,7 @@ fn an_age_for_files_removes_them_and_keeps_their_messages() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn the_export_of_a_user_has_the_files_of_its_messages() {
     let cluster = Cluster::start(1);
     cluster.newest_format();
@@ -229,6 +233,7 @@ fn files_wait_until_the_last_server_is_upgraded() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn texts_pass_twenty_uploads_and_nobody_is_elected() {
     // Each upload has one part, which takes a quarter of a second.
     let cluster = Cluster::setup().option("--file-rate", "256KiB/s").start(3);

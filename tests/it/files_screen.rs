@@ -71,6 +71,7 @@ fn png(side: u32) -> Vec<u8> {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_file_waits_for_a_majority_and_is_read_and_saved_by_the_other() {
     let mut cluster = cluster(3);
     let alice = cluster.person("alice");
@@ -115,6 +116,7 @@ fn a_file_waits_for_a_majority_and_is_read_and_saved_by_the_other() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn dropped_files_and_long_pastes_are_sent_only_when_confirmed() {
     let cluster = cluster(1);
     let alice = cluster.person("alice");
@@ -155,6 +157,7 @@ fn dropped_files_and_long_pastes_are_sent_only_when_confirmed() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn an_image_suits_the_terminal_and_leaves_nothing_behind() {
     const ERASE: &str = "\x1b_Ga=d";
     const TRANSMIT: &str = "a=T";
@@ -193,6 +196,7 @@ fn an_image_suits_the_terminal_and_leaves_nothing_behind() {
 
 #[test]
 #[cfg(target_os = "linux")]
+#[ignore = "slow: tests/all"]
 fn the_desktop_gives_an_image_and_opens_nothing_that_would_run() {
     let cluster = cluster(1);
     let alice = cluster.person("alice");
@@ -222,6 +226,7 @@ fn the_desktop_gives_an_image_and_opens_nothing_that_would_run() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn line_mode_sends_and_saves_files() {
     let cluster = cluster(1);
     let alice = cluster.person("alice");

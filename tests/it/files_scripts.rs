@@ -69,6 +69,7 @@ fn assert_room(reader: &Person, expected: &[&str], content: &[u8]) {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn json_describes_the_files_that_the_cluster_has_and_no_others() {
     let cluster = Cluster::start(1);
     let (alice, bob) = people(&cluster);
@@ -106,6 +107,7 @@ fn json_describes_the_files_that_the_cluster_has_and_no_others() {
 
 /// The client stops reading while its events are not taken, and an answer comes after them.
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_reader_describes_a_file_that_many_unread_messages_follow() {
     let cluster = Cluster::start(1);
     let (alice, bob) = people(&cluster);
@@ -118,6 +120,7 @@ fn a_reader_describes_a_file_that_many_unread_messages_follow() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_file_that_cannot_be_sent_says_why_and_leaves_nothing_behind() {
     let cluster = Cluster::start(1);
     let (alice, _) = people(&cluster);
@@ -151,6 +154,7 @@ fn a_file_that_cannot_be_sent_says_why_and_leaves_nothing_behind() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn hostile_names_are_saved_within_the_directory_and_replace_nothing() {
     let cluster = Cluster::start(1);
     let (alice, bob) = people(&cluster);
@@ -189,6 +193,7 @@ fn hostile_names_are_saved_within_the_directory_and_replace_nothing() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn an_export_saves_the_files_beside_the_timeline_and_links_to_them() {
     let cluster = Cluster::start(1);
     let (alice, bob) = people(&cluster);
@@ -214,6 +219,7 @@ fn an_export_saves_the_files_beside_the_timeline_and_links_to_them() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn without_a_server_a_file_waits_on_this_machine() {
     let mut cluster = Cluster::start(1);
     let (alice, bob) = people(&cluster);
@@ -233,6 +239,7 @@ fn without_a_server_a_file_waits_on_this_machine() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_pipe_that_has_not_ended_in_time_is_not_sent_in_part() {
     let cluster = Cluster::start(1);
     let (alice, bob) = people(&cluster);
@@ -247,6 +254,7 @@ fn a_pipe_that_has_not_ended_in_time_is_not_sent_in_part() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn the_next_run_completes_the_file_of_a_killed_one_after_its_own_text() {
     let cluster = Cluster::setup().option("--file-rate", "256KiB/s").start(1);
     let (alice, bob) = people(&cluster);
@@ -258,6 +266,7 @@ fn the_next_run_completes_the_file_of_a_killed_one_after_its_own_text() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn an_upload_outlasts_the_leader() {
     let mut cluster = Cluster::setup().option("--file-rate", "256KiB/s").start(3);
     let (alice, bob) = people(&cluster);

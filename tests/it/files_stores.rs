@@ -20,13 +20,18 @@ use rustchat::wire::message::{ACCOUNTS, EDITS, ROOMS};
 use rustchat::wire::stored;
 use serde_json::Value;
 
-over_every_store!(
+over_every_store! {
+    #[ignore = "slow: tests/all"]
     a_file_survives_a_snapshot_and_a_move_and_is_refused_without_its_holders,
+    #[ignore = "slow: tests/all"]
     files_are_restored_unless_they_were_left_out,
+    #[ignore = "slow: tests/all"]
     a_recovery_names_the_lost_files_and_a_merge_brings_them_back,
+    #[ignore = "slow: tests/all"]
     verify_finds_a_damaged_chunk,
+    #[ignore = "slow: tests/all"]
     removed_files_are_in_no_store_and_no_backup_after_a_scrub,
-);
+}
 
 /// The shelf of a cluster's first file.
 const FIRST: ConversationId = ConversationId::of_shelf(1);

@@ -13,6 +13,7 @@ use tempfile::TempDir;
 const SOON: Duration = Duration::from_secs(20);
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn two_emptied_servers_of_three_do_not_found_a_second_cluster() {
     let mut cluster = Cluster::start(3);
     cluster.leader();
@@ -131,6 +132,7 @@ impl Drop for One {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_renamed_cluster_is_not_created_again() {
     let mut one = One::new("team");
     one.start(&[]);
@@ -155,6 +157,7 @@ fn away(dir: &Path) -> PathBuf {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_cluster_of_one_waits_for_its_data_and_starts_empty_only_when_told() {
     let mut one = One::new("team");
     one.start(&[]);
@@ -176,6 +179,7 @@ fn a_cluster_of_one_waits_for_its_data_and_starts_empty_only_when_told() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn the_id_that_comes_with_the_keys_can_be_in_nodes_conf_at_the_first_start() {
     let mut one = One::new("team");
     let made = program(one.home.path()).args(["keys", "init"]).output().unwrap();
@@ -190,6 +194,7 @@ fn the_id_that_comes_with_the_keys_can_be_in_nodes_conf_at_the_first_start() {
 
 /// `--rejoin` may stay in the service unit: after a power cut, healthy data stay in place.
 #[test]
+#[ignore = "slow: tests/all"]
 fn healthy_data_stay_where_they_are_with_rejoin() {
     let mut cluster = Cluster::start(3);
     cluster.leader();

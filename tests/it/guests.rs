@@ -1,6 +1,6 @@
 //! Users of one cluster at the servers of another. Their messages are committed at home, missed
 //! messages come from there, and the servers that relay them can read nothing. Run again with
-//! `cargo test --test it guests -- --nocapture`.
+//! `cargo test --test it guests -- --include-ignored`.
 
 mod rogue;
 
@@ -49,6 +49,7 @@ fn at(person: &Person, server: std::net::SocketAddr) -> Person {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_device_resumes_as_a_guest_and_again_at_home() {
     let (west, east) = linked(1, 1);
     let alice = east.person("alice");
@@ -84,6 +85,7 @@ fn a_device_resumes_as_a_guest_and_again_at_home() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_first_login_must_be_at_the_home_cluster() {
     let (west, east) = linked(1, 1);
     let bob = east.person("bob");
@@ -97,6 +99,7 @@ fn a_first_login_must_be_at_the_home_cluster() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn relaying_needs_the_consent_of_both_operators() {
     let west = named("west", 1);
     let east = named("east", 1);
@@ -137,6 +140,7 @@ fn quit(mut terminal: Terminal) {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn messages_wait_while_the_home_cluster_is_down_and_the_screen_says_so() {
     let (west, mut east) = linked(1, 1);
     let alice = east.person("alice");
@@ -174,6 +178,7 @@ fn messages_wait_while_the_home_cluster_is_down_and_the_screen_says_so() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_guest_goes_to_another_server_when_theirs_dies() {
     let (mut west, east) = linked(3, 1);
     let alice = east.person("alice");
@@ -200,6 +205,7 @@ fn a_guest_goes_to_another_server_when_theirs_dies() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_guest_is_relayed_to_another_home_server_when_one_dies() {
     let (west, mut east) = linked(1, 3);
     let alice = east.person("alice");
@@ -219,6 +225,7 @@ fn a_guest_is_relayed_to_another_home_server_when_one_dies() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_script_waits_for_home_and_says_why() {
     let (west, mut east) = linked(1, 1);
     let alice = east.person("alice");
@@ -238,6 +245,7 @@ fn a_script_waits_for_home_and_says_why() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_revoked_device_is_disconnected_as_a_guest_too() {
     let (west, east) = linked(1, 1);
     let bob = east.person("bob");
@@ -278,6 +286,7 @@ fn finds(all: &[u8], part: &[u8]) -> bool {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_relay_can_neither_read_nor_impersonate_a_guest() {
     let (west, east) = linked(1, 1);
     // Three letters would now and then be found in the ciphertext by chance.

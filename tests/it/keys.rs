@@ -18,6 +18,7 @@ fn keys(home: &Path, words: &[&str]) -> Output {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn all_keys_are_made_even_if_the_output_is_closed() {
     for full in [false, true] {
         let home = TempDir::with_prefix("rustchat-it-").unwrap();
@@ -44,6 +45,7 @@ fn all_keys_are_made_even_if_the_output_is_closed() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn missing_keys_are_added_without_a_second_authority() {
     let home = TempDir::with_prefix("rustchat-it-").unwrap();
     let home = home.path();
@@ -79,6 +81,7 @@ fn certificate(cluster: &Cluster, made: SystemTime, days: u64) -> String {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_running_server_keeps_its_certificate_when_a_useless_one_comes() {
     let mut cluster = Cluster::start(1);
     cluster.leader();
@@ -106,6 +109,7 @@ fn a_running_server_keeps_its_certificate_when_a_useless_one_comes() {
 
 /// The authority's key is next to it, so the server can renew its certificate without help.
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_cluster_of_one_renews_its_certificate_by_itself() {
     let mut cluster = Cluster::of(1);
     let file = tls::node_file(&cluster.home().join("keys"), NodeId(1));

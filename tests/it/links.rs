@@ -6,6 +6,7 @@ use crate::support::tcp_proxy::{Flow, TcpProxy};
 use std::time::Duration;
 
 over_every_store! {
+    #[ignore = "slow: tests/all"]
     both_clusters_resume_after_a_power_loss,
 }
 
@@ -74,6 +75,7 @@ fn a_message_crosses_and_the_answer_comes_back() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn read_markers_cross_the_link() {
     let (west, east) = linked(Stores::Embedded);
     let alice = west.person("alice");
@@ -128,6 +130,7 @@ fn restore(cluster: &mut Cluster, backup: &str) {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_message_to_a_user_whom_a_restore_has_lost_is_reported() {
     let west = Cluster::setup().named("west").start(1);
     let mut east = Cluster::setup().named("east").start(1);
@@ -158,6 +161,7 @@ fn a_message_to_a_user_whom_a_restore_has_lost_is_reported() {
 
 /// More restores than a welcome for older programs has IDs.
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_cluster_that_was_restored_nine_times_is_linked_with_all_its_users() {
     let mut west = Cluster::setup().named("west").start(1);
     let east = Cluster::setup().named("east").start(1);
@@ -190,6 +194,7 @@ fn a_cluster_that_was_restored_nine_times_is_linked_with_all_its_users() {
 /// keep their identity, and `east` accepts nothing twice. Message numbers that devices of `west`
 /// use again belong to new messages.
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_cluster_that_is_restored_from_a_backup_goes_on_once_it_is_trusted_again() {
     let west = Cluster::setup().named("west").start(1);
     let east = Cluster::setup().named("east").start(1);
@@ -234,6 +239,7 @@ fn a_cluster_that_is_restored_from_a_backup_goes_on_once_it_is_trusted_again() {
 /// The link is cut, or drops all traffic, while people on both sides write in one room. Nobody has
 /// to wait for the other cluster, and in the end all have read the same.
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_shared_room_has_one_order_on_both_sides_of_a_cut_link() {
     let west = Cluster::setup().named("west").start(1);
     // On different networks: each cluster is found only by its address.

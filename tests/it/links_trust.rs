@@ -1,5 +1,5 @@
 //! The list of other clusters: which of them are in it, and which the administrators trust. Run
-//! again with `cargo test --test it links_trust -- --nocapture`.
+//! again with `cargo test --test it links_trust -- --include-ignored`.
 
 use crate::harness::{Cluster, Setup, Terminal, ends, wait_until, watch};
 use crate::operators::{get, probes::alerts_know};
@@ -25,6 +25,7 @@ fn west_and_east() -> (Cluster, Cluster) {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_cluster_is_trusted_by_the_address_of_a_server_once_its_key_is_compared() {
     let (west, mut east) = west_and_east();
     let at = east.address(1).to_string();
@@ -78,6 +79,7 @@ fn a_cluster_is_trusted_by_the_address_of_a_server_once_its_key_is_compared() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn trusting_a_cluster_again_records_the_address_that_is_given() {
     let west = named("west");
     let east = Cluster::setup().named("east").start(2);
@@ -90,6 +92,7 @@ fn trusting_a_cluster_again_records_the_address_that_is_given() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_trust_is_taken_back_and_given_again_by_name_or_key() {
     let (west, east) = west_and_east();
     let at = east.address(1).to_string();
@@ -115,6 +118,7 @@ fn a_trust_is_taken_back_and_given_again_by_name_or_key() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn names_behind_the_at_are_unique_and_another_can_be_chosen() {
     let west = named("west");
     let other = named("east");
@@ -197,6 +201,7 @@ fn clusters_on_one_network_discover_each_others_leaders() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_cluster_that_nobody_trusts_is_never_connected_to() {
     let (west, mut east) = in_one_network(1, |setup| setup);
     let at = east.address(1);
@@ -214,6 +219,7 @@ fn a_cluster_that_nobody_trusts_is_never_connected_to() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_configured_address_needs_no_broadcast_and_announces_nothing() {
     let east = Cluster::setup().named("east").start(3);
     let leader = east.leader().node_id;
@@ -232,6 +238,7 @@ fn a_configured_address_needs_no_broadcast_and_announces_nothing() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_link_moves_on_to_another_server_where_its_own_is_gone() {
     let mut east = Cluster::setup().named("east").start(3);
     east.leader();
@@ -255,6 +262,7 @@ fn a_link_moves_on_to_another_server_where_its_own_is_gone() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn new_clusters_are_trusted_if_the_operator_enables_it() {
     let (west, east) =
         in_one_network(1, |setup| setup.variable("RUSTCHAT_TRUST_NEW_LINKS", "true"));
@@ -271,6 +279,7 @@ fn new_clusters_are_trusted_if_the_operator_enables_it() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_user_names_one_of_several_clusters_and_it_becomes_the_default() {
     let (west, east) = in_one_network(1, |setup| setup);
     let bob = west.person("bob").anywhere();
@@ -291,6 +300,7 @@ fn a_user_names_one_of_several_clusters_and_it_becomes_the_default() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn on_a_terminal_a_person_compares_the_key_and_says_yes() {
     let (west, east) = west_and_east();
     let at = east.address(1).to_string();

@@ -143,6 +143,7 @@ fn fill(cluster: &Cluster, victim: u32, data: &Path) {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn every_damage_of_a_log_is_refused_or_harmless() {
     let mut cluster = Cluster::setup().proxied().option("--log-file-bytes", FILE_BYTES).start(3);
     let leader = cluster.leader().node_id;

@@ -67,6 +67,7 @@ fn check(binary: &Path) {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn filters_lines_and_bundles_name_modules_below_rustchat() {
     check(Path::new(PROGRAM));
 }

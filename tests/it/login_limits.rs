@@ -50,8 +50,9 @@ impl Slow {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn slow_or_silent_logins_time_out() {
-    let cluster = Cluster::start(1);
+    let cluster = Cluster::setup().real_hashes().start(1);
     let address = cluster.address(cluster.leader().node_id);
     let bare = || NonblockingClient::bare(cluster.elsewhere(0), address).unwrap();
     let open = || NonblockingClient::from(cluster.elsewhere(0), address).unwrap();
@@ -112,9 +113,10 @@ fn resident(cluster: &Cluster) -> u64 {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn announced_large_frames_cost_no_memory() {
     allow_files(ANNOUNCERS as u64 + 1_000);
-    let cluster = Cluster::start(1);
+    let cluster = Cluster::setup().real_hashes().start(1);
     let address = cluster.address(cluster.leader().node_id);
     let mut alice = Raw::connect(address, DeviceId([200; 16]));
     alice.register("alice", "a long password");
@@ -185,9 +187,10 @@ fn drip(cluster: &Cluster, servers: &[SocketAddr], enough: &AtomicBool, made: &A
 /// While thousands of slow clients are connected to the leader and a follower, a user from another
 /// address registers, logs in and chats, and there is no election.
 #[test]
+#[ignore = "slow: tests/all"]
 fn thousands_of_slow_connections_block_no_login_and_cause_no_election() {
     allow_files(DRIPS as u64 + 1_000);
-    let cluster = Cluster::start(3);
+    let cluster = Cluster::setup().real_hashes().start(3);
     let before = cluster.leader();
     let follower =
         cluster.node_ids().into_iter().find(|node_id| *node_id != before.node_id).unwrap();
@@ -254,8 +257,9 @@ fn guess(from: Ipv4Addr, to: SocketAddr, enough: &AtomicBool, counts: &[AtomicUs
 /// While many addresses guess passwords without a pause, a user with the right password logs in
 /// from another address, and there is no election.
 #[test]
+#[ignore = "slow: tests/all"]
 fn password_guessing_blocks_no_login_and_causes_no_election() {
-    let cluster = Cluster::start(3);
+    let cluster = Cluster::setup().real_hashes().start(3);
     let before = cluster.leader();
     let follower =
         cluster.node_ids().into_iter().find(|node_id| *node_id != before.node_id).unwrap();

@@ -29,6 +29,7 @@ fn shapes(secret: &[u8]) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn the_most_verbose_log_has_no_message_no_password_and_no_token() {
     let setup = Cluster::setup().variable("RUSTCHAT_LOG", "trace");
     let mut cluster = setup.variable("RUSTCHAT_LOG__DIR", "files").start(3);
@@ -81,6 +82,7 @@ fn the_most_verbose_log_has_no_message_no_password_and_no_token() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_server_logs_objects_to_its_output_and_to_a_file_a_day() {
     let mut cluster = Cluster::setup().option("--log-dir", "files").option("--log-keep", "3").of(1);
     let dir = cluster.home().join("files");
@@ -111,6 +113,7 @@ fn a_server_logs_objects_to_its_output_and_to_a_file_a_day() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_log_file_that_was_renamed_is_opened_again_at_sighup() {
     let mut cluster = Cluster::setup().option("--log-dir", "files").of(1);
     cluster.up(1);
@@ -133,6 +136,7 @@ fn a_log_file_that_was_renamed_is_opened_again_at_sighup() {
 
 /// Like systemd: `JOURNAL_STREAM` identifies the file behind standard error.
 #[test]
+#[ignore = "slow: tests/all"]
 fn the_journal_is_told_which_lines_are_errors() {
     let mut cluster = Cluster::of(1);
     let home = cluster.home().to_owned();

@@ -65,6 +65,7 @@ fn the_shared_server_answers_the_driver() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_database_goes_into_any_uri() {
     for (uri, expected) in [
         ("mongodb://a:1", "mongodb://a:1/x"),
@@ -183,6 +184,7 @@ fn a_trap_cuts_a_request_or_its_answer() {
 
 /// The driver's errors for servers that refuse.
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_scripted_server_provokes_the_drivers_errors() {
     block_on(async {
         let error = async |script, person: &str| {

@@ -83,6 +83,7 @@ async fn messages(events: &mut Receiver<ClientEvent>, count: usize) -> Vec<(u64,
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn offline_messages_arrive_once_and_in_order() {
     let mut cluster = Cluster::start(3);
     let alice = cluster.person("alice");
@@ -131,6 +132,7 @@ fn offline_messages_arrive_once_and_in_order() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn without_a_majority_messages_stay_here_and_can_be_taken_back() {
     let mut cluster = Cluster::start(3);
     let alice = cluster.person("alice");
@@ -176,6 +178,7 @@ fn without_a_majority_messages_stay_here_and_can_be_taken_back() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn the_latest_messages_are_there_without_a_server_and_go_on_without_a_gap() {
     let mut cluster = Cluster::start(3);
     let alice = cluster.person("alice");
@@ -214,6 +217,7 @@ fn the_latest_messages_are_there_without_a_server_and_go_on_without_a_gap() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_device_goes_on_where_it_was_whatever_the_others_have_read() {
     let cluster = Cluster::start(3);
     let alice = cluster.person("alice");

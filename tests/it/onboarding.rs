@@ -7,6 +7,7 @@ use std::fs;
 
 over_every_store! {
     fifty_people_of_a_spreadsheet_log_in_and_are_in_the_rooms,
+    #[ignore = "slow: tests/all"]
     the_label_of_an_invitation_tells_who_an_account_is,
 }
 
@@ -73,6 +74,7 @@ fn fifty_people_of_a_spreadsheet_log_in_and_are_in_the_rooms(stores: Stores) {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_file_with_a_bad_row_adds_nobody() {
     let cluster = start(Stores::Embedded, 1);
     let password = cluster.done(&["user", "add", "ann", "--full-name", "Ann Lee"]);

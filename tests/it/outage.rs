@@ -14,6 +14,7 @@ use tempfile::NamedTempFile;
 use tokio::sync::mpsc::Receiver;
 
 over_every_store! {
+    #[ignore = "slow: tests/all"]
     the_last_server_is_read_also_after_its_restart,
 }
 
@@ -133,6 +134,7 @@ fn the_last_server_is_read_also_after_its_restart(stores: Stores) {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn messages_and_markers_go_out_once_when_the_majority_is_back() {
     let mut cluster = Cluster::start(3);
     let (alice, bob) = talk(&cluster);
@@ -166,6 +168,7 @@ fn messages_and_markers_go_out_once_when_the_majority_is_back() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_failover_leads_to_no_read_only_session() {
     let mut cluster = Cluster::start(3);
     let (_, bob) = talk(&cluster);
@@ -180,6 +183,7 @@ fn a_failover_leads_to_no_read_only_session() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_program_that_does_not_ask_for_it_waits_for_the_majority() {
     let mut cluster = Cluster::start(3);
     let (_, bob) = talk(&cluster);
@@ -192,6 +196,7 @@ fn a_program_that_does_not_ask_for_it_waits_for_the_majority() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_server_that_is_cut_off_is_read_only_while_no_other_answers() {
     let mut cluster = Cluster::setup().proxied().start(3);
     let (alice, bob) = talk(&cluster);
@@ -230,6 +235,7 @@ fn a_server_that_is_cut_off_is_read_only_while_no_other_answers() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_device_that_the_server_does_not_know_keeps_its_token() {
     let mut cluster = Cluster::start(3);
     talk(&cluster);
@@ -251,6 +257,7 @@ fn a_device_that_the_server_does_not_know_keeps_its_token() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn reading_ends_a_day_after_the_last_leader_but_not_after_an_idle_day() {
     let clock = Clock::new();
     let mut cluster = clock.setup().start(3);
@@ -276,6 +283,7 @@ fn reading_ends_a_day_after_the_last_leader_but_not_after_an_idle_day() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_reader_follows_a_recovery_and_does_not_return_to_old_or_lost_data() {
     let mut cluster = Cluster::start(3);
     let (_, bob) = talk(&cluster);
@@ -334,6 +342,7 @@ fn earlier_releases_take_the_entry_of_an_idle_log_and_are_read_since_0_3_0() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn without_any_server_the_messages_on_this_machine_are_searched() {
     let mut cluster = Cluster::start(1);
     let (alice, bob) = talk(&cluster);

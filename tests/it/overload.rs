@@ -45,6 +45,7 @@ fn a_full_server_makes_room_and_the_cluster_keeps_its_leader() {
 /// An address has a limited number of slots. Beyond this, its connections evict each other, and
 /// none from another address.
 #[test]
+#[ignore = "slow: tests/all"]
 fn an_address_at_its_limit_evicts_only_its_own_connections() {
     let cluster = Cluster::setup().plain().start(1);
     let address = cluster.address(cluster.leader().node_id);
@@ -74,6 +75,7 @@ fn an_address_at_its_limit_evicts_only_its_own_connections() {
 /// Silent connections hold all slots of an address until their time is up, which is long after the
 /// short wait in the queue.
 #[tokio::test]
+#[ignore = "slow: tests/all"]
 async fn a_full_server_keeps_a_patient_client_until_it_has_room() {
     let cluster = Cluster::start(1);
     let address = cluster.address(cluster.leader().node_id);
@@ -126,6 +128,7 @@ fn closed_before_patience(mut cluster: Cluster) -> usize {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_client_of_a_healthy_cluster_is_patient_with_the_next_server() {
     let cluster = Cluster::start(3);
     cluster.healthy();
@@ -134,6 +137,7 @@ fn a_client_of_a_healthy_cluster_is_patient_with_the_next_server() {
 
 /// The next server could be the one that is down, and frozen.
 #[test]
+#[ignore = "slow: tests/all"]
 fn while_a_server_is_down_a_client_is_patient_only_with_one_that_has_queued_it() {
     let mut cluster = Cluster::start(3);
     let leader = cluster.healthy().node_id;

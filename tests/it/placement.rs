@@ -69,6 +69,7 @@ fn answer_to_hello(cluster: &Cluster, leader: u32, n: u8) -> ServerMsg {
 /// sessions differ by at most one. This also holds once the clients of a killed server have
 /// reconnected, and once all have after a change of leader.
 #[test]
+#[ignore = "slow: tests/all"]
 fn the_sessions_of_a_hundred_clients_are_even() {
     let mut cluster = Cluster::start(5);
     let leader = all_take_part(&cluster, 4);

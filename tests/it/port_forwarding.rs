@@ -45,6 +45,7 @@ fn send_by(person: &Person, to: &str, ways: &[SocketAddr], line: &str) {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn one_forwarded_port_is_enough_whichever_server_it_leads_to() {
     let (cluster, _ways) = behind_a_gateway();
     let eve = cluster.person("eve");
@@ -56,6 +57,7 @@ fn one_forwarded_port_is_enough_whichever_server_it_leads_to() {
 
 /// As behind a firewall that passes the client port of one server.
 #[test]
+#[ignore = "slow: tests/all"]
 fn one_announced_address_is_enough_whichever_server_has_it() {
     let (cluster, _ways) = behind_a_gateway();
     let eve = cluster.person("eve");
@@ -68,6 +70,7 @@ fn one_announced_address_is_enough_whichever_server_has_it() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_listener_behind_forwarded_ports_has_another_server_at_once() {
     let (mut cluster, _ways) = behind_a_gateway();
     let (ways, tunnels): (Vec<_>, Vec<_>) =

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 over_every_store! {
     an_acknowledged_message_is_on_the_disks_of_a_majority,
+    #[ignore = "slow: tests/all"]
     a_server_whose_log_is_gone_catches_up_by_snapshot,
 }
 

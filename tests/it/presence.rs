@@ -115,6 +115,7 @@ fn sees_writing(
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn people_on_three_servers_see_who_comes_and_goes_and_writes() {
     let mut cluster = Cluster::start(3);
     let leader = cluster.leader().node_id;
@@ -143,6 +144,7 @@ fn people_on_three_servers_see_who_comes_and_goes_and_writes() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn people_in_linked_clusters_see_each_other() {
     let (west, east) = links::linked(Stores::Embedded);
     let mut alice = Watcher::register(&west, 1, "alice");

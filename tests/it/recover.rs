@@ -12,10 +12,12 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-over_every_store!(
+over_every_store! {
+    #[ignore = "slow: tests/all"]
     one_of_three_goes_on_with_everything_that_it_acknowledged,
+    #[ignore = "slow: tests/all"]
     a_recovery_is_refused_wherever_it_could_lose_more,
-);
+}
 
 /// Exit code: refused by a safety check.
 const REFUSED: i32 = 5;
@@ -245,6 +247,7 @@ fn a_recovery_is_refused_wherever_it_could_lose_more(stores: Stores) {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn clients_of_a_recovered_cluster_neither_miss_nor_repeat() {
     let mut cluster = Cluster::start(3);
     cluster.leader();
@@ -299,6 +302,7 @@ fn clients_of_a_recovered_cluster_neither_miss_nor_repeat() {
 
 /// Each of two servers was made the only voter. They never form one cluster.
 #[test]
+#[ignore = "slow: tests/all"]
 fn two_servers_that_were_recovered_by_mistake_refuse_each_other() {
     let mut cluster = Cluster::start(3);
     cluster.leader();

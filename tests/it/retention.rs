@@ -16,6 +16,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 over_every_store! {
+    #[ignore = "slow: tests/all"]
     removed_texts_leave_no_copy_although_a_server_was_down,
 }
 
@@ -120,6 +121,7 @@ fn removed_texts_leave_no_copy_although_a_server_was_down(stores: Stores) {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn clients_that_were_away_go_on_after_the_cut() {
     go_on_after_the_cut(&[]);
 }
@@ -200,6 +202,7 @@ fn a_room_loses_its_old_messages_and_nothing_is_removed_by_mistake() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn an_age_is_answered_in_words_and_a_terminal_asks_below_a_day() {
     let cluster = Cluster::start(1);
     cluster.leader();
@@ -220,6 +223,7 @@ fn an_age_is_answered_in_words_and_a_terminal_asks_below_a_day() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_linked_cluster_that_was_away_gets_no_removed_text() {
     let west = Cluster::setup().named("west").start(1);
     let mut east = Cluster::setup().named("east").beside(&west).start(1);
@@ -243,6 +247,7 @@ fn a_linked_cluster_that_was_away_gets_no_removed_text() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_user_at_the_quota_is_refused_until_a_message_is_deleted() {
     let cluster = Cluster::start(1);
     cluster.leader();
@@ -279,6 +284,7 @@ pub(crate) fn files_with(dir: &Path, text: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_scrub_leaves_deleted_text_in_no_file() {
     // Nothing repeats in it, so compression leaves it as it is.
     const KEY: &str = "Zq8Xv3Jw7Kp2Ym9Rt";
@@ -310,6 +316,7 @@ fn a_scrub_leaves_deleted_text_in_no_file() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_leader_without_history_counts_and_cuts_that_of_the_others() {
     let mut cluster = Cluster::of(3);
     cluster.node(1).option("--capacity", "0");

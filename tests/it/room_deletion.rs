@@ -7,6 +7,7 @@ use serde_json::Value;
 use std::time::Duration;
 
 over_every_store! {
+    #[ignore = "slow: tests/all"]
     a_deleted_room_leaves_no_message_and_a_new_one_with_its_name_is_empty,
 }
 
@@ -49,6 +50,7 @@ fn a_deleted_room_leaves_no_message_and_a_new_one_with_its_name_is_empty(stores:
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn only_its_own_cluster_deletes_a_shared_room_and_the_copy_ends_with_it() {
     let (west, east) = linked(Stores::Embedded);
     west.person("alice").register();

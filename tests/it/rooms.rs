@@ -15,6 +15,7 @@ use std::net::TcpStream;
 use std::time::Duration;
 
 over_every_store! {
+    #[ignore = "slow: tests/all"]
     unread_messages_and_mentions_are_counted_alike_on_every_device_and_after_a_restart,
 }
 
@@ -211,6 +212,7 @@ fn until_text(raw: &mut Raw, last: &str) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn removed_or_banned_members_get_no_more_messages() {
     let cluster = Cluster::start(3);
     let other = cluster.leader().node_id % 3 + 1;
@@ -258,6 +260,7 @@ pub fn wait_for_members(cluster: &Cluster, room: &str, expected: &[(&str, &str)]
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_room_whose_owner_leaves_gets_another_one() {
     let cluster = Cluster::start(1);
     cluster.leader();
@@ -282,6 +285,7 @@ fn a_room_whose_owner_leaves_gets_another_one() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn new_users_are_in_the_default_rooms_at_once_and_earlier_ones_are_not() {
     let cluster = Cluster::start(1);
     cluster.leader();
@@ -332,6 +336,7 @@ fn a_private_room_exists_for_its_members_alone() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn the_command_line_refuses_what_would_open_a_private_room() {
     let cluster = Cluster::start(1);
     cluster.leader();
@@ -351,6 +356,7 @@ fn the_command_line_refuses_what_would_open_a_private_room() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_command_that_changes_nothing_in_a_room_says_so() {
     let cluster = Cluster::start(1);
     cluster.leader();
@@ -374,6 +380,7 @@ fn a_command_that_changes_nothing_in_a_room_says_so() {
 /// A client of version 0.1.0 would not understand a room. It receives nothing from rooms, and works
 /// as before.
 #[test]
+#[ignore = "slow: tests/all"]
 fn an_older_client_is_told_of_no_room() {
     let cluster = Cluster::start(1);
     cluster.leader();

@@ -16,6 +16,7 @@ fn lines(output: &std::process::Output) -> Vec<Value> {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn lines_name_the_room_and_only_json_has_its_changes() {
     let cluster = Cluster::start(1);
     cluster.leader();
@@ -44,6 +45,7 @@ fn lines_name_the_room_and_only_json_has_its_changes() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn offline_messages_reach_the_room_later() {
     let mut cluster = Cluster::start(3);
     cluster.leader();
@@ -65,6 +67,7 @@ fn offline_messages_reach_the_room_later() {
 
 /// At login, a server pushes only the last unread messages of a room.
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_reader_gets_everything_unread_however_much_it_is() {
     let cluster = Cluster::start(1);
     cluster.leader();
@@ -79,6 +82,7 @@ fn a_reader_gets_everything_unread_however_much_it_is() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_reader_joins_the_room_and_ends_when_it_is_removed() {
     let cluster = Cluster::start(1);
     cluster.leader();
@@ -113,6 +117,7 @@ fn listed(cluster: &Cluster, room: &str) -> Value {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn operators_create_change_and_archive_rooms() {
     let cluster = Cluster::start(3);
     // A list shows only what its server has applied, so the first server must take every command.

@@ -5,6 +5,7 @@ use crate::harness::{Cluster, Person, Stores, Terminal, over_every_store, signal
 use std::time::{Duration, Instant};
 
 over_every_store! {
+    #[ignore = "slow: tests/all"]
     a_message_shows_the_changes_that_were_made_many_pages_later,
 }
 
@@ -60,6 +61,7 @@ fn two_people_see_a_message_change_state_and_the_leader_change() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn hostile_text_shows_and_does_nothing() {
     let cluster = Cluster::start(1);
     cluster.leader();
@@ -78,6 +80,7 @@ fn hostile_text_shows_and_does_nothing() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_new_device_pages_back_through_five_thousand() {
     let cluster = Cluster::start(1);
     cluster.leader();
@@ -111,6 +114,7 @@ fn a_new_device_pages_back_through_five_thousand() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn the_terminal_is_restored_on_every_exit() {
     let cluster = Cluster::start(1);
     cluster.leader();
@@ -135,6 +139,7 @@ fn the_terminal_is_restored_on_every_exit() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_wrong_password_leaves_a_clean_terminal_and_a_reason() {
     let cluster = Cluster::start(1);
     cluster.leader();
@@ -148,6 +153,7 @@ fn a_wrong_password_leaves_a_clean_terminal_and_a_reason() {
 
 /// This terminal answers no questions, and some of its key sequences arrive in parts.
 #[test]
+#[ignore = "slow: tests/all"]
 fn nothing_that_a_terminal_does_ends_the_chat() {
     let cluster = Cluster::start(1);
     cluster.leader();
@@ -173,6 +179,7 @@ fn nothing_that_a_terminal_does_ends_the_chat() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn an_idle_screen_writes_nothing() {
     let cluster = Cluster::start(1);
     cluster.leader();
@@ -199,6 +206,7 @@ fn an_idle_screen_writes_nothing() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn drafts_survive_a_kill() {
     let cluster = Cluster::start(1);
     cluster.leader();
@@ -227,6 +235,7 @@ fn drafts_survive_a_kill() {
 
 /// The recipient is new to alice, no majority is up, and the program ends before one is.
 #[test]
+#[ignore = "slow: tests/all"]
 fn messages_written_without_a_majority_arrive_once() {
     let mut cluster = Cluster::start(3);
     cluster.healthy();
@@ -276,6 +285,7 @@ fn messages_written_without_a_majority_arrive_once() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_message_is_copied_inspected_and_answered_in_an_editor() {
     let cluster = Cluster::start(1);
     cluster.leader();
@@ -378,6 +388,7 @@ fn a_message_shows_the_changes_that_were_made_many_pages_later(stores: Stores) {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_user_catches_up_on_a_reply_far_back_and_pins_it() {
     let cluster = Cluster::start(1);
     cluster.newest_format();

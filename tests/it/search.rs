@@ -8,6 +8,7 @@ use crate::rooms::create;
 use std::time::Duration;
 
 over_every_store! {
+    #[ignore = "slow: tests/all"]
     words_are_found_by_those_who_may_read_them,
 }
 
@@ -89,6 +90,7 @@ fn searches_and_exports_know_edits_and_deletions() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn the_screen_jumps_to_what_it_finds() {
     let cluster = Cluster::start(1);
     cluster.leader();

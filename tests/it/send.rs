@@ -10,6 +10,7 @@ use std::time::Duration;
 const SOON: Duration = Duration::from_secs(15);
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn an_interrupted_send_is_finished_by_the_next_run() {
     let mut cluster = Cluster::start(3);
     cluster.leader();
@@ -94,6 +95,7 @@ fn given_up(output: &std::process::Output) -> (Value, String) {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_time_limit_ends_sending_and_says_what_became_of_every_line() {
     let mut cluster = Cluster::of(3);
     let alice = cluster.person("alice");
@@ -139,6 +141,7 @@ fn a_time_limit_ends_sending_and_says_what_became_of_every_line() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_wrong_password_is_told_at_once_whatever_the_time_limit() {
     let cluster = Cluster::start(1);
     cluster.leader();
@@ -151,6 +154,7 @@ fn a_wrong_password_is_told_at_once_whatever_the_time_limit() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn processes_of_one_user_on_one_machine_do_not_disturb_each_other() {
     let cluster = Cluster::start(3);
     cluster.leader();
@@ -173,6 +177,7 @@ fn processes_of_one_user_on_one_machine_do_not_disturb_each_other() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_person_reads_lines_that_cannot_act_on_the_terminal_and_a_closed_pipe_is_no_failure() {
     let cluster = Cluster::start(1);
     cluster.leader();
@@ -193,6 +198,7 @@ fn a_person_reads_lines_that_cannot_act_on_the_terminal_and_a_closed_pipe_is_no_
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_tail_ends_after_as_many_messages_as_were_wanted() {
     let cluster = Cluster::start(1);
     cluster.leader();
@@ -210,6 +216,7 @@ fn a_tail_ends_after_as_many_messages_as_were_wanted() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn an_output_that_is_full_is_named_once_and_one_that_is_closed_is_no_failure() {
     let cluster = Cluster::start(1);
     cluster.leader();
@@ -238,6 +245,7 @@ fn an_output_that_is_full_is_named_once_and_one_that_is_closed_is_no_failure() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_reader_of_everything_goes_on_where_it_stopped() {
     let cluster = Cluster::start(1);
     cluster.leader();

@@ -56,6 +56,7 @@ impl Manager {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn the_first_of_three_servers_is_ready_alone_and_feeds_the_watchdog() {
     let mut manager = Manager::new();
     let mut cluster = manager.cluster(3);
@@ -71,6 +72,7 @@ fn the_first_of_three_servers_is_ready_alone_and_feeds_the_watchdog() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn the_manager_is_notified_of_leaders_reloads_and_shutdown() {
     let mut manager = Manager::new();
     let mut cluster = manager.cluster(1);
@@ -105,6 +107,7 @@ fn seconds(key: &str) -> Duration {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn the_unit_runs_a_valid_command_and_waits_long_enough() {
     let [start] = unit("ExecStart")[..] else { panic!("one command is started") };
     let cli = Cli::try_parse_from(start.split(' ')).unwrap_or_else(|why| panic!("{start}: {why}"));

@@ -23,6 +23,7 @@ fn home() -> TempDir {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn check_tells_all_that_is_wrong_and_show_where_each_value_is_from() {
     let home = home();
     let write = |name: &str, text: &str| std::fs::write(home.path().join(name), text).unwrap();
@@ -74,6 +75,7 @@ fn check_tells_all_that_is_wrong_and_show_where_each_value_is_from() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn the_documentation_and_the_example_have_every_key() {
     let example = Path::new(env!("CARGO_MANIFEST_DIR")).join("assets/rustchat.toml");
     let sources = Sources { file: Some(example), ..Sources::default() };
@@ -102,6 +104,7 @@ fn the_documentation_and_the_example_have_every_key() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn mistakes_in_a_users_files_are_blamed_on_those_files() {
     let home = home();
     let write = |name: &str, text: &str| std::fs::write(home.path().join(name), text).unwrap();
@@ -137,6 +140,7 @@ fn says(line: &Value, msg: &str) -> bool {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn sighup_applies_the_level_names_what_needs_a_restart_and_never_ends_the_process() {
     // An empty variable counts as not set. Otherwise it would override the file.
     let mut cluster = Cluster::setup().variable("RUSTCHAT_LOG", "").of(1);

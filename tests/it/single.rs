@@ -9,6 +9,7 @@ use std::time::Duration;
 use tempfile::TempDir;
 
 over_every_store! {
+    #[ignore = "slow: tests/all"]
     one_server_without_a_file_is_ready_at_once_and_after_a_restart,
 }
 

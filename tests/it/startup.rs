@@ -126,6 +126,7 @@ fn names_and_addresses_may_come_later() {
 
 /// The previous process may take a while to end, and the disk with the keys to be mounted.
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_port_in_use_and_a_key_on_its_way_are_waited_for() {
     let mut cluster = Cluster::of(1);
     let occupant = TcpListener::bind(cluster.address(1)).unwrap();
@@ -158,6 +159,7 @@ fn a_port_in_use_and_a_key_on_its_way_are_waited_for() {
 
 /// A data directory behind a link to a disk that is not mounted, and paths that can never be one.
 #[test]
+#[ignore = "slow: tests/all"]
 fn an_unusable_data_directory_is_named() {
     let home = TempDir::with_prefix("rustchat-it-").unwrap();
     let home = home.path();

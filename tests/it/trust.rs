@@ -20,6 +20,7 @@ fn other_keys(dir: &Path) {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_changed_key_is_a_hard_stop_until_a_person_forgets_the_old_one() {
     let mut cluster = Cluster::start(1);
     cluster.leader();
@@ -55,6 +56,7 @@ fn a_changed_key_is_a_hard_stop_until_a_person_forgets_the_old_one() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn plain_and_tls_peers_refuse_each_other() {
     let mut plain = Cluster::setup().plain().start(1);
     let encrypted = Cluster::start(1);
@@ -76,6 +78,7 @@ fn plain_and_tls_peers_refuse_each_other() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_server_with_keys_of_another_cluster_is_refused_by_all() {
     let mut cluster = Cluster::of(3);
     let keys = cluster.home().join("other-keys");
@@ -97,6 +100,7 @@ fn a_server_with_keys_of_another_cluster_is_refused_by_all() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn servers_at_swapped_addresses_are_not_taken_for_each_other() {
     let mut cluster = Cluster::of(3);
     cluster.up(2);
@@ -119,6 +123,7 @@ fn servers_at_swapped_addresses_are_not_taken_for_each_other() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn the_expiry_of_the_gateways_certificate_is_announced_until_it_is_renewed() {
     let mut cluster = Cluster::setup().option("--tls-cert", "crt").option("--tls-key", "key").of(1);
     let home = cluster.home().to_owned();
@@ -146,6 +151,7 @@ fn the_expiry_of_the_gateways_certificate_is_announced_until_it_is_renewed() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_key_is_renewed_while_the_server_runs_and_its_expiry_is_reported() {
     let mut cluster = Cluster::of(3);
     let keys = cluster.home().join("keys");
@@ -185,6 +191,7 @@ fn pem_contents(text: &str) -> Vec<u8> {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn an_impostor_with_a_known_name_is_sent_nothing() {
     let cluster = Cluster::start(1);
     let other = Cluster::start(1);

@@ -9,7 +9,9 @@ use serde_json::{Value, json};
 use std::time::Duration;
 
 over_every_store! {
+    #[ignore = "slow: tests/all"]
     an_account_is_disabled_reset_and_renamed,
+    #[ignore = "slow: tests/all"]
     a_deleted_user_leaves_name_and_room_and_by_choice_no_text,
 }
 
@@ -98,6 +100,7 @@ fn an_account_is_disabled_reset_and_renamed(stores: Stores) {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn disabling_names_the_rooms_that_lose_their_last_active_owner() {
     let (cluster, _) = team(Stores::Embedded, 1);
     cluster.person("dan").register();
@@ -110,6 +113,7 @@ fn disabling_names_the_rooms_that_lose_their_last_active_owner() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_message_to_a_disabled_user_is_stored_with_a_warning() {
     const WARNING: &str = "dan is disabled";
     let (cluster, alice) = team(Stores::Embedded, 1);
@@ -169,6 +173,7 @@ fn a_deleted_user_leaves_name_and_room_and_by_choice_no_text(stores: Stores) {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn more_messages_than_fit_one_answer_are_exported_and_deleted() {
     let (cluster, alice) = team(Stores::Embedded, 1);
     let lines: Vec<_> = (0..600).map(|number| format!("{number:>2000}")).collect();
@@ -183,6 +188,7 @@ fn more_messages_than_fit_one_answer_are_exported_and_deleted() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_revoked_invitation_admits_nobody() {
     let (cluster, _) = team(Stores::Embedded, 1);
     cluster.done(&["registration", "invite"]);
@@ -198,6 +204,7 @@ fn a_revoked_invitation_admits_nobody() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_linked_cluster_follows_a_rename_and_a_deletion() {
     let (west, east) = linked(Stores::Embedded);
     let bob = east.person("bob");
@@ -218,6 +225,7 @@ fn a_linked_cluster_follows_a_rename_and_a_deletion() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_new_cluster_accepts_commands_at_once_and_reports_a_reserved_name() {
     let cluster = Cluster::start(1);
     cluster.leader();

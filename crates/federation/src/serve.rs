@@ -385,6 +385,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow: tests/all"]
     fn large_entries_are_sent_in_pages_that_fit() {
         seeds(20, |rng| {
             let items: Vec<Export> = (0..6_000).map(|_| random::export(rng)).collect();

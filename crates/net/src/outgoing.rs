@@ -104,6 +104,7 @@ mod tests {
     const LIMIT: usize = 100_000;
 
     #[test]
+    #[ignore = "slow: tests/all"]
     fn frames_come_out_whole_however_they_are_taken() {
         seeds(200, |rng| {
             let frames = random::list(rng, 1, |rng| random::blob(rng, 3 * limits::OUT_PIECE));

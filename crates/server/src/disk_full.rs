@@ -45,6 +45,7 @@ mod tests {
     use super::*;
 
     #[test]
+    #[ignore = "slow: tests/all"]
     fn a_device_hears_the_reason_once_and_then_only_waits() {
         let notified = DiskFullNotices::default();
         let now = Instant::now();

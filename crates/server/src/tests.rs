@@ -260,6 +260,7 @@ async fn two_people_talk_and_every_repeat_is_answered_alike() {
 }
 
 #[tokio::test]
+#[ignore = "slow: tests/all"]
 async fn names_passwords_and_lookups_are_judged() {
     let server = start(2).await;
     let (mut alice, alice_id, _) = registered(&server, "alice", 1).await;
@@ -288,6 +289,7 @@ async fn names_passwords_and_lookups_are_judged() {
 }
 
 #[tokio::test]
+#[ignore = "slow: tests/all"]
 async fn a_reader_that_stops_delays_nobody_and_gets_everything_when_it_goes_on() {
     let server = start(3).await;
     let (mut alice, ..) = registered(&server, "alice", 1).await;

@@ -1,6 +1,7 @@
 //! Runs each seed in a process of its own, because randomness and some caches belong to a process.
 
 use crate::story;
+use libtest_mimic::{Arguments, Failed, Trial};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{Read, Seek};
 use std::process::{Command, ExitCode, Stdio};
@@ -58,10 +59,7 @@ pub(crate) fn main() -> ExitCode {
                 return ExitCode::from(64);
             }
         },
-        ["--fixed"] => run_fixed(usize::MAX),
-        // The arguments of `cargo test`, whose build is too slow for more seeds.
-        _ if is_selected(&arguments) => run_fixed(REPEATED),
-        _ => true,
+        _ => return libtest_mimic::run(&Arguments::from_args(), fixed_seeds()).exit_code(),
     };
     if passed { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
@@ -73,36 +71,33 @@ fn parse_range(arguments: &[&str]) -> Option<(Vec<u64>, bool)> {
     (!seeds.is_empty()).then_some((seeds, arguments.len() == 3))
 }
 
-fn is_selected(arguments: &[&str]) -> bool {
-    let mut filters = arguments.iter().filter(|argument| !argument.starts_with('-')).peekable();
-    !arguments.iter().any(|argument| ["--list", "--ignored"].contains(argument))
-        && (filters.peek().is_none() || filters.any(|filter| "simulation".contains(filter)))
-}
-
 fn all_passed(outcomes: &[Outcome]) -> bool {
     outcomes.iter().all(|outcome| outcome.failure.is_none())
 }
 
-fn run_fixed(most: usize) -> bool {
+/// A test for each fixed seed. All are too slow for a plain `cargo test`.
+fn fixed_seeds() -> Vec<Trial> {
     let lines = FIXED_SEEDS.lines().map(|line| line.split('#').next().unwrap());
-    let mut seeds: Vec<u64> =
-        lines.flat_map(str::split_whitespace).map(|seed| seed.parse().unwrap()).collect();
-    seeds.truncate(most);
-    let count = seeds.len();
-    seeds.extend_from_within(..REPEATED);
-    let outcomes = run_all(&seeds, false);
-    let mut repeats = true;
-    for (first, second) in outcomes.iter().zip(&outcomes[count..]) {
-        if first.summary.hash != second.summary.hash {
-            eprintln!(
-                "Seed {0} does not repeat: something bypasses the seams. Compare the timelines of \
-                 two runs of: RUSTCHAT_LOG=debug tests/simulate {0} {0}",
-                first.seed
-            );
-            repeats = false;
-        }
+    let seeds = lines.flat_map(str::split_whitespace).map(|seed| seed.parse::<u64>().unwrap());
+    let trial = |(position, seed)| {
+        let test = move || run_fixed(seed, position < REPEATED);
+        Trial::test(format!("seed_{seed}"), test).with_ignored_flag(true)
+    };
+    seeds.enumerate().map(trial).collect()
+}
+
+fn run_fixed(seed: u64, is_repeated: bool) -> Result<(), Failed> {
+    let Outcome { summary, failure, .. } = run_one(seed);
+    if let Some(text) = failure {
+        return Err(text.into());
     }
-    repeats && all_passed(&outcomes)
+    if is_repeated && run_one(seed).summary.hash != summary.hash {
+        return Err(Failed::from(format!(
+            "Seed {seed} does not repeat: something bypasses the seams. Compare the timelines of \
+             two runs of: RUSTCHAT_LOG=debug tests/simulate {seed} {seed}"
+        )));
+    }
+    Ok(())
 }
 
 /// Runs the seeds on all processors, and reports them in order.
@@ -154,10 +149,10 @@ fn run_one(seed: u64) -> Outcome {
         let mut text = String::new();
         errors.rewind().unwrap();
         errors.read_to_string(&mut text).unwrap();
-        match summary {
-            Some(_) => text,
-            None => format!("{text}FAILED: its process ended with {}\n", output.status),
+        if summary.is_none() {
+            text += &format!("FAILED: its process ended with {}\n", output.status);
         }
+        format!("{text}Repeat it with: tests/simulate {seed} {seed}")
     });
     Outcome { seed, summary: summary.unwrap_or_default(), failure }
 }
@@ -165,7 +160,7 @@ fn run_one(seed: u64) -> Outcome {
 fn report(Outcome { seed, summary, failure }: &Outcome) {
     println!("{seed} {}", summary.hash);
     if let Some(text) = failure {
-        eprintln!("\n{text}Repeat it with: tests/simulate {seed} {seed}\n");
+        eprintln!("\n{text}\n");
     }
 }
 

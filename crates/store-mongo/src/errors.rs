@@ -119,6 +119,7 @@ mod tests {
     use mongodb::bson::doc;
 
     #[tokio::test]
+    #[ignore = "slow: tests/all"]
     async fn a_missing_primary_is_one_short_line_with_its_cause() {
         let closed = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
         let url = format!("mongodb://{closed}/?replicaSet=rs0&serverSelectionTimeoutMS=2000");

@@ -29,7 +29,8 @@ impl Drop for Seed<'_> {
             let Self(seed, target) = self;
             let package = std::env::var("CARGO_PKG_NAME").unwrap_or_else(|_| "CRATE".to_owned());
             let again = format!(
-                "seed {seed}: run again with RUSTCHAT_SEED={seed} cargo test -p {package} {target}\n"
+                "seed {seed}: run again with RUSTCHAT_SEED={seed} cargo test -p {package} -- \
+                 --include-ignored {target}\n"
             );
             drop(std::io::stderr().write_all(again.as_bytes()));
         }

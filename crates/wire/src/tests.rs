@@ -33,6 +33,7 @@ use rustchat_chat::state::State;
 use std::collections::BTreeMap;
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn all_messages_round_trip() {
     seeds(5000, |rng| {
         let message = random::client_msg(rng);
@@ -223,6 +224,7 @@ fn messages(runs: &[Run]) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn stored_values_are_handed_on_as_they_are() {
     seeds(1000, |rng| {
         let conversation = random::conversation(rng);

@@ -24,6 +24,7 @@ fn json(shell: &Shell, line: &str) -> Value {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn every_command_has_an_example_that_works() {
     let mut west = Cluster::setup().named("west").of(3);
     for node_id in 1..=3 {

@@ -86,6 +86,11 @@ impl Setup {
         self
     }
 
+    /// Makes password hashes as expensive as on a real server.
+    pub fn real_hashes(self) -> Self {
+        self.variable("RUSTCHAT_TEST_HASHES", "real")
+    }
+
     /// Gives one server its own store, such as `mongodb://…`.
     pub fn store(mut self, node_id: u32, url: &str) -> Self {
         self.stores.insert(node_id, url.to_owned());

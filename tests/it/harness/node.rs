@@ -26,6 +26,7 @@ pub fn program_at(binary: &Path, home: &Path) -> Command {
     command
         .env_remove("NOTIFY_SOCKET")
         .env("RUSTCHAT_CONFIG", "/dev/null")
+        .env("RUSTCHAT_TEST_HASHES", "cheap")
         .current_dir(home)
         .env("HOME", home)
         .env("XDG_STATE_HOME", home.join("state"))

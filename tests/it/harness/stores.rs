@@ -40,11 +40,13 @@ impl Stores {
     }
 }
 
-/// Turns each scenario into one test per store.
+/// Turns each scenario into one test per store. Its attributes are for the embedded store.
 macro_rules! over_every_store {
-    ($($scenario:ident),* $(,)?) => {
+    ($($(#[$mark:meta])* $scenario:ident),* $(,)?) => {
         mod embedded {
-            $(#[test] fn $scenario() { super::$scenario(crate::harness::Stores::Embedded) })*
+            $(#[test]
+            $(#[$mark])*
+            fn $scenario() { super::$scenario(crate::harness::Stores::Embedded) })*
         }
         #[cfg(feature = "mongodb")]
         mod mongodb {

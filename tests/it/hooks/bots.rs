@@ -20,6 +20,7 @@ fn start(servers: u32) -> (Cluster, Person, Person) {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_token_serves_several_processes_until_it_is_replaced() {
     let (cluster, alice, bot) = start(1);
     let reading = bot.tail();
@@ -43,6 +44,7 @@ fn a_token_serves_several_processes_until_it_is_replaced() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_pipe_sends_texts_and_objects_and_goes_on_after_mistakes() {
     let (_cluster, alice, bot) = start(1);
     bot.send("#ops", &["my own"]);
@@ -78,6 +80,7 @@ fn a_pipe_sends_texts_and_objects_and_goes_on_after_mistakes() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn running_scripts_write_to_the_present_owner_of_a_name() {
     let (cluster, alice, bot) = start(1);
     ["oncall", "next"].iter().for_each(|name| cluster.person(name).register());

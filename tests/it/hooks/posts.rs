@@ -47,6 +47,7 @@ fn alerts_sent_to_all_servers_appear_once_and_survive_the_leader() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_text_that_comes_back_is_shown_whichever_server_gets_it() {
     let mut hooked = Hooked::start(Cluster::of(3));
     let path = format!("{}?window=600", hooked.path);
@@ -62,6 +63,7 @@ fn a_text_that_comes_back_is_shown_whichever_server_gets_it() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn headers_and_the_query_count_and_the_url_is_not_shown() {
     let hooked = Hooked::start(Cluster::of(1));
     let to = hooked.address(1);
@@ -77,6 +79,7 @@ fn headers_and_the_query_count_and_the_url_is_not_shown() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn an_event_is_summarized_unless_the_url_asks_for_all_fields() {
     let hooked = Hooked::start(Cluster::of(1));
     let event = r#"{"action": "created", "installation": {"uuid": "u1"}}"#;
@@ -89,6 +92,7 @@ fn an_event_is_summarized_unless_the_url_asks_for_all_fields() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_compressed_body_is_the_same_post_and_a_bomb_is_cut() {
     let hooked = Hooked::start(Cluster::of(1));
     let packed = |text: &str| {
@@ -111,6 +115,7 @@ fn a_compressed_body_is_the_same_post_and_a_bomb_is_cut() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_body_that_is_too_long_for_messages_becomes_one_file_if_there_is_space() {
     let hooked = Hooked::start(Cluster::of(1));
     // More than is parsed.
@@ -132,6 +137,7 @@ fn a_body_that_is_too_long_for_messages_becomes_one_file_if_there_is_space() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_refusal_needs_no_body_and_reaches_a_sender_that_still_writes() {
     let hooked = Hooked::start(Cluster::of(1));
     let to = hooked.address(1);
@@ -151,6 +157,7 @@ fn a_refusal_needs_no_body_and_reaches_a_sender_that_still_writes() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn senders_choose_deduplication_keys_and_no_length_is_refused() {
     let hooked = Hooked::start(Cluster::of(1));
     let to = hooked.address(1);
@@ -176,6 +183,7 @@ fn senders_choose_deduplication_keys_and_no_length_is_refused() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_long_log_reaches_irc_whole_in_few_lines() {
     let mut cluster = Cluster::of(1);
     let [hooks, irc] = [PORT, 6667].map(|port| SocketAddr::from((cluster.host(1), port)));
@@ -192,6 +200,7 @@ fn a_long_log_reaches_irc_whole_in_few_lines() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn hooks_are_listed_and_revoked_and_mistakes_are_explained() {
     let hooked = Hooked::start(Cluster::of(1));
     let cluster = &hooked.cluster;

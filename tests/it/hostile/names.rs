@@ -16,6 +16,7 @@ use rustchat::wire::message::{ClientMsg, Credentials, ServerMsg};
 const SAME: [&str; 5] = ["ALICE", "Alice", "aLiCe", "alice\n", " alice\u{3000}"];
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn no_name_can_pass_for_another_one() {
     for name in NAMES {
         assert!(UserName::fold(name).is_err(), "{name:?} is a name");
@@ -27,6 +28,7 @@ fn no_name_can_pass_for_another_one() {
 
 /// Even a faulty server cannot add such a name through the log: every server checks it again.
 #[test]
+#[ignore = "slow: tests/all"]
 fn no_entry_of_the_log_registers_such_a_name() {
     let register = |name: &str| {
         let mut state = State::default();
@@ -58,6 +60,7 @@ fn is_user(row: Row) -> bool {
 /// The server refuses such names at login and keeps running, and its log still has one line per
 /// event.
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_server_registers_nobody_who_looks_like_somebody_else() {
     let cluster = Cluster::setup().variable("RUSTCHAT_LOG", "trace").start(1);
     cluster.leader();

@@ -74,6 +74,7 @@ fn look(screen: &Terminal, frame: &[String], seen: &mut BTreeSet<String>) -> Str
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn all_hostile_texts_are_displayed_harmlessly() {
     let cluster = Cluster::start(1);
     cluster.leader();
@@ -150,6 +151,7 @@ fn tail(person: &Person, options: &[&str], count: usize) -> String {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn programs_get_hostile_texts_whole_and_terminals_get_them_escaped() {
     let cluster = Cluster::start(1);
     cluster.leader();
@@ -190,6 +192,7 @@ fn programs_get_hostile_texts_whole_and_terminals_get_them_escaped() {
 
 /// The data of a stopped server are read on terminals, too.
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_dump_shows_hostile_texts_harmlessly() {
     let mut cluster = Cluster::start(1);
     cluster.leader();

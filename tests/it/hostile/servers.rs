@@ -52,6 +52,7 @@ fn is_harmless(output: &Output, words: &[String]) {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_hostile_status_is_displayed_harmlessly() {
     let home = TempDir::new().unwrap();
     let fake = Fake::start(Behaviour::Open);
@@ -87,6 +88,7 @@ fn a_hostile_status_is_displayed_harmlessly() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn hostile_refusals_are_displayed_harmlessly() {
     let home = TempDir::new().unwrap();
     for behaviour in [Behaviour::GoAway, Behaviour::Refuse] {
@@ -120,6 +122,7 @@ fn dashed(mut screen: Terminal, looks: &[(&str, &str)]) {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn the_dashboard_displays_and_records_a_hostile_server_harmlessly() {
     let home = TempDir::new().unwrap();
     let fake = Fake::start(Behaviour::Open);
@@ -142,6 +145,7 @@ fn the_dashboard_displays_and_records_a_hostile_server_harmlessly() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn hostile_pushes_are_displayed_harmlessly() {
     let home = TempDir::new().unwrap();
     let fake = Fake::start(Behaviour::Open);
@@ -180,6 +184,7 @@ fn hostile_pushes_are_displayed_harmlessly() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn hostile_search_results_are_displayed_harmlessly() {
     let home = TempDir::new().unwrap();
     let fake = Fake::start(Behaviour::Open);
@@ -196,6 +201,7 @@ fn hostile_search_results_are_displayed_harmlessly() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_hostile_login_refusal_is_displayed_harmlessly() {
     for behaviour in
         [Behaviour::GoAway, Behaviour::Refuse, Behaviour::Elsewhere, Behaviour::Redirect]
@@ -222,6 +228,7 @@ fn a_hostile_login_refusal_is_displayed_harmlessly() {
 
 /// Without a screen, the reason is printed once, to standard error.
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_script_is_told_why_it_is_not_let_in_in_one_line() {
     let cases: [(_, &[&str]); 5] = [
         (Behaviour::GoAway, &[]),
@@ -301,12 +308,14 @@ fn answer(home: &Path) {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn hostile_cluster_names_are_displayed_harmlessly() {
     answer(TempDir::new().unwrap().path());
 }
 
 /// A fake server on the port for administration and backups.
 #[test]
+#[ignore = "slow: tests/all"]
 fn hostile_admin_replies_are_displayed_harmlessly() {
     let home = TempDir::new().unwrap();
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();

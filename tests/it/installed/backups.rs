@@ -11,6 +11,7 @@ fn last_success(site: &Site) -> f64 {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn the_newest_are_kept_and_only_verified_ones_count() {
     let mut site = Site::of(1, "0");
     site.start(&[1]);

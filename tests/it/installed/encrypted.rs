@@ -30,6 +30,7 @@ fn has_secret(bytes: &[u8]) -> bool {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn the_timer_encrypts_and_rotates_and_each_key_restores() {
     let mut site = with_a_secret();
     let [one, two] = ["one", "two"].map(|name| key(&site, name));
@@ -68,6 +69,7 @@ fn the_timer_encrypts_and_rotates_and_each_key_restores() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn wrong_keys_and_damage_are_told_apart_and_change_nothing() {
     let mut site = with_a_secret();
     let own = key(&site, "own");

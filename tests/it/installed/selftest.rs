@@ -6,6 +6,7 @@ use crate::support::slow_fsync;
 use serde_json::Value;
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_slow_disk_is_not_good_enough() {
     // Not in /tmp, which may be in memory.
     let dir = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
@@ -24,6 +25,7 @@ fn a_slow_disk_is_not_good_enough() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn the_network_test_names_a_closed_port_and_a_wrong_key() {
     let mut site = Site::of(1, "0");
     let test = "selftest network --duration 100ms --max-p99 1m";

@@ -47,6 +47,7 @@ fn three_archives_make_a_cluster_that_commands_find_also_in_an_outage() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_server_gets_its_own_secrets_only_and_nothing_is_overwritten() {
     let site = Site::of(2, "1");
     let archive = "rustchat-west/west-2.tar.gz";
@@ -74,6 +75,7 @@ fn a_server_gets_its_own_secrets_only_and_nothing_is_overwritten() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn setup_asks_again_after_a_wrong_answer() {
     let home = tempfile::tempdir().unwrap();
     let out = home.path().join("out");
@@ -97,6 +99,7 @@ fn setup_asks_again_after_a_wrong_answer() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_further_server_joins_by_the_printed_commands() {
     let mut site = Site::of(1, "0");
     site.start(&[1]);

@@ -5,6 +5,7 @@ use crate::harness::{ends, signal, wait_until};
 use serde_json::json;
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn status_says_who_is_awaited_at_the_first_start_and_after_a_restore() {
     let mut site = Site::of(3, "0");
     for node_id in [1, 2] {
@@ -33,6 +34,7 @@ fn status_says_who_is_awaited_at_the_first_start_and_after_a_restore() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_reload_that_fails_is_shown_until_one_succeeds() {
     let mut site = Site::of(1, "0");
     site.start(&[1]);
@@ -50,6 +52,7 @@ fn a_reload_that_fails_is_shown_until_one_succeeds() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_snapshot_has_its_time_and_the_tools_for_stopped_servers_print_json() {
     let mut site = Site::of(1, "0");
     site.append("etc-1/rustchat.toml", "snapshot_log_bytes = \"4KiB\"");

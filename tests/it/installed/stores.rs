@@ -48,6 +48,7 @@ fn no_command_falls_back_to_the_embedded_store_and_printed_ones_work() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_url_that_was_printed_without_its_password_is_completed_or_refused() {
     let site = Site::of(1, "0");
     let mut check = site.on(1, "store check --store mongodb://…@127.0.0.1:1/?tls=perhaps");

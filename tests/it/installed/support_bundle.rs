@@ -5,6 +5,7 @@ use crate::harness::ends;
 use std::fs;
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn planted_secrets_stay_out_of_the_bundle() {
     let mut site = Site::of(1, "1");
     let settings = "etc-1/rustchat.toml";

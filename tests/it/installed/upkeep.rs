@@ -33,6 +33,7 @@ fn a_server_that_is_scraped_from_outside_takes_commands_and_reports_its_disk() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_closed_pipe_is_not_a_disk_failure() {
     let mut site = Site::of(1, "0");
     site.start(&[1]);

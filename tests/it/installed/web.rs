@@ -6,6 +6,7 @@ use serde_json::json;
 use std::fs;
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn an_own_authority_serves_the_page_and_covers_no_later_address() {
     let mut site = Site::with(1, &["--web", "own", "--web-name", "chat.example"]);
     assert!(!site.tar("-t", "rustchat-west/west-1.tar.gz").contains("web-authority"));
@@ -32,6 +33,7 @@ fn an_own_authority_serves_the_page_and_covers_no_later_address() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_public_certificate_is_expected_beside_the_settings() {
     let site = Site::with(1, &["--web", "public", "--web-name", "chat.example"]);
     assert!(!site.path("etc-1/keys/web.pem").exists());

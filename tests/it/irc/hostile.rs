@@ -4,6 +4,7 @@ use super::socket::{Irc, privmsg_texts};
 use super::{add_token, address, start};
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn unauthenticated_clients_are_refused() {
     let (cluster, alice) = start(1);
     let at = address(&cluster, 1);
@@ -29,6 +30,7 @@ fn unauthenticated_clients_are_refused() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn bad_lines_are_refused_and_no_text_forges_a_line() {
     let (cluster, alice) = start(1);
     let [mut bob, mut eve] =
@@ -54,6 +56,7 @@ fn bad_lines_are_refused_and_no_text_forges_a_line() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_flood_arrives_whole_and_a_client_that_does_not_read_delays_nobody() {
     let (cluster, _) = start(1);
     let [mut flooder, mut reader, mut slow] = ["flooder", "reader", "slow"].map(|nick| {

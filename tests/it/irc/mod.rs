@@ -46,6 +46,7 @@ fn add_token(person: &Person, words: &[&str]) -> String {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_message_to_a_disabled_user_gets_a_notice() {
     let (cluster, alice) = start(1);
     cluster.person("dan").register();
@@ -55,6 +56,7 @@ fn a_message_to_a_disabled_user_gets_a_notice() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn pins_full_names_and_away_texts_of_the_chat_are_shown() {
     let (cluster, alice) = start(1);
     alice.send("#ops", &["the runbook"]);
@@ -74,6 +76,7 @@ fn pins_full_names_and_away_texts_of_the_chat_are_shown() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_token_logs_in_one_client_until_it_is_revoked() {
     let (cluster, alice) = start(1);
     let at = address(&cluster, 1);
@@ -162,6 +165,7 @@ fn reactions_are_undone_and_a_redaction_has_its_reason() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn the_longest_line_and_harmless_invisible_characters_arrive() {
     let (cluster, _) = start(1);
     let [mut bob, mut eve] =
@@ -174,6 +178,7 @@ fn the_longest_line_and_harmless_invisible_characters_arrive() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn join_0_parts_every_channel() {
     let (cluster, _) = start(1);
     let mut bob = Irc::register(address(&cluster, 1), "bob", "no-implicit-names");
@@ -185,6 +190,7 @@ fn join_0_parts_every_channel() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn irc_add_prints_every_server_that_offers_irc() {
     let mut cluster = Cluster::of(3);
     cluster.node(1).start(&[]);
@@ -210,6 +216,7 @@ fn irc_add_prints_every_server_that_offers_irc() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_password_login_takes_a_free_device_before_it_disconnects_another() {
     let (cluster, _) = start(3);
     Irc::register(address(&cluster, 1), "bob", "");
@@ -230,6 +237,7 @@ fn a_password_login_takes_a_free_device_before_it_disconnects_another() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn simultaneous_password_logins_do_not_disconnect_each_other() {
     let (cluster, _) = start(1);
     let at = address(&cluster, 1);
@@ -244,6 +252,7 @@ fn simultaneous_password_logins_do_not_disconnect_each_other() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn neither_a_mode_nor_an_old_name_opens_a_private_room() {
     let (cluster, _) = start(1);
     let [mut bob, mut eve] =
@@ -267,6 +276,7 @@ fn history(irc: &mut Irc, request: &str) -> (Vec<String>, Vec<String>) {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn paging_by_time_or_id_finds_every_message_and_markers_reach_all_devices() {
     let (cluster, alice) = start(1);
     let all: Vec<String> = (0..700).map(|n| n.to_string()).collect();
@@ -306,6 +316,7 @@ fn paging_by_time_or_id_finds_every_message_and_markers_reach_all_devices() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn moderators_run_a_private_room() {
     let (cluster, _) = start(1);
     let [mut bob, mut eve] =
@@ -331,6 +342,7 @@ fn moderators_run_a_private_room() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_device_gets_what_it_has_not_confirmed() {
     let (cluster, alice) = start(1);
     let at = address(&cluster, 1);
@@ -357,6 +369,7 @@ fn a_device_gets_what_it_has_not_confirmed() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_hidden_room_comes_back_with_its_messages_and_repeats_no_others() {
     let (cluster, alice) = start(1);
     let at = address(&cluster, 1);
@@ -393,6 +406,7 @@ fn a_hidden_room_comes_back_with_its_messages_and_repeats_no_others() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn without_a_majority_a_message_waits_and_is_not_echoed() {
     let (mut cluster, _) = start(3);
     let own = cluster.leader().node_id;

@@ -9,6 +9,7 @@ use crate::presence::Watcher;
 const WATCHING: &str = "away-notify extended-join extended-monitor message-tags setname";
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn clients_on_other_servers_see_who_is_away_and_who_is_offline() {
     let (cluster, _) = start(3);
     let mut eve = Irc::register(address(&cluster, 1), "eve", WATCHING);
@@ -17,6 +18,10 @@ fn clients_on_other_servers_see_who_is_away_and_who_is_offline() {
     dan.ask("MONITOR + Bob", " 731 dan :Bob");
     let mut bob = Irc::register(address(&cluster, 2), "bob", "");
     dan.expect(" 730 dan :bob!");
+    // Presence is not in the log: until it reaches eve's server, bob is away there as `offline`.
+    wait_until(LEADER, "eve sees bob online", || {
+        eve.ask("ISON bob", " 303 ").ends_with(":bob").then_some(())
+    });
 
     bob.ask("SETNAME :Bob Ng\nAWAY :at lunch", " 306 ");
     bob.send("JOIN #ops");
@@ -46,6 +51,7 @@ fn clients_on_other_servers_see_who_is_away_and_who_is_offline() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn nobody_is_told_of_users_outside_their_channels_or_of_private_rooms() {
     let (cluster, _) = start(1);
     let [mut bob, mut eve] =
@@ -63,6 +69,7 @@ fn nobody_is_told_of_users_outside_their_channels_or_of_private_rooms() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_user_of_a_linked_cluster_is_online_only_for_their_contacts() {
     let (mut west, east) = linked(Stores::Embedded);
     west.kill(1);
@@ -81,6 +88,7 @@ fn a_user_of_a_linked_cluster_is_online_only_for_their_contacts() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn names_and_bot_mode_reach_other_servers_and_cannot_pass_for_another_account() {
     let (cluster, _) = start(3);
     let mut eve = Irc::register(address(&cluster, 1), "eve", "message-tags");

@@ -80,6 +80,7 @@ fn slow_cluster(servers: u32) -> Cluster {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow: tests/all"]
 async fn transfers_continue_in_the_next_process_and_on_other_servers() {
     let mut cluster = slow_cluster(3);
     let content = noise(2 << 20);
@@ -111,6 +112,7 @@ async fn transfers_continue_in_the_next_process_and_on_other_servers() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow: tests/all"]
 async fn a_withdrawn_file_frees_its_space_and_a_refused_one_can_be_retried() {
     let cluster = slow_cluster(1);
     cluster.done(&["retention", "set", "--files-size", "8MiB"]);

@@ -105,6 +105,7 @@ fn pull(position: u64, hash: [u8; 32]) -> LinkAsk {
 
 /// Only the holder of a trusted cluster's key gets messages.
 #[test]
+#[ignore = "slow: tests/all"]
 fn exports_need_a_trusted_key() {
     let clusters = Clusters::new();
     let address = clusters.west.address(1);
@@ -134,6 +135,7 @@ fn exports_need_a_trusted_key() {
 
 /// A cluster gets only what is addressed to it, from the position that it names.
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_cluster_gets_only_its_own_exports() {
     let clusters = Clusters::new();
     let mut asker = LinkClient::meet(clusters.west.address(1));
@@ -159,6 +161,7 @@ fn a_cluster_gets_only_its_own_exports() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_cluster_gets_only_the_files_of_messages_that_it_was_sent() {
     let west = Cluster::setup().named("west").start(1);
     let rogue = Peer::start("rogue");
@@ -207,6 +210,7 @@ fn a_cluster_gets_only_the_files_of_messages_that_it_was_sent() {
 
 /// Without new messages, the answer is delayed: an idle link costs next to nothing.
 #[test]
+#[ignore = "slow: tests/all"]
 fn an_idle_link_costs_less_than_a_message_a_second() {
     let clusters = Clusters::new();
     wait_until(SOON, "it is asked", || (clusters.rogue.asked().0 > 0).then_some(()));
@@ -222,6 +226,7 @@ fn an_idle_link_costs_less_than_a_message_a_second() {
 /// A cluster that requests everything again and again, as fast as it gets answers. The test prints
 /// how long a local message waits for its acknowledgement in the meantime, but does not check it.
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_greedy_cluster_holds_up_nobody_here() {
     let west = Cluster::setup().named("west").start(1);
     let rogue = Peer::start("rogue");

@@ -101,6 +101,7 @@ fn of(messages: &[PrintedMessage], by: &str) -> Vec<String> {
 
 /// Each forged export breaks a rule. The honest ones between them are accepted.
 #[test]
+#[ignore = "slow: tests/all"]
 fn forged_exports_are_rejected_and_the_rest_are_accepted() {
     let clusters = Clusters::new();
     let rogue = &clusters.rogue;
@@ -169,6 +170,7 @@ fn forged_exports_are_rejected_and_the_rest_are_accepted() {
 
 /// Answers that do not match the request are counted, and nothing in them is accepted.
 #[test]
+#[ignore = "slow: tests/all"]
 fn gaps_replays_and_nonsense_import_nothing() {
     let clusters = Clusters::new();
     let rogue = &clusters.rogue;
@@ -201,6 +203,7 @@ fn gaps_replays_and_nonsense_import_nothing() {
 /// Answers that are garbage, too large or never complete, from four clusters at once. The honest
 /// cluster among them shows that no link waits for another.
 #[test]
+#[ignore = "slow: tests/all"]
 fn garbage_floods_and_tarpits_cost_a_connection_and_no_memory() {
     let clusters = Clusters::new();
     let rogue = &clusters.rogue;
@@ -244,6 +247,7 @@ fn resident(cluster: &Cluster) -> u64 {
 
 /// A changed history stops only this link, until the administrator resumes it.
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_history_that_was_rewritten_stops_this_link_alone() {
     let clusters = Clusters::new();
     let rogue = &clusters.rogue;
@@ -266,6 +270,7 @@ fn a_history_that_was_rewritten_stops_this_link_alone() {
 
 /// A cluster with fewer exports than were already read has lost some, or hides them.
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_cluster_that_was_rolled_back_is_stopped() {
     let clusters = Clusters::new();
     let rogue = &clusters.rogue;
@@ -280,6 +285,7 @@ fn a_cluster_that_was_rolled_back_is_stopped() {
 /// After a recovery, a cluster restarts the numbering of its exports. They are read from the start,
 /// and no message arrives twice.
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_later_generation_is_read_from_its_beginning_and_nothing_comes_twice() {
     let clusters = Clusters::new();
     let rogue = &clusters.rogue;

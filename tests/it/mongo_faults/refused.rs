@@ -33,6 +33,7 @@ fn refused(address: SocketAddr) -> (Option<i32>, String) {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_wrong_password_is_said_to_be_wrong() {
     let server = ScriptedServer::start(Script::RefusesLogins);
     let (code, printed) = refused(server.address());
@@ -41,6 +42,7 @@ fn a_wrong_password_is_said_to_be_wrong() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn an_old_version_is_said_to_be_too_old() {
     let server = ScriptedServer::start(Script::OldVersion);
     let (code, printed) = refused(server.address());
@@ -50,6 +52,7 @@ fn an_old_version_is_said_to_be_too_old() {
 
 /// An address without a listener, and one that accepts connections but never answers.
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_database_that_cannot_be_reached_at_the_first_start_is_named() {
     let subnet = Subnet::take();
     let nobody: SocketAddr = (subnet.host(9), 27017).into();
@@ -64,6 +67,7 @@ fn a_database_that_cannot_be_reached_at_the_first_start_is_named() {
 
 /// A server can be stopped while its database does not answer, and that is not a failure.
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_server_that_waits_for_its_database_can_be_stopped() {
     let subnet = Subnet::take();
     let silent = std::net::TcpListener::bind((subnet.host(8), 27017)).unwrap();
@@ -79,6 +83,7 @@ fn a_server_that_waits_for_its_database_can_be_stopped() {
 
 /// The database refuses every write at the first start.
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_full_database_at_the_first_start_is_said_to_be_full() {
     // Without user and password, because this script supports no login.
     let server = ScriptedServer::start(Script::DiskFull);

@@ -13,6 +13,7 @@ fn events(cluster: &Cluster) -> Vec<Value> {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn events_survive_a_restart_of_all_servers() {
     let mut cluster = Cluster::start(3);
     let first = cluster.healthy();

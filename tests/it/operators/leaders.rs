@@ -7,6 +7,7 @@ use std::time::Duration;
 const SOON: Duration = Duration::from_secs(15);
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_successful_transfer_means_that_the_target_leads() {
     let cluster = Cluster::start(3);
     let before = cluster.healthy();
@@ -35,6 +36,7 @@ fn a_successful_transfer_means_that_the_target_leads() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn without_a_majority_orders_are_not_done_and_questions_are_answered() {
     let mut cluster = Cluster::start(3);
     let leader = cluster.healthy().node_id;
@@ -62,6 +64,7 @@ fn without_a_majority_orders_are_not_done_and_questions_are_answered() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_drained_server_sends_its_clients_elsewhere_and_leads_no_more() {
     let cluster = Cluster::start(3);
     let alice = cluster.person("alice");
@@ -100,6 +103,7 @@ fn a_drained_server_sends_its_clients_elsewhere_and_leads_no_more() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_server_that_the_majority_needs_is_not_drained() {
     let mut cluster = Cluster::start(3);
     let node_id = follower(&cluster);

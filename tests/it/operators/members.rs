@@ -6,6 +6,7 @@ use std::time::Duration;
 const SOON: Duration = Duration::from_secs(20);
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_fourth_server_is_added_promoted_and_removed() {
     let mut cluster = Cluster::start(3);
     cluster.healthy();
@@ -60,6 +61,7 @@ fn a_fourth_server_is_added_promoted_and_removed() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_member_with_a_wrong_address_changes_no_majority() {
     let cluster = Cluster::start(3);
     cluster.healthy();
@@ -77,6 +79,7 @@ fn a_member_with_a_wrong_address_changes_no_majority() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_member_that_the_majority_needs_is_not_removed_and_a_dead_one_is() {
     let mut cluster = Cluster::start(3);
     let leader = cluster.healthy().node_id;
@@ -105,6 +108,7 @@ fn a_member_that_the_majority_needs_is_not_removed_and_a_dead_one_is() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn the_leader_is_removed_after_it_has_handed_over() {
     let mut cluster = Cluster::start(3);
     let leader = cluster.healthy().node_id;
@@ -122,6 +126,7 @@ fn the_leader_is_removed_after_it_has_handed_over() {
 /// A leader that is cut off does not notice it at once, and accepts the command. The change is not
 /// committed, and must not be reported as done.
 #[test]
+#[ignore = "slow: tests/all"]
 fn an_order_that_is_not_committed_is_not_called_done() {
     let cluster = Cluster::setup().proxied().start(3);
     let old = cluster.healthy().node_id;

@@ -26,6 +26,7 @@ fn until_complete(cluster: &Cluster, conf: &Path) {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn another_machine_takes_the_place_of_a_dead_one() {
     let mut cluster = Cluster::start(3);
     cluster.healthy();
@@ -62,6 +63,7 @@ fn another_machine_takes_the_place_of_a_dead_one() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_server_with_a_new_address_is_found_and_the_address_is_stored() {
     let mut cluster = Cluster::start(3);
     cluster.healthy();
@@ -96,6 +98,7 @@ fn a_server_with_a_new_address_is_found_and_the_address_is_stored() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn an_unresolvable_host_is_added_only_when_forced() {
     let cluster = Cluster::start(3);
     cluster.healthy();
@@ -106,6 +109,7 @@ fn an_unresolvable_host_is_added_only_when_forced() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn the_leader_of_three_moves_under_load() {
     let cluster = Cluster::start(3);
     let leader = cluster.healthy().node_id;
@@ -117,6 +121,7 @@ fn the_leader_of_three_moves_under_load() {
 /// Server 3 dials two servers and is dialled by two. Only `localhost` is a name on every machine,
 /// so the server also gets ports that no other test has.
 #[test]
+#[ignore = "slow: tests/all"]
 fn one_of_five_moves_to_a_host_name_under_load() {
     let cluster = Cluster::start(5);
     cluster.healthy();

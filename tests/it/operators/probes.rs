@@ -8,6 +8,7 @@ use std::time::Duration;
 const SOON: Duration = Duration::from_secs(10);
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn probes_distinguish_liveness_from_readiness_and_give_reasons() {
     let mut cluster = Cluster::start(3);
     let leader = cluster.leader().node_id;
@@ -43,6 +44,7 @@ fn probes_distinguish_liveness_from_readiness_and_give_reasons() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn every_server_serves_status_events_and_metrics() {
     let cluster = Cluster::start(3);
     let leader = cluster.healthy();

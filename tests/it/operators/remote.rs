@@ -59,6 +59,7 @@ fn assert_has(records: &[Value], user: Option<&str>, via: &str, text: &str) {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn an_operator_runs_the_cluster_from_another_machine_and_reads_without_a_majority() {
     let mut cluster = Cluster::start(3);
     let alice = operator(&cluster, "alice");
@@ -84,6 +85,7 @@ fn an_operator_runs_the_cluster_from_another_machine_and_reads_without_a_majorit
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn the_commands_that_only_read_use_the_options_and_variables_of_an_operator() {
     let cluster = Cluster::start(1);
     let alice = operator(&cluster, "alice");
@@ -108,6 +110,7 @@ fn the_commands_that_only_read_use_the_options_and_variables_of_an_operator() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn the_audit_trail_has_the_commands_as_they_were_given() {
     let cluster = Cluster::start(1);
     cluster.newest_format();
@@ -139,6 +142,7 @@ fn the_audit_trail_has_the_commands_as_they_were_given() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn only_operators_get_in_and_only_they_read_who_tried() {
     let cluster = Cluster::start(1);
     let alice = operator(&cluster, "alice");
@@ -188,6 +192,7 @@ fn only_operators_get_in_and_only_they_read_who_tried() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn an_operator_at_a_terminal_compares_the_key_once_and_types_the_password() {
     let cluster = Cluster::start(1);
     let alice = operator(&cluster, "alice").elsewhere("laptop");
@@ -203,6 +208,7 @@ fn an_operator_at_a_terminal_compares_the_key_once_and_types_the_password() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_disabled_operator_is_refused_and_an_older_client_can_read_why() {
     let cluster = Cluster::start(1);
     let alice = operator(&cluster, "alice");
@@ -222,6 +228,7 @@ fn a_disabled_operator_is_refused_and_an_older_client_can_read_why() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_flood_of_false_servers_is_refused_and_counted_across_a_restart() {
     let mut cluster = Cluster::start(1);
     cluster.healthy();
@@ -277,6 +284,7 @@ fn another_user_of_the_machine_is_no_administrator() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn an_operator_drains_a_server_from_the_dashboard() {
     let cluster = Cluster::start(3);
     let alice = operator(&cluster, "alice");

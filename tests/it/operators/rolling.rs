@@ -73,12 +73,14 @@ impl Writer {
 /// Each server is drained, stopped and started again. Every message arrives once, nobody waits
 /// long, and the leader changes at most once per server.
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_rolling_restart_loses_nothing_and_blocks_nobody() {
     restart_all(true);
 }
 
 /// The same without draining: SIGTERM alone transfers the leadership.
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_rolling_restart_by_signals_alone_loses_nothing_and_blocks_nobody() {
     restart_all(false);
 }

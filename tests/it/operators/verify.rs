@@ -85,6 +85,7 @@ fn equal_under_load(stores: Stores) {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn servers_are_equal_while_messages_are_sent_and_deleted() {
     equal_under_load(Stores::Embedded);
 }
@@ -97,6 +98,7 @@ fn servers_with_different_stores_are_equal() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn changed_rows_are_found_on_their_server_until_its_data_is_replaced() {
     let mut cluster = Cluster::start(3);
     cluster.healthy();
@@ -142,6 +144,7 @@ fn changed_rows_are_found_on_their_server_until_its_data_is_replaced() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_server_that_applied_other_writes_notices_it_by_itself() {
     let mut cluster = Cluster::start(3);
     cluster.healthy();
@@ -200,6 +203,7 @@ fn with_poison(damaged: &[u32]) -> (Cluster, u64) {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_command_that_no_server_can_apply_is_quarantined_on_all() {
     let (cluster, index) = with_poison(&[1, 2, 3]);
     // A server that starts late may get a snapshot instead of the entry.
@@ -217,6 +221,7 @@ fn a_command_that_no_server_can_apply_is_quarantined_on_all() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_server_leaves_out_nothing_that_others_have_applied() {
     let (cluster, _) = with_poison(&[3]);
     wait_until(SOON, "only that server stops", || {
@@ -227,6 +232,7 @@ fn a_server_leaves_out_nothing_that_others_have_applied() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn servers_without_keys_are_compared_too() {
     let cluster = Cluster::setup().plain().start(2);
     cluster.healthy();
@@ -234,6 +240,7 @@ fn servers_without_keys_are_compared_too() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_server_stays_up_to_name_an_entry_of_a_newer_program() {
     let mut cluster = Cluster::start(1);
     cluster.healthy();

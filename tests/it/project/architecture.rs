@@ -118,7 +118,7 @@ fn every_queue_is_bounded() {
     none("every queue is bounded", uses_of(&sources(), &["unbounded"]));
 }
 
-/// A test may be ignored only for something that `tests/all` provides, because that runs it.
+/// A test may be ignored only as slow, or for something that `tests/all` provides. That runs it.
 #[test]
 fn files_say_what_they_are_and_nothing_is_left_open_asleep_or_skipped() {
     let open = [concat!("TO", "DO"), concat!("FIX", "ME"), concat!("XX", "X")];
@@ -129,8 +129,8 @@ fn files_say_what_they_are_and_nothing_is_left_open_asleep_or_skipped() {
         }
         for (number, line) in (1..).zip(file.text.lines()) {
             let sleeps = file.is_test() && line.contains(concat!("sleep", "("));
-            let provided =
-                line.contains(concat!("= \"ne", "eds ")) && line.contains(": tests/all\"");
+            let has_reason = ["= \"needs ", "= \"slow: "].iter().any(|it| line.contains(it));
+            let provided = has_reason && line.contains(": tests/all\"");
             let skipped = line.contains(concat!("#[ig", "nore")) && !provided;
             if sleeps || skipped || open.iter().any(|word| line.contains(word)) {
                 broken.push(format!("{}:{number}: {}", file.name, line.trim()));

@@ -39,7 +39,7 @@ fn commands_in_the_documents_parse() {
 #[test]
 fn the_sources_that_the_documents_name_exist() {
     let mut broken = Vec::new();
-    for page in ["ARCHITECTURE.md", "SECURITY.md", "docs/development.md"] {
+    for page in ["ARCHITECTURE.md", "CONTRIBUTING.md", "SECURITY.md", "docs/development.md"] {
         let text = read(page);
         let is_path = |word: &&str| {
             ["crates/", "src/", "tests/", "proto/"].iter().any(|start| word.starts_with(start))

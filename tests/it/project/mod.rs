@@ -4,6 +4,7 @@ mod architecture;
 mod documents;
 mod planted;
 mod printed;
+mod quick;
 
 use crate::support::project;
 

@@ -8,6 +8,7 @@ use super::{History, SOON, Sharded};
 use crate::harness::{Cluster, wait_until};
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn restarts_of_all_other_servers_cost_no_copy() {
     let mut cluster = Sharded::start_with(Cluster::setup(), &[1, 1, 0, 0, 0], 2, SHORT_LOG);
     let mut history = History::fill(&cluster, 16, 1);
@@ -54,6 +55,7 @@ fn with_one_log_left() -> (Sharded, History, Messages) {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn the_last_log_for_a_holder_is_not_removed_and_the_holder_waits_for_it() {
     let (mut cluster, history, _) = with_one_log_left();
     is_refused(&cluster, &["member", "remove", "3", "--yes"], "that server 2, which holds");
@@ -68,6 +70,7 @@ fn the_last_log_for_a_holder_is_not_removed_and_the_holder_waits_for_it() {
 
 /// Nothing can be committed without the holder then: neither the admission nor the loss.
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_holder_stops_waiting_when_the_last_log_is_lost() {
     let (mut cluster, history, earlier) = with_one_log_left();
     cluster.lose_disk(3);
@@ -83,6 +86,7 @@ fn a_holder_stops_waiting_when_the_last_log_is_lost() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_holder_without_a_log_loses_only_what_no_server_has() {
     let (mut cluster, mut history, earlier) = with_one_log_left();
     let mut missed = history.messages.clone();

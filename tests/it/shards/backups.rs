@@ -14,10 +14,12 @@ use std::io::{BufRead, BufReader, Write};
 use std::net::TcpStream;
 use std::process::Output;
 
-over_every_store!(
+over_every_store! {
+    #[ignore = "slow: tests/all"]
     partial_backups_are_marked_and_add_up_to_a_whole_cluster,
+    #[ignore = "slow: tests/all"]
     a_recovery_keeps_what_other_survivors_a_backup_and_the_log_have,
-);
+}
 
 const REFUSED: i32 = 5;
 const UNAVAILABLE: i32 = 69;
@@ -92,6 +94,7 @@ fn begin_download(cluster: &Sharded, node_id: u32) -> BufReader<TcpStream> {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_backup_is_whole_although_its_messages_expire_and_a_holder_dies_meanwhile() {
     let mut cluster = Sharded::start(&[2, 1, 1, 0], 2);
     let mut history = History::fill(&cluster, 16, 2);
@@ -185,6 +188,7 @@ fn a_recovery_keeps_what_other_survivors_a_backup_and_the_log_have(stores: Store
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn verify_finds_the_one_damaged_copy_of_three() {
     let mut cluster = Sharded::start(&[1, 1, 1, 1], 3);
     History::fill(&cluster, 16, 2);

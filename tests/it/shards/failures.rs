@@ -33,6 +33,7 @@ fn repair(cluster: &mut Sharded, survivors: [u32; 2]) {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn the_only_copy_survives_the_death_of_all_servers() {
     let mut cluster = Sharded::start_with(Cluster::setup(), &[1, 1, 0], 1, SHORT_LOG);
     let mut history = History::fill(&cluster, 16, 1);
@@ -50,6 +51,7 @@ fn the_only_copy_survives_the_death_of_all_servers() {
 /// Messages written meanwhile are in one holder's history, and in the log of a server that keeps no
 /// history.
 #[test]
+#[ignore = "slow: tests/all"]
 fn the_log_waits_for_a_holder_that_is_down_and_then_has_the_only_copy() {
     let mut cluster = Sharded::start_with(Cluster::setup(), &[1, 1, 0], 2, SHORT_LOG);
     let mut history = History::fill(&cluster, 16, 2);
@@ -71,6 +73,7 @@ fn the_log_waits_for_a_holder_that_is_down_and_then_has_the_only_copy() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn after_a_repair_the_other_original_copy_can_be_lost_too() {
     let mut cluster = Sharded::start(&[4, 4, 1, 0, 0], 2);
     let mut history = History::fill(&cluster, 16, 3);
@@ -87,6 +90,7 @@ fn after_a_repair_the_other_original_copy_can_be_lost_too() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_loss_of_all_copies_is_reported_and_costs_no_other_message() {
     let mut cluster = Sharded::start_with(Cluster::setup(), &[1, 1, 1], 1, SHORT_LOG);
     let mut history = History::fill(&cluster, 24, 1);
@@ -119,6 +123,7 @@ fn a_loss_of_all_copies_is_reported_and_costs_no_other_message() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn without_a_majority_a_search_has_the_part_of_the_last_server_and_says_so() {
     let mut cluster = Sharded::start(&[1, 1, 0], 1);
     let history = History::fill(&cluster, 16, 1);

@@ -37,6 +37,7 @@ pub fn is_refused(cluster: &Cluster, words: &[&str], why: &str) {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn missing_copies_are_reported_until_they_are_repaired() {
     let mut cluster = Sharded::start(&[1, 1, 1], 2);
     History::fill(&cluster, 12, 5);
@@ -71,6 +72,7 @@ fn missing_copies_are_reported_until_they_are_repaired() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_drain_does_not_count_on_copies_of_drained_servers() {
     let cluster = Sharded::start(&[1, 1, 0], 2);
     cluster.eventually(&["drain", "1"]);
@@ -83,6 +85,7 @@ fn a_drain_does_not_count_on_copies_of_drained_servers() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_running_server_hands_its_history_over_before_it_is_removed() {
     let mut cluster =
         Sharded::start_with(Cluster::setup(), &[0, 0, 1], 1, &[("move_rate", "1KiB")]);
@@ -109,6 +112,7 @@ fn a_running_server_hands_its_history_over_before_it_is_removed() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_server_that_is_only_cut_off_from_the_asked_one_is_not_called_down() {
     let cluster = Sharded::start_with(Cluster::setup().proxied(), &[1, 1, 1], 1, &[]);
     cluster.make_leader(1);
@@ -124,6 +128,7 @@ fn a_server_that_is_only_cut_off_from_the_asked_one_is_not_called_down() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_dead_server_with_a_last_copy_is_removed_only_with_consent() {
     let mut cluster = Sharded::start(&[1, 1, 1], 1);
     let slot_count = cluster.part(3).held.len();

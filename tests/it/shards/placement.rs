@@ -5,6 +5,7 @@ use super::{History, Sharded};
 use rustchat::chat::shards::RANGE_MESSAGES;
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn messages_have_the_configured_copies_and_a_long_room_is_split() {
     let mut cluster = Sharded::start(&[3, 2, 1, 2, 0], 2);
     assert_eq!(cluster.copies(), (2, 2));

@@ -100,6 +100,7 @@ fn resend(cluster: &Sharded, history: &History, room: ConversationId) -> Outcome
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_server_without_history_serves_a_room_of_several_ranges() {
     let mut cluster = Sharded::start(CAPACITIES, 1);
     let mut history = History::fill(&cluster, 16, 2);
@@ -135,6 +136,7 @@ fn a_server_without_history_serves_a_room_of_several_ranges() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_server_without_the_messages_hides_the_changes_of_hidden_and_deleted_ones() {
     let mut cluster = Sharded::start(CAPACITIES, 1);
     let alice = cluster.person("alice");
@@ -168,6 +170,7 @@ fn a_server_without_the_messages_hides_the_changes_of_hidden_and_deleted_ones() 
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn pages_are_whole_while_slots_move_and_when_a_holder_freezes_or_dies() {
     let mut cluster = Sharded::start(&[1, 0, 0], 2);
     let history = History::fill(&cluster, 16, 3);
@@ -194,6 +197,7 @@ fn pages_are_whole_while_slots_move_and_when_a_holder_freezes_or_dies() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn without_a_holder_clients_stay_write_and_catch_up_later() {
     let mut cluster = Sharded::start(CAPACITIES, 1);
     let irc = restart_with_irc(&mut cluster);
@@ -235,6 +239,7 @@ fn without_a_holder_clients_stay_write_and_catch_up_later() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn lost_messages_get_stand_ins_that_hide_no_others() {
     let mut cluster = Sharded::start(CAPACITIES, 1);
     let mut history = History::fill(&cluster, 16, 2);
@@ -271,6 +276,7 @@ fn lost_messages_get_stand_ins_that_hide_no_others() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn the_messages_of_a_user_are_exported_and_deleted_on_all_holders() {
     let mut cluster = Sharded::start(CAPACITIES, 1);
     History::fill(&cluster, 16, 2);
@@ -283,6 +289,7 @@ fn the_messages_of_a_user_are_exported_and_deleted_on_all_holders() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_page_brings_changes_that_another_server_holds() {
     let cluster = Sharded::start(CAPACITIES, 1);
     let mut history = History::fill(&cluster, 16, 2);

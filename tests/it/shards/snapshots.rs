@@ -6,7 +6,10 @@ use crate::harness::{Stores, over_every_store, wait_until};
 use rustchat::chat::ids::Seq;
 use rustchat::chat::shards::slot_of;
 
-over_every_store!(a_leader_gathers_what_it_does_not_hold);
+over_every_store! {
+    #[ignore = "slow: tests/all"]
+    a_leader_gathers_what_it_does_not_hold,
+}
 
 const SENT: &str = "sending a snapshot";
 const NOT_SENT: &str = "sending a snapshot failed";
@@ -70,6 +73,7 @@ fn a_leader_gathers_what_it_does_not_hold(stores: Stores) {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn the_last_holder_gets_a_leader_that_has_the_log() {
     let (mut cluster, history) = with_a_holder_behind(Stores::Embedded);
     cluster.lose_disk(1);

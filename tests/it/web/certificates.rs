@@ -11,6 +11,7 @@ fn authority(cluster: &Cluster) -> Vec<u8> {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_page_for_other_machines_needs_a_certificate() {
     let mut cluster = Cluster::setup().variable("RUSTCHAT_WEB", "0.0.0.0:8443").start(1);
     assert_eq!(cluster.node(1).ended(LEADER).code(), Some(78));
@@ -19,6 +20,7 @@ fn a_page_for_other_machines_needs_a_certificate() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn keys_web_renews_with_the_same_authority_until_it_is_replaced() {
     let mut cluster = Cluster::of(1);
     let host = cluster.host(1).to_string();
@@ -48,6 +50,7 @@ fn keys_web_renews_with_the_same_authority_until_it_is_replaced() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn with_both_certificates_the_public_one_is_for_names() {
     let mut cluster = Cluster::of(1);
     cluster.done(&["keys", "web"]);

@@ -61,6 +61,7 @@ fn refusal(answer: Option<ServerMsg>) -> Refusal {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn without_the_setting_there_is_no_page_and_no_link() {
     let cluster = Cluster::start(1);
     cluster.newest_format();
@@ -74,6 +75,7 @@ fn without_the_setting_there_is_no_page_and_no_link() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn the_port_serves_the_page_and_nothing_of_the_administration() {
     let (_cluster, address) = single(&[]);
     let page = get(address, "/", "");
@@ -99,6 +101,7 @@ fn the_port_serves_the_page_and_nothing_of_the_administration() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn the_limits_before_the_login_are_those_of_the_client_port() {
     let (_cluster, address) = single(&[]);
     let mut silent = Socket::of_page(address, "");
@@ -151,6 +154,7 @@ fn registered_from(cluster: &Cluster) -> String {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn behind_a_trusted_proxy_limits_and_audit_have_the_real_address() {
     let (cluster, address) = single(&["--web-proxies", "127.0.0.0/8"]);
     let register = ClientMsg::Register(alice("a long password"));
@@ -166,6 +170,7 @@ fn behind_a_trusted_proxy_limits_and_audit_have_the_real_address() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn without_trusted_proxies_their_header_is_ignored() {
     let (cluster, address) = single(&[]);
     let register = ClientMsg::Register(alice("a long password"));
@@ -174,6 +179,7 @@ fn without_trusted_proxies_their_header_is_ignored() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn an_invitation_has_a_link_also_from_a_server_without_a_page() {
     let mut cluster = Cluster::of(2);
     cluster.up(1);
@@ -212,6 +218,7 @@ fn the_link_of_devices_add_logs_one_browser_in() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn open_registration_on_a_public_page_is_warned_of() {
     let warning = "anybody who reaches https://a.example can register";
     let (mut cluster, _) = single(&["--web-urls", "https://a.example"]);

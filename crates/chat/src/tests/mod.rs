@@ -99,6 +99,7 @@ fn snapshot_and_tail_equal_full_replay() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn marks_only_move_forward_and_refusals_are_few() {
     seeds(100, |rng| {
         let mut state = State::default();

@@ -309,6 +309,7 @@ fn command(rng: &mut StdRng, state: &State) -> Command {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn roles_and_counts_are_what_the_history_says() {
     seeds(2_000, |rng| {
         let mut world = World::new();
@@ -320,6 +321,7 @@ fn roles_and_counts_are_what_the_history_says() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_repeated_change_has_the_effect_of_one() {
     seeds(2_000, |rng| {
         let mut state = World::new().state;

@@ -111,6 +111,7 @@ fn nothing_changes_before_all_servers_know_the_format() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn late_copies_change_nothing_and_locked_out_users_keep_no_way_in() {
     seeds(100, |rng| {
         let mut state = team(FORMAT);

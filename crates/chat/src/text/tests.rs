@@ -64,6 +64,7 @@ fn plain_text_is_not_copied() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn no_control_character_comes_through() {
     let all: String = ('\0'..=char::MAX).collect();
     let out = printable(&all);
@@ -132,6 +133,7 @@ fn no_hostile_sample_gets_through() {
 /// Tests all strings with `RUSTCHAT_TEST_LONG`, else as many as the time allows.
 #[test]
 #[expect(clippy::disallowed_methods, reason = "it limits the real time of the test")]
+#[ignore = "slow: tests/all"]
 fn fuzzed_strings_come_out_harmless() {
     let all = rustchat_testing::long::usual_or_long(false, true);
     let start = Instant::now();

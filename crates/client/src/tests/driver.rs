@@ -218,6 +218,7 @@ async fn an_older_server_does_not_search() {
 }
 
 #[tokio::test]
+#[ignore = "slow: tests/all"]
 async fn a_server_that_dies_silently_is_noticed_while_something_waits() {
     let server = Server::start().await;
     let (client, mut events) = Client::start(server.config()).unwrap();
@@ -238,6 +239,7 @@ async fn a_server_that_dies_silently_is_noticed_while_something_waits() {
 /// Other servers can reach the leader, but this client's packets to it are lost.
 #[tokio::test]
 #[expect(clippy::disallowed_methods, reason = "it runs on real sockets")]
+#[ignore = "slow: tests/all"]
 async fn a_leader_that_is_silent_keeps_nobody_from_its_followers() {
     let server = Server::start().await;
     let silent = TcpListener::bind("127.0.0.1:0").await.unwrap();
@@ -273,6 +275,7 @@ async fn messages_count_as_delivered_when_the_program_has_taken_them() {
 }
 
 #[tokio::test]
+#[ignore = "slow: tests/all"]
 async fn a_program_that_takes_nothing_holds_its_server_back_and_loses_nothing() {
     let server = Server::start().await;
     // Far more than the client may hold and the socket buffers accept.

@@ -260,6 +260,7 @@ pub(super) fn with_boot(file: &[u8], boot: &[u8]) -> Vec<u8> {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn each_is_delivered_once_and_in_order_over_crashes_at_any_point() {
     for_seeds(400, |seed| {
         let mut case = Case::new(seed);

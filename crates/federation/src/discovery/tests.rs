@@ -215,6 +215,7 @@ fn new_clusters_are_trusted_if_enabled_and_their_name_is_free() {
 
 /// Whatever is discovered and however checks end, the remembered data and the proposals are bounded.
 #[test]
+#[ignore = "slow: tests/all"]
 fn nothing_grows_without_bounds() {
     seeds(100, |rng| {
         let mut now = Instant::now();

@@ -49,6 +49,7 @@ fn check<T: PartialEq + Debug>(
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn datagrams_of_discovery() {
     fuzz("discovery::fuzz::datagrams_of_discovery", |rng| {
         check(bytes(rng, question), 8 * DATAGRAM, decode_question, encode_question);

@@ -35,6 +35,7 @@ async fn nothing_happens(cluster: &Cluster, time: Duration) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow: tests/all"]
 async fn there_is_no_election_until_a_majority_is_up() {
     let mut cluster = Cluster::new(Backend::Memory, 5);
     cluster.start(NodeId(2)).await;
@@ -82,6 +83,7 @@ async fn a_leader_that_dies_is_followed_by_another_and_comes_back_as_a_follower(
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow: tests/all"]
 async fn a_node_without_all_committed_entries_is_not_elected() {
     let mut cluster = Cluster::started(Backend::Memory, 3).await;
     cluster.commit_text(NodeId(1), "all have it").await;
@@ -144,6 +146,7 @@ async fn a_cluster_of_one_leads_at_once_also_after_a_restart() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow: tests/all"]
 async fn a_partitioned_leader_stops_reporting_that_it_leads() {
     let mut cluster = Cluster::started(Backend::Memory, 3).await;
     let leader = cluster.leader().await;

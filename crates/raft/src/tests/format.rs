@@ -37,6 +37,7 @@ async fn the_format_rises_once_the_last_server_knows_the_next_one() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow: tests/all"]
 async fn a_new_cluster_begins_with_the_highest_format_of_its_founders() {
     // In the second cluster, server 3 never starts.
     for (founders, expected) in [(&[(1, 3), (2, 2), (3, 3)][..], 2), (&[(1, 3), (2, 3)][..], 3)] {

@@ -60,6 +60,7 @@ fn take_part(cluster: &Cluster, node_id: NodeId, handler: Arc<dyn Handler>) -> (
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow: tests/all"]
 async fn heartbeats_arrive_while_the_lane_of_the_log_is_full() {
     let mut cluster = Cluster::new(Backend::Memory, 3);
     let stuck = Arc::new(Stuck { heartbeats: watch::Sender::default() });

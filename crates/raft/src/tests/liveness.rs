@@ -28,6 +28,7 @@ async fn liveness_continues_without_a_majority_and_ends_with_the_node() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 #[expect(clippy::disallowed_methods, reason = "it blocks on purpose")]
+#[ignore = "slow: tests/all"]
 async fn liveness_pauses_while_the_raft_loop_is_stuck() {
     let mut cluster = Cluster::new(Backend::Memory, 1);
     cluster.start(NodeId(1)).await;

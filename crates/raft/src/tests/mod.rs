@@ -47,6 +47,7 @@ async fn three_nodes_elect_commit_apply_and_forward(backend: Backend) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow: tests/all"]
 async fn concurrent_proposals_are_batched_in_order() {
     let cluster = Cluster::started(Backend::Memory, 3).await;
     let follower = cluster.follower().await;

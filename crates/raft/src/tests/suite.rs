@@ -122,6 +122,7 @@ async fn passes(backend: Backend) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow: tests/all"]
 async fn the_memory_store_passes_the_suite_of_openraft() {
     passes(Backend::Memory).await;
 }
@@ -133,6 +134,7 @@ async fn the_mongodb_store_passes_the_suite_of_openraft() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow: tests/all"]
 async fn the_embedded_store_passes_the_suite_of_openraft() {
     passes(Backend::Embedded).await;
 }

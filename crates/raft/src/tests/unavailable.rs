@@ -162,6 +162,7 @@ async fn a_cluster_of_one_stops_at_once_and_starts_again_with_everything() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow: tests/all"]
 async fn a_node_without_its_lease_is_silent() {
     let (cluster, stores) = cluster().await;
     let leader = cluster.leader().await;

@@ -197,6 +197,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow: tests/all"]
     fn random_bytes_are_not_a_backup() {
         fuzz("random_bytes_are_not_a_backup", |rng| {
             let good = whole(rng);

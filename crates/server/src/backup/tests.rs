@@ -272,6 +272,7 @@ async fn the_whole_log_of_a_killed_node_is_backed_up_only_if_it_is_the_only_vote
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow: tests/all"]
 async fn without_a_majority_only_a_stale_backup_is_made() {
     let store = Arc::new(Memory::new(NodeId(1)));
     let (node, holder) = node(2, 3, &store).await;
@@ -335,6 +336,7 @@ async fn small() -> Vec<u8> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow: tests/all"]
 async fn every_flipped_bit_and_every_cut_is_found() {
     let whole = small().await;
     assert!(check(&whole[..]).unwrap().counts.messages > 0);

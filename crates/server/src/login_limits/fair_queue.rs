@@ -98,6 +98,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow: tests/all"]
     fn bounds_hold_and_nobody_is_passed_over() {
         seeds(300, |rng| {
             let all = rng.random_range(1..30);

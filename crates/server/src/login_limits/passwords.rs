@@ -211,9 +211,13 @@ async fn work(queue: Arc<JobQueue>, hashing: impl Hashing) {
     }
 }
 
-/// A simulation would spend a quarter of its time on hashes.
+/// Simulations and scenarios would spend much of their time on hashes. Only builds for tests have
+/// the feature `simulation`, so no variable weakens a real server's hashes.
 fn memory_kib() -> u32 {
-    if rustchat_os::simulation::is_active() { Params::MIN_M_COST } else { MEMORY_KIB }
+    let is_cheap = cfg!(feature = "simulation")
+        && (rustchat_os::simulation::is_active()
+            || std::env::var_os("RUSTCHAT_TEST_HASHES").is_some_and(|cost| cost == "cheap"));
+    if is_cheap { Params::MIN_M_COST } else { MEMORY_KIB }
 }
 
 /// A hash that costs as much to check as a user's.

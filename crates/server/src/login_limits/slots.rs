@@ -325,6 +325,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow: tests/all"]
     fn bounds_hold_and_only_idle_logins_are_evicted() {
         seeds(400, |rng| {
             let slots = Slots::new(rng.random_range(1..30), rng.random_range(1..12));

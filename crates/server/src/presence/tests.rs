@@ -154,6 +154,7 @@ impl<'a> World<'a> {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn all_servers_come_to_know_who_is_online() {
     seeds(300, |rng| {
         let mut world = World::new(rng);

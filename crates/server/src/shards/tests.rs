@@ -165,6 +165,7 @@ fn a_server_that_leaves_hands_over_and_one_that_is_gone_leaves_gaps() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn no_copy_is_given_up_before_enough_others_exist() {
     seeds(10, |rng| {
         let mut world = World::new(&[1; 5], 3);

@@ -49,6 +49,7 @@ async fn greeted(server: &Running, purpose: Purpose) -> ServerMsg {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow: tests/all"]
 async fn a_server_whose_database_is_away_says_so_and_serves_again_in_the_same_process() {
     let store = Arc::new(Memory::new(NodeId(1)));
     let server = launch(config(10, 1, 1, Arc::clone(&store) as Arc<dyn Store>)).await;
@@ -180,6 +181,7 @@ impl Person {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow: tests/all"]
 async fn people_go_on_elsewhere_and_the_server_is_one_of_the_others_again() {
     let stores: Vec<_> = (1..=3).map(|node_id| Arc::new(Memory::new(NodeId(node_id)))).collect();
     let mut servers = Vec::new();

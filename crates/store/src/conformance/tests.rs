@@ -151,6 +151,7 @@ async fn a_copied_late_edit_loses_its_text_unless_the_deletion_is_cut_off() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_store_in_memory_survives_a_random_life() {
     let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
     seeds(usual_or_long(8, 1000), |rng| runtime.block_on(live(&mut memory(), rng)));

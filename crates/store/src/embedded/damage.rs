@@ -235,6 +235,7 @@ const TABLE: &[Damage] = &[
 ];
 
 #[tokio::test]
+#[ignore = "slow: tests/all"]
 async fn every_known_damage_is_refused_or_harmless() {
     let temp = tempfile::tempdir().unwrap();
     let whole = temp.path().join("whole");
@@ -287,6 +288,7 @@ fn damage_at_random(dir: &Path, rng: &mut StdRng) -> String {
 }
 
 #[tokio::test]
+#[ignore = "slow: tests/all"]
 async fn random_damage_is_refused_or_harmless() {
     let temp = tempfile::tempdir().unwrap();
     let whole = temp.path().join("whole");
@@ -349,6 +351,7 @@ async fn a_torn_tail_behind_the_guard_is_cut() {
 }
 
 #[tokio::test]
+#[ignore = "slow: tests/all"]
 async fn log_and_state_must_fit_together() {
     let temp = tempfile::tempdir().unwrap();
     let whole = temp.path().join("whole");

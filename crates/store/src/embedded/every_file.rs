@@ -183,6 +183,7 @@ async fn has_all(dir: &Path, sample: &Sample, whole: &Contents, what: &str) -> b
 }
 
 #[tokio::test]
+#[ignore = "slow: tests/all"]
 async fn any_damage_is_harmless_or_reported_with_a_remedy() {
     let temp = tempfile::tempdir().unwrap();
     let original = temp.path().join("kept");

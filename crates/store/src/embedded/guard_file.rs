@@ -215,6 +215,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow: tests/all"]
     fn arbitrary_bytes_cause_no_panic_or_large_allocation() {
         let whole = |rng: &mut StdRng| {
             let mut body = rng.random::<u64>().to_be_bytes().to_vec();

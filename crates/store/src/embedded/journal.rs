@@ -213,6 +213,7 @@ mod tests {
     }
 
     #[tokio::test]
+    #[ignore = "slow: tests/all"]
     async fn a_torn_journal_is_truncated_and_the_log_has_the_rest() {
         let temp = tempfile::tempdir().unwrap();
         let whole = temp.path().join("whole");

@@ -123,6 +123,7 @@ async fn one_run(dir: &Path, seed: u64) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 3)]
+#[ignore = "slow: tests/all"]
 async fn a_killed_follower_is_never_refused() {
     let first = std::env::var("SEED").ok().and_then(|seed| seed.parse().ok()).unwrap_or(1_u64);
     let next = std::sync::Arc::new(AtomicU64::new(first));

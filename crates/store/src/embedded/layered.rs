@@ -219,6 +219,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow: tests/all"]
     fn memory_and_disk_together_hold_every_row_once_and_a_crash_loses_a_tail_at_most() {
         seeds(20, |rng| {
             let dir = tempfile::tempdir().unwrap();

@@ -103,6 +103,7 @@ fn measure(batch: usize) -> (u64, u64) {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn memory_does_not_grow_with_messages() {
     for batch in [300, 20, 1] {
         let (first, highest) = measure(batch);

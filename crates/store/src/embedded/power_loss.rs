@@ -72,6 +72,7 @@ impl Rig for Directory {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn the_store_survives_a_random_life() {
     let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
     seeds(usual_or_long(3, 200), |rng| {
@@ -81,6 +82,7 @@ fn the_store_survives_a_random_life() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn the_store_survives_a_life_with_files() {
     let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
     seeds(usual_or_long(1, 100), |rng| {

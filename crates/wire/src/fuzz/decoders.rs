@@ -90,6 +90,7 @@ fn seeded(rng: &mut StdRng) -> Random {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn frames_of_clients_and_servers() {
     let client = Codec {
         name: "client",
@@ -131,6 +132,7 @@ fn frames_of_clients_and_servers() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn frames_of_other_clusters() {
     let ask = Codec {
         name: "ask",
@@ -193,6 +195,7 @@ fn peer_hello(rng: &mut StdRng) -> PeerHello {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn frames_between_servers() {
     let max_bytes = TIMES * limits::FRAME_PEER;
     let frame = Codec {
@@ -310,6 +313,7 @@ fn snapshots() -> Vec<Codec> {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn messages_between_servers() {
     let mut codecs = consensus();
     codecs.extend(snapshots());
@@ -317,6 +321,7 @@ fn messages_between_servers() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn commands_of_the_log() {
     let command = Codec {
         name: "command",
@@ -343,6 +348,7 @@ fn bytes_of(row: &Row) -> Bytes {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn rows_of_the_store() {
     let row = Codec {
         name: "row",

@@ -32,6 +32,7 @@ fn all_rows(state: &State) -> Vec<Row> {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn any_commands_give_every_server_the_same_rows() {
     fuzz("fuzz::state", |rng| {
         let log = log(rng, 40);

@@ -67,6 +67,7 @@ impl Random {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn all_messages_round_trip() {
     for seed in 0..SEEDS {
         let r = &mut Random(StdRng::seed_from_u64(seed));

@@ -186,6 +186,7 @@ fn same_marks(readers: &Cluster, writers: &Cluster, reader: UserId, writer: User
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn two_clusters_come_to_the_same_conversations() {
     seeds(up_to(1500), |rng| {
         let mut world = World::new(2);
@@ -196,6 +197,7 @@ fn two_clusters_come_to_the_same_conversations() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn three_clusters_come_to_the_same_conversations() {
     seeds(up_to(600), |rng| {
         let mut world = World::new(3);

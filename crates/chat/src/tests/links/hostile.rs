@@ -297,6 +297,7 @@ fn a_cluster_adds_no_more_rows_than_its_limit() {
 
 /// More than 100,000 random exports.
 #[test]
+#[ignore = "slow: tests/all"]
 fn replicas_agree_on_arbitrary_imports() {
     let mut items = 0;
     let mut taken = 0;

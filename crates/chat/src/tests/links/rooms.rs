@@ -234,6 +234,7 @@ fn check(world: &World) {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn all_clusters_come_to_the_same_room() {
     seeds(up_to(1000), |rng| {
         let mut world = sharing(rng.random_range(2..4));

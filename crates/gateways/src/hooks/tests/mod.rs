@@ -318,6 +318,7 @@ fn secrets_are_masked_however_they_are_written() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_body_costs_memory_in_proportion_to_the_largest() {
     const LARGEST: usize = 4 << 20;
     let filled = |start: &str, item: &str, count: usize, end: &str| {
@@ -393,6 +394,7 @@ fn damage(value: &mut Json, rng: &mut impl Rng) {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn fields_of_unexpected_types_lose_no_post() {
     let all = PAYLOADS.map(|name| serde_json::from_str::<Json>(&file(name, "json")).unwrap());
     seeds(1000, |rng| {

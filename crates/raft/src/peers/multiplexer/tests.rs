@@ -128,6 +128,7 @@ fn step(rng: &mut StdRng, one: &mut Side, other: &mut Side, asks: bool, now: Ins
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn everything_arrives_once_whole_and_in_order_however_it_is_interleaved() {
     for seed in 0..60 {
         let mut rng = StdRng::seed_from_u64(seed);

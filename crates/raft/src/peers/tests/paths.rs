@@ -6,6 +6,7 @@ use rustchat_testing::tcp_proxy::From;
 const RETURN: Duration = Duration::from_secs(1);
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow: tests/all"]
 async fn a_black_hole_is_detected_and_the_connection_recovers() {
     let gate = Gate::new(|_| false);
     let (one, two, proxy) = pair(gate);
@@ -31,6 +32,7 @@ async fn a_black_hole_is_detected_and_the_connection_recovers() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow: tests/all"]
 async fn a_one_way_path_gives_no_connection() {
     let gate = Gate::new(|_| false);
     let (one, two, proxy) = pair(gate);
@@ -100,6 +102,7 @@ async fn a_lost_connection_fails_pending_calls_and_is_reestablished() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow: tests/all"]
 async fn nothing_leaks_when_connections_churn() {
     let gate = Gate::new(|_| false);
     let (one, two, proxy) = pair(gate);
@@ -151,6 +154,7 @@ async fn a_call_has_a_deadline_and_the_round_trip_is_known() {
 
 /// The server with the lower node ID dials, but only the other one knows the new address.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow: tests/all"]
 async fn a_server_that_has_moved_is_dialled_at_the_address_it_announces() {
     let nodes = node_configs(3);
     let mut old = nodes[..2].to_vec();

@@ -219,6 +219,7 @@ async fn garbage_after_the_hello_ends_that_connection_only() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow: tests/all"]
 async fn silent_connections_do_not_keep_peers_out() {
     let nodes = node_configs(2);
     let gate = Gate::new(|_| false);

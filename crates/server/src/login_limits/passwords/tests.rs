@@ -33,6 +33,7 @@ fn an_unknown_user_costs_the_same_work_as_a_known_one() {
 /// New hashes are of the normalized password, which is the same in every encoding. Older hashes are
 /// of the bytes as typed, and stay valid.
 #[tokio::test]
+#[ignore = "slow: tests/all"]
 async fn a_password_is_the_same_in_every_encoding_of_its_letters() {
     let (passwords, thread) = HashQueue::start().unwrap();
     let encodings = ["caf\u{e9}", "cafe\u{301}", "\u{feff}caf\u{e9}", "caf\u{e9}\r"];
@@ -116,6 +117,7 @@ fn an_address_gets_twenty_wrong_passwords_and_then_ten_a_minute_under_any_names(
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn memory_is_bounded() {
     let mut throttle = Throttle::default();
     let now = Instant::now();

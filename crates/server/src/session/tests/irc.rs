@@ -304,6 +304,7 @@ impl<'a> World<'a> {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn irc_clients_miss_nothing_and_every_label_is_answered_once() {
     seeds(100, |rng| {
         let mut world = World::new(rng);

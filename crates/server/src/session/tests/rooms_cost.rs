@@ -58,6 +58,7 @@ fn add_rooms(state: &mut State, rooms: u64, members: u64, users: u64) {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn ten_thousand_rooms_of_thirty_users_take_at_most_60_mb() {
     let mut state = with_users(1_000);
     let bytes =
@@ -66,6 +67,7 @@ fn ten_thousand_rooms_of_thirty_users_take_at_most_60_mb() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_login_with_two_hundred_large_rooms_takes_at_most_100_kb() {
     let mut state = with_users(1_000);
     add_rooms(&mut state, 200, 1_000, 1_000);

@@ -155,6 +155,7 @@ fn random_order(rng: &mut StdRng, server: &Server) -> SearchOrder {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_search_finds_what_reading_everything_finds() {
     let mut exact = 0;
     let mut found = 0;

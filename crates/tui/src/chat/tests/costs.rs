@@ -17,6 +17,7 @@ fn cost(b: &mut Bench, keys: &str) -> u64 {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn changes_do_not_make_keys_more_expensive() {
     let id = |seq| run(2, BOB, seq, &[]).id(0);
     let cases: [(&str, &dyn Fn(u64) -> Body); 5] = [

@@ -59,6 +59,7 @@ fn the_line_of_a_file_follows_its_caption_and_is_not_markdown() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn no_name_acts_on_the_terminal() {
     for (name, text) in hostile::texts() {
         let mut b = with(&[&format!("[file: {}, 1 B]", text.replace('\n', ""))]);

@@ -62,6 +62,7 @@ fn a_message_changes_no_other_part_of_the_screen() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_message_stays_in_the_column_of_texts() {
     for (name, text) in texts() {
         let mut b = Bench::new(120, text.len() as u16 + 40, 1);
@@ -139,6 +140,7 @@ fn times_are_those_of_the_server() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn names_titles_reasons_and_errors_are_displayed_harmlessly() {
     let (columns, rows) = SIZES[0];
     for (name, text) in texts() {
@@ -228,6 +230,7 @@ fn lists_of_rooms_and_members_show_what_a_terminal_must_not_get() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn search_results_are_displayed_harmlessly() {
     for (name, text) in texts() {
         for (columns, rows) in SIZES {
@@ -246,6 +249,7 @@ fn search_results_are_displayed_harmlessly() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn pasted_text_and_commands_are_displayed_harmlessly() {
     let names = NAMES.iter().map(|name| (*name, (*name).to_owned()));
     for (name, text) in texts().into_iter().chain(names) {

@@ -71,6 +71,7 @@ fn a_deletion_is_confirmed_by_enter_while_its_question_is_shown() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn words_that_are_typed_by_mistake_remove_nothing() {
     let letters = ["", "d", "x", "i", "o", "u", "y", "k", "R", "a", "_"];
     for is_unsent in [false, true] {

@@ -180,6 +180,7 @@ fn with_many_rooms(columns: u16, rows: u16) -> Bench {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn keys_reach_every_conversation_and_the_list_shows_which() {
     for (columns, rows) in [(80, 24), (60, 8)] {
         let mut b = with_many_rooms(columns, rows);

@@ -374,6 +374,7 @@ fn marks_are_styles_and_none_looks_like_the_program() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn hostile_texts_are_selected_copied_and_inspected_without_effect() {
     for (name, text) in texts() {
         let mut b = reader(80, 24);

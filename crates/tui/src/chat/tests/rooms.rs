@@ -237,6 +237,7 @@ fn many_joins_share_one_line_and_are_never_unread() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn scrolling_over_notes_comes_back_to_the_same_rows() {
     let mut b = in_ops(&[BOB, ALICE, 3], 0);
     for seq in (1..600).step_by(6) {

@@ -220,6 +220,7 @@ fn check(b: &Bench, seed: u64, at: usize) {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn random_keys_events_and_sizes_never_panic_or_break_the_borders() {
     for seed in seeds(24) {
         let mut rng = StdRng::seed_from_u64(seed);
@@ -234,6 +235,7 @@ fn random_keys_events_and_sizes_never_panic_or_break_the_borders() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn every_size_can_be_drawn() {
     let mut b = Bench::new(80, 24, 40);
     b.keys("ctrl+n");

@@ -114,6 +114,7 @@ mod tests {
 
     proptest! {
         #[test]
+        #[ignore = "slow: tests/all"]
         fn every_part_fits_and_nothing_is_lost(
             text in "([a-zé日👩\u{200d}\u{301}]{1,9}[ \n]?){1,40}",
             times in 1usize..700,

@@ -117,6 +117,7 @@ mod tests {
     use jiff::tz::TimeZone;
 
     #[test]
+    #[ignore = "slow: tests/all"]
     fn the_parts_fill_every_screen_without_overlap() {
         for w in 1..=160 {
             for h in 1..=60 {

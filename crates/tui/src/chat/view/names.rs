@@ -85,6 +85,7 @@ mod tests {
 
     proptest! {
         #[test]
+        #[ignore = "slow: tests/all"]
         fn no_two_names_look_alike(
             names in prop::collection::btree_set("a{0,14}[ab-]{1,4}a{0,9}[ab]", 1..40),
             max in 6usize..20,

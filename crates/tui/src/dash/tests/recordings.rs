@@ -113,6 +113,7 @@ fn the_player_steps_forward_and_back() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn rewinding_a_long_recording_gives_the_same_states() {
     let long: Vec<Round> = (0..300)
         .map(|n| {

@@ -214,6 +214,7 @@ fn a_total_outage_shows_every_error() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn narrow_screens_keep_the_diagnostic_columns() {
     let model = electing();
     let head = |width| {
@@ -261,6 +262,7 @@ fn the_marked_node_stays_visible_when_not_all_fit() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn every_size_is_drawn_and_hostile_names_stay_text() {
     let theme = Theme::choose(Some("plain"), |_| None).unwrap();
     let mut model = electing();

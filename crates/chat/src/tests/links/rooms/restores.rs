@@ -92,6 +92,7 @@ fn exchange(west: &mut Cluster, east: &mut Cluster) {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn users_of_every_former_id_write_and_are_written_to() {
     seeds(100, |rng| {
         let mut clusters = [founded(1, FORMAT), founded(2, FORMAT)];

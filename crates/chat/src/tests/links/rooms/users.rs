@@ -31,6 +31,7 @@ fn a_deleted_guest_leaves_the_room_once_its_cluster_can_follow() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
 fn a_name_never_ends_up_with_the_wrong_user() {
     let names = ["user1", "user2", "zoe"];
     seeds(100, |rng| {
