@@ -1,0 +1,53 @@
+name: Release
+on:
+  push:
+    tags: ["v*"]
+permissions:
+  contents: read
+
+jobs:
+  tests:
+    uses: ./.github/workflows/tests.yml
+
+  linux:
+    runs-on: ubuntu-24.04
+    steps:
+      - uses: actions/checkout@v4
+      - uses: ./.github/actions/prepare
+        with:
+          targets: x86_64-unknown-linux-musl,aarch64-unknown-linux-musl
+      - run: assets/packaging/release "$GITHUB_REF_NAME"
+      - run: sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" .ci/nightly packages
+      - uses: actions/upload-artifact@v4
+        with:
+          name: linux
+          path: target/release-files/*
+
+  macos:
+    runs-on: macos-15
+    steps:
+      - uses: actions/checkout@v4
+      - uses: ./.github/actions/prepare
+      # Only servers use the default features, and they run on Linux.
+      - run: cargo build --locked --profile dist -p rustchat --no-default-features
+      - run: target/dist/rustchat --version
+      - run: assets/packaging/archive target/dist/rustchat aarch64-macos-client
+      - uses: actions/upload-artifact@v4
+        with:
+          name: macos
+          path: target/packages/*
+
+  draft:
+    needs: [tests, linux, macos]
+    runs-on: ubuntu-24.04
+    permissions:
+      contents: write
+    env:
+      GH_TOKEN: ${{ github.token }}
+      GH_REPO: ${{ github.repository }}
+    steps:
+      - uses: actions/download-artifact@v4
+        with:
+          merge-multiple: true
+      - run: sha256sum rustchat-*-macos-client.tar.gz >>SHA256SUMS
+      - run: gh release create "$GITHUB_REF_NAME" --draft --verify-tag --notes "See CHANGELOG.md." rustchat* SHA256SUMS
