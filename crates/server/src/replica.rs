@@ -229,7 +229,10 @@ impl Machine for Replica {
         if self.reader.read(|r| r.state.unresolved_deletions().next().is_some()) {
             self.reader.deleted.notify_one();
         }
-        background::note_entry();
+        // Unit tests share the process's budget, and would pause each other, each by its own clock.
+        if !cfg!(test) {
+            background::note_entry();
+        }
         self.times.record(begin.elapsed().as_secs_f64());
         Ok(())
     }

@@ -228,9 +228,10 @@ fn run(
     let mut keeper = Command::new("sh");
     keeper.args(["-c", KEEPER, "sh"]).arg(&log);
     keeper.arg(if remove { home } else { Path::new("") });
-    // Collections are created under one lock, and all tests wait while its holder has no processor.
-    // Without the permission, `nice` only warns.
-    keeper.args(["nice", "-n", "-10"]);
+    // All tests wait while a thread of mongod holds a lock and has no processor, and after 5 s the
+    // servers call the database unavailable. Linux gives each session its own share of the
+    // processors, or else goes by priority. Without the permission, `nice` only warns.
+    keeper.args(["setsid", "nice", "-n", "-10"]);
     // Writes stall while a fifth of the cache is dirty, and hundreds of databases share it.
     keeper.args(["mongod", "--nounixsocket", "--wiredTigerCacheSizeGB", "2"]);
     // A checkpoint of that many tables blocks new collections for seconds. The journal suffices.

@@ -13,6 +13,7 @@ use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use rustchat_os::clock::now_ms;
 use rustchat_os::threads::spawn_blocking;
+use rustchat_store::StoreError;
 
 /// Sends the backup while it is made.
 pub(super) async fn send(
@@ -49,10 +50,25 @@ pub(super) async fn confirm(State(state): State<AdminState>, _: Operator) -> Rep
 
 const fn code(error: &BackupError) -> StatusCode {
     match error {
-        BackupError::NoQuorum | BackupError::NoHolder(_) => StatusCode::SERVICE_UNAVAILABLE,
+        BackupError::NoQuorum
+        | BackupError::NoHolder(_)
+        | BackupError::Store(StoreError::Unavailable(_)) => StatusCode::SERVICE_UNAVAILABLE,
         BackupError::Refused(_) => StatusCode::CONFLICT,
         BackupError::Damaged(_) | BackupError::Io(_) | BackupError::Store(_) => {
             StatusCode::INTERNAL_SERVER_ERROR
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// After 503, the command asks the next server.
+    #[test]
+    fn an_unavailable_database_is_no_failure_of_the_disk() {
+        let of = |error| code(&BackupError::Store(error)).as_u16();
+        assert_eq!(of(StoreError::Unavailable(String::new())), 503);
+        assert_eq!(of(StoreError::Corrupt(String::new())), 500);
     }
 }
