@@ -61,7 +61,7 @@ pub struct TrustArgs {
 }
 
 /// How an administrator reaches the cluster. Some variables are read by hand, in
-/// [`super::targets`], because other options override them.
+/// `super::targets`, because other options override them.
 #[derive(Clone, Debug, Default, Args)]
 pub struct AdminArgs {
     /// Client port of a server (may be repeated); for changes, with --operator [env:

@@ -53,7 +53,7 @@ pub struct Link {
     /// milliseconds of UNIX time; 0 if neither did.
     pub undelivered_ms: u64,
     /// Users, devices and conversations created here by its exports; at most
-    /// [`crate::limits::LINK_ROWS`].
+    /// `crate::limits::LINK_ROWS`.
     pub rows: u64,
     /// The feature bits that the cluster last reported: [`KNOWS_ROOMS`], [`KNOWS_EDITS`],
     /// [`KNOWS_RENAMES`], [`KNOWS_TURNED_DOWN`].

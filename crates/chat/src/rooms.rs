@@ -110,7 +110,7 @@ impl RoomState {
         seqs
     }
 
-    /// Unread messages that mention a member, at most [`limits::ROOM_MENTIONS`]. An invitation
+    /// Unread messages that mention a member, at most `limits::ROOM_MENTIONS`. An invitation
     /// counts as one.
     #[must_use]
     pub fn mentions(&self, member: &RoomMember) -> u64 {

@@ -109,7 +109,7 @@ pub struct Invitation {
 
 impl Meta {
     /// Begins a new generation at `at_ms` and skips the next `skip` numbers of users and
-    /// conversations; at most [`crate::limits::RECOVERY_SKIP`], so that numbers never run out.
+    /// conversations; at most `crate::limits::RECOVERY_SKIP`, so that numbers never run out.
     pub const fn begin(&mut self, generation: u64, at_ms: u64, skip: u64) {
         let most = crate::limits::RECOVERY_SKIP;
         let skip = if skip < most { skip } else { most };
@@ -327,7 +327,7 @@ pub struct Conversation {
     /// deletions and reactions do not count.
     pub last_at_ms: u64,
     /// In a conversation with a user of another cluster: the messages that their recipient has not
-    /// read, in order of seq; at most [`crate::limits::UNSEEN_RUNS`] runs.
+    /// read, in order of seq; at most `crate::limits::UNSEEN_RUNS` runs.
     pub trail: Vec<UnseenRun>,
     pub space: HistorySpace,
 }
@@ -345,7 +345,7 @@ pub struct Room {
     /// in rooms from before [`super::state::SAFEGUARDS_FORMAT`].
     pub creator: Option<UserId>,
     /// Earlier names that no room has taken since, oldest first; at most
-    /// [`crate::limits::FORMER_NAMES`]. They are reserved while the room is private.
+    /// `crate::limits::FORMER_NAMES`. They are reserved while the room is private.
     pub former_names: Vec<RoomName>,
     /// At most [`crate::limits::TOPIC_BYTES`]; one line.
     pub topic: String,
@@ -372,7 +372,7 @@ pub struct Room {
     /// as unread. Here and below, this includes edits, deletions and reactions.
     pub notes: u64,
     /// Boundaries of the latest runs of notes, alternating: the seq of a run's first note, then
-    /// that of the message after the run. At most [`crate::limits::ROOM_NOTES`].
+    /// that of the message after the run. At most `crate::limits::ROOM_NOTES`.
     pub recent_notes: Vec<Seq>,
     /// Seqs of the last messages that mention everybody, at most [`crate::limits::KEPT_MENTIONS`].
     pub all_mentions: Vec<Seq>,

@@ -39,7 +39,7 @@ pub struct Account {
     pub invite: Option<String>,
 }
 
-/// Configuration of a [`Client`].
+/// Configuration of a [`crate::Client`].
 #[derive(Clone)]
 pub struct ClientConfig {
     /// How to find the cluster.

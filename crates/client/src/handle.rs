@@ -234,7 +234,7 @@ impl Client {
     }
 
     /// Resets the positions saved by [`Client::save_positions`], because they belong to an earlier
-    /// generation of the cluster. Call it after [`ClientEvent::Restored`].
+    /// generation of the cluster. Call it after [`crate::ClientEvent::Restored`].
     ///
     /// # Errors
     /// The file cannot be written.

@@ -23,15 +23,15 @@ impl StartOptions {
 
     /// Messages continue where this device stopped, regardless of what the user has read on other
     /// devices. Each message appears once over all runs of the same `reader`. The position is the
-    /// one saved by [`Client::save_positions`], or marked as read by
-    /// [`Client::mark`]. A new device begins with the unread messages.
+    /// one saved by [`crate::Client::save_positions`], or marked as read by
+    /// [`crate::Client::mark`]. A new device begins with the unread messages.
     ///
     /// `reader` identifies the purpose of this process and must be the same in every run: the next
     /// run then gets the same device, even if several processes of the user share a state
     /// directory. Processes that run at the same time need different names, for example their
     /// arguments and the file that they write to.
-    /// [`Client::mark`]: super::Client::mark
-    /// [`Client::save_positions`]: super::Client::save_positions
+    /// [`crate::Client::mark`]: super::Client::mark
+    /// [`crate::Client::save_positions`]: super::Client::save_positions
     #[must_use]
     pub fn own_position(mut self, reader: impl Into<String>) -> Self {
         self.reader = Some(reader.into());

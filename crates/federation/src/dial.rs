@@ -157,7 +157,7 @@ pub async fn probe_address(
     }
 }
 
-/// Connects to the other cluster of this link; see [`dial`].
+/// Connects to the other cluster of this link; see [`dial()`].
 ///
 /// # Errors
 /// See [`LinkConnectionError`].

@@ -31,6 +31,7 @@ pub enum HookCommand {
         name: UserName,
         /// Where senders reach the servers, such as https://chat.example.org:7443 [default: the
         /// address of the server that runs this command]
+        #[expect(rustdoc::bare_urls, reason = "the text is the help")]
         #[arg(long, value_name = "URL", value_parser = base)]
         base: Option<String>,
         #[command(flatten)]

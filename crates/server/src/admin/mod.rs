@@ -1,6 +1,6 @@
 //! The HTTP server for probes, metrics and admin commands. It has a listener of its own, by default
 //! on loopback only, and stays up while the server waits for its database. Probes never ask other
-//! servers. Operators reach the same [`routes`] over the client port.
+//! servers. Operators reach the same `routes` over the client port.
 
 pub mod api;
 

@@ -56,7 +56,7 @@ pub struct LinkHello {
     pub features: u64,
     /// Node ID of the signing server.
     pub node_id: NodeId,
-    /// Over [`signed`], see [`rustchat_net::tls::Hint`].
+    /// Over [`signed`], see `rustchat_net::tls::Hint`.
     pub signature: Bytes,
 }
 
