@@ -19,7 +19,7 @@ const GRAPHEME_CHARS: usize = 16;
 /// marks stay on one character. Applying it twice gives the same result as applying it once.
 ///
 /// ```
-/// # use rustchat::chat::text::printable;
+/// # use rustchat_chat::text::printable;
 /// assert_eq!(printable("\u{1b}[31mred"), "␛[31mred");
 /// ```
 #[must_use]
