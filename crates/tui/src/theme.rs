@@ -106,7 +106,7 @@ const FILES: [(&str, &str); 5] = [
 ];
 
 impl Theme {
-    /// The theme with this name, or one that [suits the environment](Self::pick). If the locale is
+    /// The theme with this name, or one that suits the environment. If the locale is
     /// not UTF-8, lines and symbols are ASCII.
     ///
     /// # Errors
