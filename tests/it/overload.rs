@@ -15,7 +15,7 @@ use std::time::{Duration, Instant};
 #[test]
 fn a_full_server_makes_room_and_the_cluster_keeps_its_leader() {
     // Without TLS, so that an evicted client can be told why.
-    let cluster = Cluster::setup().plain().start(3);
+    let cluster = Cluster::setup().real_hashes().plain().start(3);
     let before = cluster.leader();
     let follower =
         cluster.node_ids().into_iter().find(|node_id| *node_id != before.node_id).unwrap();
