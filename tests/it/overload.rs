@@ -7,15 +7,41 @@ use rustchat::client::{Security, dial};
 use rustchat::limits;
 use rustchat::wire::message::{Purpose, ServerMsg};
 use std::io::Read;
-use std::net::{TcpListener, TcpStream};
+use std::iter::repeat_n;
+use std::net::{Ipv4Addr, SocketAddr, TcpListener, TcpStream};
 use std::time::{Duration, Instant};
+
+/// A connection from each source that holds a slot and does not log in. The first is the oldest.
+/// Only the welcome shows that it has a slot: until then, it may be in the kernel's queue or the
+/// server's, and a later connection can overtake it.
+fn take_slots(sources: impl Iterator<Item = Ipv4Addr>, address: SocketAddr) -> Vec<Raw> {
+    let mut greeting = sources.map(|source| {
+        let mut raw = Raw::open_from(source, address, DeviceId([2; 16]));
+        raw.hello(true);
+        raw
+    });
+    let welcomed = |mut raw: Raw| {
+        let told = raw.receive();
+        assert!(matches!(told, ServerMsg::Welcome(_)), "{told:?}");
+        raw
+    };
+    let oldest = greeting.next().map(welcomed);
+    let others: Vec<_> = greeting.collect();
+    oldest.into_iter().chain(others.into_iter().map(welcomed)).collect()
+}
+
+#[track_caller]
+fn assert_evicted(raw: &mut Raw) {
+    let told = raw.until("an eviction", |it| (!matches!(it, ServerMsg::Cluster(_))).then_some(it));
+    assert!(matches!(told, ServerMsg::Busy { retry_after_ms: 1.. }), "{told:?}");
+}
 
 /// Connections from many addresses use every slot before the login. A client from another address
 /// evicts the oldest of them, which is told to retry. No session ends, and no election begins.
 #[test]
 fn a_full_server_makes_room_and_the_cluster_keeps_its_leader() {
     // Without TLS, so that an evicted client can be told why.
-    let cluster = Cluster::setup().real_hashes().plain().start(3);
+    let cluster = Cluster::setup().plain().start(3);
     let before = cluster.leader();
     let follower =
         cluster.node_ids().into_iter().find(|node_id| *node_id != before.node_id).unwrap();
@@ -27,17 +53,14 @@ fn a_full_server_makes_room_and_the_cluster_keeps_its_leader() {
     let device = DeviceId([2; 16]);
     let addresses = limits::PENDING_LOGINS / limits::PENDING_LOGINS_PER_ADDRESS;
     let sources = (0..addresses).map(|n| cluster.elsewhere(u8::try_from(n).unwrap()));
-    let mut strangers: Vec<Raw> = sources
-        .flat_map(|source| std::iter::repeat_n(source, limits::PENDING_LOGINS_PER_ADDRESS))
-        .map(|source| Raw::open_from(source, address, device))
-        .collect();
+    let sources = sources.flat_map(|source| repeat_n(source, limits::PENDING_LOGINS_PER_ADDRESS));
+    let mut strangers = take_slots(sources, address);
     let me = rustchat::chat::command::Target::User(alice.user);
     alice.say(me, 1, &["while it is full"]);
     alice.ack(1);
     let mut bob = Raw::connect(address, device);
     bob.register("bob", "a password of bob");
-    let told = strangers.remove(0).try_receive();
-    assert!(matches!(told, Ok(ServerMsg::Busy { retry_after_ms: 1.. })), "{told:?}");
+    assert_evicted(&mut strangers[0]);
     let after = cluster.leader();
     assert_eq!((after.node_id, after.term), (before.node_id, before.term));
 }
@@ -53,9 +76,8 @@ fn an_address_at_its_limit_evicts_only_its_own_connections() {
     let modest = cluster.elsewhere(1);
     let device = DeviceId([2; 16]);
     let mut other = Raw::open_from(modest, address, device);
-    let mut idle_clients: Vec<Raw> = (0..limits::PENDING_LOGINS_PER_ADDRESS)
-        .map(|_| Raw::open_from(greedy, address, device))
-        .collect();
+    let mut idle_clients =
+        take_slots(repeat_n(greedy, limits::PENDING_LOGINS_PER_ADDRESS), address);
     wait_until(Duration::from_secs(10), "the oldest of them is evicted", || {
         let mut late = Raw::open_from(greedy, address, device);
         late.hello(true);
@@ -65,8 +87,7 @@ fn an_address_at_its_limit_evicts_only_its_own_connections() {
             printed => panic!("a full server answered {printed:?}"),
         }
     });
-    let told = idle_clients.remove(0).try_receive();
-    assert!(matches!(told, Ok(ServerMsg::Busy { retry_after_ms: 1.. })), "{told:?}");
+    assert_evicted(&mut idle_clients[0]);
     other.hello(true);
     let printed = other.try_receive();
     assert!(matches!(printed, Ok(ServerMsg::Welcome(_))), "{printed:?}");
