@@ -75,13 +75,13 @@ fn all_passed(outcomes: &[Outcome]) -> bool {
     outcomes.iter().all(|outcome| outcome.failure.is_none())
 }
 
-/// A test for each fixed seed. All are too slow for a plain `cargo test`.
+/// A test for each fixed seed.
 fn fixed_seeds() -> Vec<Trial> {
     let lines = FIXED_SEEDS.lines().map(|line| line.split('#').next().unwrap());
     let seeds = lines.flat_map(str::split_whitespace).map(|seed| seed.parse::<u64>().unwrap());
     let trial = |(position, seed)| {
         let test = move || run_fixed(seed, position < REPEATED);
-        Trial::test(format!("seed_{seed}"), test).with_ignored_flag(true)
+        Trial::test(format!("seed_{seed}"), test)
     };
     seeds.enumerate().map(trial).collect()
 }
