@@ -68,8 +68,18 @@ fn complete(clusters: &mut [(Cluster, u32)]) {
 
 #[test]
 fn no_election_without_a_majority_and_one_with_it() {
-    let cluster = |n, up| (Cluster::setup().proxied().of(n), up);
-    let mut clusters = [cluster(5, 2), cluster(5, 1), cluster(4, 2)];
+    check_minorities([(2, 5)]);
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn neither_a_single_server_nor_exactly_half_holds_an_election() {
+    check_minorities([(1, 5), (2, 4)]);
+}
+
+/// Each pair is the number of servers that start, and that of all servers.
+fn check_minorities<const N: usize>(sizes: [(u32, u32); N]) {
+    let mut clusters = sizes.map(|(up, all)| (Cluster::setup().proxied().of(all), up));
     stay_quiet(&mut clusters);
     complete(&mut clusters);
     for (cluster, _) in &mut clusters {

@@ -113,7 +113,8 @@ impl Memory {
     pub fn contains_bytes(&self, needle: &[u8]) -> bool {
         let inner = self.lock();
         let mut values = inner.state.data.tables.values().flat_map(Rows::values);
-        needle.is_empty() || values.any(|row| row.windows(needle.len()).any(|at| at == needle))
+        let finder = memchr::memmem::Finder::new(needle);
+        needle.is_empty() || values.any(|row| finder.find(row).is_some())
     }
 
     /// Sets the free space of the disk, of [`DISK_BYTES`]. It outlasts a restart. No write fails

@@ -29,8 +29,8 @@ pub fn wait_until<T>(
             return found;
         }
         assert!(start.elapsed() < deadline, "not within {deadline:?}: {what}");
-        // A check that starts a process takes the processor from those that it waits for.
-        let pause = (check.elapsed() * 4).min(start.elapsed() / 2);
+        // An expensive check takes the processor from those that it waits for.
+        let pause = (check.elapsed() * 10).min(start.elapsed() / 2);
         std::thread::park_timeout(pause.clamp(MIN_PAUSE, MAX_PAUSE));
     }
 }

@@ -14,6 +14,10 @@ use rustchat::client::security::Security;
 use rustchat::client::status::status;
 use rustchat::tls;
 use rustchat::wire::message::Status;
+use rustchat_net::survey::ask_all;
+use rustchat_os::clock::now_ms;
+use rustchat_report::document::document;
+use rustchat_report::judge::judge;
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -390,28 +394,23 @@ impl Cluster {
         Person::new(name, self.home(), (&self.name, self.discovery), self.plain)
     }
 
-    /// The output of `rustchat status --json`.
+    /// The document of `rustchat status --json`. Tests poll it, so it starts no process.
     pub fn status_json(&self) -> Value {
-        let mut command = self.program();
         // A stopped server takes the whole time.
-        let timeout = if self.nodes.values().any(Node::is_stopped) { "1s" } else { "5s" };
-        command.args(["status", "--json", "--timeout", timeout]);
-        for node_id in self.nodes.keys() {
-            command.arg("--node").arg(self.address(*node_id).to_string());
-        }
-        let output = command.output().unwrap();
-        serde_json::from_slice(&output.stdout).unwrap_or_else(|why| {
-            let err = String::from_utf8_lossy(&output.stderr);
-            panic!("status printed no JSON ({why}, {}): {err}", output.status)
-        })
+        let seconds = if self.nodes.values().any(Node::is_stopped) { 1 } else { 5 };
+        let servers = self.nodes.keys().map(|node_id| self.address(*node_id).to_string()).collect();
+        let rows = block_on(ask_all(servers, Duration::from_secs(seconds), None, self.security()));
+        document(&rows, &judge(&rows), now_ms(), None)
     }
 
-    /// One server's own status, if it answers. Starts no process.
+    /// One server's own status, if it answers.
     pub fn status_of(&self, node_id: u32) -> Option<Status> {
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
-        let security = Security { plain: self.plain, ..Security::default() };
         let address = self.address(node_id).to_string();
-        runtime.block_on(status(&address, Duration::from_secs(5), security)).ok()
+        block_on(status(&address, Duration::from_secs(5), self.security())).ok()
+    }
+
+    fn security(&self) -> Security {
+        Security { plain: self.plain, ..Security::default() }
     }
 
     /// The status, if the cluster has no problem. The disk of the machine that runs the tests may
@@ -558,4 +557,10 @@ impl Drop for Cluster {
         }
         self.nodes.clear();
     }
+}
+
+/// Uses a thread of its own, because the caller may be within a runtime.
+fn block_on<T: Send>(future: impl Future<Output = T> + Send) -> T {
+    let runtime = || tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
+    std::thread::scope(|scope| scope.spawn(|| runtime().block_on(future)).join().unwrap())
 }

@@ -8,6 +8,7 @@ use rustchat::cli::help;
 #[test]
 fn commands_in_the_documents_parse() {
     let pages = files("docs", ".md").into_iter().map(|page| page.name);
+    let mut parser = help::command();
     let mut seen = 0;
     let mut broken = Vec::new();
     for page in pages.chain(["README.md".to_owned()]) {
@@ -25,7 +26,7 @@ fn commands_in_the_documents_parse() {
             // Strips quotes, as a shell does.
             let unquoted = command.split_whitespace().map(|word| word.trim_matches('\''));
             let words = std::iter::once("rustchat").chain(unquoted);
-            if let Err(why) = help::command().try_get_matches_from(words)
+            if let Err(why) = parser.try_get_matches_from_mut(words)
                 && why.use_stderr()
             {
                 broken.push(format!("{page}: {line}: {why}"));

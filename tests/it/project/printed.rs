@@ -6,6 +6,7 @@ use rustchat::cli::help;
 
 #[test]
 fn commands_in_messages_parse() {
+    let mut parser = help::command();
     let mut seen = 0;
     let mut broken = Vec::new();
     let sources = ["crates", "src"].iter().flat_map(|dir| files(dir, ".rs"));
@@ -21,8 +22,7 @@ fn commands_in_messages_parse() {
                 _ => word,
             });
             seen += 1;
-            let parsed =
-                help::command().try_get_matches_from(["rustchat"].into_iter().chain(words));
+            let parsed = parser.try_get_matches_from_mut(["rustchat"].into_iter().chain(words));
             // A message may name a command without its arguments.
             if let Err(why) = parsed
                 && why.use_stderr()
