@@ -1,4 +1,4 @@
-// What stands in for a build: the copy of generated.js, and the server for the working tree.
+// The page works without a build, from the copy of generated.js and the server for the working tree.
 
 import assert from "node:assert/strict";
 import { once } from "node:events";

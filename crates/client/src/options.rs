@@ -30,8 +30,6 @@ impl StartOptions {
     /// run then gets the same device, even if several processes of the user share a state
     /// directory. Processes that run at the same time need different names, for example their
     /// arguments and the file that they write to.
-    /// [`crate::Client::mark`]: super::Client::mark
-    /// [`crate::Client::save_positions`]: super::Client::save_positions
     #[must_use]
     pub fn own_position(mut self, reader: impl Into<String>) -> Self {
         self.reader = Some(reader.into());

@@ -10,7 +10,7 @@ pub trait Lifecycle: Send + Sync + 'static {
     /// The backend, as status shows it: `embedded` or `mongodb`.
     fn kind(&self) -> &'static str;
 
-    /// What holds the data, in messages to people.
+    /// The name that messages use for the disk or database that holds the data.
     fn medium(&self) -> &'static str {
         "database"
     }

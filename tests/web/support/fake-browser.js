@@ -1,4 +1,4 @@
-// What the page's client needs of a browser, with a disk that fails and a clock that the test moves.
+// The browser APIs of the page's client, with a disk that fails and a clock that the test moves.
 // Import this before the page's modules.
 
 import "fake-indexeddb/auto";

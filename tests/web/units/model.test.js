@@ -1,4 +1,4 @@
-// What a tab makes of the frames of its sessions.
+// The frames of its sessions update a tab's model.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
