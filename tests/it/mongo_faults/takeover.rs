@@ -83,9 +83,11 @@ fn a_second_process_is_refused_and_the_first_goes_on() {
 fn a_stalled_process_whose_database_was_taken_over_exits_without_answering() {
     let shared = mongo_uri();
     let mut servers = Servers::with([shared; 3], Setup::proxied);
+    // The lower node ID connects, and the proxy leads to the first process. So only as server 1 does
+    // the second one reach both others.
+    let (node_id, leader) = (1, 2);
+    servers.cluster.make_leader(leader);
     let chat = Chat::start(&servers.cluster);
-    let leader = servers.cluster.leader().node_id;
-    let node_id = servers.others(leader)[0];
     servers.cluster.signal(node_id, "STOP");
     // Requests that the paused process finds when it continues: entries and votes.
     servers.cluster.kill(leader);
