@@ -26,6 +26,7 @@ pub use database::Documents;
 pub use files::noise;
 pub use node::{PROGRAM, copy, program, program_at};
 pub use person::{ChatProcess, Guard, Person, PrintedMessage, ends, texts};
+#[cfg(feature = "mongodb")]
 pub use proxy::UNWATCHED_PORT;
 pub use pty::Terminal;
 pub use raw::Raw;
