@@ -85,7 +85,8 @@ fn a_stalled_process_whose_database_was_taken_over_exits_without_answering() {
     let mut servers = Servers::with([shared; 3], Setup::proxied);
     // The lower node ID connects, and the proxy leads to the first process. So only as server 1 does
     // the second one reach both others.
-    let (node_id, leader) = (1, 2);
+    let node_id = 1;
+    let leader = 2;
     servers.cluster.make_leader(leader);
     let chat = Chat::start(&servers.cluster);
     servers.cluster.signal(node_id, "STOP");
