@@ -3,10 +3,9 @@
 use super::propose::commit;
 use super::reply::AdminError;
 use crate::handle::ServerHandle;
-use crate::session::passwords::PasswordChecks;
+use crate::session::passwords::{PasswordChecks, check_length};
 use rustchat_chat::command::{AccountCommand, AddToken, ChangeUser, Command, UserAction};
 use rustchat_chat::ids::UserId;
-use rustchat_chat::limits;
 use rustchat_chat::name::UserName;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::state::State as Chat;
@@ -88,10 +87,7 @@ pub(super) async fn set_password(
     password: String,
     keep_devices: bool,
 ) -> Result<(), AdminError> {
-    if !(1..=limits::PASSWORD_BYTES).contains(&password.len()) {
-        let text = format!("a password has 1 to {} bytes", limits::PASSWORD_BYTES);
-        return Err(AdminError::malformed(text));
-    }
+    check_length(&password).map_err(|why| AdminError::malformed(why.to_string()))?;
     let hashed = passwords.hash(Ipv4Addr::LOCALHOST.into(), password).await;
     let password_hash =
         hashed.map_err(|_| AdminError::unavailable(Refusal::Overloaded.to_string()))?;

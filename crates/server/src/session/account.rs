@@ -1,6 +1,7 @@
 //! Account changes by a logged-in user: revoking devices and changing the password. A change is
 //! submitted to the log until this server has applied it, and answered then.
 
+use super::passwords::check_length;
 use super::phase::{Account, PendingChange};
 use super::{Failure, PasswordChange, Query, Session};
 use rustchat_chat::command::{
@@ -84,10 +85,8 @@ impl Session {
     }
 
     pub(super) fn on_change_password(&mut self, user: UserId, change: ChangePassword) {
-        let fits = |password: &String| (1..=limits::PASSWORD_BYTES).contains(&password.len());
-        if !(fits(&change.old) && fits(&change.new)) {
-            let text = format!("a password has 1 to {} bytes", limits::PASSWORD_BYTES);
-            return self.refuse(change.request, Refusal::BadCredentials, text);
+        if let Err(why) = check_length(&change.old).and(check_length(&change.new)) {
+            return self.refuse(change.request, Refusal::BadCredentials, why.to_string());
         }
         if !self.admit(change.request) {
             return;

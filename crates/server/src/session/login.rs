@@ -1,6 +1,7 @@
 //! A session up to the login: hello, redirect, registration and authentication.
 
 use super::login_attempt::LoginResult;
+use super::passwords::check_length;
 use super::phase::{Account, Attempt, Phase, ProposedLogin, TokenProof};
 use super::{Entrance, Failure, Output, PeerKind, Query, Session, Verified, signature};
 use crate::backup::succession::{self, is_copy};
@@ -204,9 +205,8 @@ impl Session {
     }
 
     fn named(&mut self, credentials: &Credentials) -> Option<UserName> {
-        if !(1..=limits::PASSWORD_BYTES).contains(&credentials.password.len()) {
-            let text = format!("a password has 1 to {} bytes", limits::PASSWORD_BYTES);
-            self.refuse_login(Refusal::BadCredentials, text);
+        if let Err(why) = check_length(&credentials.password) {
+            self.refuse_login(Refusal::BadCredentials, why.to_string());
             return None;
         }
         match UserName::fold(&credentials.name) {

@@ -3,12 +3,21 @@
 use super::Failure;
 use crate::login_limits::passwords::{HashQueue, Throttle};
 use parking_lot::Mutex;
+use rustchat_chat::limits::PASSWORD_BYTES;
 use rustchat_chat::name::UserName;
 use std::net::IpAddr;
 use tokio::time::Instant;
 
 /// Retry delay when the password queue is full, in milliseconds.
 const BUSY_RETRY_AFTER_MS: u32 = 1_000;
+
+#[derive(Debug, thiserror::Error)]
+#[error("a password has 1 to {PASSWORD_BYTES} bytes")]
+pub(crate) struct WrongLength;
+
+pub(crate) fn check_length(password: &str) -> Result<(), WrongLength> {
+    if (1..=PASSWORD_BYTES).contains(&password.len()) { Ok(()) } else { Err(WrongLength) }
+}
 
 pub(crate) struct PasswordChecks {
     queue: HashQueue,
