@@ -7,7 +7,6 @@ use super::reply::AdminError;
 use super::services::AdminServices;
 use super::state::AdminState;
 use super::user_changes::named;
-use crate::presence::Presence;
 use axum::extract::{Query, State};
 use axum::response::{IntoResponse, Response};
 use rustchat_chat::ids::{ConversationId, UserId};
@@ -15,6 +14,7 @@ use rustchat_chat::note::role_word;
 use rustchat_chat::state::State as Chat;
 use rustchat_chat::time::rfc3339;
 use rustchat_chat::write::{Device, User};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -31,26 +31,18 @@ pub(super) async fn list(
     let admin = recent_node(&state).await?;
     let reader = &admin.server.state;
     let after = query.after.as_deref().unwrap_or_default();
+    let (_, online) = admin.presence.online_users();
     Ok(if let Some(name) = &query.name {
-        let mut user = reader.read(|r| named(&r.state, name).map(|row| user(&r.state, row)))?;
-        mark_online(&admin.presence, std::slice::from_mut(&mut user));
+        let user =
+            reader.read(|r| named(&r.state, name).map(|row| user(&r.state, row, &online)))?;
         Answer::of(Described { user }).into_response()
     } else if let Some(name) = &query.devices {
         Answer::of(reader.read(|r| devices(&r.state, name, after))?).into_response()
     } else if let Some(name) = &query.conversations {
         Answer::of(reader.read(|r| conversations(&r.state, name, after))?).into_response()
     } else {
-        let mut page = reader.read(|r| users(&r.state, after));
-        mark_online(&admin.presence, &mut page.entries.0);
-        Answer::of(page).into_response()
+        Answer::of(reader.read(|r| users(&r.state, after, &online))).into_response()
     })
-}
-
-fn mark_online(presence: &Presence, users: &mut [UserEntry]) {
-    for user in users {
-        let online = presence.look_up(UserId::parse(&user.id).into_iter());
-        user.online = online.into_values().any(|is_online| is_online);
-    }
 }
 
 /// The node after a quorum read or, without a majority, with what it knows.
@@ -82,16 +74,16 @@ fn conversations(
     Ok(Page::of(ids, PAGE, |id| Some(id.to_string()), |id| conversation(chat, user, id)))
 }
 
-fn users(chat: &Chat, after: &str) -> Page<UserEntry> {
+fn users(chat: &Chat, after: &str, online: &BTreeSet<UserId>) -> Page<UserEntry> {
     let rows = chat.local_users().skip_while(|row| row.name.as_str() <= after);
-    Page::of(rows, PAGE, |row| Some(row.name.as_str().to_owned()), |row| user(chat, row))
+    Page::of(rows, PAGE, |row| Some(row.name.as_str().to_owned()), |row| user(chat, row, online))
 }
 
 fn time(ms: u64) -> Option<String> {
     (ms > 0).then(|| rfc3339(ms))
 }
 
-fn user(chat: &Chat, user: &User) -> UserEntry {
+fn user(chat: &Chat, user: &User, online: &BTreeSet<UserId>) -> UserEntry {
     let devices = || chat.devices_of(user.id).map(|known| &known.row);
     UserEntry {
         bot: user.account.bot,
@@ -101,7 +93,7 @@ fn user(chat: &Chat, user: &User) -> UserEntry {
         id: user.id.to_string(),
         invitation: user.account.invitation.clone(),
         name: user.name.as_str().to_owned(),
-        online: false,
+        online: online.contains(&user.id),
         operator: user.account.operator,
         quota: chat.quota_of(user.id),
         registered_at: time(user.registered_at_ms),
@@ -165,7 +157,7 @@ mod tests {
         let mut seen = Vec::new();
         let mut next = Some(String::new());
         while let Some(after) = next {
-            let page = users(&chat, &after);
+            let page = users(&chat, &after, &BTreeSet::new());
             seen.extend(page.entries.0.into_iter().map(|user| user.name));
             next = page.next;
         }
