@@ -1,14 +1,12 @@
 //! Whoever may read a message may read its file. A file stays in its sender's cluster, which other
 //! clusters ask for it.
 
-use super::linked;
 use super::reading::{FileError, read};
+use super::{linked, sha256_of};
 use crate::federation::links::Federation;
 use crate::history::{HistoryError, Locator};
-use ring::digest::{SHA256, digest};
 use rustchat_chat::ids::{ConversationId, MessageId, Seq, UserId};
 use rustchat_chat::link::LinkNumber;
-use rustchat_chat::message::Body;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::state::State;
 use rustchat_chat::visibility::Subject;
@@ -38,7 +36,7 @@ pub(crate) async fn for_user(
     });
     let Some((owner, room, seq)) = at_owner else { return from_home(federation, range).await };
     let located = Locator::default().find(history, message).await?;
-    let sha256 = text_hash(&located.ok_or(Refusal::NoSuchMessage)?.body);
+    let sha256 = sha256_of(&located.ok_or(Refusal::NoSuchMessage)?.body.data);
     let range = GuestFileRange { room, seq, sha256, offset, length };
     linked::fetch(federation, &owner, LinkAsk::GuestFile(range)).await
 }
@@ -144,13 +142,9 @@ pub(crate) async fn of_guest(
     };
     let (runs, _) = stored::decode_runs(value).map_err(HistoryError::from)?;
     match runs.into_iter().find_map(|run| client::cut(run, seq, seq)) {
-        Some(run) if run.bodies.first().map(text_hash) == Some(sha256) => {
+        Some(run) if run.bodies.first().is_some_and(|body| sha256_of(&body.data) == sha256) => {
             from_home(federation, FileRange { message: run.id(0), offset, length }).await
         }
         _ => Ok(FilePart::default()),
     }
-}
-
-fn text_hash(body: &Body) -> [u8; 32] {
-    digest(&SHA256, &body.data).as_ref().try_into().unwrap_or_default()
 }

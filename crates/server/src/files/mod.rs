@@ -17,3 +17,7 @@ pub(crate) use access::{for_cluster, for_user, of_guest};
 pub(crate) use linked::Connections;
 pub(crate) use reading::{FileError, read};
 pub(crate) use uploads::Uploads;
+
+pub(crate) fn sha256_of(content: &[u8]) -> [u8; 32] {
+    ring::digest::digest(&ring::digest::SHA256, content).as_ref().try_into().unwrap_or_default()
+}

@@ -2,6 +2,7 @@
 
 use super::rejection::Rejection;
 use super::shared::Hooks;
+use crate::files::sha256_of;
 use bytes::Bytes;
 use rustchat_chat::command::{SessionRef, Target};
 use rustchat_chat::files::{FileInfo, FileRefusal, Upload, UploadId};
@@ -28,9 +29,7 @@ pub(super) async fn upload(
         Ok::<_, Refusal>((row.user, SessionRef { device: row.id, epoch: row.epoch }, room))
     })?;
     let hashed = content.clone();
-    let sha256 = rustchat_os::threads::spawn_blocking(move || {
-        ring::digest::digest(&ring::digest::SHA256, &hashed).as_ref().try_into().unwrap_or_default()
-    });
+    let sha256 = rustchat_os::threads::spawn_blocking(move || sha256_of(&hashed));
     let info =
         FileInfo::new(NAME, content.len() as u64, sha256.await.map_err(|_| Rejection::Busy)?);
     let upload = Upload { by, id: UploadId(rand::random()), to: Target::Conversation(room), info };
