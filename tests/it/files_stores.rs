@@ -1,6 +1,6 @@
 //! Files are copied, checked, backed up and removed like messages, on every store.
 
-use crate::harness::{Cluster, Raw, Stores, ends, over_every_store, texts, wait_until};
+use crate::harness::{Cluster, Raw, Stores, block_on, ends, over_every_store, texts, wait_until};
 use crate::retention::files_with;
 use crate::shards::backups::{create, has, merge, of_stopped, path, restore, run, whole};
 use crate::shards::{History, SOON, Sharded, caught_up, dropped};
@@ -212,7 +212,7 @@ fn damage_a_chunk(cluster: &mut Cluster, node_id: u32) {
         let last = ::mongodb::bson::doc! { "chunk_size": 1000 };
         return crate::harness::Documents::of(cluster.node(node_id)).delete("messages", last);
     }
-    tokio::runtime::Runtime::new().unwrap().block_on(async {
+    block_on(async {
         let data = &cluster.node(node_id).data;
         let store = rustchat::store::embedded::open(data, NodeId(node_id), None).unwrap();
         let rows = store.export(None, LogIndex::MAX, 1 << 20).await.unwrap().unwrap().rows;

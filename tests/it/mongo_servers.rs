@@ -1,6 +1,7 @@
 //! Checks the database servers that the MongoDB tests rely on: they answer the real driver, keep
 //! what they acknowledged, and fail when told to.
 
+use crate::harness::block_on;
 use crate::support::mongod::{Server, fresh_database, fresh_name, in_database, mongo_uri};
 use crate::support::scripted::{Script, ScriptedServer};
 use crate::support::tcp_proxy::{Flow, From, TcpProxy, Trap};
@@ -13,15 +14,6 @@ use std::time::{Duration, Instant};
 
 /// Time for a server or a proxy to react.
 const SOON: Duration = Duration::from_secs(20);
-
-fn block_on<T>(work: impl Future<Output = T>) -> T {
-    tokio::runtime::Builder::new_multi_thread()
-        .worker_threads(2)
-        .enable_all()
-        .build()
-        .unwrap()
-        .block_on(work)
-}
 
 /// A database at this address. The driver gives up after 2 s if no server answers.
 async fn database(address: SocketAddr, name: &str) -> Database {

@@ -1,23 +1,18 @@
 //! Users write and read while no server answers. No message is lost or duplicated afterwards.
 //! Uses the client library with real servers.
 
-use crate::harness::{Cluster, Person, inside};
+use crate::harness::{Cluster, Person, block_on, inside};
 use rustchat::chat::message::Body;
 use rustchat::client::{
     Account, Client, ClientConfig, ClientEvent, Connection, Finding, LocalId, Recipient,
     StartOptions, WaitingState, Withdrawal,
 };
-use std::future::Future;
 use std::time::Duration;
 use tokio::sync::mpsc::Receiver;
 use tokio::time::timeout;
 
 /// Everything that these tests wait for happens within this time.
 pub const SOON: Duration = Duration::from_secs(20);
-
-pub fn run<T>(work: impl Future<Output = T>) -> T {
-    tokio::runtime::Runtime::new().unwrap().block_on(work)
-}
 
 /// The configuration of a user's client.
 pub fn config(cluster: &Cluster, person: &Person) -> ClientConfig {
@@ -91,7 +86,7 @@ fn offline_messages_arrive_once_and_in_order() {
     alice.register();
     bob.register();
     cluster.kill_all();
-    let lost = run(async {
+    let lost = block_on(async {
         let (client, _events) = start(&cluster, &alice, &StartOptions::new());
         write(&client, "bob", "one").await;
         let wrong = write(&client, "bob", "do not send this").await;
@@ -108,7 +103,7 @@ fn offline_messages_arrive_once_and_in_order() {
     cluster.start_all();
     cluster.leader();
     let tail = bob.tail();
-    run(async {
+    block_on(async {
         let (client, mut events) = start(&cluster, &alice, &StartOptions::new());
         write(&client, "bob", "three").await;
         let mut sent = 0;
@@ -142,7 +137,7 @@ fn without_a_majority_messages_stay_here_and_can_be_taken_back() {
     let leader = cluster.leader().node_id;
     let mut others: Vec<u32> =
         cluster.node_ids().into_iter().filter(|node_id| *node_id != leader).collect();
-    run(async {
+    block_on(async {
         let (client, mut events) = start(&cluster, &alice, &StartOptions::new());
         let own = until(&mut events, "a connection", |event| match event {
             ClientEvent::Connection(Connection::Ready { seat, .. }) => Some(seat),
@@ -186,7 +181,7 @@ fn the_latest_messages_are_there_without_a_server_and_go_on_without_a_gap() {
     alice.register();
     bob.register();
     let recent = StartOptions::new().recent(true);
-    run(async {
+    block_on(async {
         let (client, mut events) = start(&cluster, &alice, &recent);
         write(&client, "bob", "one").await;
         assert_eq!(messages(&mut events, 1).await.len(), 1);
@@ -195,7 +190,7 @@ fn the_latest_messages_are_there_without_a_server_and_go_on_without_a_gap() {
         client.close().await;
     });
     cluster.kill_all();
-    run(async {
+    block_on(async {
         let (client, mut events) = start(&cluster, &alice, &recent);
         let first = events.recv().await.unwrap();
         let ClientEvent::Conversation(info) = first else { panic!("{first:?}") };
@@ -231,7 +226,7 @@ fn a_device_goes_on_where_it_was_whatever_the_others_have_read() {
         _ => None,
     };
     // The phone was connected before anybody wrote.
-    run(async {
+    block_on(async {
         let (client, mut events) = start(&cluster, &alice, &phone);
         until(&mut events, "the phone's connection", ready).await;
         client.close().await;
@@ -240,7 +235,7 @@ fn a_device_goes_on_where_it_was_whatever_the_others_have_read() {
     bob.send("alice", &["one", "two", "three"]);
     tail.wait_for(3, SOON);
     tail.end();
-    run(async {
+    block_on(async {
         let (client, mut events) = start(&cluster, &alice, &phone);
         let all = messages(&mut events, 3).await;
         assert_eq!(all.iter().map(|m| m.0).collect::<Vec<_>>(), [1, 2, 3]);
@@ -267,7 +262,7 @@ fn a_full_disk_refuses_what_is_written_and_nothing_else_ends() {
     bob.register();
     let full = state.join("full");
     let fill = || inside::sh(&format!("cat /dev/zero > {} 2> /dev/null || true", full.display()));
-    run(async {
+    block_on(async {
         let (client, mut events) = start(&cluster, &alice, &StartOptions::new().recent(true));
         write(&client, "bob", "one").await;
         timeout(SOON, client.flushed()).await.unwrap();

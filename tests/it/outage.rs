@@ -2,9 +2,10 @@
 
 use crate::edits::change;
 use crate::harness::{
-    Cluster, Flow, Person, PrintedMessage, Setup, Stores, over_every_store, texts, wait_until,
+    Cluster, Flow, Person, PrintedMessage, Setup, Stores, block_on, over_every_store, texts,
+    wait_until,
 };
-use crate::offline::{SOON, config, run, start, until};
+use crate::offline::{SOON, config, start, until};
 use crate::recover;
 use crate::released::{V0_3_0, releases};
 use crate::rooms::create;
@@ -139,7 +140,7 @@ fn messages_and_markers_go_out_once_when_the_majority_is_back() {
     let mut cluster = Cluster::start(3);
     let (alice, bob) = talk(&cluster);
     leave_only_server_1(&mut cluster);
-    run(async {
+    block_on(async {
         let (client, mut events) = reader(&cluster, &bob);
         let unread = until(&mut events, "the unread message", |event| match event {
             ClientEvent::Messages(run) => Some(run),
@@ -172,7 +173,7 @@ fn messages_and_markers_go_out_once_when_the_majority_is_back() {
 fn a_failover_leads_to_no_read_only_session() {
     let mut cluster = Cluster::start(3);
     let (_, bob) = talk(&cluster);
-    run(async {
+    block_on(async {
         let (client, mut events) = reader(&cluster, &bob);
         let own = ready(&mut events).await;
         cluster.make_leader(own);
@@ -188,7 +189,7 @@ fn a_program_that_does_not_ask_for_it_waits_for_the_majority() {
     let mut cluster = Cluster::start(3);
     let (_, bob) = talk(&cluster);
     leave_only_server_1(&mut cluster);
-    run(async {
+    block_on(async {
         let (_client, mut events) = start(&cluster, &bob, &StartOptions::new());
         waits(&mut events, "no majority").await;
         waits(&mut events, "no majority").await;
@@ -211,7 +212,7 @@ fn a_server_that_is_cut_off_is_read_only_while_no_other_answers() {
         (found.len() == 2).then_some(())
     };
     wait_until(SOON, "bob finds both", current);
-    run(async {
+    block_on(async {
         // This client has seen more than server 1.
         let mut config = config(&cluster, &bob);
         config.finding.security = Security::PLAIN;
@@ -245,7 +246,7 @@ fn a_device_that_the_server_does_not_know_keeps_its_token() {
     carol.register();
     cluster.kill_all();
     cluster.up(1);
-    run(async {
+    block_on(async {
         let mut config = config(&cluster, &carol);
         config.account.password = None;
         let options = StartOptions::new().read_in_outage(true);
@@ -273,7 +274,7 @@ fn reading_ends_a_day_after_the_last_leader_but_not_after_an_idle_day() {
         cluster.kill(1);
         clock.set_hours(hours);
         cluster.up(1);
-        run(async {
+        block_on(async {
             let (client, mut events) = reader(&cluster, &bob);
             waits(&mut events, reason).await;
             waits(&mut events, reason).await;
@@ -288,7 +289,7 @@ fn a_reader_follows_a_recovery_and_does_not_return_to_old_or_lost_data() {
     let mut cluster = Cluster::start(3);
     let (_, bob) = talk(&cluster);
     leave_only_server_1(&mut cluster);
-    run(async {
+    block_on(async {
         let (client, mut events) = reader(&cluster, &bob);
         ready(&mut events).await;
         client.write("alice", Body::text("still there?")).await.unwrap();
@@ -333,7 +334,7 @@ fn earlier_releases_take_the_entry_of_an_idle_log_and_are_read_since_0_3_0() {
             assert!(found == [RUNBOOK] && err.contains(BEHIND), "{release}: {found:?} {err}");
             continue;
         }
-        run(async {
+        block_on(async {
             let (_client, mut events) = reader(&cluster, &bob);
             waits(&mut events, "no majority").await;
             waits(&mut events, "no majority").await;
@@ -350,7 +351,7 @@ fn without_any_server_the_messages_on_this_machine_are_searched() {
     change(&alice, "bob", &["--edit", &sent[0].id], &["the **new** runbook"]);
     change(&alice, "bob", &["--delete", &sent[1].id], &[]);
     bob.send("alice", &["which runbook?"]);
-    run(async {
+    block_on(async {
         let (client, mut events) = start(&cluster, &bob, &StartOptions::new().recent(true));
         until(&mut events, "all messages", |event| {
             matches!(event, ClientEvent::Messages(run) if run.last_seq() == 7).then_some(())

@@ -5,6 +5,7 @@ use super::channel;
 use super::node::{Node, program};
 use super::person::Person;
 use super::proxy::Proxies;
+use super::runtime::block_on_thread;
 use super::stores::Stores;
 use crate::support::subnet::Subnet;
 use crate::support::wait::wait_until;
@@ -399,14 +400,15 @@ impl Cluster {
         // A stopped server takes the whole time.
         let seconds = if self.nodes.values().any(Node::is_stopped) { 1 } else { 5 };
         let servers = self.nodes.keys().map(|node_id| self.address(*node_id).to_string()).collect();
-        let rows = block_on(ask_all(servers, Duration::from_secs(seconds), None, self.security()));
+        let limit = Duration::from_secs(seconds);
+        let rows = block_on_thread(ask_all(servers, limit, None, self.security()));
         document(&rows, &judge(&rows), now_ms(), None)
     }
 
     /// One server's own status, if it answers.
     pub fn status_of(&self, node_id: u32) -> Option<Status> {
         let address = self.address(node_id).to_string();
-        block_on(status(&address, Duration::from_secs(5), self.security())).ok()
+        block_on_thread(status(&address, Duration::from_secs(5), self.security())).ok()
     }
 
     fn security(&self) -> Security {
@@ -557,10 +559,4 @@ impl Drop for Cluster {
         }
         self.nodes.clear();
     }
-}
-
-/// Uses a thread of its own, because the caller may be within a runtime.
-fn block_on<T: Send>(future: impl Future<Output = T> + Send) -> T {
-    let runtime = || tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
-    std::thread::scope(|scope| scope.spawn(|| runtime().block_on(future)).join().unwrap())
 }

@@ -15,6 +15,7 @@ mod person;
 mod proxy;
 mod pty;
 mod raw;
+mod runtime;
 mod stores;
 
 pub use crate::support::signal::signal;
@@ -30,5 +31,6 @@ pub use person::{ChatProcess, Guard, Person, PrintedMessage, ends, texts};
 pub use proxy::UNWATCHED_PORT;
 pub use pty::Terminal;
 pub use raw::Raw;
+pub use runtime::block_on;
 pub use stores::Stores;
 pub(crate) use stores::over_every_store;

@@ -1,7 +1,7 @@
 //! `rustchat verify`, and how diverged data and poison entries are reported.
 
 use super::get;
-use crate::harness::{Cluster, Stores, texts, wait_until};
+use crate::harness::{Cluster, Stores, block_on, texts, wait_until};
 use bytes::Bytes;
 use rustchat::chat::command::Command;
 use rustchat::chat::ids::{LogIndex, NodeId};
@@ -43,7 +43,7 @@ fn has_metric(cluster: &Cluster, node_id: u32, line: &str) -> bool {
 fn tamper(cluster: &mut Cluster, node_id: u32, change: impl AsyncFnOnce(&dyn Store)) {
     cluster.signal(node_id, "TERM");
     cluster.node(node_id).ended(SOON);
-    tokio::runtime::Runtime::new().unwrap().block_on(async {
+    block_on(async {
         let store = embedded::open(&cluster.node(node_id).data, NodeId(node_id), None).unwrap();
         change(&store).await;
         store.close().await.unwrap();
@@ -182,7 +182,7 @@ fn with_poison(damaged: &[u32]) -> (Cluster, u64) {
     cluster.same_state();
     cluster.kill_all();
     let set = |registration| log::encode_command(&Command::SetRegistration(registration));
-    let index = tokio::runtime::Runtime::new().unwrap().block_on(async {
+    let index = block_on(async {
         let stores =
             [1, 2, 3].map(|id| embedded::open(&cluster.node(id).data, NodeId(id), None).unwrap());
         let longest = stores.iter().max_by_key(|store| store.bounds().last).unwrap();

@@ -3,8 +3,8 @@
 use super::data::export;
 use super::{SOON, V0_3_0, releases_since, replace};
 use crate::edits::change;
-use crate::harness::{Cluster, PROGRAM, Person, Stores, ends, noise};
-use crate::offline::{run, start};
+use crate::harness::{Cluster, PROGRAM, Person, Stores, block_on, ends, noise};
+use crate::offline::start;
 use crate::rooms;
 use rustchat::client::{MessageId, Pin, Seq, StartOptions};
 use serde_json::Value;
@@ -23,7 +23,7 @@ fn write_history(cluster: &Cluster, erin: &Person, frank: &Person) {
     frank.send("#ops", &["which one?"]);
     frank.send("erin", &["call me"]);
     let laptop = cluster.person("erin").elsewhere("laptop");
-    run(async {
+    block_on(async {
         let (client, _events) = start(cluster, &laptop, &StartOptions::new());
         let ops = client.join_room("#ops").await.unwrap();
         let pin = Pin { message: MessageId::parse(&sent[0].id).unwrap(), seq: Seq(sent[0].seq) };

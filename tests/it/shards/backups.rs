@@ -2,7 +2,7 @@
 
 use super::snapshots::caught_up;
 use super::{History, SOON, Sharded};
-use crate::harness::{Stores, ends, over_every_store, texts, wait_until};
+use crate::harness::{Stores, block_on, ends, over_every_store, texts, wait_until};
 use rustchat::chat::command::Target;
 use rustchat::chat::ids::{LogIndex, NodeId};
 use rustchat::chat::message::Body;
@@ -194,7 +194,7 @@ fn verify_finds_the_one_damaged_copy_of_three() {
     History::fill(&cluster, 16, 2);
     cluster.eventually(&["verify"]);
     cluster.stop_and_dump(4);
-    tokio::runtime::Runtime::new().unwrap().block_on(async {
+    block_on(async {
         let store =
             rustchat::store::embedded::open(&cluster.node(4).data, NodeId(4), None).unwrap();
         let rows = store.export(None, LogIndex::MAX, 1 << 20).await.unwrap().unwrap().rows;
