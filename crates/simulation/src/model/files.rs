@@ -25,6 +25,18 @@ impl Model {
         self.files.get(&Token::of(&message.text)?)
     }
 
+    /// A sender was told that the cluster has lost a message. If that can be true, its client may
+    /// upload the file once more.
+    pub(crate) fn reported_lost(&mut self, token: Token) {
+        let history = self.at(self.written[token.0].site);
+        if let Some(message) = history.find(token)
+            && history.may_have_lost
+            && self.files.contains_key(&token)
+        {
+            self.lost_files.insert(token, message.id);
+        }
+    }
+
     /// A file's message names it in its last line.
     pub(super) fn check_file_line(&self, message: &Message) -> Verdict {
         let Some(file) = self.file_of(message) else { return Ok(()) };

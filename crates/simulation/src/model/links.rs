@@ -22,9 +22,12 @@ impl Model {
     }
 
     /// A text arrives twice only from a cluster that was restored, and to which a client has sent it
-    /// again for lack of an acknowledgement.
+    /// again for lack of an acknowledgement. A file also does if its first message was lost.
     pub(super) fn check_once(&self, site: Site, token: Token, message: &Message) -> Verdict {
         let Some(first) = self.at(site).doubled.get(&token) else { return Ok(()) };
+        if self.lost_files.get(&token) == Some(first) {
+            return Ok(());
+        }
         let written = self.written[token.0];
         let origin = self.at(written.site);
         let is_of_new_device = [first.group, message.id.group] == [0; 2]

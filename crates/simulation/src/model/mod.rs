@@ -121,6 +121,8 @@ pub(crate) struct Model {
     /// By token.
     written: Vec<Written>,
     pub files: BTreeMap<Token, File>,
+    /// The files whose sender was told that their message is lost, with the ID of that message.
+    lost_files: BTreeMap<Token, Id>,
     /// The numbers of the rooms that somebody has asked to make public.
     pub opened_rooms: BTreeSet<u32>,
     /// The texts that were refused, and that their authors have sent again.

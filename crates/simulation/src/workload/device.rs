@@ -269,6 +269,9 @@ impl Device {
                 let token = process.queued.remove(&number);
                 note!("{} has {token:?} refused: {refusal:?}", self.label());
                 self.unsent.borrow_mut().retain(|unsent| Some(*unsent) != token);
+                if let (Some(token), Refusal::MessageLost) = (token, refusal) {
+                    world.model.borrow_mut().reported_lost(token);
+                }
             }
             ClientEvent::Restored { .. } => {
                 note!("{} is told of a restore", self.label());
