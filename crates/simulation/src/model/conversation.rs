@@ -91,6 +91,8 @@ pub(crate) struct Conversation {
     /// For each deleted message, the seq of its first deletion.
     deletions: BTreeMap<u64, u64>,
     mentions: Vec<(u64, Person)>,
+    /// Those in the entry that renames the person: it does not tell which came first.
+    pub(super) unsure_mentions: BTreeSet<(u64, Person)>,
     /// The seqs that a deletion changed after the entry of a restored backup. It may have reached
     /// the backup while that was written.
     deleted_later: BTreeSet<u64>,
@@ -311,6 +313,10 @@ impl Conversation {
         self.mentions.iter().filter(|it| it.0 > seq && it.1 == person).map(|it| it.0).collect()
     }
 
+    fn count_unsure(&self, person: Person, mentions: &[u64]) -> usize {
+        mentions.iter().filter(|seq| self.unsure_mentions.contains(&(**seq, person))).count()
+    }
+
     /// The possible numbers of unread mentions.
     pub(crate) fn mentions(
         &self,
@@ -323,13 +329,16 @@ impl Conversation {
         let kept = remembered.filter(|seq| self.deletion_of(**seq).is_none()).count();
         let is_exact = self.knows_deleted(may_have_lost) && all.len() <= KEPT_MENTIONS;
         let counted = |count: usize| u32::try_from(count.min(MENTIONS)).unwrap();
-        counted(kept)..=counted(if is_exact { kept } else { all.len() })
+        let sure = kept.saturating_sub(self.count_unsure(person, &all));
+        counted(sure)..=counted(if is_exact { kept } else { all.len() })
     }
 
-    /// The list of a person's mentions since they joined; `None` if there are too many to tell.
+    /// The list of a person's mentions since they joined; `None` if the model cannot tell.
     pub(crate) fn listed_mentions(&self, person: Person, joined: u64) -> Option<Vec<u64>> {
         let mut seqs = self.mentions_after(person, joined);
-        let is_exact = self.knows_deleted(false) && seqs.len() <= KEPT_MENTIONS;
+        let is_exact = self.knows_deleted(false)
+            && seqs.len() <= KEPT_MENTIONS
+            && self.count_unsure(person, &seqs) == 0;
         seqs.retain(|seq| self.deletion_of(*seq).is_none());
         is_exact.then_some(seqs)
     }

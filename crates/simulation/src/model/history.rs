@@ -55,6 +55,8 @@ pub(crate) struct Account {
     pub unread_marks: BTreeMap<u64, u64>,
 }
 
+type FormerNames = BTreeMap<Person, String>;
+
 /// Retention has removed the messages up to a seq.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Cut {
@@ -186,12 +188,13 @@ impl History {
     }
 
     pub(super) fn append(&mut self, index: u64, entry: Entry) -> Verdict {
+        let renamed = self.renamed_by(&entry);
         if let Some(accounts) = &entry.accounts {
             self.accounts.values_mut().for_each(|account| account.is_deleted = true);
             self.accounts.extend(accounts.clone());
         }
         for message in &entry.messages {
-            self.add(message, &entry).map_err(|why| format!("{why}: {message:?}"))?;
+            self.add(message, &entry, &renamed).map_err(|why| format!("{why}: {message:?}"))?;
         }
         let all_bytes =
             entry.cuts.first().map(|_| self.conversations.values().map(Conversation::bytes).sum());
@@ -202,7 +205,15 @@ impl History {
         Ok(())
     }
 
-    fn add(&mut self, message: &Message, entry: &Entry) -> Verdict {
+    fn renamed_by(&self, entry: &Entry) -> FormerNames {
+        let former = |(person, account): (&Person, &Account)| {
+            let name = &self.accounts.get(person)?.name;
+            (*name != account.name).then(|| (*person, name.clone()))
+        };
+        entry.accounts.iter().flatten().filter_map(former).collect()
+    }
+
+    fn add(&mut self, message: &Message, entry: &Entry, renamed: &FormerNames) -> Verdict {
         let id = message.conversation;
         let is_imported = message.sender.is_some_and(|sender| !self.accounts.contains_key(&sender));
         if let Some(token) = Token::of(&message.text) {
@@ -228,7 +239,7 @@ impl History {
             let rooms = self.conversations.values_mut().filter_map(|it| it.room.as_mut());
             rooms.for_each(|room| room.release_name(name));
         }
-        let mentioned = self.mentioned(message, entry);
+        let mentioned = self.mentioned(message, entry, renamed);
         let conversation = self.conversations.entry(id).or_default();
         match opened {
             Opened::Direct(pair) if conversation.messages.is_empty() => conversation.pair = *pair,
@@ -243,6 +254,8 @@ impl History {
             }
             Opened::Direct(_) | Opened::Room { .. } => {}
         }
+        let unsure = mentioned.iter().filter(|person| renamed.contains_key(person));
+        conversation.unsure_mentions.extend(unsure.map(|person| (message.seq, *person)));
         conversation.append(message.clone(), mentioned, entry.is_sharded || is_imported)
     }
 
@@ -250,14 +263,15 @@ impl History {
         self.conversations.iter().filter_map(|(id, it)| Some((*id, it.room.as_ref()?)))
     }
 
-    fn mentioned(&self, message: &Message, entry: &Entry) -> Vec<Person> {
+    fn mentioned(&self, message: &Message, entry: &Entry, renamed: &FormerNames) -> Vec<Person> {
         if message.kind != Kind::Text {
             return Vec::new();
         }
         let words = message.text.split_whitespace();
         let names = words.filter_map(|word| word.strip_prefix('@')?.split('@').next());
         let is_meant = |name: &str, person: &Person, account: &Account| {
-            name == "all" || (name == account.name && Some(*person) != message.sender)
+            let is_named = name == account.name || renamed.get(person).is_some_and(|it| it == name);
+            name == "all" || (is_named && Some(*person) != message.sender)
         };
         let meant = |name| self.accounts.iter().filter(move |(who, it)| is_meant(name, who, it));
         let answered = message.refers_to.and_then(|id| entry.owners.get(&id.device).copied());
