@@ -18,9 +18,13 @@ fn versioned(document: impl Serialize) -> io::Result<Value> {
     Ok(serde_json::to_value(Versioned { schema: 1, document })?)
 }
 
-/// Prints an object with indentation.
+/// An object with indentation.
+pub(super) fn json_text(document: impl Serialize) -> io::Result<String> {
+    Ok(printable_json(&format!("{:#}", versioned(document)?)).into_owned())
+}
+
 pub(super) fn print_json(document: impl Serialize) -> Outcome {
-    print_lines(&printable_json(&format!("{:#}", versioned(document)?)))?;
+    print_lines(&json_text(document)?)?;
     Ok(End::Done)
 }
 

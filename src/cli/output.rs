@@ -89,6 +89,19 @@ pub(super) fn print_lines(text: &str) -> io::Result<()> {
     text.lines().try_for_each(|line| writeln!(out, "{}", printable(line)))
 }
 
+/// Like [`print_lines`], for a text that cannot be printed again: a closed reader is an error.
+pub(super) fn deliver_lines(text: &str) -> io::Result<()> {
+    // In one write, so that a reader such as `head` cannot close between two lines.
+    let lines: String = text.lines().flat_map(|line| [printable(line), "\n".into()]).collect();
+    let mut out = output();
+    out.write_all(lines.as_bytes())?;
+    out.flush()?;
+    if out.is_unread() {
+        return Err(io::Error::new(io::ErrorKind::BrokenPipe, "nothing reads standard output"));
+    }
+    Ok(())
+}
+
 /// Prints a message on standard error.
 pub(super) fn warn(text: &str) {
     // Ignored: if standard error is closed, there is nowhere left to report to.

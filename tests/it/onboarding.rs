@@ -1,9 +1,11 @@
 //! An administrator lets many people in: `user add`, `user import`, invitations and `rooms join`.
 
-use crate::harness::{Cluster, Stores, ends, over_every_store};
+use crate::harness::{Cluster, Stores, ends, over_every_store, texts};
 use crate::rooms::create;
 use serde_json::{Value, json};
-use std::fs;
+use std::fs::{self, File};
+use std::os::unix::fs::PermissionsExt;
+use std::process::Stdio;
 
 over_every_store! {
     fifty_people_of_a_spreadsheet_log_in_and_are_in_the_rooms,
@@ -13,6 +15,7 @@ over_every_store! {
 
 const REFUSED: i32 = 5;
 const DATA: i32 = 65;
+const IO: i32 = 74;
 
 fn start(stores: Stores, servers: u32) -> Cluster {
     let cluster = stores.start(servers);
@@ -93,6 +96,58 @@ fn a_file_with_a_bad_row_adds_nobody() {
     assert_eq!(added, json!([{ "user": "bob", "full_name": "", "email": "", "password": "" }]));
     cluster.person("bob").known().with_password("his secret").send("ann", &["hello"]);
     assert!(!cluster.log(1).contains("his secret") && !cluster.log(1).contains(password.trim()));
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn an_import_says_where_passwords_come_from_and_its_output_can_be_imported() {
+    let cluster = start(Stores::Embedded, 1);
+    let list = "user,name,password\nann,=A1,n/a\nbob,,Spring 27\ncy,,Spring 27\ndee,,\n";
+    fs::write(cluster.home().join("new.csv"), list).unwrap();
+    let planned = json_of(&cluster, "user import new.csv --dry-run");
+    assert_eq!(planned["passwords_from_file"], json!(["bob", "cy"]));
+    assert_eq!(planned["users"][0]["full_name"], "=A1");
+    let (_, dry_run) = texts(&cluster.rustchat(&["user", "import", "new.csv", "--dry-run"]));
+    let (accounts, real_run) = texts(&cluster.rustchat(&["user", "import", "new.csv"]));
+    for remarks in [dry_run, real_run] {
+        for part in ["2 from the file, 2 random", "is random: ann\n", "random ones: bob, cy\n"] {
+            assert!(remarks.contains(part) && !remarks.contains("Spring"), "{remarks}");
+        }
+    }
+    let password = accounts.lines().find_map(|row| row.strip_prefix("ann,'=A1,,")).unwrap();
+    cluster.person("ann").known().with_password(password).send("bob", &["hello"]);
+
+    let other = start(Stores::Embedded, 1);
+    fs::write(other.home().join("accounts.csv"), &accounts).unwrap();
+    other.done(&["user", "import", "accounts.csv"]);
+    assert_eq!(json_of(&other, "user show ann")["user"]["full_name"], "=A1");
+    other.person("ann").known().with_password(password).send("bob", &["hello"]);
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn passwords_that_cannot_be_printed_are_saved_or_reported_as_lost() {
+    let cluster = start(Stores::Embedded, 1);
+    let import = |name: &str, output: Stdio, temporary: &str| {
+        fs::write(cluster.home().join("new.csv"), name).unwrap();
+        let mut command = cluster.program();
+        command.args(["user", "import", "new.csv"]).env("RUSTCHAT_NODES", cluster.conf());
+        command.env("TMPDIR", cluster.home().join(temporary)).stdout(output);
+        ends(&command.output().unwrap(), IO)
+    };
+    let full = || Stdio::from(File::create("/dev/full").unwrap());
+    let (reader, unread) = std::io::pipe().unwrap();
+    drop(reader);
+    for (name, output) in [("ann", full()), ("bob", unread.into())] {
+        let error = import(name, output, ".");
+        let (path, _) = error.split_once("is saved in ").unwrap().1.split_once(';').unwrap();
+        assert_eq!(fs::metadata(path).unwrap().permissions().mode() & 0o777, 0o600);
+        let accounts = fs::read_to_string(path).unwrap();
+        let password = accounts.trim().rsplit(',').next().unwrap();
+        cluster.person(name).known().with_password(password).send(name, &["hello"]);
+    }
+    let error = import("cy", full(), "missing");
+    assert!(error.contains("added") && error.contains("lost: `rustchat user reset-"), "{error}");
 }
 
 fn the_label_of_an_invitation_tells_who_an_account_is(stores: Stores) {

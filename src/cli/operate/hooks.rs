@@ -93,7 +93,8 @@ pub(in crate::cli) async fn hook(command: &HookCommand) -> Outcome {
                 base: base.clone(),
             });
             let added = ask::<HookAdded>(&call.admin, &Request::post(HOOKS, &request)).await?;
-            print_secret(call.json, &added.text, "url", &format!("{}{path}", added.fields.base))?;
+            let url = format!("{}{path}", added.fields.base);
+            print_secret(call.json, &added.text, "url", &url, "revoke the hook, and add it again")?;
             warn(&added.text);
             added.fields.advice.lines().for_each(warn);
             Ok(End::Done)
@@ -120,7 +121,8 @@ pub(in crate::cli) async fn bot(command: &BotCommand) -> Outcome {
         BotCommand::Token { .. } => HookRequest::BotToken { name, token: secret.clone() },
     };
     let answer = ask::<Empty>(&call.admin, &Request::post(HOOKS, &request)).await?;
-    print_secret(call.json, &answer.text, "token", &secret)?;
+    let remedy = "`rustchat bot token NAME` prints a new token";
+    print_secret(call.json, &answer.text, "token", &secret, remedy)?;
     warn(&answer.text);
     Ok(End::Done)
 }

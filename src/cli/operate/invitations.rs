@@ -3,7 +3,7 @@
 use super::api::{ask, execute};
 use super::args::CallArgs;
 use super::codes::new_code;
-use super::print::{minute, or_dash, print, print_list};
+use super::print::{minute, or_dash, print_list, print_secrets};
 use crate::cli::outcome::{End, Failure, Outcome};
 use crate::cli::output::warn;
 use crate::cli::qr_code::qr_code;
@@ -109,7 +109,8 @@ async fn add(args: &AddArgs, path: &str) -> Outcome {
     };
     let entries: Vec<_> = codes.iter().map(entry).collect();
     let document = Answer::done(&text).with(json!({ "invitations": entries }));
-    print(args.call.json, &document, &codes.join("\n"))?;
+    let remedy = "revoke these invitations, and add new ones";
+    print_secrets(args.call.json, &document, &codes.join("\n"), remedy)?;
     warn(&text);
     let valid = in_words(Duration::from_secs(valid_s));
     if let [code] = codes.as_slice() {

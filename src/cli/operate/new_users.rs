@@ -3,9 +3,9 @@
 
 use super::api::{ask, pages};
 use super::codes::new_code;
-use super::print::{print, print_done, print_secret};
+use super::print::{print, print_done, print_secret, print_secrets};
 use super::user_args::{AddArgs, ImportArgs};
-use super::user_file::{self, Problem, Row};
+use super::user_file::{self, Password, Problem, Row, cell};
 use crate::cli::connect::password_from;
 use crate::cli::connect_args::AdminArgs;
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
@@ -14,7 +14,7 @@ use rustchat_chat::limits;
 use rustchat_server::admin::api::users::{AddUsersRequest, NewUserRequest, UserEntry, UserQuery};
 use rustchat_server::admin::api::{ADD_USERS, Answer, Empty, List, Request, USERS};
 use serde::Serialize;
-use serde_json::json;
+use serde_json::{Value, json};
 use std::fs::File;
 use std::io::{self, Read};
 use std::path::Path;
@@ -23,8 +23,10 @@ use std::path::Path;
 const FILE_BYTES: u64 = 16 << 20;
 /// So many passwords are hashed in about a second.
 const HASHED_AT_ONCE: usize = 25;
-/// Problems of a file that are listed.
-const LISTED_PROBLEMS: usize = 20;
+/// Problems of a file, or users in a remark, that are listed.
+const LISTED: usize = 20;
+/// The remedy for a password that could not be printed.
+pub(super) const RESET: &str = "`rustchat user reset-password NAME` prints a new password";
 
 /// A row of the output, for a mail merge.
 #[derive(Serialize)]
@@ -34,6 +36,8 @@ struct Account {
     email: String,
     /// Empty if the file had one, and in a dry run.
     password: String,
+    #[serde(skip)]
+    has_given_password: bool,
 }
 
 pub(super) async fn present_users(admin: &AdminArgs) -> Result<List<UserEntry>, Failure> {
@@ -59,7 +63,7 @@ pub(super) async fn add(args: &AddArgs) -> Outcome {
     warn(&format!(
         "{text}. The password is shown only now; `rustchat passwd --user {name}` changes it"
     ));
-    print_secret(call.json, &text, "password", &password)
+    print_secret(call.json, &text, "password", &password, RESET)
 }
 
 /// Exits with 65, and adds nobody, if any row has a problem.
@@ -76,6 +80,7 @@ pub(super) async fn import(args: &ImportArgs) -> Outcome {
     };
     let checked = send(&call.admin, rows.iter().map(unhashed).collect(), true).await?;
     let accounts: Vec<_> = rows.iter().map(|row| account(row, args.dry_run)).collect();
+    report_passwords(&rows);
     if args.dry_run {
         return print_accounts(call.json, &checked, &accounts);
     }
@@ -83,16 +88,18 @@ pub(super) async fn import(args: &ImportArgs) -> Outcome {
         warn(&format!("hashing {} passwords, which takes a while", rows.len()));
     }
     let users = rows.iter().zip(&accounts).map(|(row, account)| {
-        hashed(&account.user, &row.full_name, row.password.as_ref().unwrap_or(&account.password))
+        hashed(&account.user, &row.full_name, row.password.given().unwrap_or(&account.password))
     });
     match send(&call.admin, users.collect::<Result<_, _>>()?, false).await {
         Ok(added) => {
-            let text = format!("{added}. The passwords are shown only now");
-            print_accounts(call.json, &text, &accounts)
+            if accounts.iter().all(|account| account.has_given_password) {
+                return print_added(call.json, &added, &accounts);
+            }
+            print_added(call.json, &format!("{added}. The passwords are shown only now"), &accounts)
         }
         Err(failure) if failure.kind == Kind::Again => {
             let text = "if `rustchat user list` shows these users, they have these passwords";
-            print_accounts(call.json, text, &accounts)?;
+            print_added(call.json, text, &accounts)?;
             Err(failure)
         }
         Err(failure) => Err(failure),
@@ -121,7 +128,7 @@ async fn new_rows(args: &ImportArgs) -> Result<Vec<Row>, Failure> {
     if !problems.is_empty() {
         problems.sort_by_key(|(line, _)| *line);
         let mut lines = vec![format!("nobody was added; rows to correct: {}", problems.len())];
-        let listed = problems.iter().take(LISTED_PROBLEMS);
+        let listed = problems.iter().take(LISTED);
         lines.extend(listed.map(|(line, problem)| format!("{name}:{line}: {problem}")));
         return Err(Failure::text(Kind::Data, lines.join("\n")));
     }
@@ -145,13 +152,41 @@ fn read(file: &Path) -> io::Result<Vec<u8>> {
     Ok(bytes)
 }
 
+/// Says where the passwords come from, and shows none of them.
+fn report_passwords(rows: &[Row]) {
+    let given: Vec<_> = rows.iter().filter_map(|row| row.password.given()).collect();
+    warn(&format!("passwords: {} from the file, {} random", given.len(), rows.len() - given.len()));
+    warn_about(rows, "the password comes from the file, and is not printed", |password| {
+        password.given().is_some()
+    });
+    warn_about(rows, "the file has a placeholder, so the password is random", |password| {
+        *password == Password::Placeholder
+    });
+    let shared = "warning: users share a password; empty their cells to get random ones";
+    warn_about(rows, shared, |password| {
+        given.iter().filter(|other| password.given() == Some(other)).count() > 1
+    });
+}
+
+fn warn_about(rows: &[Row], remark: &str, applies: impl Fn(&Password) -> bool) {
+    let mut names = rows.iter().filter(|row| applies(&row.password)).map(|row| row.name.as_str());
+    let listed = names.by_ref().take(LISTED).collect::<Vec<_>>().join(", ");
+    match names.count() {
+        0 if listed.is_empty() => {}
+        0 => warn(&format!("{remark}: {listed}")),
+        more => warn(&format!("{remark}: {listed} and {more} more")),
+    }
+}
+
 fn account(row: &Row, is_dry_run: bool) -> Account {
-    let needs_password = !is_dry_run && row.password.is_none();
+    let has_given_password = row.password.given().is_some();
+    let needs_password = !is_dry_run && !has_given_password;
     Account {
         user: row.name.to_string(),
         full_name: row.full_name.clone(),
         email: row.email.clone(),
         password: if needs_password { new_code() } else { String::new() },
+        has_given_password,
     }
 }
 
@@ -170,12 +205,37 @@ async fn send(
     Ok(ask::<Empty>(admin, &request).await?.text)
 }
 
+/// The result of a run that has changed nothing.
 fn print_accounts(as_json: bool, text: &str, accounts: &[Account]) -> Outcome {
-    let mut table = csv::Writer::from_writer(Vec::new());
-    accounts.iter().try_for_each(|account| table.serialize(account)).map_err(io::Error::other)?;
-    table.flush()?;
-    let document = Answer::done(text).with(json!({ "users": accounts }));
-    print(as_json, &document, &String::from_utf8_lossy(table.get_ref()))?;
+    print(as_json, &Answer::done(text).with(fields(accounts)), &table(accounts)?)?;
     warn(text);
     Ok(End::Done)
+}
+
+fn print_added(as_json: bool, text: &str, accounts: &[Account]) -> Outcome {
+    print_secrets(as_json, &Answer::done(text).with(fields(accounts)), &table(accounts)?, RESET)?;
+    warn(text);
+    Ok(End::Done)
+}
+
+fn fields(accounts: &[Account]) -> Value {
+    let given = accounts.iter().filter(|account| account.has_given_password);
+    let names: Vec<_> = given.map(|account| &account.user).collect();
+    json!({ "users": accounts, "passwords_from_file": names })
+}
+
+fn table(accounts: &[Account]) -> io::Result<String> {
+    let mut table = csv::Writer::from_writer(Vec::new());
+    for account in accounts {
+        table.serialize(Account {
+            user: cell::escape(&account.user),
+            full_name: cell::escape(&account.full_name),
+            email: cell::escape(&account.email),
+            // No spreadsheet interprets five groups of letters and digits.
+            password: account.password.clone(),
+            ..*account
+        })?;
+    }
+    table.flush()?;
+    Ok(String::from_utf8_lossy(table.get_ref()).into_owned())
 }

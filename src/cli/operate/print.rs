@@ -1,11 +1,15 @@
 //! Prints the answers to admin commands, as text or as JSON.
 
-use crate::cli::json::print_json;
-use crate::cli::outcome::{End, Outcome};
-use crate::cli::output::print_lines;
+use crate::cli::json::{json_text, print_json};
+use crate::cli::outcome::{End, Failure, Kind, Outcome};
+use crate::cli::output::{deliver_lines, print_lines};
+use rustchat_chat::text::printable;
 use rustchat_server::admin::api::{Answer, Entry, List};
 use serde::Serialize;
-use serde_json::json;
+use serde_json::{Value, json};
+use std::io::{self, Write};
+use std::path::PathBuf;
+use tempfile::NamedTempFile;
 
 pub(super) fn print_text(text: &str) -> Outcome {
     print_lines(text)?;
@@ -22,8 +26,38 @@ pub(in crate::cli) fn print_done(as_json: bool, text: &str) -> Outcome {
 }
 
 /// A new secret: alone on standard output, so that scripts can capture it, or as this JSON key.
-pub(super) fn print_secret(as_json: bool, text: &str, key: &str, secret: &str) -> Outcome {
-    print(as_json, &Answer::done(text).with(json!({ key: secret })), secret)
+pub(super) fn print_secret(
+    as_json: bool,
+    text: &str,
+    key: &str,
+    secret: &str,
+    remedy: &str,
+) -> Outcome {
+    print_secrets(as_json, &Answer::done(text).with(json!({ key: secret })), secret, remedy)
+}
+
+/// Secrets that are valid already, and of which the servers have only hashes. If they cannot be
+/// printed, they are saved. `remedy` says what to do if that fails, too.
+pub(super) fn print_secrets(
+    as_json: bool,
+    answer: &Answer<Value>,
+    text: &str,
+    remedy: &str,
+) -> Outcome {
+    let text = if as_json { &json_text(answer)? } else { text };
+    let Err(why) = deliver_lines(text) else { return Ok(End::Done) };
+    let advice = match save_privately(text) {
+        Ok(path) => format!("is saved in {}; delete that file after use", path.display()),
+        Err(_) => format!("is lost: {remedy}"),
+    };
+    let done = printable(&answer.text);
+    Err(Failure::text(Kind::Io, format!("{done}\n{why}. The output {advice}")))
+}
+
+fn save_privately(text: &str) -> io::Result<PathBuf> {
+    let mut file = NamedTempFile::with_prefix("rustchat-")?;
+    text.lines().try_for_each(|line| writeln!(file, "{}", printable(line)))?;
+    Ok(file.into_temp_path().keep()?)
 }
 
 pub(super) fn print_list<T: Entry>(

@@ -179,7 +179,7 @@ async fn reset_password(who: &NamedArgs, file: Option<&Path>, keep_devices: bool
         "{}. It is shown only now; `rustchat passwd --user {}` changes it",
         answer.text, who.name
     ));
-    print_secret(who.call.json, &answer.text, "password", &password)
+    print_secret(who.call.json, &answer.text, "password", &password, new_users::RESET)
 }
 
 async fn description(who: &NamedArgs) -> Result<UserEntry, Failure> {

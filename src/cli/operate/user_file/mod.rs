@@ -1,12 +1,15 @@
 //! Reads a list of users as a spreadsheet or a person saves it.
 
+pub(super) mod cell;
 mod columns;
+mod placeholder;
 #[cfg(test)]
 mod tests;
 mod text;
 
 use columns::{Column, Columns};
 use encoding_rs::{Encoding, UTF_8, UTF_16BE, UTF_16LE};
+use placeholder::is_placeholder;
 use rustchat_chat::limits::PASSWORD_BYTES;
 use rustchat_chat::name::{NameError, UserName};
 use rustchat_chat::tokens::{LABEL_BYTES, check_label};
@@ -28,7 +31,21 @@ pub(super) struct Row {
     pub name: UserName,
     pub full_name: String,
     pub email: String,
-    pub password: Option<String>,
+    pub password: Password,
+}
+
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum Password {
+    Missing,
+    /// Such as `****` or `n/a`.
+    Placeholder,
+    Given(String),
+}
+
+impl Password {
+    pub(super) fn given(&self) -> Option<&str> {
+        if let Self::Given(password) = self { Some(password) } else { None }
+    }
 }
 
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
@@ -92,24 +109,26 @@ fn row(columns: &Columns, record: &Record) -> Result<Row, Problem> {
     if columns.are_titles(record) {
         return Err(Problem::Titles);
     }
-    let cell = |column| columns.cell(record, column);
+    let cell = |column| cell::unescape(columns.cell(record, column));
     let user = if cell(Column::User).is_empty() { cell(Column::Email) } else { cell(Column::User) };
-    let name = user_name(user)?;
+    let name = user_name(&user)?;
     if record.cells.len() > columns.count() {
         return Err(Problem::Cells);
     }
-    let full_name = match cell(Column::FullName) {
+    let full_name = match cell(Column::FullName).as_str() {
         "" => format!("{} {}", cell(Column::FirstName), cell(Column::LastName)).trim().to_owned(),
         whole => whole.to_owned(),
     };
     check_label(&full_name).map_err(|_| Problem::FullName)?;
-    let email = if mailbox(user).is_some() { user } else { cell(Column::Email) };
-    let password = match cell(Column::Password) {
-        "" => None,
+    let email = if mailbox(&user).is_some() { user } else { cell(Column::Email) };
+    // A password is never escaped, so an apostrophe is part of it.
+    let password = match columns.cell(record, Column::Password) {
+        "" => Password::Missing,
         given if given.len() > PASSWORD_BYTES => return Err(Problem::Password),
-        given => Some(given.to_owned()),
+        given if is_placeholder(given) => Password::Placeholder,
+        given => Password::Given(given.to_owned()),
     };
-    Ok(Row { line: record.line, name, full_name, email: email.to_owned(), password })
+    Ok(Row { line: record.line, name, full_name, email, password })
 }
 
 /// A name, `@name`, or the part of an email address before its `@`.

@@ -1,7 +1,10 @@
 //! The same two people in many files, and files that must be refused.
 
 use super::*;
+use crate::cli::operate::codes::new_code;
 use encoding_rs::{MACINTOSH, WINDOWS_1251, WINDOWS_1252};
+use rand::seq::IndexedRandom;
+use rustchat_chat::scripts::seeds;
 
 const PLAIN: &str = "user,full name\nann,Ann Müller\nzoe,Zoë Lefèvre\n";
 const BOTH: [&str; 2] = ["ann Ann Müller", "zoe Zoë Lefèvre"];
@@ -85,4 +88,57 @@ fn other_files_are_refused() {
     ] {
         assert_eq!(read(bytes, None).err(), Some(why));
     }
+}
+
+fn password(cell: &str) -> Password {
+    let text = format!("user,password\nann,\"{cell}\"\n");
+    read(text.as_bytes(), None).unwrap().rows.remove(0).password
+}
+
+#[test]
+fn a_placeholder_is_no_password() {
+    for cells in [
+        "****|*| ******** |'****|••••••|â€¢â€¢â€¢|●●●|-|—|...|???|####|x|Xxxx-xxxx|0|hu****r2",
+        "N/A|n.a.|NULL|\\N|None|TBD|not set|No change|CHANGE_ME|Password|same as before|SSO",
+        "FALSE|REDACTED|**hidden**|unverändert|k. A.|inchangé|sin cambios",
+        "<wachtwoord>|[скрыто]|(on paper)|{{ pin }}|${PIN}|%PIN%|#N/A|#REF!|#NAME?|#DIV/0!",
+        "$2y$10$abcdefgh|{SSHA}c2FsdA==|$argon2id$v=19$m=19456",
+    ] {
+        for cell in cells.split('|') {
+            assert_eq!(password(cell), Password::Placeholder, "{cell}");
+        }
+    }
+}
+
+#[test]
+fn a_password_is_taken_as_it_is() {
+    for cell in "his secret|Welcome2027!|(x7$Kq9)|*k3*Zp*|'=8fLw2|none shall pass|940173".split('|')
+    {
+        assert_eq!(password(cell).given(), Some(cell));
+    }
+    for code in (0..200).map(|_| new_code()) {
+        assert_eq!(password(&cell::escape(&code)).given(), Some(code.as_str()));
+    }
+}
+
+#[test]
+fn only_cells_that_a_spreadsheet_would_interpret_are_escaped() {
+    for text in "=A1|+1 555|-Bo-|@home|＝A1| =A1|\"=A1|'=A1|007|1e5|3/4|jan2|TRUE".split('|') {
+        assert_eq!(cell::escape(text), format!("'{text}"));
+    }
+    assert_eq!(cell::escape("Ann;=A1\n@b"), "Ann;'=A1\n'@b");
+    for same in ["", "Ann-Kay Lee", "'t Hooft", "May", "e2", "user1", "1+a@example.org"] {
+        assert_eq!(cell::escape(same), same);
+        assert_eq!(cell::unescape(same), same);
+    }
+}
+
+#[test]
+fn an_escaped_cell_is_read_as_its_text() {
+    let pieces = ["'", "'", "=", "-", ";", ",", "1", "e", "may", "true", "Zoë"];
+    seeds(500, |rng| {
+        let text: String = pieces.choose_multiple(rng, 4).copied().collect();
+        let file = format!("user,full_name\n'jan2,\"{}\"\n", cell::escape(&text));
+        assert_eq!(people(file.as_bytes(), None), [format!("jan2 {text}")]);
+    });
 }
