@@ -36,9 +36,9 @@ const LOOKUP_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Sends standard input to the user or room named by `--send`. Joins the room if necessary.
 ///
-/// Exits with 5 if a message is refused, with 64 if there is no such user or room or if an edit or
-/// a reaction has no text, with 65 if lines were changed or split (after all are committed), and with
-/// 75 if a signal or `--within` stops it before everything is committed.
+/// Exits with 5 if a message is refused, with 64 if there is no such user or room, with 65 if lines
+/// were changed or split (after all are committed), and with 75 if a signal or `--within` stops it
+/// before everything is committed.
 pub(super) async fn run(args: &ChatArgs) -> Outcome {
     // An edit or a reaction uses all of the input as one text.
     let args = &ChatArgs { whole: args.whole || is_change(args), ..args.clone() };
@@ -332,7 +332,7 @@ impl Sending {
         if is_blank && is_change(&self.args) {
             let text = "the input is empty, so nothing was changed: --edit and --react read their \
                         text from standard input, and --delete removes a message";
-            return Err(Failure::usage(text));
+            warn(&format!("warning: {text}"));
         }
         while self.settled < self.last {
             let event = self.session.next().await?;

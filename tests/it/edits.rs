@@ -137,8 +137,10 @@ fn lines_say_what_became_of_a_message() {
     let unknown = ends(&alice.run(&["--send", "bob", "--react", helo], &[":nonsense:"]), 64);
     assert!(unknown.contains("no emoji is called"), "{unknown}");
     for option in ["--edit", "--react"] {
-        let printed = ends(&alice.run(&["--send", "bob", option, wrong], &[" "]), 64);
-        assert!(printed.contains("the input is empty"), "{printed}");
+        for input in [&[][..], &[" "]] {
+            let printed = ends(&alice.run(&["--send", "bob", option, wrong], input), 0);
+            assert!(printed.contains("the input is empty"), "{printed}");
+        }
     }
     let deletion = change(&alice, "bob", &["--delete", wrong], &[]);
     assert_eq!((&deletion["deletes"], &deletion["text"]), (&json!(wrong), &json!(null)));
