@@ -69,7 +69,8 @@ pub struct ChatArgs {
     /// With --send: react to the message with this ID with a short text or an emoji
     #[arg(long, value_name = "ID", value_parser = message_id, requires = "send")]
     pub react: Option<MessageId>,
-    /// Exit with code 75 if --send has not finished, or --tail has not connected, within this time
+    /// Exit with code 75 if --send has not finished, or --tail has not connected, within this time;
+    /// without a majority, also if --count is not reached
     #[arg(long, alias = "timeout", value_name = "TIME")]
     #[arg(value_parser = duration, requires = "scripted")]
     pub within: Option<Duration>,

@@ -22,6 +22,7 @@ use std::io::{self, Write};
 use std::pin::pin;
 use std::time::Duration;
 use tokio::sync::mpsc::Receiver;
+use tokio::sync::watch;
 
 /// Retry interval while something needed is not available, such as the user's own cluster.
 pub(super) const RETRY_DELAY: Duration = Duration::from_secs(1);
@@ -50,6 +51,8 @@ pub(super) struct ScriptClient {
     pub earlier: u64,
     /// Set in place of a login: the texts on this machine, the newest first.
     pub saved: Option<Vec<Run>>,
+    /// Whether the client is connected to a server with a leader, so that new messages can arrive.
+    pub has_leader: watch::Sender<bool>,
     events: Receiver<ClientEvent>,
     /// Whether all events from before the login were returned.
     live: bool,
@@ -141,6 +144,7 @@ impl ScriptClient {
             name: config.account.name.clone(),
             earlier: 0,
             saved: None,
+            has_leader: watch::Sender::new(false),
             events,
             live: false,
             deferred: VecDeque::new(),
@@ -154,7 +158,7 @@ impl ScriptClient {
         while let Some(event) = session.events.recv().await {
             match &event {
                 ClientEvent::Connection(Connection::Failed(why)) => return Err(why.clone()),
-                ClientEvent::Connection(connection) => session.warn_connection(connection),
+                ClientEvent::Connection(connection) => session.on_connection(connection),
                 ClientEvent::Restored { backup, .. } => warn_restored(*backup),
                 ClientEvent::Cluster(state) => has_majority = state.live > state.voters / 2,
                 _ => {}
@@ -279,12 +283,21 @@ impl ScriptClient {
                 self.conversations.insert(info.id, info.clone());
             }
             ClientEvent::Connection(Connection::Failed(why)) => return Err(why.clone().into()),
-            ClientEvent::Connection(connection) => self.warn_connection(connection),
+            ClientEvent::Connection(connection) => self.on_connection(connection),
+            ClientEvent::Cluster(state) if self.live && state.voters > 0 => {
+                self.has_leader.send_replace(state.leader.is_some());
+            }
             ClientEvent::Restored { backup, .. } if self.live => warn_restored(*backup),
             ClientEvent::Committed { .. } => self.print_warnings(),
             _ => {}
         }
         Ok(())
+    }
+
+    fn on_connection(&mut self, connection: &Connection) {
+        let is_ready = matches!(connection, Connection::Ready { .. });
+        self.has_leader.send_replace(is_ready && !self.client.is_read_only());
+        self.warn_connection(connection);
     }
 
     /// Reports a connection problem on standard error, once until the client is connected again.

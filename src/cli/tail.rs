@@ -18,6 +18,7 @@ use std::collections::BTreeMap;
 use std::io::{self, Write};
 use std::pin::pin;
 use std::time::Duration;
+use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use tokio::time::timeout;
 
@@ -27,12 +28,15 @@ const BATCH_EVENTS: usize = 256;
 const FLUSH_TIMEOUT: Duration = Duration::from_secs(1);
 /// Output size in bytes at which it is printed, however few events it holds.
 const BATCH_BYTES: usize = 256 * 1024;
+/// How long a change of leader or server may take before it counts as an outage.
+const FAILOVER_TIME: Duration = Duration::from_secs(3);
 
 /// Prints the messages of all conversations, or of one with a user or in a room. Joins that room if
 /// necessary.
 ///
 /// Exits with 5 if the user may not be in the room (any more), with 64 if there is no such user or
-/// room, and with 75 if `--within` is over before the login.
+/// room, and with 75 if `--within` is over before the login, or without a majority before
+/// `--count` is reached.
 pub(super) async fn run(args: &ChatArgs) -> Outcome {
     let with = args.tail.as_ref().and_then(Option::as_deref);
     let with = with.map(|name| chat_session::full_name("--tail", name)).transpose()?;
@@ -42,11 +46,12 @@ pub(super) async fn run(args: &ChatArgs) -> Outcome {
         ));
     }
     let mut signals = Signals::new()?;
+    let mut time_is_up = pin!(chat_session::time_is_up(args.within));
     let mut session = tokio::select! {
         session = ScriptClient::start(args) => session?,
         () = signals.next() => return Ok(End::Done),
         () = reader_closed(), if !args.pipe => return Ok(End::Done),
-        time = chat_session::time_is_up(args.within) => {
+        time = &mut time_is_up => {
             let text = format!("not logged in within {time:?}; try again later");
             return Err(Failure::text(Kind::Again, text));
         }
@@ -57,7 +62,9 @@ pub(super) async fn run(args: &ChatArgs) -> Outcome {
         if args.pipe {
             return Box::pin(print_and_send(&mut session, with, args, &mut printing)).await;
         }
+        let outage = outage_at(time_is_up, session.has_leader.subscribe());
         tokio::select! {
+            failure = outage, if args.count.is_some() => Err(failure),
             failure = enter(client.clone(), with.clone()) => Err(failure),
             result = print_all(&mut session, with, args, &mut printing) => result,
             // Stop at once when the reader is gone, not only at the next message.
@@ -76,6 +83,21 @@ pub(super) async fn run(args: &ChatArgs) -> Outcome {
         Ok(Err(failure)) => result.and(Err(failure)),
         _ => result,
     }
+}
+
+/// Resolves only if there is no majority when the time is up. With one, `--within` limits just the
+/// login: scripts rely on it to wait for a message however long that takes.
+async fn outage_at(
+    time_is_up: impl Future<Output = Duration>,
+    mut has_leader: watch::Receiver<bool>,
+) -> Failure {
+    let patience = if *has_leader.borrow() { FAILOVER_TIME } else { Duration::ZERO };
+    let time = time_is_up.await;
+    if timeout(patience, has_leader.wait_for(|has_leader| *has_leader)).await.is_ok() {
+        return std::future::pending().await;
+    }
+    let text = format!("no majority, and --count was not reached within {time:?}; try again later");
+    Failure::text(Kind::Again, text)
 }
 
 /// `--pipe`: ends once all input is sent and, with `--count`, that many messages are printed.
@@ -370,4 +392,37 @@ pub(super) fn print(
         }
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use tokio::time::{Instant, sleep_until};
+
+    /// The second in which `--within 10s` gives up, if a leader comes or goes in the given seconds.
+    async fn gives_up(has_leader: bool, changes: &[u64]) -> Option<u64> {
+        let start = Instant::now();
+        let (sender, receiver) = watch::channel(has_leader);
+        let time_is_up = chat_session::time_is_up(Some(Duration::from_secs(10)));
+        let cluster = async {
+            for second in changes.iter().chain(&[100]) {
+                sleep_until(start + Duration::from_secs(*second)).await;
+                sender.send_modify(|has_leader| *has_leader = !*has_leader);
+            }
+        };
+        tokio::select! {
+            _ = outage_at(time_is_up, receiver) => Some(start.elapsed().as_secs()),
+            () = cluster => None,
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn only_an_outage_at_the_time_limit_ends_the_wait() {
+        assert_eq!(gives_up(false, &[]).await, Some(10));
+        assert_eq!(gives_up(true, &[5]).await, Some(13));
+        assert_eq!(gives_up(true, &[]).await, None);
+        assert_eq!(gives_up(false, &[5]).await, None);
+        assert_eq!(gives_up(true, &[9, 11]).await, None);
+        assert_eq!(gives_up(true, &[20]).await, None);
+    }
 }

@@ -136,6 +136,19 @@ fn the_last_server_is_read_also_after_its_restart(stores: Stores) {
 
 #[test]
 #[ignore = "slow: tests/all"]
+fn a_tail_prints_what_it_can_and_gives_up_on_its_count() {
+    let mut cluster = Cluster::start(3);
+    let (_, bob) = talk(&cluster);
+    leave_only_server_1(&mut cluster);
+    let output = bob.run(&["--tail", "--json", "--count", "2", "--within", "10s"], &[]);
+    let (out, err) = texts(&output);
+    assert_eq!(output.status.code(), Some(75), "{err}");
+    assert!(err.contains("--count was not reached"), "{err}");
+    assert_eq!(PrintedMessage::read(&out).text, RUNBOOK);
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
 fn messages_and_markers_go_out_once_when_the_majority_is_back() {
     let mut cluster = Cluster::start(3);
     let (alice, bob) = talk(&cluster);
