@@ -93,6 +93,17 @@ fn an_event_is_summarized_unless_the_url_asks_for_all_fields() {
 
 #[test]
 #[ignore = "slow: tests/all"]
+fn json_is_listed_unless_the_url_asks_for_json() {
+    let hooked = Hooked::start(Cluster::of(1));
+    for query in ["?json=1", "?window=9&json=unknown", "?json=all"] {
+        let path = format!("{}{query}", hooked.path);
+        deliver(hooked.address(1), &path, "X-Event-Key: load\r\n", r#"{"a": 1}"#);
+    }
+    assert_eq!(hooked.texts(1), ["x-event-key: load\na: 1", r#"{"a":1}"#, r#"{"a":1}"#]);
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
 fn a_compressed_body_is_the_same_post_and_a_bomb_is_cut() {
     let hooked = Hooked::start(Cluster::of(1));
     let packed = |text: &str| {

@@ -3,8 +3,9 @@
 use super::charset::{self, escaped_byte};
 use super::hashing::hash;
 use super::request::Request;
+use super::secret::is_credential;
 use super::texts::PLAIN_TEXTS;
-use super::value::{Field, Parser, Value};
+use super::value::{Field, Parser, SLACK_LISTS, Value};
 use encoding_rs::Encoding;
 use memchr::memmem;
 
@@ -26,7 +27,8 @@ pub(super) fn read(request: &Request, charset: &'static Encoding) -> Option<Valu
     if body.starts_with(b"--") {
         form.add_parts(body, charset)?;
     } else {
-        let is_form = !request.content_type.starts_with("text/") && is_encoded(body);
+        let is_text = request.content_type.to_ascii_lowercase().starts_with("text/");
+        let is_form = !is_text && has_only_pairs(body) && is_meant_as_form(body);
         if !is_form && !pairs(body).any(|(name, _)| name == b"payload") {
             return None;
         }
@@ -84,20 +86,63 @@ impl Form {
     }
 }
 
-/// Whether the body has the shape of a form, and reading it as one makes a difference. A text such
-/// as `load=5` stays as it is.
-fn is_encoded(body: &[u8]) -> bool {
+fn has_only_pairs(body: &[u8]) -> bool {
     let in_name = |byte: &u8| byte.is_ascii_alphanumeric() || b"_-.[]%".contains(byte);
-    let is_pair = |pair: &[u8]| {
-        split_once(pair, b"=").is_some_and(|(name, _)| !name.is_empty() && name.iter().all(in_name))
-    };
-    let is_text =
-        |name: &[u8]| name == b"text" || PLAIN_TEXTS.iter().any(|it| it.as_bytes() == name);
-    let has_escapes = body.iter().any(|byte| matches!(byte, b'%' | b'+'));
-    let has_several = pairs(body).filter(|(_, value)| !value.is_empty()).nth(1).is_some();
     !body.iter().any(u8::is_ascii_whitespace)
-        && body.split(|byte| *byte == b'&').all(|pair| pair.is_empty() || is_pair(pair))
-        && (has_escapes || has_several || pairs(body).any(|(name, _)| is_text(name)))
+        && pairs(body).all(|(name, _)| !name.is_empty() && name.iter().all(in_name))
+}
+
+/// `curl -d` declares `oncall=+15550100` a form, too. In doubt a body is a text: an undecoded form
+/// is still readable, but a decoded text has lost characters.
+fn is_meant_as_form(body: &[u8]) -> bool {
+    let values = || pairs(body).map(|(_, value)| value).filter(|value| !value.is_empty());
+    let has_plus = body.contains(&b'+');
+    let has_escapes = body.windows(3).any(is_escape);
+    let is_encoded = values().all(is_from_encoder);
+    if pairs(body).any(is_message) {
+        let has_sign = values().any(|value| value.starts_with(b"+") || value.ends_with(b"+"));
+        return !has_plus || has_escapes || (is_encoded && !has_sign);
+    }
+    if values().nth(1).is_none() {
+        return false;
+    }
+    // Only the fields of a form are masked.
+    let text = String::from_utf8_lossy;
+    if pairs(body).any(|(name, value)| is_credential(&text(name), &text(value))) {
+        return true;
+    }
+    if has_plus || has_escapes {
+        return has_escapes && is_encoded;
+    }
+    // In `link=/graph?a=1&b=2`, the `&` belongs to the link.
+    !values().any(|value| value.contains(&b'?'))
+}
+
+/// Whether this is a field in which chats take a text, or encoded JSON.
+fn is_message((name, value): (&[u8], &[u8])) -> bool {
+    let name = str::from_utf8(name).unwrap_or_default();
+    if PAYLOADS.contains(&name) || SLACK_LISTS.contains(&name) || name == DATA {
+        return value.contains(&b'%')
+            && matches!(percent_decode(value).trim_ascii(), [b'{' | b'[', ..]);
+    }
+    name == "text" || PLAIN_TEXTS.contains(&name)
+}
+
+/// `%2F`, or a `+` between letters. Beside a digit it may belong to a number, a time or a version.
+fn is_escape(bytes: &[u8]) -> bool {
+    match bytes {
+        [b'%', digits @ ..] => escaped_byte(digits, 16).is_some(),
+        [before, b'+', after] => before.is_ascii_alphabetic() && after.is_ascii_alphabetic(),
+        _ => false,
+    }
+}
+
+/// Whether the value has only characters that encoders leave or write.
+fn is_from_encoder(value: &[u8]) -> bool {
+    value.iter().enumerate().all(|(at, byte)| match byte {
+        b'%' => value.get(at..at + 3).is_some_and(is_escape),
+        _ => byte.is_ascii_alphanumeric() || b"+-._~*!'(),".contains(byte),
+    })
 }
 
 fn pairs(body: &[u8]) -> impl Iterator<Item = (&[u8], &[u8])> {

@@ -25,7 +25,7 @@ mod value;
 mod tests;
 
 pub use hashing::hash;
-pub use request::{Key, LongText, Post, Request, Unreadable, kept_bytes};
+pub use request::{AsJson, Key, LongText, Post, Request, Unreadable, kept_bytes};
 
 use hashing::combine;
 use request::PARSED_BYTES;
@@ -72,15 +72,26 @@ pub fn read(request: &Request) -> Result<Post, Unreadable> {
     Ok(Post { texts, long_text, key })
 }
 
-/// The text of a known sender or format, with the fields that it has left over.
+/// The text of a known sender or format, with the fields that it has left over; or JSON.
 fn read_document(document: &Value, request: &Request) -> (String, Key) {
     let key = alerts::key(document).unwrap_or_else(|| Key::Content(document.digest(&[])));
     if let Some(summary) = senders::read(document, request) {
+        if request.as_json == Some(AsJson::All) {
+            return (styles::without_mention_of_all(&document.json()), key);
+        }
         return (summary, key);
     }
     let event = &request.event;
     let text = FORMATS.iter().find_map(|read| read(document)).unwrap_or_default();
     let rest = list::rest(document);
+    let is_json = match request.as_json {
+        Some(AsJson::All) => !text.is_empty() || !rest.is_empty(),
+        Some(AsJson::Unknown) => text.is_empty() && !rest.is_empty(),
+        None => false,
+    };
+    if is_json {
+        return (document.json(), key);
+    }
     // The end of a long text may be cut.
     let parts: [&str; 3] =
         if text.len() > limits::BODY_BYTES { [event, &rest, &text] } else { [event, &text, &rest] };

@@ -29,6 +29,27 @@ pub struct Request {
     pub token: String,
     /// The summary of a known sender's event is followed by its other fields.
     pub shows_all_fields: bool,
+    pub as_json: Option<AsJson>,
+}
+
+/// Which documents are posted as JSON, for programs that read the room.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum AsJson {
+    /// Those of no known sender or format.
+    Unknown,
+    All,
+}
+
+impl AsJson {
+    /// `None` for any other parameter of a query: senders add their own.
+    #[must_use]
+    pub fn of_parameter(pair: &str) -> Option<Self> {
+        match pair {
+            "json=unknown" => Some(Self::Unknown),
+            "json=all" => Some(Self::All),
+            _ => None,
+        }
+    }
 }
 
 /// The content of a request.

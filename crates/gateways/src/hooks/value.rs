@@ -18,6 +18,8 @@ const DEPTH: usize = 64;
 const SEPARATORS: [char; 6] = [' ', '\t', '\r', '\n', ',', ':'];
 /// What follows the host in Alertmanager's link to itself.
 const ALERTMANAGER_PAGE: &str = "/#/alerts?receiver=";
+/// The lists that Slack also accepts as strings of JSON.
+pub(super) const SLACK_LISTS: [&str; 2] = ["blocks", "attachments"];
 
 static MISSING: Value = Value::new(Kind::Null);
 
@@ -152,10 +154,25 @@ impl Value {
 
     /// The rest of a field with this name, masked if it is a secret.
     pub(super) fn rest_as(&self, name: &str) -> String {
-        if self.is_text() && secret::is_credential(name, self.peek()) {
-            secret::MASK.to_owned()
-        } else {
-            self.rest()
+        if self.is_secret(name) { secret::MASK.to_owned() } else { self.rest() }
+    }
+
+    fn is_secret(&self, name: &str) -> bool {
+        self.is_text() && secret::is_credential(name, self.peek())
+    }
+
+    /// All values, also those that were taken, as one line of JSON with masked secrets.
+    pub(super) fn json(&self) -> String {
+        let field = |(name, value): &Field| {
+            let value = if value.is_secret(name) { quote(secret::MASK) } else { value.json() };
+            format!("{}:{value}", quote(name))
+        };
+        match &self.kind {
+            Kind::Null => "null".to_owned(),
+            Kind::Literal(literal) => literal.clone(),
+            Kind::Text(text) => quote(text),
+            Kind::List(items) => format!("[{}]", join(items.iter().map(Self::json), ",")),
+            Kind::Object(fields) => format!("{{{}}}", join(fields.iter().map(field), ",")),
         }
     }
 
@@ -221,10 +238,10 @@ impl Parser {
         self.value(Kind::Text(text))
     }
 
-    /// The whole body. Slack also accepts its two lists as strings of JSON.
+    /// The whole body.
     pub(super) fn document(&mut self, mut fields: Vec<Field>) -> Value {
         for (name, value) in &mut fields {
-            if matches!(name.as_str(), "blocks" | "attachments")
+            if SLACK_LISTS.contains(&name.as_str())
                 && let Some(list) = self.json(value.peek(), '[')
             {
                 *value = list;
@@ -305,6 +322,10 @@ fn token<'a>(rest: &mut &'a str) -> Option<&'a str> {
     let (token, after) = text.split_at_checked(length)?;
     *rest = after;
     Some(token)
+}
+
+fn quote(text: &str) -> String {
+    serde_json::Value::from(text).to_string()
 }
 
 /// A string with half a surrogate pair keeps its escapes.

@@ -9,7 +9,7 @@ use http_body_util::BodyExt;
 use hyper::body::Incoming;
 use rustchat_chat::limits;
 use rustchat_gateways::hooks::secret::{self, Credential};
-use rustchat_gateways::hooks::{Key, Post, gzip, hash, kept_bytes};
+use rustchat_gateways::hooks::{AsJson, Key, Post, gzip, hash, kept_bytes};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{SemaphorePermit, SetOnce};
@@ -128,6 +128,7 @@ async fn read<'a>(
         file_bytes,
         is_partly_unpacked: false,
         shows_all_fields: query.clone().any(|pair| pair == "fields=all"),
+        as_json: query.clone().find_map(AsJson::of_parameter),
         unshown: hash(query.chain([overflow.finalize().to_hex().as_str()])),
         content_type: String::from_utf8_lossy(content_type.unwrap_or_default()).into_owned(),
         event: event(&head.headers).unwrap_or_default(),

@@ -246,7 +246,49 @@ fn colours_become_signs() {
 }
 
 #[test]
+fn a_text_that_resembles_a_form_keeps_every_character() {
+    for same in [
+        "phone=+4930123",
+        "disk=95%",
+        "file=a%20b+c",
+        "data=1+1",
+        "payload=a+b",
+        "blocks=5%25",
+        "msg=C++",
+        "text=+4930123",
+        "message=09:14+02:00",
+        "host=db1&phone=+4930123",
+        "version=2.0+rc1&env=test",
+        "to=ann+ops@example.org&env=test",
+        "link=https://example.org/?a=1&b=2",
+        "link=https://example.org/a%20b&env=test",
+    ] {
+        assert_eq!(post(same).texts, [same]);
+    }
+    let declared = Request { content_type: "Text/Plain".to_owned(), ..request("text=a+b&c=d") };
+    assert_eq!(read(&declared).unwrap().texts, ["text=a+b&c=d"]);
+    seeds(300, |rng| {
+        let pieces = ["+", "%", "%2B", "%7B", "=", "?", ":", "a", "b", "1", "é"];
+        let value: String = pieces.choose_multiple(rng, 5).copied().collect();
+        let text = format!("load={value}");
+        assert_eq!(post(&text).texts, [text]);
+    });
+}
+
+#[test]
 fn forms_are_decoded() {
+    for (body, text) in [
+        ("text=db1+down", "db1 down"),
+        ("text=see+https://example.org", "see https://example.org"),
+        ("host=db1&state=very+slow", "host: db1\nstate: very slow"),
+        ("path=/var&used=95%", "path: /var\nused: 95%"),
+        ("user=a@b&password=1+2", "user: a@b\npassword: [secret]"),
+        ("payload_json=%7B%22content%22%3A%22up%22%7D", "up"),
+        ("data=%7B%22msg%22%3A%22up%22%7D", "up"),
+        ("attachments=%5B%7B%22text%22%3A%22up%22%7D%5D", "up"),
+    ] {
+        assert_eq!(post(body).texts, [text]);
+    }
     assert_eq!(post("host=db1&state=down").texts, ["host: db1\nstate: down"]);
     assert_eq!(post("message=db1+%26+db2&type=info").texts, ["db1 & db2\ntype: info"]);
     assert_eq!(post("text=down").texts, ["down"]);

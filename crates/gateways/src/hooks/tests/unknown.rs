@@ -1,8 +1,8 @@
 //! JSON in no known format, and compressed bodies.
 
-use super::{post, request};
+use super::{TOKEN, post, request};
 use crate::hooks::request::PARSED_BYTES;
-use crate::hooks::{Request, Unreadable, gzip, read};
+use crate::hooks::{AsJson, Request, Unreadable, gzip, read};
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use rand::Rng;
@@ -59,6 +59,38 @@ fn every_value_is_shown_once_in_a_few_lines() {
         assert!((1..=count).all(|n| text.matches(&format!("<{n}>")).count() == 1), "{text}");
         assert!(text.lines().count() <= 12, "{text}");
     });
+}
+
+fn as_json(which: AsJson, body: &str) -> Result<String, Unreadable> {
+    Ok(read(&Request { as_json: Some(which), ..request(body) })?.texts.concat())
+}
+
+#[test]
+fn json_stays_json_on_request() {
+    let exact = r#"{"z":123456789012345678901234567890,"a":[1.50,null,{},""],"\"":" é\r\n\\"}"#;
+    let secrets = format!(r#"[{{"password":"hunter2","url":"/{TOKEN}"}}]"#);
+    for which in [AsJson::Unknown, AsJson::All] {
+        assert_eq!(as_json(which, exact).unwrap(), exact);
+        assert_eq!(as_json(which, "payload=%7B%22a%22%3A+1%7D").unwrap(), r#"{"a":1}"#);
+        let masked = r#"[{"password":"[secret]","url":"/[secret]"}]"#;
+        assert_eq!(as_json(which, &secrets).unwrap(), masked);
+        assert_eq!(as_json(which, "disk full").unwrap(), "disk full");
+        assert_eq!(as_json(which, "{}"), Err(Unreadable::NoText));
+    }
+    seeds(100, |rng| {
+        let body = json!({ "a": document(rng, 4, &mut 0) });
+        assert_eq!(as_json(AsJson::Unknown, &format!("{body:#}")), Ok(body.to_string()));
+    });
+}
+
+#[test]
+fn known_formats_and_senders_stay_json_only_if_all_is_asked_for() {
+    let slack = r#"{"text":"up"}"#;
+    let sentry = r#"{"action":"created","installation":{"uuid":"to @all"}}"#;
+    for body in [slack, sentry] {
+        assert_eq!(as_json(AsJson::Unknown, body), Ok(post(body).texts.concat()));
+        assert_eq!(as_json(AsJson::All, body), Ok(body.replace('@', "＠")));
+    }
 }
 
 fn packed(body: &[u8]) -> Vec<u8> {
