@@ -11,6 +11,7 @@ mod conversation;
 mod example;
 mod files;
 mod paths;
+mod renamed;
 mod v0_1_0;
 mod v0_2_0;
 mod v0_3_0;
