@@ -53,6 +53,13 @@ pub mod wire {
         pub use rustchat_wire::history_filter::{HistoryFilter as Probe, *};
     }
 
+    pub mod raft {
+        pub use rustchat_wire::raft::{
+            SnapshotAccept as SnapshotWanted, decode_forward_answer as decode_taken,
+            encode_forward_answer as encode_taken, *,
+        };
+    }
+
     pub mod shard_status {
         pub use rustchat_wire::placement::is_settled;
         pub use rustchat_wire::shard_status::*;

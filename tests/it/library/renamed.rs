@@ -2,6 +2,7 @@
 //! file only has to compile.
 
 use super::uses::{any, keep};
+use bytes::Bytes;
 use rustchat::chat::ids::{ConversationId, MessageId, UserId};
 use rustchat::chat::link::{RoomNews, SharedSettings};
 use rustchat::chat::message::Run;
@@ -12,6 +13,7 @@ use rustchat::wire::WireError;
 use rustchat::wire::connection::{ConnError, Reader, Writer, whole};
 use rustchat::wire::message::place;
 use rustchat::wire::probe::Probe;
+use rustchat::wire::raft::{SnapshotWanted, decode_taken, encode_taken};
 use rustchat::wire::shard_status::is_settled;
 use rustchat::wire::statement::Status;
 
@@ -23,6 +25,9 @@ const _: fn(&str, u16) -> String = place;
 const _: fn(&[&Status]) -> bool = is_settled;
 const _: fn(SharedSettings) -> RoomNews = RoomNews::Settings;
 const _: fn(Pattern, Option<UserId>) -> Probe = Probe::new;
+const _: fn(bool) -> Bytes = encode_taken;
+const _: fn(Bytes) -> Result<bool, WireError> = decode_taken;
+const _: fn(SnapshotWanted) -> u64 = |wanted| wanted.session;
 
 const _: fn(&Probe, &mut String) = |probe, scratch| {
     keep::<&Pattern>(probe.pattern());
