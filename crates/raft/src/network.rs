@@ -2,7 +2,7 @@
 
 use super::context::NodeContext;
 use super::events::{EventBuilder, refusal_cause, refusal_text};
-use super::peers::{CallError, Mesh};
+use super::peers::{CallError, Mesh, slowest_transit};
 use super::pipeline::{AppendResults, pipeline};
 use super::raft_id::node_id_of;
 use super::snapshot_transfer;
@@ -36,9 +36,6 @@ use tokio::time::Instant;
 /// Deadline for a message with entries. It is long because the follower's disk may stall; a dead
 /// connection is noticed much earlier.
 const APPEND_TIME: Duration = Duration::from_secs(5);
-/// On a slow connection it grows by a second for this many bytes. Otherwise entries would be sent
-/// again before they can arrive, over and over.
-const SLOWEST_APPEND: u64 = 8 * 1024;
 
 /// Creates a [`Peer`] for every member.
 #[derive(Clone)]
@@ -116,7 +113,7 @@ impl Peer {
             MessageKind::Heartbeat if is_silent => return Err(unreachable("no majority answers")),
             MessageKind::Heartbeat => option.hard_ttl(),
             _ if self.mesh().is_some_and(|mesh| mesh.is_slow(self.node_id)) => {
-                APPEND_TIME + Duration::from_secs(payload.len() as u64 / SLOWEST_APPEND)
+                APPEND_TIME + slowest_transit(payload.len())
             }
             _ => APPEND_TIME,
         };

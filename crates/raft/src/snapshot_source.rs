@@ -2,10 +2,11 @@
 //! other parts of it than the receiver needs.
 
 use async_trait::async_trait;
-use rustchat_chat::ids::{ConversationId, LogIndex};
+use rustchat_chat::ids::LogIndex;
 use rustchat_chat::limits;
 use rustchat_store::{HistoryPin, Store, StoreError};
 use rustchat_wire::peer::export::ExportKey;
+use rustchat_wire::raft::SnapshotProgress;
 use rustchat_wire::record::{Checkpoint, Row};
 use std::sync::Arc;
 
@@ -38,12 +39,14 @@ pub struct ReceiverPosition {
     /// Whether its hash there equals this node's. `None` if it has applied nothing, or if this node
     /// has skipped that entry with a snapshot.
     pub has_same_hash: Option<bool>,
+    /// What it has of an interrupted transfer.
+    pub unfinished: Option<SnapshotProgress>,
 }
 
 impl ReceiverPosition {
     /// The end of the receiver's history.
     pub const fn end(self) -> ExportKey {
-        ExportKey { index: self.applied, conversation: ConversationId(u64::MAX) }
+        ExportKey::end_of(self.applied)
     }
 
     /// The same, if its history is known to equal this node's.
@@ -52,16 +55,35 @@ impl ReceiverPosition {
     }
 }
 
+/// What the pages of a snapshot do to the receiver's history.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Start {
+    Replace,
+    Extend,
+    /// They continue the interrupted transfer.
+    Continue,
+}
+
+impl Start {
+    /// For a new transfer, whose pages begin after this key.
+    pub const fn after(key: Option<ExportKey>) -> Self {
+        if key.is_some() { Self::Extend } else { Self::Replace }
+    }
+}
+
 /// History up to a checkpoint, in the order of [`rustchat_store::SnapshotStore::export`].
 #[async_trait]
 pub trait HistoryPages: Send {
-    /// Called first. Returns the key after which the pages begin; `None` if they replace all of
-    /// the receiver's history.
-    async fn start(&mut self, receiver: ReceiverPosition)
-    -> Result<Option<ExportKey>, SourceError>;
+    /// Called first.
+    async fn start(&mut self, receiver: ReceiverPosition) -> Result<Start, SourceError>;
 
     /// The next page; `None` after the last.
     async fn next(&mut self) -> Result<Option<Vec<Row>>, SourceError>;
+
+    /// What the receiver has with the pages so far; `None` if no other transfer can continue there.
+    fn progress(&self) -> Option<SnapshotProgress> {
+        None
+    }
 }
 
 /// All history of one store.
@@ -80,12 +102,9 @@ impl StoredHistory {
 
 #[async_trait]
 impl HistoryPages for StoredHistory {
-    async fn start(
-        &mut self,
-        receiver: ReceiverPosition,
-    ) -> Result<Option<ExportKey>, SourceError> {
+    async fn start(&mut self, receiver: ReceiverPosition) -> Result<Start, SourceError> {
         self.after = receiver.verified_end();
-        Ok(self.after)
+        Ok(Start::after(self.after))
     }
 
     async fn next(&mut self) -> Result<Option<Vec<Row>>, SourceError> {

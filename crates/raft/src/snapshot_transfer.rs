@@ -1,12 +1,12 @@
 //! Sends a snapshot to a follower that lacks entries which the log no longer holds: first the
 //! history, only above the follower's position if the hashes there agree, then the rest of the
-//! state.
+//! state. The follower keeps the history of an interrupted transfer for the next one.
 
 use super::context::NodeContext;
-use super::peers::Mesh;
+use super::peers::{Mesh, slowest_transit};
 use super::raft_id::node_id_of;
 use super::snapshot_source::{
-    HistoryPages, OutgoingSnapshot, ReceiverPosition, SourceError, StoredHistory,
+    HistoryPages, OutgoingSnapshot, ReceiverPosition, SourceError, Start, StoredHistory,
 };
 use super::state_machine::{Snapshot, SnapshotData, stored_membership};
 use super::stop::StopSignal;
@@ -16,7 +16,9 @@ use rustchat_chat::ids::{LogIndex, NodeId};
 use rustchat_chat::limits;
 use rustchat_store::{Store, StoreError};
 use rustchat_wire::peer::MessageKind;
-use rustchat_wire::raft::{Membership, SnapshotAccept, SnapshotDone, SnapshotOffer, SnapshotRows};
+use rustchat_wire::raft::{
+    Membership, SnapshotAccept, SnapshotDone, SnapshotOffer, SnapshotProgress, SnapshotRows,
+};
 use rustchat_wire::record::{Checkpoint, Row, Table};
 use std::sync::Arc;
 use std::time::Duration;
@@ -56,7 +58,8 @@ pub(super) async fn send(
     tracing::info!(
         seat = node_id.0,
         upto = offer.last.index.0,
-        all = pages.all,
+        all = pages.start == Start::Replace,
+        continues = pages.start == Start::Continue,
         "sending a snapshot"
     );
     loop {
@@ -109,6 +112,7 @@ async fn call(
     payload: Bytes,
     deadline: Duration,
 ) -> Result<Bytes, String> {
+    let deadline = deadline + slowest_transit(payload.len());
     mesh.call(node_id, kind, payload, deadline).await.map_err(|e| e.to_string())
 }
 
@@ -117,7 +121,8 @@ async fn call(
 pub(super) struct SnapshotPages {
     session: u64,
     number: u64,
-    all: bool,
+    start: Start,
+    progress: Option<SnapshotProgress>,
     /// `None` once all of it is sent.
     history: Option<Box<dyn HistoryPages>>,
     state: std::vec::IntoIter<Row>,
@@ -142,12 +147,14 @@ impl SnapshotPages {
         let receiver = ReceiverPosition {
             applied: accept.above.unwrap_or_default(),
             has_same_hash: ours.map(|ours| ours == accept.hash),
+            unfinished: accept.unfinished,
         };
-        let after = history.start(receiver).await?;
+        let start = history.start(receiver).await?;
         Ok(Self {
             session: accept.session,
             number: 0,
-            all: after.is_none(),
+            start,
+            progress: history.progress(),
             history: Some(history),
             state: state.into_iter(),
             ended: false,
@@ -168,7 +175,9 @@ impl SnapshotPages {
             session: self.session,
             number: self.number,
             rows,
-            all: self.all,
+            all: self.start == Start::Replace,
+            continues: self.start == Start::Continue,
+            progress: self.progress,
             last: self.ended,
         };
         self.number += 1;
@@ -178,6 +187,7 @@ impl SnapshotPages {
     async fn rows(&mut self) -> Result<Vec<Row>, SourceError> {
         if let Some(history) = &mut self.history {
             if let Some(rows) = history.next().await? {
+                self.progress = history.progress();
                 return Ok(rows);
             }
             self.history = None;
@@ -198,6 +208,9 @@ impl SnapshotPages {
 pub(super) struct SnapshotReceiver {
     sessions: u64,
     current: Option<IncomingSnapshot>,
+    /// The history that the store has imported since its checkpoint was at `applied`.
+    unfinished: Option<SnapshotProgress>,
+    applied: Option<LogIndex>,
 }
 
 struct IncomingSnapshot {
@@ -219,10 +232,15 @@ impl SnapshotReceiver {
         self.sessions += 1;
         let session = self.sessions;
         self.current = Some(IncomingSnapshot { session, from, offer, next: 0, state: Vec::new() });
+        let applied = checkpoint.applied.map(|id| id.index);
+        if std::mem::replace(&mut self.applied, applied) != applied {
+            self.unfinished = None;
+        }
         SnapshotAccept {
-            above: checkpoint.applied.map(|id| id.index),
+            above: applied,
             hash: checkpoint.hash,
             session,
+            unfinished: self.unfinished,
         }
     }
 
@@ -246,7 +264,8 @@ impl SnapshotReceiver {
         }
         receiving.next += 1;
         let failed = |e: StoreError| stop.stop_for_store(e).to_string();
-        if page.number == 0 {
+        self.unfinished = None;
+        if page.number == 0 && !page.continues {
             store.begin_import(page.all).await.map_err(failed)?;
         }
         let (history, state): (Vec<_>, Vec<_>) =
@@ -258,6 +277,7 @@ impl SnapshotReceiver {
         if page.last {
             return receiving.finish(stop).map(Some);
         }
+        self.unfinished = page.progress;
         self.current = Some(receiving);
         Ok(None)
     }

@@ -35,6 +35,7 @@ pub mod shards;
 mod snapshots;
 mod state;
 pub mod tables;
+pub mod transfer;
 mod upkeep;
 
 pub use deletions::{clear_deleted, keeps_deleted_text};

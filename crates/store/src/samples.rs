@@ -27,7 +27,6 @@ use rustchat_chat::name::RoomName;
 use rustchat_chat::space::{Adjustment, HistoryAdjustment, Retention, SpaceCommand};
 use rustchat_chat::state::{EDITS_FORMAT, FORMAT, ROOMS_FORMAT, State};
 use rustchat_chat::write::{Meta, RoomRole, Write};
-use rustchat_wire::peer::export::ExportKey;
 use rustchat_wire::stored;
 use std::ops::Bound;
 use std::sync::mpsc;
@@ -44,12 +43,6 @@ pub const ALL_SEQS: SeqRange = seqs(1, u64::MAX);
 #[must_use]
 pub const fn seqs(from: u64, to: u64) -> SeqRange {
     SeqRange::new(Seq(from), Seq(to))
-}
-
-/// The key after which an export continues with the entry after `index`.
-#[must_use]
-pub const fn end_of_entry(index: LogIndex) -> ExportKey {
-    ExportKey { index, conversation: ConversationId(u64::MAX) }
 }
 
 /// Appends entries and waits until they are durable.

@@ -43,6 +43,7 @@ use slot::PeerSlot;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
 use tokio::sync::{Notify, watch};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
@@ -178,4 +179,11 @@ impl MeshState {
         }
         self.refusals.send_modify(|all| drop(all.insert(known, refusal)));
     }
+}
+
+/// How long a message of this size takes on the slowest usable line. With a shorter deadline it
+/// would be sent again before it can arrive, over and over.
+pub(crate) const fn slowest_transit(bytes: usize) -> Duration {
+    const BYTES_PER_SECOND: u64 = 8 * 1024;
+    Duration::from_secs(bytes as u64 / BYTES_PER_SECOND)
 }

@@ -4,10 +4,9 @@
 use rustchat_chat::ids::NodeId;
 use rustchat_chat::limits;
 use rustchat_chat::shards::{SLOTS, Slots};
-use rustchat_store::StoreError;
-use rustchat_store::record::{Row, Table};
+use rustchat_store::record::Row;
+use rustchat_store::{StoreError, transfer};
 use rustchat_wire::peer::export::{ExportKey, ExportPage};
-use rustchat_wire::stored;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Rounds of requests to all servers, because a slot may move to one that was asked already.
@@ -130,10 +129,7 @@ impl<H: Holders> Merger<H> {
         if next.slots.is_empty() && !next.with_common {
             return Some(());
         }
-        let is_index = |row: &Row| matches!(row.table, Table::HistoryIndex | Table::SentIndex);
-        for group in page.rows.chunk_by(|_, row| is_index(row)) {
-            let index = group.iter().find(|row| row.table == Table::HistoryIndex)?;
-            let key = stored::parse_history_index_key(&index.key).ok()?.into();
+        for (key, group) in transfer::by_key(&page.rows).ok()? {
             self.read.entry(key).or_insert_with(|| group.to_vec());
         }
         self.cursors.extend(next.after.map(|_| next));
@@ -154,6 +150,7 @@ mod tests {
     use rustchat_store::prelude::*;
     use rustchat_store::record::{Checkpoint, LogId};
     use rustchat_store::shards::filter_page;
+    use rustchat_wire::stored;
     use std::sync::atomic::{AtomicU32, Ordering};
 
     /// Servers 0 to 3 with two copies and pages of different sizes. All slots move again and again.

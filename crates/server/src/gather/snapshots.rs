@@ -8,10 +8,11 @@ use rand::seq::IteratorRandom as _;
 use rustchat_chat::ids::{LogIndex, NodeId};
 use rustchat_chat::shards::Slots;
 use rustchat_raft::snapshot_source::{
-    HistoryPages, OutgoingSnapshot, ReceiverPosition, SnapshotSource, SourceError,
+    HistoryPages, OutgoingSnapshot, ReceiverPosition, SnapshotSource, SourceError, Start,
 };
-use rustchat_store::record::Row;
-use rustchat_wire::peer::export::ExportKey;
+use rustchat_store::record::{Checkpoint, Row};
+use rustchat_store::transfer;
+use rustchat_wire::raft::SnapshotProgress;
 use std::sync::Weak;
 
 /// Weak, because [`Shards`] has a handle of the node that owns this.
@@ -22,6 +23,9 @@ struct GatheredHistory {
     /// The receiver's Raft ID, and the slots that it keeps.
     target: u64,
     slots: Slots,
+    checkpoint: Checkpoint,
+    /// `None` if messages are lost: another attempt may find other gaps.
+    progress: Option<SnapshotProgress>,
     /// Becomes the merger at the start.
     pinned: Option<Pinned>,
     merger: Option<Merger<Pinned>>,
@@ -52,6 +56,8 @@ impl SnapshotSource for Snapshots {
             shards: self.0.clone(),
             target,
             slots: map.stored_by(target),
+            checkpoint: checkpoint.clone(),
+            progress: None,
             pinned: Some(history),
             merger: None,
         });
@@ -75,10 +81,7 @@ async fn yield_to(server: &ServerHandle, node_ids: Vec<NodeId>) -> SourceError {
 
 #[async_trait]
 impl HistoryPages for GatheredHistory {
-    async fn start(
-        &mut self,
-        receiver: ReceiverPosition,
-    ) -> Result<Option<ExportKey>, SourceError> {
+    async fn start(&mut self, receiver: ReceiverPosition) -> Result<Start, SourceError> {
         let (shards, mut pinned) =
             self.shards.upgrade().zip(self.pinned.take()).ok_or_else(stopped)?;
         let gaps = match shards::catch_up(&shards, self.target, receiver.applied) {
@@ -110,15 +113,43 @@ impl HistoryPages for GatheredHistory {
                 ));
             }
         }
+        let mut start = Start::after(after);
+        if gaps.lost.is_empty() {
+            let mut progress = SnapshotProgress::new(&self.checkpoint, self.slots, after);
+            let has_cut_exports =
+                shards.server.state.read(|r| transfer::may_have_cut_exports(&r.state));
+            if let Some(earlier) = receiver.unfinished
+                && let Some(resumed) =
+                    transfer::resume(&*shards.server.store, progress, earlier, has_cut_exports)
+                        .await?
+            {
+                progress = resumed;
+                start = Start::Continue;
+            }
+            after = progress.messages;
+            self.progress = Some(progress);
+        }
         pinned.partial = gaps.partial;
         let merger =
             self.merger.insert(Merger::new(pinned, self.slots - (gaps.lost - gaps.partial)));
         let missing = merger.start(after).await? - gaps.lost;
-        if missing.is_empty() { Ok(after) } else { Err(GatherError::NoHolder(missing).into()) }
+        if missing.is_empty() { Ok(start) } else { Err(GatherError::NoHolder(missing).into()) }
     }
 
     async fn next(&mut self) -> Result<Option<Vec<Row>>, SourceError> {
-        Ok(self.merger.as_mut().ok_or_else(stopped)?.next().await?)
+        let merger = self.merger.as_mut().ok_or_else(stopped)?;
+        let Some(progress) = &mut self.progress else { return Ok(merger.next().await?) };
+        while let Some(page) = merger.next().await? {
+            let lacking = transfer::advance(progress, &page)?;
+            if !lacking.is_empty() {
+                return Ok(Some(lacking));
+            }
+        }
+        Ok(None)
+    }
+
+    fn progress(&self) -> Option<SnapshotProgress> {
+        self.progress
     }
 }
 

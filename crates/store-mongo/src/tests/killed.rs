@@ -9,9 +9,10 @@ use rustchat_store::memory::Memory;
 use rustchat_store::prelude::*;
 use rustchat_store::record::{LogId, Row, Vote};
 use rustchat_store::samples::{
-    ALL_SEQS, EAST, Sample, SampleEntry, append, end_of_entry, entry, take_all, texts,
+    ALL_SEQS, EAST, Sample, SampleEntry, append, entry, take_all, texts,
 };
 use rustchat_store::{SnapshotPage, Store, StoreError};
+use rustchat_wire::peer::export::ExportKey;
 
 const VOTE: Vote = Vote { term: 2, node: 1, committed: true };
 /// Number of entries before the snapshot, and in total.
@@ -81,7 +82,7 @@ impl Scenario {
         let end = self.samples[ALL as usize - 1].clone();
         if store.checkpoint() != end.checkpoint {
             store.begin_import(false).await?;
-            let mut after = Some(end_of_entry(LogIndex(OWN - 1)));
+            let mut after = Some(ExportKey::end_of(LogIndex(OWN - 1)));
             while let Some(SnapshotPage { rows, last }) =
                 self.peer.export(after, LogIndex::MAX, 200).await?
             {

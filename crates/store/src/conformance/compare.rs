@@ -1,7 +1,7 @@
 //! Fills stores, copies one to another, and compares them.
 
 use crate::record::Row;
-use crate::samples::{ALL_SEQS, EAST, Sample, device, end_of_entry, take, texts};
+use crate::samples::{ALL_SEQS, EAST, Sample, device, take, texts};
 use crate::shards::filter_page;
 use crate::{SnapshotPage, Store};
 use rustchat_chat::ids::LogIndex;
@@ -45,7 +45,7 @@ pub(super) async fn catch_up(
     sample: &Sample,
     slots: Slots,
 ) {
-    let after = target.checkpoint().applied.map(|id| end_of_entry(id.index));
+    let after = target.checkpoint().applied.map(|id| ExportKey::end_of(id.index));
     let rows = filter_page(source, slots, true, exported(source, after).await).await.unwrap();
     target.begin_import(false).await.unwrap();
     target.import(rows).await.unwrap();

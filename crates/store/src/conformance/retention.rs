@@ -5,11 +5,12 @@ use super::compare::{catch_up, exported, filled};
 use super::deletions::{check, with_an_unsequenced_secret};
 use crate::memory::Memory;
 use crate::record::Table;
-use crate::samples::{ALL_SEQS, Sample, device, end_of_entry, seqs, take, take_all, texts};
+use crate::samples::{ALL_SEQS, Sample, device, seqs, take, take_all, texts};
 use crate::{Removals, Store, Sweeper};
 use rustchat_chat::ids::NodeId;
 use rustchat_chat::message::Body;
 use rustchat_chat::shards::Slots;
+use rustchat_wire::peer::export::ExportKey;
 
 pub(super) async fn sweep(store: &dyn Store, sample: &Sample) {
     assert!(Sweeper::default().sweep(store, &Removals::of(&sample.state)).await.unwrap());
@@ -54,7 +55,7 @@ pub async fn a_cut_arrives_with_a_snapshot(backend: &dyn Backend) {
     let mut sample = Sample::new();
     take_all(&source, sample.secrets()).await;
     take_all(&*target, Sample::new().secrets()).await;
-    let after = end_of_entry(target.checkpoint().applied.unwrap().index);
+    let after = ExportKey::end_of(target.checkpoint().applied.unwrap().index);
     filled(&source, &mut sample, 6, 9).await;
     cut_secrets(&source, &mut sample).await;
     sweep(&source, &sample).await;

@@ -4,8 +4,9 @@ use super::Backend;
 use super::compare::{exported, filled, same};
 use crate::StoreError;
 use crate::memory::Memory;
-use crate::samples::{ALL_SEQS, Sample, end_of_entry, take, texts};
+use crate::samples::{ALL_SEQS, Sample, take, texts};
 use rustchat_chat::ids::{LogIndex, NodeId};
+use rustchat_wire::peer::export::ExportKey;
 
 pub async fn a_snapshot_of_a_newer_format_is_refused(backend: &dyn Backend) {
     let store = backend.open().await;
@@ -24,7 +25,7 @@ pub async fn a_snapshot_adds_to_history(backend: &dyn Backend) {
     let mut sample = Sample::new();
     filled(&source, &mut sample, 0, 10).await;
     filled(&*target, &mut Sample::new(), 0, 10).await;
-    let after = end_of_entry(target.checkpoint().applied.unwrap().index);
+    let after = ExportKey::end_of(target.checkpoint().applied.unwrap().index);
     filled(&source, &mut sample, 10, 20).await;
     target.begin_import(false).await.unwrap();
     target.import(exported(&source, Some(after)).await).await.unwrap();

@@ -17,9 +17,9 @@ use crate::presence::PeerPresence;
 use crate::raft::tests::Random;
 use crate::raft::{
     AdmitAnswer, Append, AppendAnswer, AskVote, Batch, Entry, Forward, ForwardedItem, Membership,
-    OrderAnswer, Ordered, Payload, SnapshotAccept, SnapshotDone, SnapshotOffer, SnapshotRows,
-    Transfer, TransferAnswer, VoteAnswer, decode_admit, decode_forward_answer, decode_read_answer,
-    encode_admit, encode_forward_answer, encode_read_answer,
+    OrderAnswer, Ordered, Payload, SnapshotAccept, SnapshotDone, SnapshotOffer, SnapshotProgress,
+    SnapshotRows, Transfer, TransferAnswer, VoteAnswer, decode_admit, decode_forward_answer,
+    decode_read_answer, encode_admit, encode_forward_answer, encode_read_answer,
 };
 use crate::random;
 use crate::record::{Row, Table};
@@ -274,7 +274,9 @@ fn snapshots() -> Vec<Codec> {
             SnapshotOffer { vote, last, membership, membership_id, hash: [5; 32] }.encode()
         }),
         message!(SnapshotAccept, |_r| {
-            SnapshotAccept { above: Some(LogIndex(3)), hash: [4; 32], session: 5 }.encode()
+            let unfinished = Some(SnapshotProgress::default());
+            SnapshotAccept { above: Some(LogIndex(3)), hash: [4; 32], session: 5, unfinished }
+                .encode()
         }),
         message!(SnapshotRows, |r| {
             let rows = r.some(Random::row);

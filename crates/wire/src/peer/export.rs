@@ -14,6 +14,14 @@ pub struct ExportKey {
     pub conversation: ConversationId,
 }
 
+impl ExportKey {
+    /// The last possible key of this entry.
+    #[must_use]
+    pub const fn end_of(index: LogIndex) -> Self {
+        Self { index, conversation: ConversationId(u64::MAX) }
+    }
+}
+
 impl From<(LogIndex, ConversationId)> for ExportKey {
     fn from((index, conversation): (LogIndex, ConversationId)) -> Self {
         Self { index, conversation }

@@ -3,10 +3,12 @@
 use super::entry::Membership;
 use crate::convert::with::{fixed, required};
 use crate::convert::{self, Convert, conversion};
-use crate::record::{LogId, Row, Vote, rows_from_pb, rows_to_pb};
+use crate::peer::export::ExportKey;
+use crate::record::{Checkpoint, LogId, Row, Vote, rows_from_pb, rows_to_pb};
 use crate::{WireError, pb};
 use bytes::Bytes;
 use rustchat_chat::ids::LogIndex;
+use rustchat_chat::shards::Slots;
 
 /// A leader's offer of a snapshot.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -32,6 +34,33 @@ pub struct SnapshotAccept {
     pub hash: [u8; 32],
     /// Identifies this transfer; never 0.
     pub session: u64,
+    /// From the last page that it has stored of an interrupted transfer.
+    pub unfinished: Option<SnapshotProgress>,
+}
+
+/// The history that the receiver has once it has stored a page. A key of `None` is the beginning.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct SnapshotProgress {
+    /// The snapshot's last entry. The rows have no text that was deleted up to there.
+    pub upto: LogIndex,
+    /// The rolling hash at `upto`.
+    pub hash: [u8; 32],
+    pub slots: Slots,
+    /// The transfer began after this key.
+    pub begin: Option<ExportKey>,
+    /// The receiver has all rows up to this key.
+    pub messages: Option<ExportKey>,
+    /// It has the chunks of files up to this key.
+    pub chunks: Option<ExportKey>,
+}
+
+impl SnapshotProgress {
+    /// Before the first page of a snapshot at this checkpoint.
+    #[must_use]
+    pub fn new(checkpoint: &Checkpoint, slots: Slots, begin: Option<ExportKey>) -> Self {
+        let upto = checkpoint.applied.map_or(LogIndex::ZERO, |id| id.index);
+        Self { upto, hash: checkpoint.hash, slots, begin, messages: begin, chunks: begin }
+    }
 }
 
 /// A page of a snapshot.
@@ -47,6 +76,10 @@ pub struct SnapshotRows {
     pub all: bool,
     /// This is the last page: install the snapshot.
     pub last: bool,
+    /// In page 0: the receiver must keep the history of the interrupted transfer.
+    pub continues: bool,
+    /// `None` if this transfer cannot be continued.
+    pub progress: Option<SnapshotProgress>,
 }
 
 /// The answer to a page.
@@ -64,6 +97,15 @@ conversion!(struct SnapshotOffer = pb::SnapshotOffer {
     membership: required("membership"),
     membership_id: _,
     hash: fixed("hash"),
+});
+
+conversion!(struct SnapshotProgress = pb::SnapshotProgress {
+    upto: _,
+    hash: fixed("hash"),
+    slots: _,
+    begin: _,
+    messages: _,
+    chunks: _,
 });
 
 impl SnapshotOffer {
@@ -85,6 +127,7 @@ impl SnapshotAccept {
             above: self.above.map_or(0, |index| index.0),
             hash: fixed::to_pb(&self.hash),
             session: self.session,
+            unfinished: self.unfinished.to_pb(),
         })
     }
 
@@ -94,6 +137,7 @@ impl SnapshotAccept {
             above: (!m.all).then_some(LogIndex(m.above)),
             hash: fixed::from_pb(m.hash, "hash")?,
             session: m.session,
+            unfinished: Option::from_pb(m.unfinished)?,
         })
     }
 }
@@ -107,6 +151,8 @@ impl SnapshotRows {
             last: self.last,
             number: self.number,
             all: self.all,
+            continues: self.continues,
+            progress: self.progress.to_pb(),
         })
     }
 
@@ -118,6 +164,8 @@ impl SnapshotRows {
             rows: rows_from_pb(m.rows)?,
             all: m.all,
             last: m.last,
+            continues: m.continues,
+            progress: Option::from_pb(m.progress)?,
         })
     }
 }

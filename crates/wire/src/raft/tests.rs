@@ -1,6 +1,7 @@
 //! Random messages are decoded as they were encoded, and no bytes make a decoder panic.
 
 use super::*;
+use crate::peer::export::ExportKey;
 use crate::record::{LogId, Row, Table, Vote};
 use bytes::Bytes;
 use rand::rngs::StdRng;
@@ -125,7 +126,20 @@ fn snapshots_round_trip() {
         };
         assert_eq!(SnapshotOffer::decode(offer.encode()), Ok(offer), "{what}");
         let above = r.0.random::<bool>().then(|| LogIndex(r.0.random()));
-        let accept = SnapshotAccept { above, hash: r.0.random(), session: r.0.random() };
+        let progress = above.map(|upto| SnapshotProgress {
+            upto,
+            hash: r.0.random(),
+            slots: (0..100).collect(),
+            begin: None,
+            messages: Some(ExportKey::default()),
+            chunks: Some(ExportKey::end_of(upto)),
+        });
+        let accept = SnapshotAccept {
+            above,
+            hash: r.0.random(),
+            session: r.0.random(),
+            unfinished: progress,
+        };
         assert_eq!(SnapshotAccept::decode(accept.encode()), Ok(accept), "{what}");
         let rows = SnapshotRows {
             session: r.0.random(),
@@ -133,6 +147,8 @@ fn snapshots_round_trip() {
             rows: r.some(Random::row),
             all: r.0.random(),
             last: r.0.random(),
+            continues: r.0.random(),
+            progress,
         };
         assert_eq!(SnapshotRows::decode(rows.clone().encode()), Ok(rows), "{what}");
         let vote = r.0.random::<bool>().then(|| r.vote());

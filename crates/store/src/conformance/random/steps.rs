@@ -4,12 +4,14 @@ use super::cluster::{Moment, SERVER};
 use super::{Server, reads};
 use crate::prelude::*;
 use crate::record::{LogId, Vote};
-use crate::samples::{append, end_of_entry, entry, shed_all};
+use crate::samples::{append, entry, shed_all};
 use crate::shards::{Adoption, filter_page};
-use crate::{Removals, SnapshotPage, StoreError, Sweeper};
+use crate::{Removals, StoreError, Sweeper, transfer};
 use rand::Rng;
 use rustchat_chat::ids::{LogIndex, SeqRange};
 use rustchat_chat::shards::{ShardCommand, ranges};
+use rustchat_wire::peer::export::ExportKey;
+use rustchat_wire::raft::SnapshotProgress;
 use rustchat_wire::stored;
 use std::rc::Rc;
 
@@ -229,28 +231,21 @@ impl Server<'_> {
 
     async fn receive_snapshot(&mut self, is_finished: bool) -> Done {
         let store = self.store();
-        let now = self.cluster.now();
-        let applied = store.checkpoint().applied;
-        if applied == Some(now.id()) {
+        if store.checkpoint().applied == Some(self.cluster.now().id()) {
             return Ok(());
         }
         self.accept_leader().await?;
-        let all = self.rng.random_bool(0.2);
-        let is_swept = self.rng.random();
-        self.note(format!("  snapshot: all {all}, swept {is_swept}, finished {is_finished}"));
-        let sender = if is_swept { now.swept().await } else { now.store.reopen() };
-        let slots = now.state.shards().stored_by(SERVER);
-        let mut after = applied.filter(|_| !all).map(|id| end_of_entry(id.index));
-        self.survive()?;
-        store.begin_import(all).await?;
-        let bytes = self.rng.random_range(500..10_000);
-        while let Some(SnapshotPage { rows, last }) =
-            sender.export(after, LogIndex::MAX, bytes).await?
-        {
-            after = Some(last);
-            self.survive()?;
-            store.import(filter_page(&sender, slots, true, rows).await?).await?;
+        let mut unfinished = None;
+        while self.rng.random_bool(0.5) {
+            let pages = self.rng.random_range(1..8);
+            unfinished = Some(self.receive_pages(unfinished, pages).await?);
+            for _ in 0..self.rng.random_range(0..3) {
+                self.cluster.meanwhile(self.rng).await;
+            }
         }
+        self.receive_pages(unfinished, usize::MAX).await?;
+        self.note(format!("  snapshot: finished {is_finished}"));
+        let now = self.cluster.now();
         if !is_finished {
             return Ok(());
         }
@@ -259,6 +254,44 @@ impl Server<'_> {
         store.install(now.entry.checkpoint.clone(), state.collect()).await?;
         self.synced(Some(now.id()));
         self.purge_upto(now.id()).await
+    }
+
+    /// One attempt to send the history of the present snapshot, which ends after so many pages.
+    async fn receive_pages(
+        &mut self,
+        unfinished: Option<SnapshotProgress>,
+        pages: usize,
+    ) -> Result<SnapshotProgress, StoreError> {
+        let store = self.store();
+        let now = self.cluster.now();
+        let all = self.rng.random_bool(0.2);
+        let is_swept = self.rng.random();
+        let sender = if is_swept { now.swept().await } else { now.store.reopen() };
+        let slots = now.state.shards().stored_by(SERVER);
+        let kept = if all { None } else { store.checkpoint().applied };
+        let begin = kept.map(|id| ExportKey::end_of(id.index));
+        let new = SnapshotProgress::new(&now.entry.checkpoint, slots, begin);
+        let has_cut_exports = transfer::may_have_cut_exports(&now.state);
+        let resumed = match unfinished {
+            Some(earlier) => transfer::resume(&sender, new, earlier, has_cut_exports).await?,
+            None => None,
+        };
+        self.note(format!("  pages: all {all}, swept {is_swept}, resumed {}", resumed.is_some()));
+        if resumed.is_none() {
+            self.survive()?;
+            store.begin_import(all).await?;
+        }
+        let mut progress = resumed.unwrap_or(new);
+        let mut after = progress.messages;
+        let bytes = self.rng.random_range(500..10_000);
+        for _ in 0..pages {
+            let Some(page) = sender.export(after, LogIndex::MAX, bytes).await? else { break };
+            after = Some(page.last);
+            let rows = filter_page(&sender, slots, true, page.rows).await?;
+            self.survive()?;
+            store.import(transfer::advance(&mut progress, &rows)?).await?;
+        }
+        Ok(progress)
     }
 
     /// Copies the planned slots. The cluster goes on while the copies are on their way.
