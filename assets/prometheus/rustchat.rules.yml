@@ -86,6 +86,14 @@ groups:
           summary: "{{ $labels.instance }} is more than 1,000 entries behind"
           action: "rustchat dash shows whether it is catching up"
 
+      - alert: RustchatBehind
+        expr: rustchat_raft_lag_seconds > 3
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} is behind the other servers, and has no clients"
+          action: "check its line and its disk; stop no other server until it has caught up"
+
       - alert: RustchatClockSkew
         expr: abs(rustchat_clock_seconds - timestamp(rustchat_clock_seconds)) > 5
         for: 2m

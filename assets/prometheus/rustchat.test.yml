@@ -135,6 +135,23 @@ tests:
         action: 'its disk stalls: stop the server; the others continue'
 - interval: 30s
   input_series:
+  - series: rustchat_raft_lag_seconds{job="rustchat",instance="n2"}
+    values: 0x4 10+30x40
+  alert_rule_test:
+  - eval_time: 4m
+    alertname: RustchatBehind
+  - eval_time: 9m
+    alertname: RustchatBehind
+    exp_alerts:
+    - exp_labels:
+        job: rustchat
+        instance: n2
+        severity: warning
+      exp_annotations:
+        summary: n2 is behind the other servers, and has no clients
+        action: check its line and its disk; stop no other server until it has caught up
+- interval: 30s
+  input_series:
   - series: rustchat_raft_commit_index{job="rustchat",instance="n1"}
     values: 5000x40
   - series: rustchat_raft_applied_index{job="rustchat",instance="n1"}

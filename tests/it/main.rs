@@ -50,6 +50,7 @@ mod installed;
 mod irc;
 mod irc_clients;
 mod keys;
+mod lag;
 mod library;
 mod links;
 mod links_hostile;

@@ -49,7 +49,7 @@ fn clients_by_server(cluster: &Cluster, leader: u32, count: u8) -> BTreeMap<u32,
 }
 
 /// The server that the leader names for one more client.
-fn placed(cluster: &Cluster, leader: u32, n: u8) -> u32 {
+pub(crate) fn placed(cluster: &Cluster, leader: u32, n: u8) -> u32 {
     wait_until(Duration::from_secs(5), "the leader places a client", || {
         match answer_to_hello(cluster, leader, n) {
             ServerMsg::Redirect(to) => Some(to.seat),

@@ -1,25 +1,27 @@
-//! The servers' clocks and free disk space, which they report with every ping. They decide what
-//! time entries get and what may be written.
+//! The servers' clocks, free disk space and lag, which they report with every ping. They decide
+//! what time entries get, what may be written and who serves clients.
 
 use super::clock::{Clock, ClockReading, TrustedTime};
 use super::consensus::Consensus;
+use super::lag::{Lag, LagMeter, REPORT_AGE};
+use super::log_size::LogSize;
 use super::raft_id::node_id_of;
 use parking_lot::Mutex;
 use rustchat_chat::ids::NodeId;
 use rustchat_os::clock::{now_ms, steady};
 use rustchat_store::Lifecycle;
 use rustchat_store::disk::DiskSpace;
-use rustchat_wire::peer::PeerReport;
+use rustchat_wire::peer::{PeerReport, Position, Standing};
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU32, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::time::Duration;
+use tokio::time::Instant;
 
 /// A server's clock is not read from an answer that takes longer than this.
 const MAX_ROUND_TRIP: Duration = Duration::from_secs(1);
-/// Reports older than this many milliseconds (ten pings) are ignored.
-const MAX_AGE_MS: i64 = 3_000;
+const MAX_AGE_MS: i64 = REPORT_AGE.as_millis() as i64;
 /// Bytes of batches per request that a follower accepts although its disk is full. Raft's own
 /// entries have no batches, so they always pass.
 pub(super) const FULL_DISK_BYTES: usize = 1024;
@@ -41,8 +43,11 @@ pub(super) struct Conditions {
     store: Arc<dyn Lifecycle>,
     reports: Mutex<BTreeMap<NodeId, LastReport>>,
     clock: Mutex<Clock>,
+    lag: Mutex<LagMeter>,
     /// The [`DiskSpace`] that a majority of the disks has, as a number.
     disk_space: AtomicU32,
+    /// A copy, since a report is made while its connection is locked.
+    has_leader: AtomicBool,
 }
 
 fn steady_ms() -> i64 {
@@ -60,7 +65,9 @@ impl Conditions {
             store,
             reports: Mutex::default(),
             clock: Mutex::default(),
+            lag: Mutex::default(),
             disk_space: AtomicU32::default(),
+            has_leader: AtomicBool::default(),
         }
     }
 
@@ -69,13 +76,43 @@ impl Conditions {
         self.store.disk().map_or(DiskSpace::Enough, |(_, space)| space)
     }
 
-    /// This server's report to the others.
-    pub(super) fn report(&self) -> PeerReport {
+    /// This server's report to another one.
+    pub(super) fn report(&self, to: NodeId, log_size: &LogSize) -> PeerReport {
+        let standing = self.lag().standing;
+        let position = Position {
+            applied: self.consensus.applied.index(),
+            bytes_ahead: self
+                .position_of(to)
+                .map_or(0, |other| log_size.bytes_after(other.applied)),
+            standing,
+            serves: standing == Standing::Current
+                && self.has_leader.load(Ordering::Relaxed)
+                && !self.consensus.elections.draining(),
+        };
         PeerReport {
             now_ms: now_ms().max(1),
             disk_space: self.own_disk_space() as u32,
             file_space: self.store.file_space(),
+            position: Some(position),
         }
+    }
+
+    pub(super) fn set_has_leader(&self, has_leader: bool) {
+        self.has_leader.store(has_leader, Ordering::Relaxed);
+    }
+
+    pub(super) fn lag(&self) -> Lag {
+        self.lag.lock().lag(self.consensus.applied.index(), Instant::now())
+    }
+
+    /// The recent report of another server.
+    pub(super) fn position_of(&self, node_id: NodeId) -> Option<Position> {
+        self.lag.lock().position_of(node_id, Instant::now())
+    }
+
+    /// Whether another server says that it is not up to date.
+    pub(super) fn lags(&self, node_id: NodeId) -> bool {
+        self.position_of(node_id).is_some_and(|other| other.standing != Standing::Current)
     }
 
     /// Stores the report of another server. `round_trip` is set if it answers a ping.
@@ -85,6 +122,9 @@ impl Conditions {
         report: PeerReport,
         round_trip: Option<Duration>,
     ) {
+        if let Some(position) = report.position {
+            self.lag.lock().on_report(node_id, position, Instant::now());
+        }
         let at = steady_ms();
         let mut reports = self.reports.lock();
         let last = reports.entry(node_id).or_default();
@@ -110,7 +150,7 @@ impl Conditions {
     /// Bytes that a majority of the voters has left for files.
     pub(super) fn file_space(&self) -> u64 {
         let level = |space: Option<u64>| Reverse(space.unwrap_or(u64::MAX));
-        let own = level(self.report().file_space);
+        let own = level(self.store.file_space());
         let of_majority = self.of_majority(own, |report| level(report.file_space));
         of_majority.map_or(u64::MAX, |Reverse(bytes)| bytes)
     }

@@ -310,8 +310,8 @@ impl Handler for Inbound {
         }
     }
 
-    fn report(&self) -> Option<PeerReport> {
-        Some(self.ctx.conditions.report())
+    fn report(&self, to: NodeId) -> Option<PeerReport> {
+        Some(self.ctx.conditions.report(to, &self.ctx.log_size))
     }
 
     fn on_report(&self, from: NodeId, report: PeerReport, round_trip: Option<Duration>) {

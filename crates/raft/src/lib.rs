@@ -29,6 +29,7 @@ mod format;
 mod founding;
 mod handshake;
 mod inbound;
+mod lag;
 mod leader_transfer;
 mod leadership;
 mod lifecycle;
@@ -61,6 +62,7 @@ mod type_config;
 
 pub use config::{Founders, NodeConfig, RaftConfig};
 pub use errors::{ReadError, StartError, StopReason, SubmitError};
+pub use lag::Lag;
 pub use machine::{Committed, Machine};
 pub use node::Node;
 pub use node_status::{ElectionCounts, LostLeader, NodeEvent, NodeStatus, Role};

@@ -125,6 +125,13 @@ impl LogSize {
         inner.samples.iter().rev().find(enough).map(|sample| sample.index)
     }
 
+    /// The entries after `index` have at least this many bytes.
+    pub(super) fn bytes_after(&self, index: LogIndex) -> u64 {
+        let inner = self.lock();
+        let next = inner.samples.iter().find(|sample| sample.index >= index);
+        next.map_or(0, |sample| inner.total - sample.total)
+    }
+
     /// Bytes of log to keep after a snapshot: half the threshold.
     pub(super) fn tail(&self) -> u64 {
         self.threshold / 2
@@ -154,6 +161,7 @@ mod tests {
         assert!(!log_size.due());
         assert_eq!(log_size.index_with_tail(log_size.tail()), Some(LogIndex(32)));
         assert_eq!(log_size.index_with_tail(u64::MAX), None);
+        assert_eq!(log_size.bytes_after(LogIndex(60)), 400);
     }
 
     #[test]

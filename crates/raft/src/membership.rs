@@ -151,6 +151,7 @@ impl MembershipTask {
         let ready = |id: &u64| {
             let index = matched.get(id).copied().flatten().map(|id| LogIndex(id.index));
             index.is_some_and(|index| index + MAX_LAG >= last)
+                && !self.ctx.conditions.lags(node_id_of(*id))
         };
         let learners = || membership.nodes().filter(|(id, _)| !voters.contains(id));
         let replaced = replaced(voters, &learners().map(|(id, _)| *id).collect());

@@ -1,9 +1,11 @@
 //! What a node reports about itself: its status, and the events of its history.
 
+use super::lag::Lag;
 use rustchat_chat::ids::{LogIndex, NodeId};
 use rustchat_store::disk::DiskSpace;
 use rustchat_wire::code::{self, Cause, EventKind};
 use rustchat_wire::message::ServerAddress;
+use rustchat_wire::peer::Position;
 use rustchat_wire::record::LogId;
 use rustchat_wire::status::{MemberView, PeerView};
 use std::collections::BTreeMap;
@@ -53,6 +55,9 @@ pub struct NodeStatus {
     /// Voters that are up, this node included.
     pub live: u32,
     pub peers: Vec<PeerView>,
+    pub lag: Lag,
+    /// What the connected servers report. Those of earlier releases are missing.
+    pub positions: BTreeMap<NodeId, Position>,
     /// The effective membership, committed or not.
     pub members: Vec<MemberView>,
     /// Addresses that this server and the connected ones announce, by node ID.

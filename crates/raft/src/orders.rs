@@ -78,20 +78,15 @@ async fn ask(ctx: &NodeContext, node_id: NodeId, ordered: &Ordered) -> OrderAnsw
 /// server's sessions see it in the status.
 pub(super) async fn drain(ctx: &NodeContext, on: bool, dry_run: bool) -> OrderAnswer {
     let node_id = ctx.config().node_id;
-    let view = match MembershipView::of(ctx) {
+    let view = match MembershipView::settled(ctx).await {
         Some(view) => view,
         None => return OrderAnswer::NotNow("this server has not started yet".into()),
     };
-    if on && view.voters.contains(&view.own) {
-        let mut left = view.live.clone();
-        left.remove(&view.own);
-        let left = left.intersection(&view.voters).count();
-        if 2 * left <= view.voters.len() {
-            return OrderAnswer::Refused(format!(
-                "without server {node_id}, {left} of {} voters are up: there would be no majority",
-                view.voters.len()
-            ));
-        }
+    if on
+        && view.voters.contains(&view.own)
+        && let Err(why) = view.has_majority_without(node_id, &view.voters)
+    {
+        return OrderAnswer::Refused(why);
     }
     let what = if on { "drained" } else { "no longer drained" };
     if dry_run {
@@ -123,7 +118,8 @@ pub(super) async fn execute(ctx: &NodeContext, ordered: Ordered) -> OrderAnswer 
         }
         Leader::None => return OrderAnswer::NotNow("there is no leader".into()),
     }
-    let (Some(raft), Some(view)) = (ctx.consensus.raft(), MembershipView::of(ctx)) else {
+    let (Some(raft), Some(view)) = (ctx.consensus.raft(), MembershipView::settled(ctx).await)
+    else {
         return OrderAnswer::NotNow("this server has not started yet".into());
     };
     let dry = |text: String| OrderAnswer::Done(format!("dry run, nothing was changed: {text}"));
@@ -249,20 +245,43 @@ struct MembershipView {
     matched: BTreeMap<u64, LogIndex>,
     /// Members whose disks are nearly full.
     full: BTreeSet<u64>,
+    /// Connected servers that are not up to date.
+    lagging: BTreeSet<u64>,
+}
+
+fn behind(raft_id: u64) -> String {
+    format!(
+        "server {}, which is behind: wait until `rustchat status` no longer says so",
+        node_id_of(raft_id)
+    )
 }
 
 impl MembershipView {
+    /// A server that `status` has just shown as up to date says so here only with its next ping.
+    async fn settled(ctx: &NodeContext) -> Option<Self> {
+        if !Self::of(ctx)?.lagging.is_empty() {
+            tokio::time::sleep(2 * limits::PEER_PING).await;
+        }
+        Self::of(ctx)
+    }
+
     fn of(ctx: &NodeContext) -> Option<Self> {
         let metrics = ctx.consensus.metrics()?;
         let membership = &metrics.membership_config;
         let matched = metrics.replication.iter().flatten();
         let full = |id: &u64| ctx.conditions.disk_space_of(node_id_of(*id)) != DiskSpace::Enough;
+        let live = ctx.consensus.live();
         Some(Self {
+            lagging: live
+                .iter()
+                .copied()
+                .filter(|id| ctx.conditions.lags(node_id_of(*id)))
+                .collect(),
             full: membership.nodes().map(|(id, _)| *id).filter(full).collect(),
             own: ctx.consensus.raft_id(),
             voters: membership.voter_ids().collect(),
             members: membership.nodes().map(|(id, node)| (*id, node.clone())).collect(),
-            live: ctx.consensus.live(),
+            live,
             last: LogIndex(metrics.last_log_index.unwrap_or_default()),
             matched: matched
                 .filter_map(|(id, at)| Some((*id, LogIndex(at.as_ref()?.index))))
@@ -362,6 +381,9 @@ impl MembershipView {
                 ));
             }
         }
+        if self.lagging.contains(&id) {
+            return Err(format!("cannot promote {}", behind(id)));
+        }
         let others = self.voters.iter().copied().filter(|voter| node_id_of(*voter) != node_id);
         Ok((id, others.chain([id]).collect()))
     }
@@ -376,14 +398,30 @@ impl MembershipView {
         if left.is_empty() {
             return Err(format!("server {node_id} is the only voter"));
         }
-        let live = left.intersection(&self.live).count();
-        if left != self.voters && 2 * live <= left.len() {
-            return Err(format!(
-                "without server {node_id}, {live} of {} voters are up: there would be no majority",
-                left.len()
-            ));
+        if left != self.voters {
+            self.has_majority_without(node_id, &left)?;
         }
         Ok((ids, left))
+    }
+
+    /// Checks that these voters commit new entries at once without this server.
+    fn has_majority_without(&self, node_id: NodeId, voters: &BTreeSet<u64>) -> Result<(), String> {
+        let others = voters.intersection(&self.live).filter(|id| node_id_of(**id) != node_id);
+        let (lagging, current): (Vec<u64>, Vec<u64>) =
+            others.partition(|id| self.lagging.contains(id));
+        let live = lagging.len() + current.len();
+        if 2 * live <= voters.len() {
+            return Err(format!(
+                "without server {node_id}, {live} of {} voters are up: there would be no majority",
+                voters.len()
+            ));
+        }
+        match lagging.first() {
+            Some(id) if 2 * current.len() <= voters.len() => {
+                Err(format!("without server {node_id}, the majority needs {}", behind(*id)))
+            }
+            _ => Ok(()),
+        }
     }
 
     fn may_lead(&self, node_id: Option<NodeId>) -> Result<Option<u64>, String> {
@@ -404,6 +442,9 @@ impl MembershipView {
             return Err(format!(
                 "the disk of server {node_id} is nearly full: free space there first"
             ));
+        }
+        if self.lagging.contains(&id) {
+            return Err(format!("leadership cannot move to {}", behind(id)));
         }
         Ok(Some(id))
     }
@@ -430,6 +471,7 @@ mod tests {
             last: LogIndex(1000),
             matched: [(2, LogIndex(1000)), (3, LogIndex(990)), (4, LogIndex(500))].into(),
             full: BTreeSet::new(),
+            lagging: BTreeSet::new(),
         }
     }
 
@@ -443,6 +485,21 @@ mod tests {
         assert_eq!(left(&[1, 2], NodeId(4)), Ok([1, 2, 3].into()), "a learner may always go");
         let alone = MembershipView { voters: [1].into(), ..view(&[1]) };
         assert!(alone.may_remove(NodeId(1)).unwrap_err().contains("only voter"));
+    }
+
+    #[test]
+    fn no_order_makes_the_cluster_wait_for_a_server_that_is_behind() {
+        let mut view = MembershipView { lagging: [3, 4].into(), ..view(&[1, 2, 3, 4]) };
+        view.matched.insert(4, LogIndex(990));
+        let refusals = [
+            view.has_majority_without(NodeId(2), &view.voters).unwrap_err(),
+            view.may_remove(NodeId(2)).unwrap_err(),
+            view.may_lead(Some(NodeId(3))).unwrap_err(),
+            view.may_promote(NodeId(4)).unwrap_err(),
+        ];
+        assert!(refusals.iter().all(|why| why.contains("which is behind")), "{refusals:?}");
+        assert_eq!(view.has_majority_without(NodeId(3), &view.voters), Ok(()));
+        assert!(view.may_remove(NodeId(3)).is_ok());
     }
 
     #[test]

@@ -66,6 +66,10 @@ impl Applied {
         *self.last.borrow()
     }
 
+    pub(super) fn index(&self) -> LogIndex {
+        self.last().map_or(LogIndex::ZERO, |id| id.index)
+    }
+
     pub(super) fn next_index(&self) -> LogIndex {
         type_config::index_after(self.last())
     }

@@ -48,6 +48,7 @@ pub(super) async fn run(ctx: Arc<NodeContext>, status: watch::Sender<NodeStatus>
         }
         record_acknowledged(&ctx);
         let has_leader = now.leader.is_some();
+        ctx.conditions.set_has_leader(has_leader);
         status.send_if_modified(|old| {
             let is_new = now.snapshot != old.snapshot;
             now.snapshot_at_ms = if is_new { Some(now_ms()) } else { old.snapshot_at_ms };
@@ -106,7 +107,8 @@ pub(super) fn current(ctx: &NodeContext) -> NodeStatus {
         vote: ctx.store.vote().filter(|v| v.term > 0).map(|v| node_id_of(v.node)),
         term: ctx.store.vote().map_or(0, |v| v.term),
         last: ctx.store.bounds().last,
-        applied: ctx.consensus.applied.last().map_or(LogIndex::ZERO, |id| id.index),
+        applied: ctx.consensus.applied.index(),
+        lag: ctx.conditions.lag(),
         raft_id: ctx.consensus.raft_id(),
         stopped: ctx.stop.reason().map(|reason| reason.to_string()),
         voters: u32::try_from(ctx.config().nodes.len()).unwrap_or_default(),
@@ -115,6 +117,8 @@ pub(super) fn current(ctx: &NodeContext) -> NodeStatus {
     let live = ctx.consensus.live();
     status.live = u32::try_from(live.len()).unwrap_or_default();
     status.peers = peers(ctx, &live);
+    let position = |node_id| Some((node_id, ctx.conditions.position_of(node_id)?));
+    status.positions = live.iter().copied().map(node_id_of).filter_map(position).collect();
     status.announced_addresses = ctx.consensus.announced_addresses();
     status.draining = ctx.consensus.elections.draining();
     status.log_bytes = ctx.log_size.since_snapshot();

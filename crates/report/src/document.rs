@@ -170,6 +170,8 @@ fn process(row: &NodeReport, reasons: Option<&BTreeSet<Reason>>) -> Value {
         "fsyncs": s.map(|s| s.fsyncs),
         "hash": s.filter(|s| !s.hash.is_empty()).map(|s| hex::encode(&s.hash)),
         "id": row.node_id.map(node_id),
+        "lag_bytes": s.and(row.details.lag_bytes),
+        "lag_seconds": s.and(seconds(row.details.lag_ms)),
         "messages_accepted": load.map(|l| l.accepted),
         "messages_delivered": load.map(|l| l.delivered),
         "reachable": s.is_some(),

@@ -52,15 +52,10 @@ pub fn live(silent: Duration) -> Vec<Check> {
 pub fn ready(status: &Status) -> Vec<Check> {
     let reports = |reason: Reason| status.reasons.iter().any(|code| code == reason.code());
     let storage = !reports(Reason::StorageUnavailable) && status.role != Role::Down;
-    let backlog = status.commit_index().since(status.applied_index());
     let voter = status.role != Role::Learner && status.role != Role::Down;
     let mut checks = vec![
         Check::new("leader", status.leader.is_some(), leader(status)),
-        Check::new(
-            "applied",
-            !reports(Reason::ApplyBacklog),
-            format!("{backlog} behind the commit index"),
-        ),
+        applied(status),
         Check::new("voter", voter, format!("it is {}", status.role)),
         Check::new("draining", !status.draining, if status.draining { "yes" } else { "no" }),
         Check::new("storage", storage, if storage { "ok" } else { status.why.as_str() }),
@@ -68,6 +63,15 @@ pub fn ready(status: &Status) -> Vec<Check> {
     ];
     checks.extend(history(status));
     checks
+}
+
+fn applied(status: &Status) -> Check {
+    if Reason::Lagging.is_reported_by(status) {
+        return Check::new("applied", false, &status.why);
+    }
+    let backlog = status.commit_index().since(status.applied_index());
+    let ok = !Reason::ApplyBacklog.is_reported_by(status);
+    Check::new("applied", ok, format!("{backlog} behind the commit index"))
 }
 
 /// Informational only: a server can serve clients regardless of which slots it holds.

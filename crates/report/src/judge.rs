@@ -12,7 +12,7 @@ use std::time::Duration;
 
 /// Reasons that a node may report about itself. Codes from newer versions are ignored; their
 /// meaning is in the node's `why` text.
-const SELF_REPORTED: [Reason; 15] = [
+const SELF_REPORTED: [Reason; 16] = [
     Reason::Diverged,
     Reason::PoisonEntry,
     Reason::ApplyBacklog,
@@ -20,6 +20,7 @@ const SELF_REPORTED: [Reason; 15] = [
     Reason::DiskFull,
     Reason::DiskLow,
     Reason::Draining,
+    Reason::Lagging,
     Reason::Learner,
     Reason::LogAhead,
     Reason::NoLeader,
@@ -31,7 +32,7 @@ const SELF_REPORTED: [Reason; 15] = [
 ];
 /// A leader that has not been confirmed by a majority for this long no longer counts as leader.
 const QUORUM_AGE: Duration = Duration::from_secs(3);
-/// Entries that a node may be behind before it counts as lagging.
+/// Entries that a node may be behind before it counts as lagging, whatever it reports itself.
 const LAG: u64 = 1000;
 /// How long a cluster without a leader counts as electing, before the verdict is that there is
 /// none. Three times the longest election timeout.
@@ -105,6 +106,8 @@ pub struct Judgement {
     pub voters: Option<u32>,
     /// Number of voters that answered.
     pub live: u32,
+    /// Those of them that are behind.
+    pub lagging: u32,
 }
 
 impl Judgement {
@@ -114,10 +117,10 @@ impl Judgement {
         self.voters.map(|voters| voters / 2 + 1)
     }
 
-    /// Number of voters that can still fail without losing the majority.
+    /// Number of voters that can still fail before messages wait.
     #[must_use]
     pub fn can_lose(&self) -> Option<u32> {
-        self.needed().map(|needed| self.live.saturating_sub(needed))
+        self.needed().map(|needed| self.live.saturating_sub(needed + self.lagging))
     }
 
     /// Number of entries that the node at `index` is behind the leader.
@@ -141,9 +144,13 @@ pub fn judge(rows: &[NodeReport]) -> Judgement {
         leader: leader(rows),
         voters: newest.map(|s| s.voters.max(1)),
         live: live(&statuses, newest),
+        lagging: 0,
     };
-    for index in 0..rows.len() {
+    for (index, row) in rows.iter().enumerate() {
         let reasons = of_node(rows, index, &judgement, newest);
+        if reasons.contains(&Reason::Lagging) {
+            judgement.lagging += live(row.fresh().as_slice(), newest);
+        }
         judgement.reasons.extend(&reasons);
         judgement.of_node.insert(index, reasons);
     }

@@ -3,10 +3,37 @@
 
 use rustchat_chat::ids::{LogIndex, NodeId};
 use rustchat_raft::{NodeStatus, Role};
+use rustchat_wire::peer::Standing;
 use rustchat_wire::status::{MemberView, PeerView};
 
-/// A follower that lacks more entries than this gets no new clients: they would wait there.
+/// A follower that lacks more entries than this gets no new clients: they would wait there. This is
+/// for earlier releases, which do not report their lag.
 const LAG_ENTRIES: u64 = 1_000;
+
+/// Why a server sends its clients away.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Dismissal {
+    Drained,
+    /// It is behind, and another server can take them.
+    Behind,
+}
+
+impl Dismissal {
+    pub(crate) fn of(status: &NodeStatus) -> Option<Self> {
+        if status.draining {
+            return Some(Self::Drained);
+        }
+        let has_successor = status.positions.values().any(|other| other.serves);
+        (status.lag.standing == Standing::Behind && has_successor).then_some(Self::Behind)
+    }
+
+    pub(crate) const fn text(self) -> &'static str {
+        match self {
+            Self::Drained => "this server is drained",
+            Self::Behind => "this server is behind the others: use another one",
+        }
+    }
+}
 
 /// Which server a client should use.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -15,6 +42,8 @@ pub(crate) enum Destination {
     Here,
     /// The server with this node ID.
     At(NodeId),
+    /// Any other server, since this one is behind.
+    Elsewhere,
     /// No leader is known yet: the client asks again later.
     Nowhere,
 }
@@ -39,8 +68,11 @@ impl Placement {
         if let Some(leader) = elsewhere {
             return Destination::At(leader);
         }
+        // Without a leader, a client that reaches no other server may still read here.
+        let is_behind = Dismissal::of(status) == Some(Dismissal::Behind) && status.leader.is_some();
+        let here = if is_behind { Destination::Elsewhere } else { Destination::Here };
         if placed {
-            return Destination::Here;
+            return here;
         }
         match status.leader {
             Some(leader) if leader != node_id => return Destination::At(leader),
@@ -49,8 +81,14 @@ impl Placement {
         }
         let last_index = status.last.map_or(LogIndex::ZERO, |id| id.index);
         let able = |peer: &&PeerView| {
-            let is_close =
-                peer.matched.is_some_and(|index| LogIndex(index) + LAG_ENTRIES >= last_index);
+            let standing = status.positions.get(&peer.node_id()).map(|other| other.standing);
+            let is_close = peer.matched.map(LogIndex).is_some_and(|matched| match standing {
+                Some(Standing::Current) => true,
+                // Its acknowledgement is newer than its last ping.
+                Some(Standing::CatchingUp) => matched >= status.commit,
+                Some(Standing::Behind) => false,
+                None => matched + LAG_ENTRIES >= last_index,
+            });
             let member = |m: &&MemberView| m.server.node_id() == peer.node_id();
             let votes = status.members.iter().filter(member).any(|m| m.voter);
             let belongs = votes || status.members.is_empty();
@@ -63,7 +101,7 @@ impl Placement {
                 self.last = next;
                 Destination::At(next)
             }
-            None => Destination::Here,
+            None => here,
         }
     }
 }
@@ -71,6 +109,7 @@ impl Placement {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use rustchat_wire::peer::Position;
     use rustchat_wire::record::LogId;
     use std::collections::BTreeMap;
 
@@ -134,6 +173,28 @@ mod tests {
         let status = leader(&[(2, true, Some(4_900)), (3, true, Some(100))]);
         assert_eq!(spread(&mut placement, &status, 10), BTreeMap::from([(2, 10)]));
         assert_eq!(placement.choose(true, NodeId(1), &status), Destination::Here);
+    }
+
+    #[test]
+    fn a_follower_that_reports_lag_gets_no_clients() {
+        let mut status = leader(&[(2, true, Some(4_999)), (3, true, Some(4_999))]);
+        status.commit = LogIndex(5_000);
+        for standing in [Standing::CatchingUp, Standing::Behind] {
+            status.positions.insert(NodeId(3), Position { standing, ..Position::default() });
+            assert_eq!(spread(&mut Placement::default(), &status, 4), BTreeMap::from([(2, 4)]));
+        }
+    }
+
+    #[test]
+    fn a_server_that_is_behind_keeps_clients_only_if_no_other_serves() {
+        let placed = |status: &NodeStatus| Placement::default().choose(true, NodeId(1), status);
+        let mut status = leader(&[]);
+        status.lag.standing = Standing::Behind;
+        status.positions.insert(NodeId(2), Position::default());
+        assert_eq!(placed(&status), Destination::Here);
+        status.positions.insert(NodeId(3), Position { serves: true, ..Position::default() });
+        assert_eq!(placed(&status), Destination::Elsewhere);
+        assert_eq!(placed(&NodeStatus { leader: None, ..status }), Destination::Here);
     }
 
     #[test]

@@ -2,9 +2,10 @@
 //! that `status` shows. Pure.
 
 use rustchat_raft::StopReason;
-use rustchat_raft::{NodeStatus, Role, TimingSummary};
+use rustchat_raft::{Lag, NodeStatus, Role, TimingSummary};
 use rustchat_report::reason::Reason;
 use rustchat_store::disk::{Disk, DiskSpace};
+use rustchat_wire::peer::Standing;
 use std::time::Duration;
 
 /// A server is up to date while at most this many committed entries are not applied.
@@ -87,6 +88,9 @@ fn blockers(node: &NodeStatus, stops: Option<&StopReason>) -> Vec<(Reason, Strin
         let voters = node.voters;
         found.push((Reason::NoLeader, format!("no leader: {live} of {voters} servers are up")));
     }
+    if node.lag.standing != Standing::Current {
+        found.push((Reason::Lagging, lag_text(node.lag)));
+    }
     let behind = node.commit.since(node.applied);
     if behind > BACKLOG {
         found.push((Reason::ApplyBacklog, format!("{behind} committed entries are not applied")));
@@ -95,6 +99,14 @@ fn blockers(node: &NodeStatus, stops: Option<&StopReason>) -> Vec<(Reason, Strin
         found.push((Reason::Draining, "this server is drained".to_owned()));
     }
     found
+}
+
+fn lag_text(lag: Lag) -> String {
+    match (lag.time.as_secs(), lag.bytes >> 20) {
+        (0, _) => "this server is catching up".to_owned(),
+        (seconds, 0) => format!("this server is {} behind", span(seconds)),
+        (seconds, mib) => format!("this server is {} and at least {mib} MiB behind", span(seconds)),
+    }
 }
 
 fn clocks(node: &NodeStatus) -> Vec<(Reason, String)> {
@@ -157,7 +169,9 @@ mod tests {
         assert_eq!((readiness.ready, readiness.why), (false, gone.to_string()));
         assert_eq!(readiness.reasons, [Reason::StorageUnavailable]);
         let ms = |ms| Some(Duration::from_millis(ms));
+        let lag = Lag { standing: Standing::CatchingUp, ..Lag::default() };
         let cases = [
+            (NodeStatus { lag, ..healthy.clone() }, fast, 500, Reason::Lagging, false),
             (
                 NodeStatus { role: Role::Learner, ..healthy.clone() },
                 fast,

@@ -426,7 +426,7 @@ impl Supervisor {
         let config = &self.config;
         let gateways = Gateways::of(config);
         let (cluster_state_sender, cluster_state) = watch::channel(server.cluster_state());
-        let (draining_sender, draining) = watch::channel(false);
+        let (dismissal_sender, dismissal) = watch::channel(None);
         let history =
             History::new(Arc::clone(&server.store), server.state.clone(), server.node.clone());
         let shards = Arc::new(Shards::new(server.clone(), config.shards.clone()));
@@ -506,7 +506,7 @@ impl Supervisor {
             pending_bytes_by_user: Default::default(),
             sessions_by_user: Default::default(),
             cluster_state,
-            draining: draining.clone(),
+            dismissal: dismissal.clone(),
         });
         let chat = Arc::new(ChatSessions {
             sessions: Arc::clone(&sessions),
@@ -524,7 +524,7 @@ impl Supervisor {
                 relayed: Default::default(),
                 tls: self.listener.tls().cloned(),
                 pending_logins: pending_logins.clone(),
-                draining,
+                dismissal,
             },
         });
 
@@ -572,7 +572,7 @@ impl Supervisor {
         tasks.spawn(old_data::watch(server.clone(), old_data));
         tasks.spawn(integrity::watch(server.clone()));
         tasks.spawn(watchers::disk(Arc::clone(&reporter)));
-        tasks.spawn(watchers::drained(server.clone(), draining_sender));
+        tasks.spawn(watchers::dismissal(server.clone(), dismissal_sender));
         let discovery_config = DiscoveryConfig {
             port: config.discovery_port,
             addresses: config.links.clone(),

@@ -152,7 +152,10 @@ pub(super) fn current(reporter: &StatusReporter) -> Status {
 
 #[must_use]
 pub(super) fn details(reporter: &StatusReporter) -> StatusDetails {
+    let lag = reporter.server.node.status().borrow().lag;
     StatusDetails {
+        lag_ms: Some(ms(lag.time)),
+        lag_bytes: Some(lag.bytes),
         links: links::link_details(&reporter.server.state),
         old_data: reporter.old_data.names(),
         irc: None,

@@ -1,8 +1,9 @@
 //! Background tasks of a server: they submit markers, answer discovery requests, record disk
-//! trouble, and notify sessions of drains and of a new leader.
+//! trouble, and notify sessions of drains, of lag and of a new leader.
 
 use super::backup::succession::is_copy;
 use super::handle::{ServerHandle, cluster_state};
+use super::placement::Dismissal;
 use super::read_markers::MarkerQueue;
 use super::status::{self, StatusReporter};
 use rustchat_chat::command::Command;
@@ -115,12 +116,15 @@ impl DiskProblems {
     }
 }
 
-/// Tells the sessions when the server is drained, or accepts clients again.
-pub(super) async fn drained(server: ServerHandle, now: watch::Sender<bool>) {
+/// Tells the sessions when the server sends its clients away, or accepts them again.
+pub(super) async fn dismissal(server: ServerHandle, now: watch::Sender<Option<Dismissal>>) {
     let mut status = server.node.status();
     loop {
-        let draining = status.borrow_and_update().draining;
-        now.send_if_modified(|known| std::mem::replace(known, draining) != draining);
+        let why = Dismissal::of(&status.borrow_and_update());
+        let is_new = now.send_if_modified(|known| std::mem::replace(known, why) != why);
+        if is_new && why == Some(Dismissal::Behind) {
+            tracing::warn!("this server is behind the others, and sends its clients to them");
+        }
         tokio::select! {
             () = server.stop.cancelled() => return,
             changed = status.changed() => if changed.is_err() { return },

@@ -12,6 +12,10 @@ pub struct StatusDetails {
     pub links: Vec<LinkDetails>,
     /// Directories or collections that were moved aside from the server's store.
     pub old_data: Vec<String>,
+    /// How long the server has lacked an entry that another one has applied.
+    pub lag_ms: Option<u64>,
+    /// It lacks at least this much of the log.
+    pub lag_bytes: Option<u64>,
     /// `None` if IRC is turned off.
     pub irc: Option<IrcServer>,
     /// The addresses at which browsers reach this server; empty if its page is turned off.
@@ -27,5 +31,12 @@ pub struct LinkDetails {
     pub undelivered_ms: u64,
 }
 
-conversion!(struct StatusDetails = pb::StatusDetails { links: _, old_data, irc: _, web_urls });
+conversion!(struct StatusDetails = pb::StatusDetails {
+    links: _,
+    old_data,
+    lag_ms,
+    lag_bytes,
+    irc: _,
+    web_urls,
+});
 conversion!(struct LinkDetails = pb::LinkDetails { cluster: _, refused, undelivered_ms });

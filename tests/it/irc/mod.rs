@@ -15,11 +15,11 @@ use std::process::Output;
 const MODERN: &str = "batch echo-message labeled-response message-tags server-time \
     draft/chathistory draft/message-redaction draft/multiline draft/read-marker";
 
-fn address(cluster: &Cluster, node_id: u32) -> SocketAddr {
+pub(crate) fn address(cluster: &Cluster, node_id: u32) -> SocketAddr {
     (cluster.host(node_id), 6667).into()
 }
 
-fn up(cluster: &mut Cluster, node_id: u32) {
+pub(crate) fn up(cluster: &mut Cluster, node_id: u32) {
     let address = address(cluster, node_id).to_string();
     cluster.node(node_id).start(&["--irc", &address]);
 }
@@ -40,7 +40,7 @@ fn irc_command(person: &Person, words: &[&str]) -> Output {
     command.arg("irc").args(words).args(person.chat(&[]).get_args().skip(1)).output().unwrap()
 }
 
-fn add_token(person: &Person, words: &[&str]) -> String {
+pub(crate) fn add_token(person: &Person, words: &[&str]) -> String {
     let (out, err) = texts(&irc_command(person, &[&["add", "--json"], words].concat()));
     serde_json::from_str::<Value>(&out).expect(&err)["token"].as_str().unwrap().to_owned()
 }

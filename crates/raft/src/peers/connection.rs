@@ -286,7 +286,7 @@ impl Connection {
         while to.pending() < most {
             let Some(mut frame) = state.multiplexer.poll_frame(now) else { break };
             if frame.kind.is_none() && frame.call != 0 {
-                frame.report = handler.report();
+                frame.report = handler.report(self.node_id);
             }
             to.push(&frame.encode());
         }

@@ -40,8 +40,9 @@ pub(crate) trait Handler: Send + Sync {
         let _ = (from, kind);
     }
 
-    /// This server's report, sent with every ping and every answer to one.
-    fn report(&self) -> Option<PeerReport> {
+    /// This server's report to another, sent with every ping and every answer to one.
+    fn report(&self, to: NodeId) -> Option<PeerReport> {
+        let _ = to;
         None
     }
 

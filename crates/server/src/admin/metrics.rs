@@ -63,7 +63,10 @@ pub(super) fn text(state: &AdminState) -> Option<String> {
         record_status(&status);
     }
     if let Some(admin) = state.node() {
-        record_elections(&admin.server.node_status());
+        let node = admin.server.node_status();
+        record_elections(&node);
+        gauge!("rustchat_raft_lag_seconds").set(node.lag.time.as_secs_f64());
+        gauge!("rustchat_raft_lag_bytes").set(float(node.lag.bytes));
         record_presence(&admin.presence);
         if let Some(files) = admin.server.state.read(|r| file_limits::usage(&r.state)) {
             gauge!("rustchat_files").set(float(files.count as u64));
@@ -293,6 +296,8 @@ fn describe_gauges() {
         ("rustchat_ready", "Whether clients should be sent to this server"),
         ("rustchat_state_diverged", "Whether its data differs from that of the other servers"),
         ("rustchat_raft_poison_entry", "Whether it has stopped at an entry that it cannot apply"),
+        ("rustchat_raft_lag_seconds", "How long this server has lacked a committed entry"),
+        ("rustchat_raft_lag_bytes", "Bytes of the log that this server lacks, at least"),
         ("rustchat_draining", "Whether this server is drained"),
         ("rustchat_raft_has_leader", "Whether this server knows a leader"),
         ("rustchat_raft_is_leader", "Whether this server leads"),

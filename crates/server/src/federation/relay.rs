@@ -4,6 +4,7 @@
 use super::links::{Federation, RelayedDevice};
 use crate::listener::Connection;
 use crate::login_limits::{LoginPermit, PendingLogins};
+use crate::placement::Dismissal;
 use bytes::Bytes;
 use rustchat_chat::limits;
 use rustchat_chat::link::Link;
@@ -38,8 +39,8 @@ pub(crate) struct Relay {
     /// TLS for client connections, if enabled.
     pub tls: Option<tls::Server>,
     pub pending_logins: PendingLogins,
-    /// Whether this server sends its clients elsewhere.
-    pub draining: watch::Receiver<bool>,
+    /// Only a drain concerns guests: their messages do not pass this server's log.
+    pub dismissal: watch::Receiver<Option<Dismissal>>,
 }
 
 /// Relays a guest to its home cluster until it disconnects. Its device must sign `challenge`.
@@ -71,11 +72,11 @@ pub(crate) async fn serve_guest(
     writer.push(&encode_server(&ServerMsg::Visiting));
     let guest = timeout(CLOSE_TIMEOUT, into_stream(reader, writer)).await;
     let guest = guest.map_err(|_| io::Error::from(io::ErrorKind::TimedOut))??;
-    let mut draining = relay.draining.clone();
+    let mut dismissal = relay.dismissal.clone();
     tokio::select! {
         carried = copy_both(guest, home) => carried?,
         () = distrusted(&*relay.federation, link.cluster) => {}
-        Ok(_) = draining.wait_for(|draining| *draining) => {}
+        Ok(_) = dismissal.wait_for(|why| *why == Some(Dismissal::Drained)) => {}
         () = relay.federation.server.stop.cancelled() => {}
     }
     drop(slot);
@@ -89,8 +90,8 @@ async fn authorize(
     signature: &Bytes,
     challenge: &Challenge,
 ) -> Result<(Link, GuestSlot, Stream), ServerMsg> {
-    if *relay.draining.borrow() {
-        let text = "this server is drained".to_owned();
+    if *relay.dismissal.borrow() == Some(Dismissal::Drained) {
+        let text = Dismissal::Drained.text().to_owned();
         return Err(ServerMsg::GoAway { retry_after_ms: RETRY_AFTER_MS, text });
     }
     let proof = GuestCredentials { certificate, signature };

@@ -100,9 +100,9 @@ impl IrcTask {
     /// Runs until the last line is in the output.
     async fn run(&mut self) -> io::Result<()> {
         let mut cluster = self.gateway.sessions.cluster_state.clone();
-        let mut draining = self.gateway.sessions.draining.clone();
+        let mut dismissal = self.gateway.sessions.dismissal.clone();
         let stop = self.gateway.sessions.server.stop.clone();
-        draining.mark_unchanged();
+        dismissal.mark_unchanged();
         loop {
             let has_more = self.advance();
             if self.bridge.translator.is_closed() {
@@ -137,8 +137,8 @@ impl IrcTask {
                     let state = *cluster.borrow_and_update();
                     self.bridge.session.on_cluster(state, Instant::now());
                 }
-                Ok(()) = draining.changed() => if *draining.borrow_and_update() {
-                    self.bridge.session.on_drain();
+                Ok(()) = dismissal.changed() => if let Some(why) = *dismissal.borrow_and_update() {
+                    self.bridge.session.dismiss(why);
                 },
                 () = sleep_until(tick) => {}
                 () = std::future::ready(()), if has_more => {}

@@ -465,11 +465,6 @@ impl Session {
         self.close_with("this server is stopping");
     }
 
-    /// Sends the client to another server, because this one was drained.
-    pub(crate) fn on_drain(&mut self) {
-        self.close_with("this server is drained");
-    }
-
     /// Ends the session if the state shows a newer login of the device, or that it was revoked.
     fn check_epoch(&mut self) {
         let Some(own) = self.phase.account() else { return };

@@ -233,7 +233,7 @@ async fn destination(queries: &Queries, placed: bool) -> QueryResult {
     );
     let address = match destination {
         Destination::At(node_id) => queries.server.address(node_id),
-        Destination::Here | Destination::Nowhere => None,
+        Destination::Here | Destination::Elsewhere | Destination::Nowhere => None,
     };
     QueryResult::Destination(destination, address)
 }

@@ -2,7 +2,7 @@
 
 use super::phase::Phase;
 use super::{Output, PeerKind, Session};
-use crate::placement::Destination;
+use crate::placement::{Destination, Dismissal};
 use rustchat_wire::message::{ServerAddress, ServerMsg};
 use tokio::time::Instant;
 
@@ -14,6 +14,21 @@ impl Session {
         self.out.push(Output::HandOff { to, challenge: self.challenge() });
     }
 
+    /// Whether a client of rustchat must leave now. Other connections, such as those of `status`,
+    /// stay. So does a client whose server has no leader: it looks for a better one by itself.
+    pub(super) fn must_leave(&self, why: Dismissal) -> bool {
+        let logs_in = matches!(self.phase, Phase::Login { .. });
+        match why {
+            Dismissal::Drained => self.is_logged_in(),
+            Dismissal::Behind => (logs_in || self.is_logged_in()) && self.cluster.leader.is_some(),
+        }
+    }
+
+    /// Sends the client to another server.
+    pub(crate) fn dismiss(&mut self, why: Dismissal) {
+        self.close_with(why.text());
+    }
+
     pub(super) fn on_destination(
         &mut self,
         destination: Destination,
@@ -23,13 +38,14 @@ impl Session {
         let Phase::Locating { device } = self.phase else { return };
         match (destination, device, address) {
             // A guest needs only the relay to its home cluster, which works without a leader here.
-            (Destination::Here | Destination::Nowhere, None, _) => {
+            (Destination::Here | Destination::Elsewhere | Destination::Nowhere, None, _) => {
                 self.hand_off(PeerKind::Guest, 0)
             }
             (Destination::Here, Some(device), _) => self.welcome_device(device, now),
+            (Destination::Elsewhere, ..) => self.dismiss(Dismissal::Behind),
             // A relayed client cannot be redirected: the other cluster knows only this server.
             (Destination::At(_), ..) if self.relayed_for().is_some() => {
-                self.close_with("this server is drained");
+                self.dismiss(Dismissal::Drained);
             }
             (Destination::At(_), _, Some(address)) => self.end(ServerMsg::Redirect(address)),
             (Destination::At(_), _, None) | (Destination::Nowhere, ..) => {

@@ -5,6 +5,7 @@ use super::{Session, SessionContext};
 use crate::audit::Audit;
 use crate::handle::ServerHandle;
 use crate::hub::Hub;
+use crate::placement::Dismissal;
 use crate::presence::Presence;
 use crate::read_markers::MarkerQueue;
 use crate::shares::Shares;
@@ -31,8 +32,7 @@ pub(crate) struct SessionServices {
     pub sessions_by_user: Shares,
     /// The leader, its term and the number of live voters. Notified only when they change.
     pub cluster_state: watch::Receiver<ClusterState>,
-    /// Whether this server sends its clients elsewhere.
-    pub draining: watch::Receiver<bool>,
+    pub dismissal: watch::Receiver<Option<Dismissal>>,
 }
 
 impl SessionServices {

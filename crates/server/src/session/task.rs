@@ -12,6 +12,7 @@ use crate::history::History;
 use crate::hub::SessionEvents;
 use crate::listener::{Connection, Permits};
 use crate::login_limits::{Eviction, LoginPermit};
+use crate::placement::Dismissal;
 use crate::presence::Receiver;
 use crate::search::{SearchOrder, Searches};
 use crate::shares::Share;
@@ -132,12 +133,11 @@ impl<R: AsyncRead + Unpin, W: AsyncWrite + Unpin> SessionTask<R, W> {
 
     async fn run_until_closed(&mut self) -> Result<(), ConnError> {
         let mut cluster = self.chat.sessions.cluster_state.clone();
-        let mut draining = self.chat.sessions.draining.clone();
+        let mut dismissal = self.chat.sessions.dismissal.clone();
         let stop = self.chat.sessions.server.stop.clone();
-        draining.mark_unchanged();
         // A drain sends away all clients that are logged in or about to be. Clients that connect to
         // a server after it was drained found no other one, and stay until the next drain.
-        let mut leaves = false;
+        let mut leaves = dismissal.borrow_and_update().filter(|why| *why != Dismissal::Drained);
         while !self.closing {
             let has_capacity = self.writer.pending() < limits::SESSION_OUT_BYTES;
             let tick = self.next_tick(has_capacity);
@@ -170,14 +170,13 @@ impl<R: AsyncRead + Unpin, W: AsyncWrite + Unpin> SessionTask<R, W> {
                     let state = *cluster.borrow_and_update();
                     self.session.on_cluster(state, Instant::now());
                 }
-                Ok(()) = draining.changed() => leaves = *draining.borrow_and_update(),
+                Ok(()) = dismissal.changed() => leaves = *dismissal.borrow_and_update(),
                 () = sleep_until(tick) => self.on_tick(has_capacity)?,
             }
             self.check_flags();
             self.act();
-            if leaves && self.session.is_logged_in() {
-                leaves = false;
-                self.session.on_drain();
+            if let Some(why) = leaves.take_if(|why| self.session.must_leave(*why)) {
+                self.session.dismiss(why);
             }
             self.advance();
             self.count_pending_bytes();

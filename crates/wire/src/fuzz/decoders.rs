@@ -12,7 +12,7 @@ use crate::link::{
     encode_ask,
 };
 use crate::log::{decode_command, encode_command};
-use crate::peer::{Credit, Lane, MessageKind, PeerFrame, PeerHello, PeerReport};
+use crate::peer::{Credit, Lane, MessageKind, PeerFrame, PeerHello, PeerReport, Position};
 use crate::presence::PeerPresence;
 use crate::raft::tests::Random;
 use crate::raft::{
@@ -167,6 +167,10 @@ fn peer_frame(rng: &mut StdRng) -> PeerFrame {
             now_ms: rng.random::<u64>().max(1),
             disk_space: rng.random(),
             file_space: random::some(rng, Rng::random),
+            position: random::some(rng, |rng| Position {
+                applied: LogIndex(rng.random()),
+                ..Position::default()
+            }),
         }),
     }
 }

@@ -2,8 +2,11 @@
 
 pub mod export;
 pub mod history;
+mod position;
 pub mod progress;
 pub mod quarantine;
+
+pub use position::{Position, Standing};
 
 use super::message::ServerAddress;
 use crate::convert::with::{fixed, or_default, or_none};
@@ -282,6 +285,8 @@ pub struct PeerReport {
     pub disk_space: u32,
     /// Bytes that it has left for files; `None`: no limit.
     pub file_space: Option<u64>,
+    /// Servers before version 0.4.0 report none.
+    pub position: Option<Position>,
 }
 
 impl PeerHello {
@@ -351,6 +356,7 @@ impl PeerFrame {
             now_ms: self.report.map_or(0, |report| report.now_ms),
             room: self.report.map_or(0, |report| report.disk_space),
             file_space: self.report.and_then(|report| report.file_space),
+            position: self.report.and_then(|report| report.position).to_pb(),
         })
     }
 
@@ -386,6 +392,7 @@ impl PeerFrame {
                 now_ms: frame.now_ms,
                 disk_space: frame.room,
                 file_space: frame.file_space,
+                position: Option::from_pb(frame.position)?,
             }),
         })
     }
@@ -447,6 +454,12 @@ mod tests {
                     now_ms: u64::MAX,
                     disk_space: u32::MAX,
                     file_space: Some(u64::MAX),
+                    position: Some(Position {
+                        applied: LogIndex::MAX,
+                        bytes_ahead: u64::MAX,
+                        standing: Standing::CatchingUp,
+                        serves: true,
+                    }),
                 }),
             };
             let payload = frame.clone().encode();
