@@ -3,10 +3,19 @@
 use super::hashing::{combine, hash};
 use super::request::{Request, Unreadable, kept_bytes};
 use flate2::bufread::MultiGzDecoder;
-use std::io::{ErrorKind, Read};
+use std::io::{self, ErrorKind, Read};
 
 /// No text begins with these bytes, so a body needs no header that declares it.
 const MAGIC: [u8; 3] = [0x1f, 0x8b, 8];
+
+/// Whether the body is compressed and holds more than `bytes`. It unpacks no more than those: the
+/// size in a trailer may be wrong, and is only that of the last member.
+#[must_use]
+pub fn holds_more_than(body: &[u8], bytes: usize) -> bool {
+    let bytes = bytes as u64;
+    let count = || io::copy(&mut MultiGzDecoder::new(body).take(bytes + 1), &mut io::sink());
+    body.starts_with(&MAGIC) && count().is_ok_and(|count| count > bytes)
+}
 
 /// Returns the request with its body unpacked. It stops after [`kept_bytes`], because a small body
 /// can hold gigabytes.

@@ -1,6 +1,7 @@
 //! The HTTP listener for webhooks. A connection carries one request. Until it has shown a valid URL
 //! it is limited like a client that has not logged in, and nothing of its body is kept.
 
+mod lanes;
 mod long_text;
 mod post;
 mod rejection;
@@ -14,6 +15,7 @@ use super::listener::ClientListener;
 use super::login_limits::{LoginPermit, PendingLogins};
 use hyper::service::service_fn;
 use hyper_util::rt::TokioIo;
+use lanes::{Lanes, REQUESTS};
 use rejection::Rejection;
 use rustchat_chat::limits;
 use rustchat_net::socket::TcpStream;
@@ -28,10 +30,6 @@ use tokio_util::task::TaskTracker;
 
 /// Connections exempt from the per-address limit: in an outage, one sender opens hundreds at once.
 const SPARE_CONNECTIONS: usize = 256;
-/// Requests with a valid URL. Further ones get 503.
-const REQUESTS: usize = 512;
-/// Memory for the bodies of all requests: two that become the largest files leave space for alerts.
-const BODIES_BYTES: usize = 64 * 1024 * 1024;
 /// Posts on their way into the log. The total of all servers must stay below the number of posts
 /// that a hook remembers.
 const POSTS: usize = 32;
@@ -76,8 +74,7 @@ pub(super) async fn accept(
         uploads,
         listener,
         requests: Semaphore::new(REQUESTS),
-        bodies: Semaphore::new(BODIES_BYTES),
-        parser: Arc::new(Semaphore::new(1)),
+        lanes: Lanes::new(),
         posts: Semaphore::new(POSTS),
     });
     rejection::register_metrics();

@@ -1,5 +1,6 @@
 //! Checks and reads one webhook request.
 
+use super::lanes::Reservation;
 use super::post::{authorize, publish};
 use super::rejection::Rejection;
 use super::shared::Hooks;
@@ -9,8 +10,7 @@ use http_body_util::BodyExt;
 use hyper::body::Incoming;
 use rustchat_chat::limits;
 use rustchat_gateways::hooks::secret::{self, Credential};
-use rustchat_gateways::hooks::{AsJson, Key, Post, gzip, hash, kept_bytes};
-use std::sync::Arc;
+use rustchat_gateways::hooks::{AsJson, Key, Post, hash, kept_bytes};
 use std::time::Duration;
 use tokio::sync::{SemaphorePermit, SetOnce};
 
@@ -91,17 +91,13 @@ fn window(query: &str) -> Result<Option<Duration>, Rejection> {
     window.filter(|window| *window <= LONGEST_WINDOW).map(Some).ok_or(Rejection::Window)
 }
 
-/// Reads and parses the body. The permit accounts for its memory.
+/// Reads and parses the body. The reservation accounts for its memory.
 async fn read<'a>(
     hooks: &'a Hooks,
     head: &Parts,
     body: &mut Incoming,
-) -> Result<(Post, SemaphorePermit<'a>), Rejection> {
+) -> Result<(Post, Reservation<'a>), Rejection> {
     let is_gzip = is_gzip(&head.headers)?;
-    let reserve = |bytes: usize| {
-        let bytes = u32::try_from(bytes).map_err(|_| Rejection::Busy)?;
-        hooks.bodies.try_acquire_many(bytes).map_err(|_| Rejection::Busy)
-    };
     let file_bytes = hooks.server.state.read(|r| {
         let largest = r.state.meta().space.files.largest().min(limits::FILE_BYTES);
         r.state.check_safeguards_format().map_or(0, |()| largest as usize)
@@ -109,12 +105,12 @@ async fn read<'a>(
     let kept = kept_bytes(file_bytes);
     let mut content = Vec::new();
     let mut dropped = 0_usize;
-    let mut memory = reserve(0)?;
+    let mut memory = hooks.lanes.enter()?;
     let mut overflow = blake3::Hasher::new();
     while let Some(frame) = body.frame().await {
         let data = frame.map_err(|_| Rejection::Incomplete)?.into_data().unwrap_or_default();
         let (fits, over) = data.split_at(data.len().min(kept - content.len()));
-        memory.merge(reserve(fits.len())?);
+        memory.grow_to(content.len() + fits.len())?;
         content.extend_from_slice(fits);
         overflow.update(over);
         dropped = dropped.saturating_add(over.len());
@@ -134,15 +130,6 @@ async fn read<'a>(
         event: event(&head.headers).unwrap_or_default(),
         token: secret::split(head.uri.path()).ok_or(Rejection::Unknown)?.1.to_owned(),
     };
-    let turn = Arc::clone(&hooks.parser).acquire_owned().await;
-    let parsed = rustchat_os::threads::spawn_blocking(move || {
-        let _turn = turn;
-        rustchat_gateways::hooks::read(&gzip::unpack(request, is_gzip)?)
-    });
-    let post = parsed.await.map_err(|_| Rejection::Busy)??;
-    // The texts of a compressed body are larger than it.
-    let text_bytes: usize = post.texts.iter().map(String::len).sum();
-    let text_bytes = text_bytes + post.long_text.as_ref().map_or(0, |long| long.content.len());
-    memory.merge(reserve(text_bytes.saturating_sub(memory.num_permits()))?);
+    let post = memory.parse(request, is_gzip).await?;
     Ok((post, memory))
 }

@@ -1,5 +1,6 @@
 //! What the webhook requests of one server share.
 
+use super::lanes::Lanes;
 use crate::audit::Audit;
 use crate::files::Uploads;
 use crate::handle::ServerHandle;
@@ -13,9 +14,6 @@ pub(super) struct Hooks {
     pub uploads: Uploads,
     pub listener: ClientListener,
     pub requests: Semaphore,
-    /// One permit for each byte.
-    pub bodies: Semaphore,
-    /// One permit, since a parsed body needs several times the memory of its text.
-    pub parser: Arc<Semaphore>,
+    pub lanes: Lanes,
     pub posts: Semaphore,
 }
