@@ -2,9 +2,10 @@
 //! and other people's messages.
 
 use crate::edits::export;
-use crate::harness::{Cluster, Guard, Person, ends, inside, noise, texts, wait_until};
+use crate::harness::{Cluster, Guard, Person, Raw, ends, inside, noise, texts, wait_until};
 use crate::irc::socket::Irc;
 use crate::rooms::create;
+use rustchat::limits::FILE_PART;
 use serde_json::Value;
 use std::net::SocketAddr;
 use std::process::Stdio;
@@ -104,6 +105,15 @@ fn files_stay_in_their_cluster_and_are_fetched_through_the_link() {
         assert!(refused(person, message, 64).contains(NO_MESSAGE));
     }
     assert_eq!([&west, &east].map(|cluster| file_usage(cluster)["count"].clone()), [3, 1]);
+
+    // Both clusters have it in their caches, and the east is not told of the removal.
+    let mut readers =
+        [(&west, "alice"), (&east, "bob")].map(|(at, name)| Raw::of_person(at.address(1), name));
+    let mut read = || readers.each_mut().map(|raw| raw.file_part(&of_owner, 0, FILE_PART).unwrap());
+    assert_eq!([read(), read()], [["from the west"; 2]; 2]);
+    west.done(&["retention", "set", "--files-age", "1s", "--yes"]);
+    wait_until(SOON, "the west's files go", || (file_usage(&west)["count"] == 0).then_some(()));
+    assert_eq!(read(), [""; 2]);
 
     east.kill_all();
     let why = refused(&alice, &of_guest, 75);

@@ -131,7 +131,8 @@ fn a_file_survives_a_snapshot_and_a_move_and_is_refused_without_its_holders(stor
     dropped(&cluster);
     cluster.make_leader(1);
     cluster.kill(3);
-    assert_eq!(fetch(&cluster, &history, 1, id), Err(Refusal::HistoryUnavailable));
+    // Server 1 still has the file in its cache.
+    assert_eq!(fetch(&cluster, &history, 2, id), Err(Refusal::HistoryUnavailable));
     cluster.set(2, &[("capacity", "1")]);
     cluster.eventually(&["member", "remove", "3", "--yes", "--accept-loss"]);
     wait_until(SOON, "server 2 takes over", || (cluster.holders(FIRST, 1) == [2]).then_some(()));

@@ -9,7 +9,7 @@ use super::config::{ServeError, ServerConfig};
 use super::federation::discovery::{self, DiscoveryConfig};
 use super::federation::links::{self, Federation};
 use super::federation::relay::Relay;
-use super::files::Uploads;
+use super::files::{Downloads, Uploads};
 use super::gateway::Gateways;
 use super::handle::ServerHandle;
 use super::history::{self, History};
@@ -442,12 +442,15 @@ impl Supervisor {
         let web_urls = Arc::new(web::WebUrls::new(server.clone(), config, gateways.web));
         let (uploads, submit_uploads) = Uploads::start(server.clone(), config.file_rate);
         tasks.spawn(submit_uploads);
+        let (downloads, read_parts) = Downloads::start(server.stop.clone());
+        tasks.spawn(read_parts);
 
         let federation = Arc::new(Federation {
             server: server.clone(),
             history: history.clone(),
             presence: presence.clone(),
             link_statuses: Default::default(),
+            downloads: downloads.clone(),
             file_connections: Default::default(),
         });
         let reporter = Arc::new(StatusReporter {
@@ -472,6 +475,7 @@ impl Supervisor {
             shards: Arc::clone(&shards),
             presence: presence.clone(),
             passwords: Arc::clone(&passwords),
+            downloads,
             hooks_gateway: gateways.hooks,
             liveness: self.liveness.subscribe(),
         });

@@ -16,7 +16,7 @@ use std::collections::BTreeSet;
 use std::sync::Once;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::time::Duration;
-use tokio::sync::OnceCell;
+use tokio::sync::{OnceCell, Semaphore};
 use tokio::time::{Instant, sleep, timeout};
 
 /// The first pause before a retry; it doubles up to [`RETRY_DELAY_MAX`].
@@ -46,6 +46,9 @@ pub(super) struct Db {
     /// temporary.
     known: AtomicBool,
     pub(super) pace: Throughput,
+    /// One permit. Chunks that are read side by side would fill a slow connection, and the lease
+    /// and the log would time out behind them.
+    pub(super) chunk_reads: Semaphore,
     /// When a command was last given up. Those of an earlier process count as of the start.
     pub(super) abandoned_at: Mutex<Instant>,
     primary: Primary,
@@ -117,6 +120,7 @@ impl Db {
             database,
             known: AtomicBool::new(false),
             pace: Throughput::default(),
+            chunk_reads: Semaphore::new(1),
             abandoned_at: Mutex::new(Instant::now()),
             primary,
             write_concern: OnceCell::new(),

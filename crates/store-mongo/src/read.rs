@@ -93,6 +93,7 @@ impl Db {
         for part in Vec::from_iter(by_chunk_bytes(&found, self.pace.bytes())) {
             let ids: Vec<_> = part.iter().filter(|one| chunk_size(one) > 0).map(id).collect();
             if !ids.is_empty() {
+                let _turn = self.chunk_reads.acquire().await;
                 let read = self.find(collection, doc! { "_id": { "$in": ids } }).await?;
                 whole.extend(read.into_iter().map(|document| (id(&document), document)));
             }

@@ -1,8 +1,15 @@
-//! Sends and fetches files as scripts do.
+//! Sends and fetches files as scripts do, or a part at a time.
 
 use super::person::{Person, PrintedMessage, texts};
+use super::raw::Raw;
+use bytes::Bytes;
 use rand::rngs::StdRng;
 use rand::{RngCore, SeedableRng};
+use rustchat::chat::ids::{DeviceId, MessageId};
+use rustchat::chat::refusal::Refusal;
+use rustchat::wire::additions::{Notice, Request};
+use rustchat::wire::files::FileRange;
+use std::net::SocketAddr;
 
 /// Bytes that do not compress, and that differ for each size.
 pub fn noise(size: usize) -> Vec<u8> {
@@ -35,5 +42,25 @@ impl Person {
         let err = String::from_utf8_lossy(&output.stderr);
         assert!(output.status.success(), "{} fetches {message}: {err}", self.name);
         output.stdout
+    }
+}
+
+impl Raw {
+    /// The session of a new device of a [`Person`].
+    pub fn of_person(server: SocketAddr, name: &str) -> Self {
+        let mut raw = Self::connect(server, DeviceId(rand::random()));
+        raw.login(name, &format!("the password of {name}"));
+        raw.resume(vec![]);
+        raw
+    }
+
+    /// Asks for bytes without asking for the description first. Empty if there is no file.
+    pub fn file_part(&mut self, message: &str, offset: u64, length: u64) -> Result<Bytes, Refusal> {
+        let message = MessageId::parse(message).unwrap();
+        let range = FileRange { message, offset, length: length.try_into().unwrap() };
+        match self.ask(&Request::File { request: 1, range })? {
+            Notice::File { part, .. } => Ok(part.data),
+            other => panic!("{other:?}"),
+        }
     }
 }

@@ -1,5 +1,6 @@
 //! Real servers with databases that fail in every possible way, while users chat through them.
 
+mod downloads;
 mod fixture;
 mod full_disk;
 mod late;

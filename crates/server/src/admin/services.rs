@@ -1,6 +1,7 @@
 //! What admin commands and metrics use of a running server.
 
 use crate::audit::Audit;
+use crate::files::Downloads;
 use crate::gateway::GatewayAddress;
 use crate::handle::ServerHandle;
 use crate::history::History;
@@ -20,6 +21,7 @@ pub(crate) struct AdminServices {
     pub shards: Arc<Shards>,
     pub presence: Presence,
     pub passwords: Arc<PasswordChecks>,
+    pub downloads: Downloads,
     pub hooks_gateway: Option<GatewayAddress>,
     pub liveness: watch::Receiver<Liveness>,
 }

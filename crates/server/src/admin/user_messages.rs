@@ -205,6 +205,7 @@ fn message(chat: &Chat, run: &Run, offset: u64, body: &Body) -> MessageEntry {
 pub(super) async fn export_file(
     server: &ServerHandle,
     history: &History,
+    downloads: &files::Downloads,
     user: UserId,
     message: &str,
     offset: u64,
@@ -222,7 +223,7 @@ pub(super) async fn export_file(
     let mut data = String::new();
     if is_exported {
         let range = FileRange { message, offset, length: FILE_PART as u32 };
-        let part = files::read(history, &server.state, range).await;
+        let part = files::read(downloads, history, &server.state, range).await;
         data = hex::encode(part.map_err(|why| AdminError::unavailable(why.to_string()))?.data);
     }
     Ok(Answer::done(format!("bytes read: {}", data.len() / 2)).with(ExportedFile { data }))

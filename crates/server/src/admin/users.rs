@@ -73,8 +73,14 @@ pub(super) async fn handle(
             return Ok(page.await?.into_response());
         }
         Order::ExportFile { message, offset } => {
-            let part =
-                user_messages::export_file(&admin.server, &admin.history, id, &message, offset);
+            let part = user_messages::export_file(
+                &admin.server,
+                &admin.history,
+                &admin.downloads,
+                id,
+                &message,
+                offset,
+            );
             return Ok(part.await?.into_response());
         }
         Order::Export { after } => {

@@ -43,11 +43,13 @@ pub(crate) enum LookupError {
 }
 
 /// This cluster, as the links to other clusters see it.
+#[derive(Clone)]
 pub(crate) struct Federation {
     pub server: ServerHandle,
     pub history: History,
     pub presence: Presence,
     pub link_statuses: LinkStatuses,
+    pub downloads: files::Downloads,
     pub file_connections: files::Connections,
 }
 

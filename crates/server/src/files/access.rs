@@ -1,7 +1,8 @@
 //! Whoever may read a message may read its file. A file stays in its sender's cluster, which other
 //! clusters ask for it.
 
-use super::reading::{FileError, read};
+use super::error::FileError;
+use super::reading::read;
 use super::{linked, sha256_of};
 use crate::federation::links::Federation;
 use crate::history::{HistoryError, Locator};
@@ -37,8 +38,8 @@ pub(crate) async fn for_user(
     let Some((owner, room, seq)) = at_owner else { return from_home(federation, range).await };
     let located = Locator::default().find(history, message).await?;
     let sha256 = sha256_of(&located.ok_or(Refusal::NoSuchMessage)?.body.data);
-    let range = GuestFileRange { room, seq, sha256, offset, length };
-    linked::fetch(federation, &owner, LinkAsk::GuestFile(range)).await
+    let ask = |length| LinkAsk::GuestFile(GuestFileRange { room, seq, sha256, offset, length });
+    linked::fetch(federation, &owner, ask, length).await
 }
 
 /// Reads a file in the cluster of its sender.
@@ -49,8 +50,11 @@ async fn from_home(federation: &Federation, range: FileRange) -> Result<FilePart
         r.state.link_of(author).cloned()
     });
     match home {
-        None => read(history, &server.state, range).await,
-        Some(link) => linked::fetch(federation, &link, LinkAsk::File(range)).await,
+        None => read(&federation.downloads, history, &server.state, range).await,
+        Some(link) => {
+            let ask = |length| LinkAsk::File(FileRange { length, ..range });
+            linked::fetch(federation, &link, ask, range.length).await
+        }
     }
 }
 
@@ -108,7 +112,7 @@ pub(crate) async fn for_cluster(
         }
     });
     if has_all || (is_shared && history.was_exported(link, id, seq).await?) {
-        read(history, &server.state, range).await
+        read(&federation.downloads, history, &server.state, range).await
     } else {
         Ok(FilePart::default())
     }

@@ -1,6 +1,7 @@
 //! Asks other clusters for parts of files.
 
-use super::FileError;
+use super::downloads::{Fetched, PartKey};
+use super::error::FileError;
 use crate::federation::links::Federation;
 use parking_lot::Mutex;
 use rustchat_chat::limits;
@@ -10,24 +11,40 @@ use rustchat_federation::dial::{self, LinkConnection, LinkConnectionError};
 use rustchat_wire::files::FilePart;
 use rustchat_wire::link::{LinkAnswer, LinkAsk, LinkReason};
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
 /// Deadline for a part from another cluster, which may have to ask its holders.
 const LINK_TIME: Duration = Duration::from_secs(8);
 
 /// The last connection to each cluster, which saves a handshake for each part.
-#[derive(Default)]
-pub(crate) struct Connections(Mutex<BTreeMap<LinkNumber, LinkConnection>>);
+#[derive(Clone, Default)]
+pub(crate) struct Connections(Arc<Mutex<BTreeMap<LinkNumber, LinkConnection>>>);
 
+/// `ask` makes the request for a length.
 pub(super) async fn fetch(
     federation: &Federation,
     link: &Link,
-    ask: LinkAsk,
+    ask: impl Fn(u32) -> LinkAsk,
+    length: u32,
 ) -> Result<FilePart, FileError> {
     if !link.is_open() {
         return Err(Refusal::NotLinked.into());
     }
-    request(federation, link, &ask).await.map_err(|why| {
+    let fetch = |ask: LinkAsk| {
+        let key = PartKey::Linked(link.number, ask.clone());
+        federation.downloads.fetch(key, Box::pin(read(federation.clone(), link.clone(), ask)))
+    };
+    let Fetched { part, is_cached } = fetch(ask(length)).await?;
+    // Only the other cluster knows whether it still has the file, and still gives it to this one.
+    if is_cached && fetch(ask(0)).await?.part.info != part.info {
+        return Ok(FilePart::default());
+    }
+    Ok(part)
+}
+
+async fn read(federation: Federation, link: Link, ask: LinkAsk) -> Result<FilePart, FileError> {
+    request(&federation, &link, &ask).await.map_err(|why| {
         let text = format!("the file must come from {}, and {why}", link.alias);
         FileError::Refused(Refusal::Unreachable, text)
     })

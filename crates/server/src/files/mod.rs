@@ -5,17 +5,22 @@
 //! uploads    parts of clients and webhooks → one queue → chunks in the log, at the server's rate
 //! reading    a range of a file → its chunks, from this server or their holders
 //! linked     a range of a file → its bytes, from another cluster
+//! downloads  runs the reads of both: each once for all its readers, and a few at a time
 //! access     whether a user or another cluster may read a file, and which cluster has it
 //! ```
 
 mod access;
+mod downloads;
+mod error;
 mod linked;
 mod reading;
 mod uploads;
 
 pub(crate) use access::{for_cluster, for_user, of_guest};
+pub(crate) use downloads::Downloads;
+pub(crate) use error::FileError;
 pub(crate) use linked::Connections;
-pub(crate) use reading::{FileError, read};
+pub(crate) use reading::read;
 pub(crate) use uploads::Uploads;
 
 pub(crate) fn sha256_of(content: &[u8]) -> [u8; 32] {

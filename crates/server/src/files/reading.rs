@@ -1,30 +1,23 @@
 //! Reads the files of this cluster, whoever asks.
 
+use super::downloads::{Downloads, PartKey};
+use super::error::FileError;
 use crate::history::{History, HistoryError, is_lost};
 use crate::state_reader::StateReader;
+use bytes::Bytes;
 use rustchat_chat::files::Shelf;
+use rustchat_chat::ids::{ConversationId, SeqRange};
 use rustchat_chat::limits::{FILE_CHUNK, FILE_PART};
 use rustchat_chat::refusal::Refusal;
 use rustchat_wire::files::{FilePart, FileRange};
 use rustchat_wire::{client, stored};
 
-#[derive(Debug, thiserror::Error)]
-pub(crate) enum FileError {
-    #[error(transparent)]
-    History(#[from] HistoryError),
-    /// With an explanation for people.
-    #[error("{1}")]
-    Refused(Refusal, String),
-}
-
-impl From<Refusal> for FileError {
-    fn from(refusal: Refusal) -> Self {
-        Self::Refused(refusal, refusal.to_string())
-    }
-}
+/// The stored values of a part are larger than its bytes, and should still come in one page.
+const PAGE_BYTES: usize = 2 * FILE_PART as usize;
 
 /// The first bytes of a range. The caller has checked who may read the message.
 pub(crate) async fn read(
+    downloads: &Downloads,
     history: &History,
     state: &StateReader,
     range: FileRange,
@@ -34,31 +27,60 @@ pub(crate) async fn read(
     }
     let find = || state.read(|r| r.state.file_of(range.message).cloned());
     let Some(shelf) = find() else { return Ok(FilePart::default()) };
-    let data = bytes(history, &shelf, range).await;
+    let plan = state.read(|r| r.state.shards().version);
+    let data = bytes(downloads, history, &shelf, plan, range).await;
     // The file may have been removed meanwhile, and its shelf may have another one.
     let Some(file) = find().and_then(|shelf| shelf.file) else { return Ok(FilePart::default()) };
-    Ok(FilePart { info: Some(file.info), data: data?.into() })
+    Ok(FilePart { info: Some(file.info), data: data? })
 }
 
-async fn bytes(history: &History, shelf: &Shelf, range: FileRange) -> Result<Vec<u8>, FileError> {
-    let seqs = shelf.chunks(range.offset, FILE_PART.min(range.length.into()));
-    let mut data = Vec::new();
-    if seqs.is_empty() {
-        return Ok(data);
+/// Reads the whole part in which the range begins, so that ranges of any length share their reads.
+async fn bytes(
+    downloads: &Downloads,
+    history: &History,
+    shelf: &Shelf,
+    plan: u64,
+    range: FileRange,
+) -> Result<Bytes, FileError> {
+    let length = FILE_PART.min(range.length.into()).next_multiple_of(FILE_CHUNK);
+    if shelf.chunks(range.offset, length).is_empty() {
+        return Ok(Bytes::new());
     }
+    let skipped = range.offset % FILE_PART;
+    let seqs = shelf.chunks(range.offset - skipped, FILE_PART);
+    let key = PartKey::Own { shelf: shelf.id, first: seqs.from, plan };
+    let read = Box::pin(chunks(history.clone(), shelf.id, seqs));
+    let data = downloads.fetch(key, read).await?.part.data;
+    let within = |offset: u64| data.len().min(offset as usize);
+    Ok(data.slice(within(skipped)..within(skipped + length)))
+}
+
+async fn chunks(
+    history: History,
+    shelf: ConversationId,
+    seqs: SeqRange,
+) -> Result<FilePart, FileError> {
+    let mut chunks = Vec::new();
     let mut next = seqs.from;
-    for (_, value) in history.page(shelf.id, seqs.from, seqs.to, FILE_PART as usize).await? {
-        let (runs, _) = stored::decode_runs(value).map_err(HistoryError::from)?;
-        for run in runs.into_iter().filter_map(|run| client::cut(run, seqs.from, seqs.to)) {
-            if is_lost(&run) {
-                let text = "the servers that held this file have lost it: ask its sender for it";
-                return Err(FileError::Refused(Refusal::MessageLost, text.to_owned()));
-            }
-            if run.first() == next {
-                next = run.last().next();
-                run.bodies.iter().for_each(|body| data.extend_from_slice(&body.data));
+    while next <= seqs.to {
+        let from = next;
+        for (_, value) in history.page(shelf, from, seqs.to, PAGE_BYTES).await? {
+            let (runs, _) = stored::decode_runs(value).map_err(HistoryError::from)?;
+            for run in runs.into_iter().filter_map(|run| client::cut(run, from, seqs.to)) {
+                if is_lost(&run) {
+                    let text =
+                        "the servers that held this file have lost it: ask its sender for it";
+                    return Err(FileError::Refused(Refusal::MessageLost, text.to_owned()));
+                }
+                if run.first() == next {
+                    next = run.last().next();
+                    chunks.extend(run.bodies.iter().map(|body| body.data.clone()));
+                }
             }
         }
+        if next == from {
+            return Err(HistoryError::NoHolder.into());
+        }
     }
-    if data.is_empty() { Err(HistoryError::NoHolder.into()) } else { Ok(data) }
+    Ok(FilePart { info: None, data: chunks.concat().into() })
 }

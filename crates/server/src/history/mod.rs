@@ -41,7 +41,7 @@ const CATCH_UP: Duration = Duration::from_secs(2);
 type Values = Vec<(Seq, Bytes)>;
 type Page = [(Seq, Bytes)];
 
-#[derive(Debug, thiserror::Error)]
+#[derive(Clone, Debug, thiserror::Error)]
 pub(crate) enum HistoryError {
     /// This server's own store has failed.
     #[error(transparent)]
