@@ -17,7 +17,7 @@ async function fetched(path) {
   return { path, response: new Response(await response.blob(), response) };
 }
 
-/** If this fails, the browser keeps the present version and tries again later. */
+/** If this fails, the browser keeps the present version, and the page tries again. */
 async function install() {
   const releases = (await caches.keys()).map((name) => parseInt(name));
   if (releases.some((release) => release > parseInt(BUILD)))

@@ -80,7 +80,10 @@ fn the_port_serves_the_page_and_nothing_of_the_administration() {
     let (_cluster, address) = single(&[]);
     let page = get(address, "/", "");
     let policy = page.header("content-security-policy");
-    assert!(policy.contains("script-src 'self';") && !policy.contains("unsafe"), "{policy}");
+    assert!(
+        policy.contains("script-src 'self' 'sha256-") && !policy.contains("unsafe"),
+        "{policy}"
+    );
     assert_eq!(page.header("x-content-type-options"), "nosniff");
     assert_eq!(page.header("cache-control"), "no-cache");
     let html = str::from_utf8(&page.body).unwrap();

@@ -64,8 +64,11 @@ export function serveTree(upstream, root = PAGE) {
     const response = await fetch(upstream, { headers: { connection: "close" } });
     const release = /"\/(\d+)-\w+\/main\.js"/.exec(await response.text())?.[1];
     if (!release) throw new Error("it has no page");
-    policy = response.headers.get(POLICY) ?? "";
     files = assemble(root, release);
+    const script = /<script>(.*?)<\/script>/s.exec(files.get("/")?.content ?? "")?.[1] ?? "";
+    const hash = createHash("sha256").update(script, "latin1").digest("base64");
+    const sources = `script-src 'self' 'sha256-${hash}'`;
+    policy = (response.headers.get(POLICY) ?? "").replace(/script-src[^;]*/, sources);
   }
 
   const server = http.createServer(async (request, response) => {

@@ -6,12 +6,14 @@ import { RELEASE } from "../generated.js";
 import { Code, Refusal, disconnected, hasCode } from "../protocol/codes.js";
 import { Driver } from "./driver.js";
 import * as storage from "./storage.js";
+import { backoffMs, pause } from "./time.js";
 
 /** @import { ServerFrame } from "../generated.js" */
 /** @import { Request } from "../protocol/codec.js" */
 /** @import { ClientEvent } from "./events.js" */
 /** @import { Credentials } from "./login.js" */
 /** @import { OnPart, Pending } from "./requests.js" */
+/** @typedef {{signal: AbortSignal, onDelay: (why: unknown) => void}} Reader */
 /**
  * @typedef {{type: "hello" | "newer" | "written" | "forgotten"}
  *   | {type: "leader", isVisible: boolean}
@@ -24,6 +26,7 @@ import * as storage from "./storage.js";
 
 /** The path of this module differs between any two versions of the page. */
 const BUILD = import.meta.url;
+const LONGEST_RETRY_MS = 15_000;
 
 export class Client {
   /** A newer version runs in another tab, and this one has stopped. */
@@ -138,16 +141,22 @@ export class Client {
   }
 
   /**
-   * Repeats a request that changes nothing in each new session, until it is answered.
+   * Repeats a request that changes nothing until it is answered: in each new session, and after
+   * refusals that are temporary.
    * @param {Request} frame
-   * @param {AbortSignal} signal
+   * @param {Reader} reader
    */
-  async read(frame, signal) {
-    for (;;) {
+  async read(frame, { signal, onDelay }) {
+    for (let failures = 0; ; failures++) {
       signal.throwIfAborted();
       try {
         return await this.request(frame);
       } catch (error) {
+        if (hasCode(error, Code.OVERLOADED, Code.HOLDERS_DOWN, Code.UNREACHABLE)) {
+          onDelay(error);
+          await pause(backoffMs(failures, LONGEST_RETRY_MS), signal);
+          continue;
+        }
         if (!hasCode(error, Code.DISCONNECTED)) throw error;
       }
       await new Promise((resolve) =>

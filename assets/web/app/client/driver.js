@@ -21,6 +21,8 @@ const ELECTION_MS = 3000;
 const LOOK_AROUND_MS = 1500;
 /** A login with a password fails if no server has decided on it within this time. */
 const LOGIN_MS = 8000;
+/** For this long, that time begins anew when a busy server asks for a short wait. */
+const BUSY_LOGIN_MS = 60_000;
 /** The servers' addresses are requested at this interval, and sooner while some are missing. */
 const URLS_MS = 60_000;
 const MISSING_URLS_MS = 1000;
@@ -38,6 +40,7 @@ export class Driver {
   #credentials;
   /** When the last session ended, or the login began. */
   #lostAt = performance.now();
+  #loginEndsAt = this.#lostAt + LOGIN_MS;
   /** @type {Status["problem"]} */
   #problem;
 
@@ -118,7 +121,7 @@ export class Driver {
         };
         if (!this.#credentials) this.#report("connecting");
       }
-      if (this.#credentials && waitedMs > LOGIN_MS) {
+      if (this.#credentials && performance.now() > this.#loginEndsAt) {
         const why = state
           ? `No majority (${state.live} of ${state.voters} servers up).`
           : "No server answers.";
@@ -251,8 +254,11 @@ export class Driver {
       if (!mayReturn) this.#servers.rest(session.connection.url, retryAfterMs);
       if (!session.isReady && !hasCode(error, Code.DISCONNECTED))
         this.#problem = { text: explain(error) };
-      const isLate = performance.now() + retryAfterMs > this.#lostAt + LOGIN_MS;
-      if (isLate) this.#credentials = undefined;
+      const retryAt = performance.now() + retryAfterMs;
+      const isShortWait = retryAfterMs > 0 && retryAfterMs < LOGIN_MS;
+      if (isShortWait && retryAt < this.#lostAt + BUSY_LOGIN_MS)
+        this.#loginEndsAt = retryAt + LOGIN_MS;
+      if (retryAt > this.#loginEndsAt) this.#credentials = undefined;
       return;
     }
     const isLoggedOut = hasCode(error, Code.UNKNOWN_DEVICE, Code.BAD_CREDENTIALS);

@@ -7,7 +7,7 @@ import { loadImage } from "./images.js";
 import { removePosition } from "./position.js";
 
 /** @import { FileInfo, MessageId } from "../generated.js" */
-/** @import { Client } from "../client/client.js" */
+/** @import { Client, Reader } from "../client/client.js" */
 /** @import { Bytes } from "../protocol/bytes.js" */
 
 /** Browsers hash a file only as a whole, in memory. */
@@ -45,25 +45,25 @@ export async function prepare(file) {
  * Missing if the message has no file.
  * @param {Client} client
  * @param {MessageId} message
- * @param {AbortSignal} signal
+ * @param {Reader} reader
  */
-export async function describe(client, message, signal) {
-  return (await client.read({ fetchFile: { range: { message } } }, signal)).fetchedFile?.part?.info;
+export async function describe(client, message, reader) {
+  return (await client.read({ fetchFile: { range: { message } } }, reader)).fetchedFile?.part?.info;
 }
 
 /**
  * Continues on another server if the connection is lost.
  * @param {Client} client
  * @param {{message: MessageId, info: FileInfo}} file
- * @param {AbortSignal} signal
+ * @param {Reader} reader
  * @param {(fraction: number) => void} onProgress
  */
-export async function download(client, { message, info }, signal, onProgress) {
+export async function download(client, { message, info }, reader, onProgress) {
   checkSize(info.name, info.size);
   const bytes = new Uint8Array(Number(info.size));
   for (let offset = 0; offset < bytes.length; onProgress(offset / bytes.length)) {
     const range = { message, offset: BigInt(offset), length: LIMITS.filePart };
-    const data = (await client.read({ fetchFile: { range } }, signal)).fetchedFile?.part?.data;
+    const data = (await client.read({ fetchFile: { range } }, reader)).fetchedFile?.part?.data;
     if (!data?.length) throw new Error("the file was removed");
     bytes.set(data, offset);
     offset += data.length;

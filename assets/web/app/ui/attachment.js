@@ -11,7 +11,7 @@ import { h } from "./dom.js";
 import { button, foreign, icon } from "./widgets.js";
 
 /** @import { FileInfo, MessageId } from "../generated.js" */
-/** @import { Client } from "../client/client.js" */
+/** @import { Client, Reader } from "../client/client.js" */
 /** @import { Bytes } from "../protocol/bytes.js" */
 
 /** Larger images are fetched only on request. */
@@ -24,12 +24,21 @@ export class Attachment {
   #state = h("small");
   #card;
   #removed = new AbortController();
+  /** @type {Reader} */
+  #reader = {
+    signal: this.#removed.signal,
+    onDelay: (why) => {
+      this.#state.textContent = `${printable(explain(why))} Trying again…`;
+    },
+  };
   #observer = new IntersectionObserver(
     (entries) => entries.some((entry) => entry.isIntersecting) && this.#run("show"),
   );
   /** @type {Bytes | undefined} */
   #imageBytes;
   #isBusy = false;
+  /** Further clicks while the file is awaited must not save further copies. */
+  #isSaving = false;
 
   /**
    * @param {Client} client
@@ -62,9 +71,10 @@ export class Attachment {
   /** @param {"show" | "save"} purpose */
   async #run(purpose) {
     this.#observer.disconnect();
-    if (this.#isBusy) return;
+    if (this.#isBusy || this.#isSaving) return;
+    this.#isSaving = purpose === "save";
     try {
-      const info = await describe(this.#client, this.#message, this.#removed.signal);
+      const info = await describe(this.#client, this.#message, this.#reader);
       if (!info) {
         this.#card.disabled = true;
         throw new Error("the servers do not have this file");
@@ -77,6 +87,7 @@ export class Attachment {
     } catch (error) {
       this.#state.textContent = printable(explain(error));
     }
+    if (purpose === "save") this.#isSaving = false;
   }
 
   /** @param {FileInfo} info */
@@ -90,7 +101,7 @@ export class Attachment {
       return await download(
         this.#client,
         { message: this.#message, info },
-        this.#removed.signal,
+        this.#reader,
         onProgress,
       );
     } finally {

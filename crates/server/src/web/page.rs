@@ -1,6 +1,8 @@
 //! Answers requests for the files of the page.
 
 use super::{Response, refusal};
+use crate::files::sha256_of;
+use base64::prelude::{BASE64_STANDARD, Engine};
 use bytes::Bytes;
 use flate2::Compression;
 use flate2::read::GzEncoder;
@@ -14,9 +16,9 @@ use std::collections::BTreeMap;
 use std::io::Read;
 use std::sync::OnceLock;
 
-/// `connect-src` follows. It names no hosts, since a page that was stored long ago must reach the
-/// servers that were added since.
-const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; \
+/// `script-src` and `connect-src` follow. The latter names no hosts, since a page that was stored
+/// long ago must reach the servers that were added since.
+const POLICY: &str = "default-src 'none'; style-src 'self'; \
     img-src 'self' blob:; manifest-src 'self'; worker-src 'self'; base-uri 'none'; \
     form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; \
     trusted-types service-worker";
@@ -37,6 +39,15 @@ impl PageFile {
     #[must_use]
     pub const fn new(content_type: &'static str, content: Bytes, is_immutable: bool) -> Self {
         Self { content_type, content, is_immutable, compressed: OnceLock::new() }
+    }
+
+    /// The source that allows the script within a document, after a space.
+    fn inline_script(&self) -> Option<String> {
+        let (_, rest) = str::from_utf8(&self.content).ok()?.split_once("<script>")?;
+        let (script, _) = rest.split_once("</script>")?;
+        // Browsers hash it with these line ends, whichever the checkout had.
+        let hash = sha256_of(script.replace("\r\n", "\n").as_bytes());
+        Some(format!(" 'sha256-{}'", BASE64_STANDARD.encode(hash)))
     }
 
     /// `None` if that is no shorter.
@@ -72,9 +83,12 @@ impl Page {
             response.header(CACHE_CONTROL, "max-age=31536000, immutable")
         } else {
             let sockets = if has_tls { "wss:" } else { "wss: ws:" };
+            let inline = file.inline_script().unwrap_or_default();
+            let policy =
+                format!("{POLICY}; script-src 'self'{inline}; connect-src 'self' {sockets}");
             response
                 .header(CACHE_CONTROL, "no-cache")
-                .header(CONTENT_SECURITY_POLICY, format!("{POLICY}; connect-src 'self' {sockets}"))
+                .header(CONTENT_SECURITY_POLICY, policy)
                 .header(REFERRER_POLICY, "no-referrer")
         };
         let encodings = request.headers().get(ACCEPT_ENCODING).and_then(|all| all.to_str().ok());
