@@ -6,7 +6,6 @@ use futures::StreamExt;
 use futures::future::join_all;
 use futures::stream;
 use rustchat_chat::ids::{NodeId, UserId};
-use rustchat_chat::limits;
 use rustchat_client::{Account, Client, ClientConfig, ClientEvent, Connection, Finding};
 use std::time::Duration;
 use tokio::sync::mpsc::Receiver;
@@ -14,9 +13,9 @@ use tokio::time::timeout;
 
 /// Time limit for each step. The benchmark fails if it is exceeded.
 pub(super) const DEADLINE: Duration = Duration::from_secs(120);
-/// Maximum number of concurrent logins. A server hashes one password at a time and queues this many
-/// from one address. Any more would be rejected and retried later.
-pub(super) const AT_ONCE: usize = limits::PASSWORDS_PER_ADDRESS;
+/// Maximum number of concurrent logins. A server hashes one password at a time, so any more would
+/// only wait there.
+pub(super) const AT_ONCE: usize = 8;
 
 /// A logged-in client.
 pub(super) struct BenchClient {

@@ -232,6 +232,10 @@ pub const QUEUED_LOGINS: usize = 4096;
 pub const LOGIN_QUEUE_TIME: Duration = Duration::from_millis(1400);
 /// How much longer those wait whose client has said that it is patient.
 pub const PATIENT_QUEUE_TIME: Duration = Duration::from_secs(20);
+/// Connections of browsers that fetch the page's files or have not logged in, per server.
+pub const WEB_CONNECTIONS: usize = 4096;
+/// Those from one address. A first visit opens seven, and an office has a few hundred people.
+pub const WEB_CONNECTIONS_PER_ADDRESS: usize = WEB_CONNECTIONS / 2;
 /// Connections over the limit that get an answer that asks them to retry. Few, because each costs a
 /// handshake while the server is already full. Further ones are closed without an answer.
 pub const REJECTED_CONNECTIONS: usize = 16;
@@ -495,9 +499,11 @@ pub const PENDING_BYTES: usize = 128 * 1024 * 1024;
 /// Those among them that are one user's.
 pub const USER_PENDING_BYTES: usize = PENDING_BYTES / 4;
 /// Passwords that wait to be hashed. One is hashed at a time, which takes about 30 ms.
-pub const PASSWORDS: usize = 64;
-/// Waiting passwords from one IPv4 address or one IPv6 /64.
-pub const PASSWORDS_PER_ADDRESS: usize = 8;
+pub const PASSWORDS: usize = 512;
+/// Waiting passwords from one IPv4 address or one IPv6 /64: those of an office.
+pub const PASSWORDS_PER_ADDRESS: usize = PASSWORDS / 2;
+/// What a login with a password gets in addition to `LOGIN_TIME`: the time of a full queue.
+pub const PASSWORD_QUEUE_TIME: Duration = Duration::from_secs(20);
 /// Longest password, in bytes.
 pub const PASSWORD_BYTES: usize = 1024;
 /// Pairs of name and address whose failed logins are remembered.

@@ -61,7 +61,14 @@ fn request<S: Read + Write>(
 }
 
 pub fn get(address: SocketAddr, path: &str, headers: &str) -> Response {
-    request(&mut BufReader::new(connect(address)), &address.to_string(), path, headers).unwrap()
+    get_and_stay(address, path, headers).0
+}
+
+/// Also returns the connection, which a browser keeps open.
+pub fn get_and_stay(address: SocketAddr, path: &str, headers: &str) -> (Response, TcpStream) {
+    let mut stream = BufReader::new(connect(address));
+    let response = request(&mut stream, &address.to_string(), path, headers).unwrap();
+    (response, stream.into_inner())
 }
 
 /// Asks for the page of `host`, and trusts only this certificate in PEM.

@@ -128,9 +128,8 @@ async fn operator(
     catch_up(&admin.server).await;
     let user = find();
     let hash = user.as_ref().map(|user| user.password_hash.clone());
-    let is_correct = admin.passwords.verify(from, credentials.password, hash).await;
-    let is_correct = is_correct.map_err(|busy| reject(RejectionCause::Deferred(busy)))?;
-    admin.passwords.record_attempt(from, &name, is_correct);
+    let right = admin.passwords.verify(from, &name, vec![credentials.password], hash).await;
+    let is_correct = right.map_err(|busy| reject(RejectionCause::Deferred(busy)))?.is_some();
     match user {
         None => Err(reject(RejectionCause::Refused(Refusal::BadCredentials))),
         Some(_) if !is_correct => Err(reject(RejectionCause::Refused(Refusal::BadCredentials))),

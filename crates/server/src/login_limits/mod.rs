@@ -12,6 +12,7 @@ mod slots;
 use deadline::LoginDeadline;
 use origin::Origin;
 use parking_lot::Mutex;
+use rustchat_chat::limits;
 use rustchat_wire::message::ServerMsg;
 use slots::{Admission, Arrival, Slots, Ticket};
 use std::net::IpAddr;
@@ -51,6 +52,12 @@ pub(crate) enum Eviction {
 }
 
 impl PendingLogins {
+    /// The slots of the page's port, where connections that fetch files never log in.
+    pub(crate) fn for_browsers() -> Self {
+        let slots = Slots::new(limits::WEB_CONNECTIONS, limits::WEB_CONNECTIONS_PER_ADDRESS);
+        Self { slots: Arc::new(Mutex::new(slots)) }
+    }
+
     /// Reserves a slot for a connection from `address`; `None` if there is none. If another
     /// connection is evicted for it, that one learns it from [`LoginPermit::evicted`].
     #[must_use]
@@ -164,7 +171,6 @@ impl Drop for LoginPermit {
 mod tests {
     use super::*;
     use futures::FutureExt;
-    use rustchat_chat::limits;
     use rustchat_wire::message::ClusterState;
 
     #[tokio::test]

@@ -1,5 +1,6 @@
 //! Hashes passwords with Argon2id, one at a time on a low-priority thread, so that a burst of
-//! logins cannot starve Raft of processor time. Delays logins after failed attempts.
+//! logins cannot starve Raft of processor time. Delays logins after failed attempts. That thread also
+//! checks and counts the attempts, so guesses gain nothing by waiting in its queue together.
 
 use super::fair_queue::FairQueue;
 use super::origin::Origin;
@@ -49,13 +50,29 @@ const MAX_PAUSE: Duration = Duration::from_millis(200);
 pub(crate) enum PasswordError {
     /// Too many passwords are queued, overall or from this address: retry later.
     Full,
+    /// After wrong passwords, this name or address must wait for this long.
+    Delayed(Duration),
     /// Argon2 failed.
     Failed,
 }
 
+/// One attempt to prove who somebody is.
+pub(crate) struct Claim {
+    pub from: IpAddr,
+    pub name: String,
+    /// It is enough that one of them is right.
+    pub passwords: Vec<String>,
+    /// `None` for an unknown user. The same work is done then, so that the response time does not
+    /// reveal whether the user exists.
+    pub hash: Option<String>,
+}
+
+/// The index of the claim's first password that is right.
+type Verdict = Result<Option<usize>, PasswordError>;
+
 enum Job {
     Hash { password: String, answer: oneshot::Sender<Option<String>> },
-    Verify { password: String, hash: Option<String>, answer: oneshot::Sender<Option<bool>> },
+    Verify { claim: Claim, answer: oneshot::Sender<Verdict> },
 }
 
 /// The jobs for the thread.
@@ -68,9 +85,15 @@ struct Queue {
 struct JobQueue {
     queue: Mutex<Queue>,
     changed: Notify,
+    throttle: Mutex<Throttle>,
 }
 
 impl JobQueue {
+    fn check_throttle(&self, from: IpAddr, name: &str) -> Result<(), PasswordError> {
+        let wait = self.throttle.lock().wait(name, from, Instant::now());
+        wait.map_or(Ok(()), |wait| Err(PasswordError::Delayed(wait)))
+    }
+
     /// Waits for the next job; `None` once the queue is closed and empty.
     async fn next(&self) -> Option<Job> {
         loop {
@@ -134,7 +157,8 @@ impl HashQueue {
     fn start_with(hashing: impl Hashing) -> io::Result<(Self, oneshot::Receiver<()>)> {
         let jobs = FairQueue::new(limits::PASSWORDS, limits::PASSWORDS_PER_ADDRESS);
         let queue = Mutex::new(Queue { jobs, closed: false });
-        let waiting = Arc::new(JobQueue { queue, changed: Notify::new() });
+        let waiting =
+            Arc::new(JobQueue { queue, changed: Notify::new(), throttle: Mutex::default() });
         let work = work(Arc::clone(&waiting), hashing);
         let handle = threads::spawn("passwords", lower_priority_moderately, work)?;
         Ok((Self { queue_handle: Arc::new(QueueHandle(waiting)) }, handle))
@@ -154,20 +178,16 @@ impl HashQueue {
         hashed.await.map_err(|_| PasswordError::Full)?.ok_or(PasswordError::Failed)
     }
 
-    /// Checks a password from this address against a hash. Without a hash the same work is done, so
-    /// that the response time does not reveal whether the user exists.
-    ///
-    /// # Errors
-    /// See [`PasswordError`].
-    pub(crate) async fn verify(
-        &self,
-        from: IpAddr,
-        password: String,
-        hash: Option<String>,
-    ) -> Result<bool, PasswordError> {
+    /// Fails if this name and address must wait before another attempt.
+    pub(crate) fn check_throttle(&self, from: IpAddr, name: &str) -> Result<(), PasswordError> {
+        self.queue_handle.0.check_throttle(from, name)
+    }
+
+    /// Checks a claim, and counts it if it is wrong.
+    pub(crate) async fn verify(&self, claim: Claim) -> Verdict {
         let (answer, verified) = oneshot::channel();
-        self.submit(from, Job::Verify { password, hash, answer });
-        verified.await.map_err(|_| PasswordError::Full)?.ok_or(PasswordError::Failed)
+        self.submit(claim.from, Job::Verify { claim, answer });
+        verified.await.map_err(|_| PasswordError::Full)?
     }
 
     /// Queues a job. A job that is rejected or evicted is dropped, which closes the channel for its
@@ -188,19 +208,14 @@ async fn work(queue: Arc<JobQueue>, hashing: impl Hashing) {
                     drop(answer.send(hashing.hash(prepared(&password).as_bytes())));
                 }
             }
-            Job::Verify { password, hash, answer } => {
+            Job::Verify { claim, answer } => {
                 if !answer.is_closed() {
-                    // The bot of a webhook has no password.
-                    let hash = hash.filter(|hash| !hash.is_empty());
                     let begin = Instant::now();
-                    let is_correct = match hash {
-                        Some(hash) => verify_forms(&hashing, &password, &hash),
-                        None => verify_forms(&hashing, &password, &hash_of_nobody()).map(|_| false),
-                    };
-                    if answer.send(is_correct).is_err() {
+                    let verdict = judge(&queue, &hashing, claim);
+                    if answer.send(verdict).is_err() {
                         tracing::debug!("nobody waits for this password any more");
                     }
-                    if is_correct != Some(true) {
+                    if matches!(verdict, Ok(None) | Err(PasswordError::Failed)) {
                         // Guessing costs processor time and memory bandwidth at any thread
                         // priority.
                         tokio::time::sleep((begin.elapsed() * PAUSE_FACTOR).min(MAX_PAUSE)).await;
@@ -209,6 +224,23 @@ async fn work(queue: Arc<JobQueue>, hashing: impl Hashing) {
             }
         }
     }
+}
+
+fn judge(queue: &JobQueue, hashing: &impl Hashing, claim: Claim) -> Verdict {
+    let Claim { from, name, passwords, hash } = claim;
+    queue.check_throttle(from, &name)?;
+    // The bot of a webhook has no password.
+    let hash = hash.filter(|hash| !hash.is_empty());
+    let has_password = hash.is_some();
+    let hash = hash.unwrap_or_else(hash_of_nobody);
+    for (index, password) in passwords.iter().enumerate() {
+        if verify_forms(hashing, password, &hash).ok_or(PasswordError::Failed)? && has_password {
+            queue.throttle.lock().passed(&name, from);
+            return Ok(Some(index));
+        }
+    }
+    queue.throttle.lock().failed(&name, from, Instant::now());
+    Ok(None)
 }
 
 /// Simulations and scenarios would spend much of their time on hashes. Only builds for tests have
@@ -305,7 +337,7 @@ struct FailedAttempts {
 /// Failed logins per name and address, and per address. They cause delays, never a ban, and never
 /// for the name alone: an attacker elsewhere cannot lock a user out.
 #[derive(Debug, Default)]
-pub(crate) struct Throttle {
+struct Throttle {
     failed: BTreeMap<(String, Origin), FailedAttempts>,
     /// When each address has all its free attempts again.
     refilled_at: BTreeMap<Origin, Instant>,
@@ -314,7 +346,7 @@ pub(crate) struct Throttle {
 impl Throttle {
     /// How long this name must still wait before its next attempt from this address.
     #[must_use]
-    pub(crate) fn wait(&self, name: &str, address: IpAddr, now: Instant) -> Option<Duration> {
+    fn wait(&self, name: &str, address: IpAddr, now: Instant) -> Option<Duration> {
         let origin = Origin::of(address);
         let pair = self.failed.get(&(name.to_owned(), origin));
         let for_name = pair.map(|failed| failed.until.saturating_duration_since(now));
@@ -325,7 +357,7 @@ impl Throttle {
     }
 
     /// Counts a wrong password and sets the delay before the next attempt.
-    pub(crate) fn failed(&mut self, name: &str, address: IpAddr, now: Instant) {
+    fn failed(&mut self, name: &str, address: IpAddr, now: Instant) {
         self.charge(Origin::of(address), now);
         if self.failed.len() >= limits::FAILED_LOGINS {
             self.evict_oldest(now);
@@ -340,7 +372,6 @@ impl Throttle {
         }
     }
 
-    /// Attempts that passed [`Self::wait`] together are all charged, and lengthen the next delay.
     fn charge(&mut self, origin: Origin, now: Instant) {
         let at = self.refilled_at.entry(origin).or_insert(now);
         *at = now.max(*at) + ADDRESS_REFILL;
@@ -354,7 +385,7 @@ impl Throttle {
 
     /// Forgets the name's failed attempts after a correct password. Those of the address stay, or
     /// one account would be enough to guess without a limit.
-    pub(crate) fn passed(&mut self, name: &str, address: IpAddr) {
+    fn passed(&mut self, name: &str, address: IpAddr) {
         self.failed.remove(&(name.to_owned(), Origin::of(address)));
     }
 

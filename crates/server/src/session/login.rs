@@ -232,8 +232,17 @@ impl Session {
         self.context.state.read(|r| r.state.may_register(invite))
     }
 
+    /// The password may wait behind hundreds. Only the first one extends the deadline.
+    fn queue_password(&mut self, query: Query) {
+        if !self.has_sent_password {
+            self.has_sent_password = true;
+            self.deadline += limits::PASSWORD_QUEUE_TIME;
+        }
+        self.ask(query);
+    }
+
     fn hash(&mut self, device: DeviceId, name: UserName, credentials: Credentials) {
-        self.ask(Query::Hash(credentials.password.clone()));
+        self.queue_password(Query::Hash(credentials.password.clone()));
         self.phase = Phase::Login { device, attempt: Attempt::Hashing { name, credentials } };
     }
 
@@ -251,7 +260,7 @@ impl Session {
                 self.verify(device, name, credentials, refusal);
             }
             (Err(refusal), _) => {
-                self.ask(Query::Verify { name, password: credentials.password });
+                self.queue_password(Query::Verify { name, password: credentials.password });
                 self.phase = Phase::Login { device, attempt: Attempt::Refusing(refusal) };
             }
         }
@@ -290,7 +299,7 @@ impl Session {
         wrong: Refusal,
     ) {
         let Credentials { password, key, .. } = credentials;
-        self.ask(Query::Verify { name: name.clone(), password });
+        self.queue_password(Query::Verify { name: name.clone(), password });
         self.phase = Phase::Login { device, attempt: Attempt::Verifying { name, key, wrong } };
     }
 

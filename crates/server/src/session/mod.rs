@@ -122,6 +122,7 @@ pub(crate) struct Session {
     pushed: u64,
     /// Deadline of the login.
     deadline: Instant,
+    has_sent_password: bool,
     out: Vec<Output>,
 }
 
@@ -158,6 +159,7 @@ impl Session {
             feeds: Feeds::default(),
             pushed: 0,
             deadline: now + limits::LOGIN_TIME,
+            has_sent_password: false,
             out: Vec::new(),
         }
     }

@@ -260,11 +260,8 @@ async fn verify(
     queries.passwords.check_throttle(peer, name)?;
     barrier(&queries.server).await?;
     let known = queries.server.state.read(|r| r.state.user_named(name).cloned());
-    // The bot of a webhook has no password.
-    let hash =
-        known.as_ref().map(|user| user.password_hash.clone()).filter(|hash| !hash.is_empty());
-    let is_correct = queries.passwords.verify(peer, password, hash).await?;
-    queries.passwords.record_attempt(peer, name, is_correct);
+    let hash = known.as_ref().map(|user| user.password_hash.clone());
+    let is_correct = queries.passwords.verify(peer, name, vec![password], hash).await?.is_some();
     let proven =
         |user: User| Verified { user: user.id, passwords: user.passwords, token: rand::random() };
     Ok(if is_correct { known.map(proven) } else { None })
@@ -281,17 +278,12 @@ async fn new_password(
     barrier(&queries.server).await?;
     let known =
         queries.server.state.read(|r| r.state.user(user).cloned()).ok_or(Failure::Failed)?;
-    queries.passwords.check_throttle(peer, &known.name)?;
-    let hash = || Some(known.password_hash.clone());
-    let is_correct = queries.passwords.verify(peer, change.old, hash()).await?;
-    let is_already_set =
-        !is_correct && queries.passwords.verify(peer, change.new.clone(), hash()).await?;
-    queries.passwords.record_attempt(peer, &known.name, is_correct || is_already_set);
-    if is_already_set {
-        return Ok(PasswordChange::AlreadySet);
-    }
-    if !is_correct {
-        return Ok(PasswordChange::Wrong);
+    let old_and_new = vec![change.old, change.new.clone()];
+    let hash = Some(known.password_hash);
+    match queries.passwords.verify(peer, &known.name, old_and_new, hash).await? {
+        Some(0) => {}
+        Some(_) => return Ok(PasswordChange::AlreadySet),
+        None => return Ok(PasswordChange::Wrong),
     }
     let password_hash = queries.passwords.hash(peer, change.new).await?;
     Ok(PasswordChange::Hashed { passwords: known.passwords, password_hash })

@@ -80,7 +80,7 @@ pub(super) async fn accept(
     tasks.spawn(Arc::clone(&urls).follow(chat.sessions.cluster_state.clone()));
     let stop = chat.sessions.server.stop.clone();
     // Separate from the client port's slots, so that a flood from the internet cannot block it.
-    let slots = PendingLogins::default();
+    let slots = PendingLogins::for_browsers();
     let has_tls = listener.tls().is_some();
     let gateway = WebGateway { config, chat, urls, pending_logins: slots.clone(), has_tls };
     listener::accept(Arc::new(gateway), listener, slots, stop, tasks).await;
@@ -94,7 +94,7 @@ impl Protocol for WebGateway {
     }
 
     async fn reject(mut stream: Stream) -> Result<(), ConnError> {
-        let answer = "HTTP/1.1 503 Service Unavailable\r\nretry-after: 1\r\n\
+        let answer = "HTTP/1.1 503 Service Unavailable\r\nretry-after: 1\r\nrefresh: 3\r\n\
                       connection: close\r\n\r\nThe server is busy. Try again.\n";
         stream.write_all(answer.as_bytes()).await?;
         stream.shutdown().await?;

@@ -10,14 +10,24 @@ use tokio::time::timeout;
 
 const HERE: IpAddr = IpAddr::V4(std::net::Ipv4Addr::LOCALHOST);
 
+async fn check(
+    queue: &HashQueue,
+    from: IpAddr,
+    password: String,
+    hash: Option<String>,
+) -> Result<bool, PasswordError> {
+    let claim = Claim { from, name: "alice".to_owned(), passwords: vec![password], hash };
+    Ok(queue.verify(claim).await?.is_some())
+}
+
 #[tokio::test]
 async fn only_the_right_password_of_a_known_user_passes() {
     let (passwords, thread) = HashQueue::start().unwrap();
     let hash = passwords.hash(HERE, "secret".to_owned()).await.unwrap();
     assert!(hash.starts_with("$argon2id$v=19$m=19456,t=2,p=1$"), "{hash}");
-    assert_eq!(passwords.verify(HERE, "secret".to_owned(), Some(hash.clone())).await, Ok(true));
-    assert_eq!(passwords.verify(HERE, "Secret".to_owned(), Some(hash)).await, Ok(false));
-    let nobody = passwords.verify(HERE, "the password of nobody".to_owned(), None).await;
+    assert_eq!(check(&passwords, HERE, "secret".to_owned(), Some(hash.clone())).await, Ok(true));
+    assert_eq!(check(&passwords, HERE, "Secret".to_owned(), Some(hash)).await, Ok(false));
+    let nobody = check(&passwords, HERE, "the password of nobody".to_owned(), None).await;
     assert_eq!(nobody, Ok(false));
     drop(passwords);
     thread.await.unwrap();
@@ -40,18 +50,18 @@ async fn a_password_is_the_same_in_every_encoding_of_its_letters() {
     for registered in encodings {
         let hash = passwords.hash(HERE, registered.to_owned()).await.unwrap();
         for typed in encodings {
-            let right = passwords.verify(HERE, typed.to_owned(), Some(hash.clone())).await;
+            let right = check(&passwords, HERE, typed.to_owned(), Some(hash.clone())).await;
             assert_eq!(right, Ok(true), "{registered:?} {typed:?}");
         }
-        let right = passwords.verify(HERE, "cafe".to_owned(), Some(hash)).await;
+        let right = check(&passwords, HERE, "cafe".to_owned(), Some(hash)).await;
         assert_eq!(right, Ok(false), "{registered:?}");
     }
     for given in encodings {
         let earlier = hash(given.as_bytes());
-        assert_eq!(passwords.verify(HERE, given.to_owned(), earlier).await, Ok(true), "{given:?}");
+        assert_eq!(check(&passwords, HERE, given.to_owned(), earlier).await, Ok(true), "{given:?}");
     }
     let decomposed = hash("cafe\u{301}".as_bytes());
-    assert_eq!(passwords.verify(HERE, "caf\u{e9}".to_owned(), decomposed).await, Ok(true));
+    assert_eq!(check(&passwords, HERE, "caf\u{e9}".to_owned(), decomposed).await, Ok(true));
     drop(passwords);
     thread.await.unwrap();
 }
@@ -168,7 +178,7 @@ async fn a_flood_of_bad_logins_keeps_nobody_else_out() {
     let (addresses, each) = FLOOD;
     let mut flood: FuturesUnordered<_> = (0..addresses)
         .flat_map(|n| std::iter::repeat_n(IpAddr::from([10, 0, 0, n]), each))
-        .map(|from| passwords.verify(from, "guessed".to_owned(), None))
+        .map(|from| check(&passwords, from, "guessed".to_owned(), None))
         .collect();
     // While nothing is hashed, only rejected logins are answered. One login may already be out of
     // the queue.
@@ -178,7 +188,7 @@ async fn a_flood_of_bad_logins_keeps_nobody_else_out() {
         let answer = timeout(DEADLINE, flood.next()).await.expect("the queue is bounded");
         assert_eq!(answer, Some(Err(PasswordError::Full)));
     }
-    let known = passwords.verify(HERE, "secret".to_owned(), Some("secret".to_owned()));
+    let known = check(&passwords, HERE, "secret".to_owned(), Some("secret".to_owned()));
     let mut known = Box::pin(known);
     assert_eq!(known.as_mut().now_or_never(), None, "it has a place");
     let mut before = 0;
@@ -201,4 +211,38 @@ async fn a_flood_of_bad_logins_keeps_nobody_else_out() {
     drop(passwords);
     drop(permit);
     thread.await.unwrap();
+}
+
+/// Queues 200 claims from one address before any is checked. The right password is "secret".
+async fn crowd(password: &str, name: fn(usize) -> String) -> Vec<Verdict> {
+    let (permit, open) = mpsc::sync_channel(200);
+    let gated =
+        Gated { open: Mutex::new(open), at_once: Arc::default(), most_at_once: Arc::default() };
+    let (queue, _thread) = HashQueue::start_with(gated).unwrap();
+    let mut verdicts = Vec::new();
+    for n in 0..200 {
+        let passwords = vec![password.to_owned()];
+        let claim = Claim { from: HERE, name: name(n), passwords, hash: Some("secret".to_owned()) };
+        let mut verdict = Box::pin(queue.verify(claim));
+        assert_eq!(verdict.as_mut().now_or_never(), None, "claim {n} has a place");
+        verdicts.push(verdict);
+    }
+    (0..200).for_each(|_| permit.send(()).unwrap());
+    futures::future::join_all(verdicts).await
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_passwords_of_an_office_wait_for_their_turn() {
+    assert_eq!(crowd("secret", |n| format!("user{n}")).await, [Ok(Some(0)); 200]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn guesses_that_wait_together_are_delayed_like_those_in_a_row() {
+    let one_name = crowd("guessed", |_| "alice".to_owned()).await;
+    let many_names = crowd("guessed", |n| format!("user{n}")).await;
+    for (verdicts, free) in [(one_name, FREE_TRIES + 1), (many_names, FREE_TRIES_PER_ADDRESS)] {
+        let (checked, rest) = verdicts.split_at(free as usize);
+        assert!(checked.iter().all(|verdict| *verdict == Ok(None)), "{checked:?}");
+        assert!(rest.iter().all(|it| matches!(it, Err(PasswordError::Delayed(_)))), "{rest:?}");
+    }
 }

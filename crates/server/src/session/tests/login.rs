@@ -228,6 +228,19 @@ fn a_registration_whose_answer_was_lost_becomes_a_login() {
 }
 
 #[test]
+fn a_login_gets_the_time_of_the_password_queue_once() {
+    let server = server(Vec::new());
+    let mut session = welcomed(&server, 1);
+    outputs_after(&mut session, ClientMsg::Login(credentials("alice")));
+    session.on_answer(QueryResult::Verified(Ok(None)), Instant::now());
+    outputs_after(&mut session, ClientMsg::Login(credentials("alice")));
+    session.on_tick(Instant::now() + limits::LOGIN_TIME);
+    assert!(!session.is_closed());
+    session.on_tick(Instant::now() + limits::LOGIN_TIME + limits::PASSWORD_QUEUE_TIME);
+    assert!(session.is_closed());
+}
+
+#[test]
 fn a_login_that_takes_too_long_or_cannot_be_decided_ends() {
     let server = server(Vec::new());
     let mut session = welcomed(&server, 1);
