@@ -35,13 +35,19 @@ fn curl_posts_over_tls_before_and_after_a_renewal() {
     let renewed = "a new certificate for IRC and webhooks is in use";
     wait_until(SOON, "it is logged", || hooked.cluster.log(1).find(renewed));
     assert_eq!(post_trusting("first"), None);
-    let mut old = Command::new("curl");
-    old.args(["-q", "--noproxy", "*", "--cacert", "second", "--tls-max", "1.2", &hooked.url]);
-    assert!(!old.current_dir(&home).output().unwrap().status.success());
-    let is_logged = || hooked.cluster.log(1).contains("it needs TLS 1.3").then_some(());
+    let posts_with_tls_1_2 = |cipher: &str| {
+        let mut curl = Command::new("curl");
+        curl.args(["-q", "--noproxy", "*", "--cacert", "second", "--tls-max", "1.2"]);
+        curl.args(["--ciphers", cipher, "-d", "old", &hooked.url]);
+        curl.current_dir(&home).output().unwrap().stdout == b"ok"
+    };
+    assert!(posts_with_tls_1_2("ECDHE-ECDSA-AES128-GCM-SHA256"));
+    assert!(!posts_with_tls_1_2("ECDHE-ECDSA-AES128-SHA256"), "it is no AEAD");
+    let is_logged = || hooked.cluster.log(1).find("it needs TLS 1.3, or 1.2 with ECDHE and AEAD");
     wait_until(SOON, "the log names the reason", is_logged);
-    let messages = hooked.reader.wait_for(2, SOON);
-    assert!(messages.iter().map(|message| &message.text).eq(["first", "second"]), "{messages:?}");
+    let messages = hooked.reader.wait_for(3, SOON);
+    let texts = messages.iter().map(|message| &message.text);
+    assert!(texts.eq(["first", "second", "old"]), "{messages:?}");
 }
 
 /// The messages that a Python library's posts become.

@@ -4,11 +4,11 @@ use super::{Identity, PROVIDER, Stream};
 use crate::socket::TcpStream;
 use parking_lot::Mutex;
 use rustchat_os::task_thread::TaskThread;
-use rustls::ServerConfig;
 use rustls::crypto::CryptoProvider;
 use rustls::crypto::ring::kx_group::{SECP256R1, SECP384R1, X25519};
 use rustls::server::{NoServerSessionStorage, ResolvesServerCert};
-use rustls::version::TLS13;
+use rustls::version::{TLS12, TLS13};
+use rustls::{ServerConfig, SupportedProtocolVersion};
 use std::io;
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -22,10 +22,22 @@ use tokio_util::task::AbortOnDropHandle;
 /// Anybody can cause the warning about incompatible clients, so it is logged only this often.
 const WARNING_INTERVAL: Duration = Duration::from_secs(60);
 
+/// What a port demands of its clients.
+struct Versions {
+    accepted: &'static [&'static SupportedProtocolVersion],
+    in_words: &'static str,
+}
+
+static FOR_RUSTCHAT: Versions = Versions { accepted: &[&TLS13], in_words: "TLS 1.3" };
+/// Some proxies and senders of webhooks stop at TLS 1.2. rustls has no weaker suites for it.
+static FOR_GATEWAYS: Versions =
+    Versions { accepted: &[&TLS13, &TLS12], in_words: "TLS 1.3, or 1.2 with ECDHE and AEAD" };
+
 /// Accepts connections of clients.
 #[derive(Clone)]
 pub struct Server {
     acceptor: TlsAcceptor,
+    versions: &'static Versions,
     /// A handshake costs more processor time than hundreds of messages, which would wait for it on
     /// the threads of the sessions.
     handshakes: TaskThread,
@@ -36,35 +48,36 @@ impl Server {
     /// # Errors
     /// TLS cannot be set up, or no thread can be started.
     pub fn new(identity: &Arc<Identity>) -> io::Result<Self> {
-        Self::with(PROVIDER.clone(), Arc::clone(identity) as Arc<_>)
+        Self::with(PROVIDER.clone(), &FOR_RUSTCHAT, Arc::clone(identity) as Arc<_>)
     }
 
-    /// A server for clients other than rustchat, which may lack X25519.
+    /// A server for clients other than rustchat, which may lack X25519 and TLS 1.3.
     pub fn public(certificate: Arc<dyn ResolvesServerCert>) -> io::Result<Self> {
         let kx_groups = vec![X25519, SECP256R1, SECP384R1];
         let provider = CryptoProvider { kx_groups, ..CryptoProvider::clone(&PROVIDER) };
-        Self::with(Arc::new(provider), certificate)
+        Self::with(Arc::new(provider), &FOR_GATEWAYS, certificate)
     }
 
     fn with(
         provider: Arc<CryptoProvider>,
+        versions: &'static Versions,
         certificate: Arc<dyn ResolvesServerCert>,
     ) -> io::Result<Self> {
         let mut config = ServerConfig::builder_with_details(provider, Arc::new(super::WallClock))
-            .with_protocol_versions(&[&TLS13])
+            .with_protocol_versions(versions.accepted)
             .map_err(io::Error::other)?
             .with_no_client_auth()
             .with_cert_resolver(certificate);
         disable_resumption(&mut config);
         let acceptor = TlsAcceptor::from(Arc::new(config));
         let handshakes = TaskThread::start("handshakes")?;
-        Ok(Self { acceptor, handshakes, warned_at: Arc::default() })
+        Ok(Self { acceptor, versions, handshakes, warned_at: Arc::default() })
     }
 
     /// Does the handshake on an accepted connection. The caller limits the time.
     ///
     /// # Errors
-    /// The other side does not speak TLS 1.3, or has disconnected.
+    /// The other side speaks no TLS that this port accepts, or has disconnected.
     pub async fn accept(&self, stream: impl Into<TcpStream>) -> io::Result<Stream> {
         let stream = stream.into();
         let peer = stream.peer_addr();
@@ -82,7 +95,8 @@ impl Server {
         let mut warned_at = self.warned_at.lock();
         if warned_at.is_none_or(|at| at.elapsed() >= WARNING_INTERVAL) {
             *warned_at = Some(Instant::now());
-            tracing::warn!(%peer, ?why, "refused a client with incompatible TLS: it needs TLS 1.3");
+            let needed = self.versions.in_words;
+            tracing::warn!(%peer, ?why, "refused a client with incompatible TLS: it needs {needed}");
         }
     }
 

@@ -111,6 +111,35 @@ async fn a_borrowed_authority_proves_nothing() {
     }
 }
 
+/// The first byte of the answer to a client that offers only TLS 1.2.
+async fn answer_to_tls_1_2(mut stream: TcpStream) -> rustls::ContentType {
+    let config = rustls::ClientConfig::builder_with_details(PROVIDER.clone(), Arc::new(WallClock))
+        .with_protocol_versions(&[&rustls::version::TLS12])
+        .unwrap()
+        .with_root_certificates(rustls::RootCertStore::empty())
+        .with_no_client_auth();
+    let client = rustls::ClientConnection::new(Arc::new(config), server_name(SERVER_NAME).unwrap());
+    let mut hello = Vec::new();
+    client.unwrap().write_tls(&mut hello).unwrap();
+    stream.write_all(&hello).await.unwrap();
+    stream.read_u8().await.unwrap().into()
+}
+
+#[tokio::test]
+async fn only_the_gateways_speak_tls_1_2() {
+    use rustls::ContentType::{Alert, Handshake};
+    let dir = tempfile::tempdir().unwrap();
+    let identity = identity(dir.path(), &authority("west"), NodeId(1));
+    let gateway = Server::public(Arc::clone(&identity) as Arc<_>).unwrap();
+    for (server, expected) in [(gateway, Handshake), (Server::new(&identity).unwrap(), Alert)] {
+        let (near, far) = pair().await;
+        assert_eq!(tokio::join!(answer_to_tls_1_2(near), server.accept(far)).0, expected);
+    }
+    let peers = Peers::new(&identity).unwrap();
+    let (near, far) = pair().await;
+    assert_eq!(tokio::join!(answer_to_tls_1_2(near), peers.accept(far)).0, Alert);
+}
+
 #[test]
 fn the_key_exchange_is_x25519_whatever_the_library_prefers() {
     let groups: Vec<_> = PROVIDER.kx_groups.iter().map(|group| group.name()).collect();
