@@ -120,13 +120,53 @@ groups:
           summary: "the certificate of {{ $labels.instance }} expires within 30 days"
           action: "rustchat keys renew ID, and copy the file to the server; no restart is needed"
 
+      # Servers up to version 0.3.0 report only the expiry.
       - alert: RustchatTlsCertExpiring
-        expr: rustchat_tls_cert_expiry_timestamp_seconds - time() < 10 * 24 * 3600
+        expr: >
+          time() - (rustchat_tls_cert_overdue_timestamp_seconds
+            or rustchat_tls_cert_expiry_timestamp_seconds - 10 * 24 * 3600) > 0
         for: 1h
         labels: { severity: warning }
         annotations:
-          summary: "a certificate of {{ $labels.instance }} for IRC, webhooks or browsers expires within 10 days"
+          summary: "a certificate of {{ $labels.instance }} for IRC, webhooks or browsers expires soon"
           action: "renew the files in tls_cert and tls_key, or web.pem with rustchat keys web; no restart is needed"
+
+      - alert: RustchatGatewayUnusable
+        expr: rustchat_gateway_problem{cause=~"certificate_unusable|name_missing"} == 1
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "the gateway {{ $labels.gateway }} of {{ $labels.instance }} is unusable: {{ $labels.cause }}"
+          action: "rustchat status names the file or the host; a corrected certificate needs no restart"
+
+      - alert: RustchatTlsRenewalFailed
+        expr: max without (gateway, cause) (rustchat_gateway_problem{cause="renewal_failed"}) == 1
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} cannot load the certificate of its gateways, and shows the earlier one"
+          action: "rustchat status names the file; correct it before the server restarts"
+
+      - alert: RustchatGatewayMissing
+        expr: >
+          rustchat_gateway_state{state="unset"} == 1
+          and on (job, gateway)
+            sum by (job, gateway) (rustchat_gateway_state{state=~"on|unusable"})
+            >= sum by (job, gateway) (rustchat_gateway_state{state="unset"})
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} lacks the gateway {{ $labels.gateway }}, which other servers have"
+          action: "give that setting an address or off, and restart the server"
+
+      # Anybody who reaches the page can cause this one, so it should wake nobody.
+      - alert: RustchatOriginRefused
+        expr: max by (job) (rustchat_gateway_problem{cause="origin_refused"}) == 1
+        for: 5m
+        labels: { severity: info }
+        annotations:
+          summary: "{{ $labels.job }} has refused a page whose origin is not in web_urls"
+          action: "rustchat status names the origin; if it is yours, add it to web_urls"
 
       - alert: RustchatStorageDown
         expr: rustchat_storage_up == 0

@@ -666,5 +666,117 @@ tests:
         instance: n1
         severity: warning
       exp_annotations:
-        summary: a certificate of n1 for IRC, webhooks or browsers expires within 10 days
+        summary: a certificate of n1 for IRC, webhooks or browsers expires soon
         action: renew the files in tls_cert and tls_key, or web.pem with rustchat keys web; no restart is needed
+- interval: 1m
+  input_series:
+  - series: rustchat_tls_cert_expiry_timestamp_seconds{job="rustchat",instance="n1"}
+    values: 90000x200
+  - series: rustchat_tls_cert_overdue_timestamp_seconds{job="rustchat",instance="n1"}
+    values: 3600x200
+  alert_rule_test:
+  - eval_time: 110m
+    alertname: RustchatTlsCertExpiring
+  - eval_time: 130m
+    alertname: RustchatTlsCertExpiring
+    exp_alerts:
+    - exp_labels:
+        job: rustchat
+        instance: n1
+        severity: warning
+      exp_annotations:
+        summary: a certificate of n1 for IRC, webhooks or browsers expires soon
+        action: renew the files in tls_cert and tls_key, or web.pem with rustchat keys web; no restart is needed
+- interval: 1m
+  input_series:
+  - series: rustchat_gateway_problem{job="rustchat",instance="n1",gateway="web",cause="name_missing"}
+    values: 1x60
+  - series: rustchat_gateway_problem{job="rustchat",instance="n2",gateway="web",cause="origin_refused"}
+    values: 1x60
+  alert_rule_test:
+  - eval_time: 4m
+    alertname: RustchatGatewayUnusable
+  - eval_time: 6m
+    alertname: RustchatGatewayUnusable
+    exp_alerts:
+    - exp_labels:
+        job: rustchat
+        instance: n1
+        gateway: web
+        cause: name_missing
+        severity: critical
+      exp_annotations:
+        summary: 'the gateway web of n1 is unusable: name_missing'
+        action: rustchat status names the file or the host; a corrected certificate needs no restart
+- interval: 1m
+  input_series:
+  - series: rustchat_gateway_problem{job="rustchat",instance="n1",gateway="web",cause="renewal_failed"}
+    values: 1x60
+  - series: rustchat_gateway_problem{job="rustchat",instance="n1",gateway="irc",cause="renewal_failed"}
+    values: 1x60
+  alert_rule_test:
+  - eval_time: 14m
+    alertname: RustchatTlsRenewalFailed
+  - eval_time: 16m
+    alertname: RustchatTlsRenewalFailed
+    exp_alerts:
+    - exp_labels:
+        job: rustchat
+        instance: n1
+        severity: warning
+      exp_annotations:
+        summary: n1 cannot load the certificate of its gateways, and shows the earlier one
+        action: rustchat status names the file; correct it before the server restarts
+- interval: 1m
+  input_series:
+  - series: rustchat_gateway_state{job="rustchat",instance="n1",gateway="hooks",state="on"}
+    values: 1x60
+  - series: rustchat_gateway_state{job="rustchat",instance="n2",gateway="hooks",state="on"}
+    values: 1x60
+  - series: rustchat_gateway_state{job="rustchat",instance="n3",gateway="hooks",state="unset"}
+    values: 1x60
+  - series: rustchat_gateway_state{job="rustchat",instance="n1",gateway="web",state="on"}
+    values: 1x60
+  - series: rustchat_gateway_state{job="rustchat",instance="n2",gateway="web",state="on"}
+    values: 1x60
+  - series: rustchat_gateway_state{job="rustchat",instance="n3",gateway="web",state="off"}
+    values: 1x60
+  - series: rustchat_gateway_state{job="rustchat",instance="n1",gateway="irc",state="on"}
+    values: 1x60
+  - series: rustchat_gateway_state{job="rustchat",instance="n2",gateway="irc",state="unset"}
+    values: 1x60
+  - series: rustchat_gateway_state{job="rustchat",instance="n3",gateway="irc",state="unset"}
+    values: 1x60
+  alert_rule_test:
+  - eval_time: 29m
+    alertname: RustchatGatewayMissing
+  - eval_time: 31m
+    alertname: RustchatGatewayMissing
+    exp_alerts:
+    - exp_labels:
+        job: rustchat
+        instance: n3
+        gateway: hooks
+        state: unset
+        severity: warning
+      exp_annotations:
+        summary: n3 lacks the gateway hooks, which other servers have
+        action: give that setting an address or off, and restart the server
+- interval: 1m
+  input_series:
+  - series: rustchat_gateway_problem{job="rustchat",instance="n1",gateway="web",cause="origin_refused"}
+    values: 1x60
+  - series: rustchat_gateway_problem{job="rustchat",instance="n2",gateway="web",cause="origin_refused"}
+    values: 1x60
+  alert_rule_test:
+  - eval_time: 4m
+    alertname: RustchatOriginRefused
+  - eval_time: 6m
+    alertname: RustchatOriginRefused
+    exp_alerts:
+    - exp_labels:
+        job: rustchat
+        severity: info
+      exp_annotations:
+        summary: rustchat has refused a page whose origin is not in web_urls
+        action: rustchat status names the origin; if it is yours, add it to web_urls

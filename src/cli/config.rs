@@ -9,6 +9,10 @@ use super::{service, start};
 use crate::page;
 use clap::{Args, Subcommand};
 use rustchat_chat::text::{printable, printable_json};
+use rustchat_report::gateways;
+use rustchat_server::GatewayCheck;
+use rustchat_wire::code::{GatewayFault, GatewayKind, GatewayState};
+use serde::Deserialize;
 use serde_json::{Map, Value, json};
 use std::io::{IsTerminal, Write};
 use std::sync::Arc;
@@ -48,14 +52,7 @@ pub enum ConfigCommand {
 pub(super) fn run(command: &ConfigCommand) -> Outcome {
     match command {
         ConfigCommand::Check { json: true, settings } => check_as_json(settings),
-        ConfigCommand::Check { json: false, settings } => {
-            let effective = load(settings)?;
-            print_warnings(&check(&effective)?)?;
-            let node_id = effective.own.node_id;
-            let cluster = &effective.nodes.cluster;
-            writeln!(output(), "nothing is wrong: server {node_id} of cluster {cluster:?}")?;
-            Ok(End::Done)
-        }
+        ConfigCommand::Check { json: false, settings } => check_as_text(&load(settings)?),
         ConfigCommand::Show { origin, json, settings } => show(&load(settings)?, *origin, *json),
     }
 }
@@ -68,32 +65,81 @@ fn load(settings: &SettingArgs) -> Result<Effective, Failure> {
     Ok(effective)
 }
 
-/// Returns the warnings.
-fn check(effective: &Effective) -> Result<Vec<String>, Failure> {
+/// What a check finds in a configuration with which the server starts.
+#[derive(Deserialize)]
+struct Findings {
+    warnings: Vec<String>,
+    /// As in `status --json`.
+    gateways: Value,
+}
+
+fn check(effective: &Effective) -> Result<Findings, Failure> {
     let mut warnings = effective.settings.warnings.clone();
     warnings.extend(effective.compare_store()?);
     warnings.extend(start::keys::check(effective)?);
     warnings.extend(start::data::check(effective)?);
-    let web = effective.web(page::release())?;
-    let public = effective.public_certificate().map(Arc::new);
-    for certificate in public.into_iter().chain(web.and_then(|web| web.certificate)) {
-        let unusable = certificate.load(SystemTime::now()).err();
-        warnings.extend(unusable.map(|why| why.to_string()));
+    let gateways = check_gateways(effective, &mut warnings)?;
+    let Some(json) = service::check(effective)? else { return Ok(Findings { warnings, gateways }) };
+    let of_service: Findings = serde_json::from_slice(&json).map_err(std::io::Error::from)?;
+    for warning in of_service.warnings {
+        if !warnings.contains(&warning) {
+            warnings.push(format!("for the service's user: {warning}"));
+        }
     }
-    service::check(effective)?;
-    Ok(warnings)
+    Ok(Findings { warnings, gateways: of_service.gateways })
+}
+
+fn check_gateways(effective: &Effective, warnings: &mut Vec<String>) -> Result<Value, Failure> {
+    let check = GatewayCheck {
+        web: effective.web(page::release())?.map(Arc::new),
+        hooks: effective.settings.hooks.value,
+        irc: effective.settings.irc.value,
+        off: effective.gateways_off(),
+        tls_cert: effective.public_certificate().map(Arc::new),
+    };
+    let now_s = rustchat_os::clock::now_ms() / 1000;
+    // The page's certificates include those of the other gateways.
+    for certificate in check.certificates(GatewayKind::Web) {
+        match certificate.load(SystemTime::now()) {
+            Ok(_) => warnings.extend(certificate.expiry_warning(now_s)),
+            Err(why) => warnings.push(why.to_string()),
+        }
+    }
+    let statuses = check.statuses(Some(&effective.own.host), now_s);
+    let problems = statuses.iter().flat_map(|gateway| &gateway.problems);
+    let names = problems.filter(|problem| problem.cause == GatewayFault::NameMissing);
+    warnings.extend(names.map(|problem| problem.text.clone()));
+    Ok(gateways::document(&[], &statuses))
+}
+
+fn check_as_text(effective: &Effective) -> Outcome {
+    let Findings { warnings, gateways } = check(effective)?;
+    print_warnings(&warnings)?;
+    let state = |kind: GatewayKind| gateways[kind.code()]["state"].as_str().unwrap_or_default();
+    let is_unusable = GatewayKind::ALL.map(state).contains(&GatewayState::Unusable.code());
+    let verdict = if is_unusable { "a gateway is unusable" } else { "nothing is wrong" };
+    let node_id = effective.own.node_id;
+    let cluster = &effective.nodes.cluster;
+    writeln!(output(), "{verdict}: server {node_id} of cluster {cluster:?}")?;
+    for kind in GatewayKind::ALL {
+        if let Some(listen) = gateways[kind.code()]["listen"].as_str() {
+            writeln!(output(), "{}: {} ({listen})", kind.code(), state(kind))?;
+        }
+    }
+    Ok(End::Done)
 }
 
 fn check_as_json(settings: &SettingArgs) -> Outcome {
     let checked = load(settings).and_then(|effective| Ok((check(&effective)?, effective)));
-    let (warnings, effective) = checked.as_ref().ok().map(|(all, of)| (all.clone(), of)).unzip();
+    let (findings, effective) = checked.as_ref().ok().map(|(found, of)| (found, of)).unzip();
     let errors = checked.as_ref().err().map(ToString::to_string).unwrap_or_default();
     print_json_line(json!({
         "cluster": effective.map(|effective| &effective.nodes.cluster),
         "errors": errors.lines().collect::<Vec<_>>(),
+        "gateways": findings.map(|findings| &findings.gateways),
         "node": effective.map(|effective| effective.own.node_id.to_string()),
         "ok": checked.is_ok(),
-        "warnings": warnings.unwrap_or_default(),
+        "warnings": findings.map(|findings| findings.warnings.as_slice()).unwrap_or_default(),
     }))?;
     checked.map(|_| End::Done)
 }

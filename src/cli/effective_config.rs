@@ -12,6 +12,7 @@ use rustchat_chat::units;
 use rustchat_net::tls;
 use rustchat_server::ShardSettings;
 use rustchat_server::web::WebConfig;
+use rustchat_wire::code::GatewayKind;
 use std::net::{IpAddr, SocketAddr, ToSocketAddrs};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -174,6 +175,16 @@ impl Effective {
         let chain = self.settings.tls_cert.clone()?;
         let key = self.settings.tls_key.clone()?;
         Some(tls::PublicCertificate::new(chain.value, key.value))
+    }
+
+    /// The gateways that a setting turns off, rather than the default.
+    pub(super) fn gateways_off(&self) -> Vec<GatewayKind> {
+        let Settings { web, hooks, irc, .. } = &self.settings;
+        [(GatewayKind::Web, web), (GatewayKind::Hooks, hooks), (GatewayKind::Irc, irc)]
+            .into_iter()
+            .filter(|(_, given)| given.value.is_none() && given.origin != Origin::Default)
+            .map(|(kind, _)| kind)
+            .collect()
     }
 
     /// The gateway for browsers with the page of this release, if it is turned on.

@@ -314,6 +314,7 @@ fn server_config(
         hooks_listen: running.settings.hooks.value,
         web: None,
         public_certificate: running.public_certificate().map(Arc::new),
+        gateways_off: running.gateways_off(),
         audit_days: running.settings.audit_days.value,
         keys: None,
         discovery_port: Some(running.nodes.discovery).filter(|port| *port > 0),

@@ -97,16 +97,19 @@ pub(super) fn adopt_data(effective: &mut Effective) -> Result<(), Failure> {
 }
 
 /// When root checks an installed server, repeats the command as the service's user and returns that
-/// user's errors. Root can read every file, so it would miss wrong permissions.
-pub(super) fn check(effective: &Effective) -> Result<(), Failure> {
+/// user's errors or JSON. Root can read every file, so it would miss wrong permissions.
+pub(super) fn check(effective: &Effective) -> Result<Option<Vec<u8>>, Failure> {
     let installed = effective.keys.value.starts_with(CONFIG_DIR) || Unit::installed().is_some();
     if !installed || !rustix::process::getuid().is_root() {
-        return Ok(());
+        return Ok(None);
     }
-    let Some(user) = user() else { return Ok(()) };
+    let Some(user) = user() else { return Ok(None) };
     let mut command = again_as(&user, &effective.settings)?;
     let name = &user.name;
     command.stdin(Stdio::null());
+    if command.get_args().all(|word| word != "--json") {
+        command.arg("--json");
+    }
     let output = match command.output() {
         Ok(output) => output,
         Err(why) => {
@@ -116,7 +119,7 @@ pub(super) fn check(effective: &Effective) -> Result<(), Failure> {
         }
     };
     if output.status.success() {
-        return Ok(());
+        return Ok(Some(output.stdout));
     }
     let errors = String::from_utf8_lossy(&output.stderr);
     let errors = errors.trim().trim_start_matches("rustchat: ");

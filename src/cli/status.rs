@@ -67,6 +67,7 @@ impl StatusArgs {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Goal {
+    /// Nothing is wrong, except perhaps that a gateway is missing.
     Healthy,
     /// There is a leader with a majority.
     Leader,
@@ -144,23 +145,13 @@ async fn wait(args: &StatusArgs, targets: Vec<String>, security: Security, goal:
         let judgement = judge(&rows);
         if is_reached(goal, &rows, &judgement) {
             print(args, &rows, &judgement)?;
-            return Ok(end(judgement.verdict).for_a_goal(goal));
+            return Ok(End::Done);
         }
         if Instant::now() + POLL_INTERVAL >= until {
             print(args, &rows, &judgement)?;
             return Err(Failure::text(Kind::Again, missed(goal, within, &judgement)));
         }
         tokio::time::sleep(POLL_INTERVAL).await;
-    }
-}
-
-impl End {
-    /// Reaching a goal is a success even if something else is wrong.
-    const fn for_a_goal(self, goal: Goal) -> Self {
-        match goal {
-            Goal::Healthy => self,
-            Goal::Leader | Goal::Settled | Goal::Applied(_) => Self::Done,
-        }
     }
 }
 
@@ -182,7 +173,7 @@ fn missed(goal: Goal, within: Duration, judgement: &Judgement) -> String {
 fn is_reached(goal: Goal, rows: &[NodeReport], judgement: &Judgement) -> bool {
     let serves = matches!(judgement.verdict, Verdict::Healthy | Verdict::Degraded);
     match goal {
-        Goal::Healthy => judgement.verdict == Verdict::Healthy,
+        Goal::Healthy => judgement.allows_restart(),
         Goal::Leader => serves && judgement.leader.is_some(),
         Goal::Settled => serves && is_settled(rows),
         Goal::Applied(index) => {

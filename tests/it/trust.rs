@@ -144,7 +144,9 @@ fn the_expiry_of_the_gateways_certificate_is_announced_until_it_is_renewed() {
     let (_, metrics) = get(cluster.admin(1), "/metrics").unwrap();
     let metric = format!("\nrustchat_tls_cert_expiry_timestamp_seconds {until_s}\n");
     assert!(metrics.contains(&metric), "{metrics}");
-    alerts_know(&metrics, |name| name.contains("_expiry_") || name.contains("_clock_"));
+    alerts_know(&metrics, |name| {
+        name.contains("_expiry_") || name.contains("_tls_cert_") || name.contains("_clock_")
+    });
     wait_until(SOON, "it is logged", || cluster.log(1).find("(tls_cert) expires on"));
     issue(45);
     wait_until(SOON, "the renewal counts", || (!is_announced()).then_some(()));

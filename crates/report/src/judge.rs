@@ -3,7 +3,7 @@
 
 use super::links::{LinkCondition, LinkState};
 use super::reason::Reason;
-use super::{NodeReport, shards};
+use super::{NodeReport, gateways, shards};
 use rustchat_chat::ids::ClusterId;
 use rustchat_wire::code::Role;
 use rustchat_wire::status::Status;
@@ -12,7 +12,7 @@ use std::time::Duration;
 
 /// Reasons that a node may report about itself. Codes from newer versions are ignored; their
 /// meaning is in the node's `why` text.
-const SELF_REPORTED: [Reason; 16] = [
+const SELF_REPORTED: [Reason; 18] = [
     Reason::Diverged,
     Reason::PoisonEntry,
     Reason::ApplyBacklog,
@@ -20,6 +20,7 @@ const SELF_REPORTED: [Reason; 16] = [
     Reason::DiskFull,
     Reason::DiskLow,
     Reason::Draining,
+    Reason::GatewayUnusable,
     Reason::Lagging,
     Reason::Learner,
     Reason::LogAhead,
@@ -29,6 +30,7 @@ const SELF_REPORTED: [Reason; 16] = [
     Reason::SlowDisk,
     Reason::StorageUnavailable,
     Reason::TlsCertExpiring,
+    Reason::TlsRenewalFailed,
 ];
 /// A leader that has not been confirmed by a majority for this long no longer counts as leader.
 const QUORUM_AGE: Duration = Duration::from_secs(3);
@@ -111,6 +113,14 @@ pub struct Judgement {
 }
 
 impl Judgement {
+    /// Whether a rolling restart may go on. Gateways may differ meanwhile, since such a restart is
+    /// the way to turn one on.
+    #[must_use]
+    pub fn allows_restart(&self) -> bool {
+        let serves = matches!(self.verdict, Verdict::Healthy | Verdict::Degraded);
+        serves && self.reasons.iter().all(|reason| *reason == Reason::GatewayMissing)
+    }
+
     /// Number of voters in a majority.
     #[must_use]
     pub fn needed(&self) -> Option<u32> {
@@ -262,6 +272,9 @@ fn of_node(
     }
     if !members.is_empty() && members.iter().all(|m| m.raft_id != status.raft_id) {
         reasons.insert(Reason::Stray);
+    }
+    if row.details.gateways.iter().any(|gateway| gateways::is_missing(rows, gateway)) {
+        reasons.insert(Reason::GatewayMissing);
     }
     let left = |until: u64| until.saturating_sub(status.now_ms);
     if status.certificate_until_ms.is_some_and(|until| left(until) < EXPIRING_MS) {

@@ -12,6 +12,7 @@ pub mod event_text;
 pub mod event_words;
 mod failure;
 mod format;
+pub mod gateways;
 pub mod health;
 pub mod judge;
 pub mod links;

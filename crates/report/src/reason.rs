@@ -50,6 +50,8 @@ pub enum Reason {
     Lagging,
     /// The node has committed entries that it has not applied.
     ApplyBacklog,
+    /// Clients cannot use the node's page, webhooks or IRC.
+    GatewayUnusable,
     /// Another cluster's history contradicts what was imported from it before, so the link is
     /// stopped.
     LinkStopped,
@@ -63,6 +65,8 @@ pub enum Reason {
     CertExpiring,
     /// The same for a certificate of its gateways.
     TlsCertExpiring,
+    /// The node cannot load the files of that certificate, and shows the earlier one.
+    TlsRenewalFailed,
     /// The node's clock differs from those of the others.
     ClockSkew,
     /// The time of the last message is ahead of the nodes' clocks.
@@ -75,11 +79,13 @@ pub enum Reason {
     Learner,
     /// The node was drained: it accepts no new clients.
     Draining,
+    /// The node's settings say nothing of a gateway that the others have.
+    GatewayMissing,
 }
 
 impl Reason {
     #[cfg(test)]
-    pub const ALL: [Self; 34] = [
+    pub const ALL: [Self; 37] = [
         Self::SplitView,
         Self::Diverged,
         Self::PoisonEntry,
@@ -102,18 +108,21 @@ impl Reason {
         Self::PartialPartition,
         Self::Lagging,
         Self::ApplyBacklog,
+        Self::GatewayUnusable,
         Self::LinkStopped,
         Self::LinkDown,
         Self::LinkTurnedDown,
         Self::Flapping,
         Self::CertExpiring,
         Self::TlsCertExpiring,
+        Self::TlsRenewalFailed,
         Self::ClockSkew,
         Self::LogAhead,
         Self::ReloadFailed,
         Self::VersionSkew,
         Self::Learner,
         Self::Draining,
+        Self::GatewayMissing,
     ];
 
     #[must_use]
@@ -147,18 +156,21 @@ impl Reason {
             Self::PartialPartition => "partial_partition",
             Self::Lagging => "lagging",
             Self::ApplyBacklog => "apply_backlog",
+            Self::GatewayUnusable => "gateway_unusable",
             Self::LinkStopped => "link_stopped",
             Self::LinkDown => "link_down",
             Self::LinkTurnedDown => "link_turned_down",
             Self::Flapping => "flapping",
             Self::CertExpiring => "cert_expiring",
             Self::TlsCertExpiring => "tls_cert_expiring",
+            Self::TlsRenewalFailed => "tls_renewal_failed",
             Self::ClockSkew => "clock_skew",
             Self::LogAhead => "log_ahead",
             Self::ReloadFailed => "reload_failed",
             Self::VersionSkew => "version_skew",
             Self::Learner => "learner",
             Self::Draining => "draining",
+            Self::GatewayMissing => "gateway_missing",
         }
     }
 
@@ -195,12 +207,14 @@ impl Reason {
             }
             Self::Lagging => "it is catching up, or too slow",
             Self::ApplyBacklog => "it applies entries more slowly than they are committed",
+            Self::GatewayUnusable => "correct its certificate: see `rustchat config check` there",
             Self::LinkStopped => "`link list` says why; then `link trust` or `link resume`",
             Self::LinkDown => "another cluster cannot be reached: `link list` says why",
             Self::LinkTurnedDown => "messages between clusters were turned down: see `link list`",
             Self::Flapping => "the leader changes often: check disks and network",
             Self::CertExpiring => "renew its key: `keys renew ID`",
             Self::TlsCertExpiring => "renew the files in tls_cert and tls_key",
+            Self::TlsRenewalFailed => "correct its certificate's files before it restarts",
             Self::ClockSkew => "set its clock",
             Self::LogAhead => {
                 "a clock was ahead: new messages keep its time until other clocks reach it"
@@ -209,6 +223,9 @@ impl Reason {
             Self::VersionSkew => "an upgrade is not finished",
             Self::Learner => "it votes once it has caught up and was promoted",
             Self::Draining => "it was drained: `undrain` returns it to service",
+            Self::GatewayMissing => {
+                "give that setting an address or \"off\", and restart the server"
+            }
         }
     }
 }

@@ -22,6 +22,9 @@ pub fn table(nodes: &[NodeReport], judgement: &Judgement) -> String {
     for line in super::upgrade::lines(nodes) {
         text += &format!("\n{line}");
     }
+    for line in super::gateways::lines(nodes) {
+        text += &format!("\n{}", line.text);
+    }
     // Problems that no node's row explains.
     let whole = [
         Reason::NotJoined,

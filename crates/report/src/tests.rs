@@ -11,7 +11,7 @@ use rustchat_chat::ids::{ClusterId, NodeId};
 use rustchat_wire::message::ServerAddress;
 use rustchat_wire::shard_status::ShardStatus;
 use rustchat_wire::status::{LinkView, MemberView, Status};
-use rustchat_wire::status_details::LinkDetails;
+use rustchat_wire::status_details::{GatewayProblem, GatewayStatus, LinkDetails};
 use std::time::Duration;
 
 fn up(node_id: u32, role: &str) -> NodeReport {
@@ -481,6 +481,7 @@ fn provoked(reason: Reason) -> Vec<NodeReport> {
             s.now_ms = 1 << 41;
             s.certificate_until_ms = Some((1 << 41) + 29 * 24 * 3_600_000);
         }),
+        Reason::GatewayMissing => with_pages(["on", "on", "unset"]),
         Reason::VersionSkew => third(&|s| s.version = "0.2.0".into()),
         Reason::StorageUnavailable => vec![up(1, f), up(2, l), waiting(3)],
         Reason::DiskFull
@@ -492,6 +493,8 @@ fn provoked(reason: Reason) -> Vec<NodeReport> {
         | Reason::NotCreated
         | Reason::ReloadFailed
         | Reason::TlsCertExpiring
+        | Reason::TlsRenewalFailed
+        | Reason::GatewayUnusable
         | Reason::Draining => reporting(reason.code()),
     }
 }
@@ -519,4 +522,58 @@ fn every_reason_is_found_where_it_is_provoked_and_nowhere_else() {
     }
     let healthy = [up(1, "follower"), up(2, "leader"), up(3, "follower")];
     assert!(judge(&healthy).reasons.is_empty());
+}
+
+/// A server with an empty state reports no gateways, like one of an earlier release.
+fn with_pages(states: [&str; 3]) -> Vec<NodeReport> {
+    let mut rows = vec![up(1, "follower"), up(2, "leader"), up(3, "follower")];
+    for (row, state) in rows.iter_mut().zip(states).filter(|(_, state)| !state.is_empty()) {
+        row.details.gateways.push(GatewayStatus {
+            kind: "web".into(),
+            state: state.into(),
+            listen: (state == "on").then(|| "0.0.0.0:443".to_owned()),
+            ..GatewayStatus::default()
+        });
+    }
+    rows
+}
+
+#[test]
+fn a_forgotten_gateway_is_reported_and_stops_no_rolling_restart() {
+    for (states, expected) in [
+        (["on", "on", "unset"], Some("missing")),
+        (["on", "off", "unset"], Some("missing")),
+        (["on", "on", "off"], Some("off")),
+        (["on", "unset", "unset"], Some("unset")),
+        (["", "", "unset"], Some("unset")),
+        (["on", "on", ""], None),
+    ] {
+        let rows = with_pages(states);
+        let judgement = judge(&rows);
+        let third = &document(&rows, &judgement, 0, None)["nodes"][2];
+        assert_eq!(third["gateways"]["web"]["state"].as_str(), expected, "{states:?}");
+        let is_missing = expected == Some("missing");
+        assert_eq!(judgement.verdict == Verdict::Degraded, is_missing, "{states:?}");
+        assert_eq!(table(&rows, &judgement).contains("web on n3: not set"), is_missing);
+        assert!(judgement.allows_restart(), "{states:?}");
+    }
+    for reason in Reason::ALL.into_iter().filter(|reason| *reason != Reason::GatewayMissing) {
+        assert!(!judge(&provoked(reason)).allows_restart(), "{reason:?}");
+    }
+}
+
+#[test]
+fn a_problem_of_several_gateways_and_servers_is_one_printable_line() {
+    let mut rows = with_pages(["on", "on", "off"]);
+    for row in &mut rows[..2] {
+        let web = &mut row.details.gateways[0];
+        web.problems.push(GatewayProblem { cause: "newer".into(), text: "no key\u{1b}".into() });
+        web.certificate_until_ms = Some(86_400_000);
+        let irc = GatewayStatus { kind: "irc".into(), ..web.clone() };
+        row.details.gateways.push(irc);
+    }
+    let text = table(&rows, &judge(&rows));
+    assert!(text.contains("\nweb, irc on n1, n2: no key"), "{text}");
+    assert!(text.contains("\nweb: n1 on, n2 on, n3 off; certificate expiry 1970-01-02"), "{text}");
+    assert!(!text.contains('\u{1b}') && !text.contains("hooks"), "{text}");
 }

@@ -1,6 +1,7 @@
 //! Watches a server's certificate while it runs: renews it if this machine can, loads one that an
 //! administrator renewed, and warns before it expires.
 
+use super::gateway::GatewayReporter;
 use super::handle::ServerHandle;
 use rustchat_chat::limits;
 use rustchat_net::tls::{Identity, KeysError, PublicCertificate};
@@ -75,7 +76,11 @@ fn report(renewed: Result<bool, KeysError>, identity: &Identity, failed: &mut Op
 
 /// Loads a certificate of the gateways whenever its files change, and warns daily before it
 /// expires. Files that cannot be used do not stop the server: the cluster needs its vote.
-pub(super) async fn follow_public(certificate: Arc<PublicCertificate>, stop: CancellationToken) {
+pub(super) async fn follow_public(
+    certificate: Arc<PublicCertificate>,
+    gateways: Arc<GatewayReporter>,
+    stop: CancellationToken,
+) {
     let wording = certificate.wording();
     let watch = async {
         let mut failed = None;
@@ -98,6 +103,7 @@ pub(super) async fn follow_public(certificate: Arc<PublicCertificate>, stop: Can
                 _ => {}
             }
             failed = loaded.err();
+            gateways.log_changes();
             let today = now_ms() / DAY_MS;
             if let Some(warning) = certificate.expiry_warning(now_ms() / 1000)
                 && warned_on_day.replace(today) != Some(today)

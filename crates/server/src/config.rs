@@ -6,6 +6,7 @@ use rustchat_chat::limits;
 use rustchat_net::tls::{Identity, PublicCertificate};
 use rustchat_raft::{Founders, NodeConfig, StartError, StopReason};
 use rustchat_store::{Store, StoreError};
+use rustchat_wire::code::GatewayKind;
 use std::io;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -50,6 +51,8 @@ pub struct ServerConfig {
     pub web: Option<Arc<WebConfig>>,
     /// The operator's certificate for IRC, webhooks and browsers.
     pub public_certificate: Option<Arc<PublicCertificate>>,
+    /// The gateways whose setting is `off`. Others that are off may have been forgotten.
+    pub gateways_off: Vec<GatewayKind>,
     /// How long the audit trail is kept.
     pub audit_days: u32,
     /// This server's keys; `None`: connections are neither encrypted nor authenticated.

@@ -1,5 +1,11 @@
 //! The sockets for the gateways: IRC, webhooks and browsers.
 
+mod check;
+mod reporter;
+
+pub use check::GatewayCheck;
+pub(crate) use reporter::GatewayReporter;
+
 use super::bind::bind;
 use super::config::{ServeError, ServerConfig};
 use super::listener::ClientListener;

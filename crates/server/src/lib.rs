@@ -73,6 +73,7 @@ pub use rustchat_store_mongo as mongo;
 pub mod mongo;
 
 pub use config::{ServeError, ServerConfig, ShardSettings, StoreSpec};
+pub use gateway::GatewayCheck;
 pub use hub::Hub;
 pub use liveness::Liveness;
 pub use replica::Replica;

@@ -10,7 +10,7 @@ use super::federation::discovery::{self, DiscoveryConfig};
 use super::federation::links::{self, Federation};
 use super::federation::relay::Relay;
 use super::files::{Downloads, Uploads};
-use super::gateway::Gateways;
+use super::gateway::{GatewayReporter, Gateways};
 use super::handle::ServerHandle;
 use super::history::{self, History};
 use super::hub::Hub;
@@ -462,6 +462,7 @@ impl Supervisor {
             last_backup: LastBackup::load(config),
             old_data: Arc::clone(&old_data),
             public_certificates: config.public_certificates(),
+            gateways: Arc::new(GatewayReporter::new(server.clone(), config, Arc::clone(&web_urls))),
             web_urls: Arc::clone(&web_urls),
             started: self.started,
             founders: config.founders,
@@ -570,7 +571,9 @@ impl Supervisor {
         tasks.spawn(read_limit::run(server.clone(), read_limit));
         tasks.spawn(certificate_renewal::run(server.clone()));
         for certificate in config.public_certificates() {
-            tasks.spawn(certificate_renewal::follow_public(certificate, server.stop.clone()));
+            let gateways = Arc::clone(&reporter.gateways);
+            let stop = server.stop.clone();
+            tasks.spawn(certificate_renewal::follow_public(certificate, gateways, stop));
         }
         tasks.spawn(audit::run(server.clone(), audit));
         tasks.spawn(old_data::watch(server.clone(), old_data));

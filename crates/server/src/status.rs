@@ -1,6 +1,7 @@
 //! Builds this server's status, and the answer that names the leader.
 
 use super::federation::status as links;
+use super::gateway::GatewayReporter;
 use super::handle::ServerHandle;
 use super::hub::Hub;
 use super::last_backup::LastBackup;
@@ -39,6 +40,7 @@ pub(crate) struct StatusReporter {
     pub last_backup: LastBackup,
     pub old_data: Arc<OldData>,
     pub public_certificates: Vec<Arc<PublicCertificate>>,
+    pub gateways: Arc<GatewayReporter>,
     pub web_urls: Arc<WebUrls>,
     /// When this process started.
     pub started: Instant,
@@ -78,6 +80,7 @@ pub(super) fn current(reporter: &StatusReporter) -> Status {
     let mut readiness =
         Readiness::of(&node, reporter.server.node.stop_reason().as_ref(), disk, syncs)
             .with(public_certificate(reporter))
+            .with(reporter.gateways.finding())
             .with(failed_reload(reporter))
             .with(not_created(reporter, &node))
             .with(reporter.server.state.integrity.reason());
@@ -160,6 +163,7 @@ pub(super) fn details(reporter: &StatusReporter) -> StatusDetails {
         old_data: reporter.old_data.names(),
         irc: None,
         web_urls: reporter.web_urls.own(),
+        gateways: reporter.gateways.statuses(),
     }
 }
 

@@ -62,6 +62,7 @@ fn config(own: u8, node_id: u8, n: u8, store: Arc<dyn Store>) -> ServerConfig {
         hooks_listen: None,
         web: None,
         public_certificate: None,
+        gateways_off: Vec::new(),
         audit_days: limits::AUDIT_DAYS,
         keys: None,
         discovery_port: None,

@@ -276,6 +276,7 @@ impl Cluster {
             hooks_listen: Some(local(HOOK_PORT)),
             web: None,
             public_certificate: None,
+            gateways_off: Vec::new(),
             audit_days: 30,
             keys,
             discovery_port: None,

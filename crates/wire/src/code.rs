@@ -165,6 +165,40 @@ codes! {
 }
 
 codes! {
+    /// A port for programs other than rustchat. Its code is the name of its setting.
+    GatewayKind {
+        Web = "web",
+        Hooks = "hooks",
+        Irc = "irc",
+    }
+}
+
+codes! {
+    GatewayState {
+        On = "on",
+        /// It listens, but clients cannot use it under one of its addresses, or under any.
+        Unusable = "unusable",
+        /// Its setting is `off`.
+        Off = "off",
+        /// It is off because no setting names it.
+        Unset = "unset",
+    }
+}
+
+codes! {
+    GatewayFault {
+        /// No certificate could be loaded, or the one in use is not valid now.
+        CertificateUnusable = "certificate_unusable",
+        /// The certificate lacks a host of the server's URLs.
+        NameMissing = "name_missing",
+        /// The certificate in use is valid, but its files could not be loaded again.
+        RenewalFailed = "renewal_failed",
+        /// A page from an unknown address has asked for a WebSocket. Anybody can cause this.
+        OriginRefused = "origin_refused",
+    }
+}
+
+codes! {
     /// What an event is about. "This node" is the one that reports it.
     EventKind {
         /// This node campaigns: no leader was heard within the election timeout, or a majority

@@ -2,6 +2,7 @@
 //! hold, because the client library has frozen that type.
 
 use crate::additions::IrcServer;
+use crate::code::{Code, GatewayFault, GatewayKind, GatewayState};
 use crate::convert::conversion;
 use crate::pb;
 use rustchat_chat::ids::ClusterId;
@@ -20,6 +21,32 @@ pub struct StatusDetails {
     pub irc: Option<IrcServer>,
     /// The addresses at which browsers reach this server; empty if its page is turned off.
     pub web_urls: Vec<String>,
+    /// Also those that are off.
+    pub gateways: Vec<GatewayStatus>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct GatewayStatus {
+    pub kind: Code<GatewayKind>,
+    pub state: Code<GatewayState>,
+    /// `None` if it is off.
+    pub listen: Option<String>,
+    /// The earliest expiry of `tls_cert` and `web.pem`, as far as it shows them.
+    pub certificate_until_ms: Option<u64>,
+    pub problems: Vec<GatewayProblem>,
+}
+
+impl GatewayStatus {
+    #[must_use]
+    pub fn has(&self, fault: GatewayFault) -> bool {
+        self.problems.iter().any(|problem| problem.cause == fault)
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct GatewayProblem {
+    pub cause: Code<GatewayFault>,
+    pub text: String,
 }
 
 /// Adds to the [`LinkView`](super::status::LinkView) of a cluster. The fields are those of
@@ -38,5 +65,14 @@ conversion!(struct StatusDetails = pb::StatusDetails {
     lag_bytes,
     irc: _,
     web_urls,
+    gateways: _,
 });
+conversion!(struct GatewayStatus = pb::GatewayStatus {
+    kind: _,
+    state: _,
+    listen,
+    certificate_until_ms,
+    problems: _,
+});
+conversion!(struct GatewayProblem = pb::GatewayProblem { cause: _, text });
 conversion!(struct LinkDetails = pb::LinkDetails { cluster: _, refused, undelivered_ms });

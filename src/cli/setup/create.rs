@@ -129,7 +129,7 @@ fn page_advice(plan: &Plan, url: &str, written: &Written) -> String {
     lines.push(match &written.web_certificate {
         Some(issued) => web_keys::advice_to_import(&plan.out.join("keys"), issued),
         None => "Put fullchain.pem and privkey.pem beside each server's rustchat.toml. They must \
-                 be valid for all of its web_urls."
+                 be valid for all of its web_urls, and readable by the service's user."
             .to_owned(),
     });
     lines.join("\n")

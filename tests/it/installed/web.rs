@@ -1,6 +1,7 @@
 //! The page for browsers as `rustchat setup` installs it.
 
 use super::Site;
+use crate::harness::{PROGRAM, ends, inside, program_at};
 use crate::web::browser::get_over_tls;
 use serde_json::json;
 use std::fs;
@@ -27,7 +28,7 @@ fn an_own_authority_serves_the_page_and_covers_no_later_address() {
     fs::rename(site.path("safe"), &key).unwrap();
     assert!(site.run(1, 0, &add).contains(&format!("Browsers will refuse {host}")));
     site.run(2, 0, "setup install rustchat-west/west-2.tar.gz --into etc-2");
-    assert_eq!(site.json(2, 0, "config check")["warnings"], json!([]));
+    assert!(site.run(2, 0, "config check").contains(&format!("not valid for https://{host}:8443")));
     let urls = format!("https://chat.example:8443,https://{host}:8443");
     assert!(site.run(2, 0, "config show").contains(&urls));
 }
@@ -39,11 +40,47 @@ fn a_public_certificate_is_expected_beside_the_settings() {
     assert!(!site.path("etc-1/keys/web.pem").exists());
     let warnings = || site.json(1, 0, "config check")["warnings"].take();
     assert!(warnings().to_string().contains("fullchain.pem"));
-    let public = rcgen::generate_simple_self_signed(["chat.example".to_owned()]).unwrap();
+    let hosts = ["chat.example".to_owned(), site.subnet.host(1).to_string()];
+    let public = rcgen::generate_simple_self_signed(hosts).unwrap();
     fs::write(site.path("etc-1/fullchain.pem"), public.cert.pem()).unwrap();
     fs::write(site.path("etc-1/privkey.pem"), public.signing_key.serialize_pem()).unwrap();
     assert_eq!(warnings(), json!([]));
     let open =
         site.run(1, 0, "setup --cluster east --hosts a.example --web public --invitations 0");
     assert!(open.contains("WARNING: anybody who reaches https://a.example can register"), "{open}");
+}
+
+#[test]
+#[ignore = "needs root: tests/all"]
+fn root_learns_that_the_service_cannot_read_the_key() {
+    if !inside::is() {
+        return inside::run_again(
+            "installed::web::root_learns_that_the_service_cannot_read_the_key",
+        );
+    }
+    let site = Site::with(1, &["--web", "public"]);
+    let public = rcgen::generate_simple_self_signed([site.subnet.host(1).to_string()]).unwrap();
+    let home = site.home.path().display();
+    inside::sh(&format!(
+        "mount --make-rprivate / && ip link set lo up && cd {home} && chmod 755 . &&
+         mount -t tmpfs -o mode=755 none /etc && mount -t tmpfs -o mode=755 none /var/lib &&
+         echo rustchat:x:7100:7100::/:/bin/false > /etc/passwd &&
+         install -d -o 7100 /var/lib/rustchat && touch rustchat && mount --bind {PROGRAM} rustchat"
+    ));
+    let run = |words: &str| {
+        let mut command = program_at(&site.path("rustchat"), site.home.path());
+        ends(&command.env_remove("RUSTCHAT_CONFIG").args(words.split(' ')).output().unwrap(), 0)
+    };
+    run("setup install rustchat-west/west-1.tar.gz");
+    fs::write("/etc/rustchat/fullchain.pem", public.cert.pem()).unwrap();
+    fs::write("/etc/rustchat/privkey.pem", public.signing_key.serialize_pem()).unwrap();
+    inside::sh("cd /etc/rustchat && sed -i '/^data = /d' rustchat.toml && chmod 600 privkey.pem");
+    for printed in ["config check", "config check --json"].map(run) {
+        assert!(printed.contains("privkey.pem: Permission denied"), "{printed}");
+        assert!(printed.contains("unusable") && !printed.contains("nothing is"), "{printed}");
+    }
+    inside::sh("chown 7100 /etc/rustchat/privkey.pem");
+    let printed = run("config check");
+    assert!(printed.contains("nothing is wrong") && !printed.contains("warning"), "{printed}");
+    inside::sh(&format!("umount {home}/rustchat"));
 }

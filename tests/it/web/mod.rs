@@ -3,6 +3,7 @@
 pub mod browser;
 mod certificates;
 mod crowd;
+mod status;
 
 use crate::harness::{Cluster, LEADER, ends, texts, wait_until};
 use base64::prelude::{BASE64_URL_SAFE_NO_PAD, Engine};

@@ -2,18 +2,26 @@
 //! webhooks and browsers.
 
 use super::identity::times;
-use super::{KeysError, PROVIDER, date, file, web_authority};
+use super::web_authority::{self, Host};
+use super::{KeysError, PROVIDER, date, file, server_name};
 use parking_lot::RwLock;
+use rustchat_wire::code::GatewayFault;
+use rustchat_wire::status_details::GatewayProblem;
+use rustls::client::verify_server_name;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
-use rustls::server::{ClientHello, ResolvesServerCert};
+use rustls::server::{ClientHello, ParsedCertificate, ResolvesServerCert};
 use rustls::sign::CertifiedKey;
+use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::SystemTime;
 
-/// The time left at which a renewal is overdue: certificates of 45 days are renewed with 15 left.
-const EXPIRING_S: u64 = 10 * 86_400;
+/// A renewal is overdue in the last of this many parts of a certificate's life. Automatic renewals
+/// begin with a third left, so they have had half of that time.
+const LIFE_PARTS: u64 = 6;
+/// Time enough to renew a long-lived certificate by hand.
+const LONGEST_NOTICE_S: u64 = 30 * 86_400;
 
 /// What the log says about a certificate. Operators' alerts may match these lines.
 #[derive(Debug)]
@@ -42,13 +50,21 @@ pub struct PublicCertificate {
     chain_file: PathBuf,
     key_file: PathBuf,
     current: RwLock<Option<Arc<CertifiedKey>>>,
+    /// Why the last attempt to load the files has failed.
+    load_error: RwLock<Option<String>>,
 }
 
 impl PublicCertificate {
     /// The operator's own certificate.
     #[must_use]
     pub fn new(chain_file: PathBuf, key_file: PathBuf) -> Self {
-        Self { wording: &OF_TLS_CERT, chain_file, key_file, current: RwLock::new(None) }
+        Self {
+            wording: &OF_TLS_CERT,
+            chain_file,
+            key_file,
+            current: RwLock::new(None),
+            load_error: RwLock::new(None),
+        }
     }
 
     /// The certificate of the cluster's authority for browsers, if `dir` has one.
@@ -67,19 +83,61 @@ impl PublicCertificate {
         self.current.read().clone()
     }
 
+    fn times(&self) -> Option<(u64, u64)> {
+        times(self.current()?.cert.first()?)
+    }
+
     /// When the certificate in use expires, in seconds of UNIX time.
     #[must_use]
     pub fn expires_at_s(&self) -> Option<u64> {
-        let (_, until) = times(self.current()?.cert.first()?)?;
-        Some(until)
+        self.times().map(|(_, until)| until)
+    }
+
+    /// From when the renewal of the certificate in use is overdue, in seconds of UNIX time.
+    #[must_use]
+    pub fn overdue_at_s(&self) -> Option<u64> {
+        let (from, until) = self.times()?;
+        let notice = until.saturating_sub(from) / LIFE_PARTS;
+        Some(until - notice.min(LONGEST_NOTICE_S))
     }
 
     /// A warning if the certificate in use has expired at `now_s`, or does so soon.
     #[must_use]
     pub fn expiry_warning(&self, now_s: u64) -> Option<String> {
-        let until = self.expires_at_s().filter(|until| until.saturating_sub(now_s) < EXPIRING_S)?;
+        if now_s < self.overdue_at_s()? {
+            return None;
+        }
+        let until = self.expires_at_s()?;
         let verb = if until < now_s { "expired" } else { "expires" };
         Some(format!("{} {verb} on {}", self.wording.name, date(until)))
+    }
+
+    /// What was wrong with the files when they were last read, and whether clients notice it.
+    #[must_use]
+    pub fn problem(&self, now_s: u64) -> Option<GatewayProblem> {
+        let error = self.load_error.read().clone()?;
+        let is_valid = self.times().is_some_and(|(from, until)| (from..=until).contains(&now_s));
+        Some(if is_valid {
+            let text = format!("{error}; the earlier certificate is in use until a restart");
+            GatewayProblem { cause: GatewayFault::RenewalFailed.into(), text }
+        } else {
+            GatewayProblem { cause: GatewayFault::CertificateUnusable.into(), text: error }
+        })
+    }
+
+    /// Whether a certificate is in use that is not for this host.
+    #[must_use]
+    pub fn lacks(&self, host: &Host) -> bool {
+        let verify = |current: &CertifiedKey| {
+            let certificate = ParsedCertificate::try_from(current.end_entity_cert()?)?;
+            verify_server_name(&certificate, &server_name(&host.to_string())?)
+        };
+        self.current().is_some_and(|current| verify(&current).is_err())
+    }
+
+    #[must_use]
+    pub fn file(&self) -> &Path {
+        &self.chain_file
     }
 
     /// Reads the files. Returns whether they have a new certificate.
@@ -88,6 +146,12 @@ impl PublicCertificate {
     /// What is wrong with them. A certificate that is not valid at `now` is an error, too. It is
     /// used only if there is no other, since clients may have pinned it.
     pub fn load(&self, now: SystemTime) -> Result<bool, KeysError> {
+        let loaded = self.replace_current(now);
+        *self.load_error.write() = loaded.as_ref().err().map(ToString::to_string);
+        loaded
+    }
+
+    fn replace_current(&self, now: SystemTime) -> Result<bool, KeysError> {
         let read = self.read()?;
         let current = self.current();
         let (from, until) = (read.cert.first().and_then(times))
@@ -106,17 +170,26 @@ impl PublicCertificate {
     }
 
     fn read(&self) -> Result<CertifiedKey, KeysError> {
-        let text = file::read(&self.chain_file)?;
+        let text = read_file(&self.chain_file)?;
         let chain: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(text.as_bytes()).collect();
         let chain = (chain.ok().filter(|chain| !chain.is_empty()))
             .ok_or_else(|| bad(&self.chain_file, "it must hold certificates in PEM format"))?;
-        let key = PrivateKeyDer::from_pem_slice(file::read(&self.key_file)?.as_bytes())
+        let key = PrivateKeyDer::from_pem_slice(read_file(&self.key_file)?.as_bytes())
             .map_err(|_| bad(&self.key_file, "it must hold an unencrypted key in PEM format"))?;
         CertifiedKey::from_der(chain, key, &PROVIDER).map_err(|error| {
             let why = format!("it cannot be used with {}: {error}", self.chain_file.display());
             bad(&self.key_file, &why)
         })
     }
+}
+
+fn read_file(path: &Path) -> Result<String, KeysError> {
+    file::read(path).map_err(|error| match error {
+        KeysError::Io { error, .. } if error.kind() == ErrorKind::PermissionDenied => {
+            bad(path, &format!("{error}: let the server's user read it"))
+        }
+        other => other,
+    })
 }
 
 fn bad(file: &Path, why: &str) -> KeysError {
@@ -158,6 +231,27 @@ mod tests {
     }
 
     #[test]
+    #[expect(clippy::disallowed_methods, reason = "public certificates have other kinds of keys")]
+    fn the_notice_before_the_expiry_grows_with_the_life_up_to_a_limit() {
+        const HOUR: u64 = 3600;
+        let dir = tempfile::tempdir().unwrap();
+        let file = dir.path().join("pem");
+        let key = KeyPair::generate().unwrap();
+        for (life_days, notice_hours) in [(1, 4), (6, 24), (90, 15 * 24), (820, 30 * 24)] {
+            let life = std::time::Duration::from_secs(life_days * 24 * HOUR);
+            let mut params = CertificateParams::default();
+            params.not_after = params.not_before + life;
+            let pem = params.self_signed(&key).unwrap().pem() + &key.serialize_pem();
+            std::fs::write(&file, pem).unwrap();
+            let public = PublicCertificate::new(file.clone(), file.clone());
+            public.load(params.not_before.into()).unwrap();
+            let overdue = public.expires_at_s().unwrap() - notice_hours * HOUR;
+            assert_eq!(public.expiry_warning(overdue - 1), None, "{life_days}");
+            assert!(public.expiry_warning(overdue).is_some(), "{life_days}");
+        }
+    }
+
+    #[test]
     fn only_a_valid_certificate_with_its_key_replaces_another() {
         let dir = tempfile::tempdir().unwrap();
         let public = PublicCertificate::new(dir.path().join("crt"), dir.path().join("key"));
@@ -180,8 +274,8 @@ mod tests {
         assert_eq!(load(&first.0, &first.1), Some(false), "it stayed in use");
         let until = public.expires_at_s().unwrap();
         let warning = |now_s| public.expiry_warning(now_s).unwrap_or_default();
-        assert_eq!(warning(until - 15 * 86_400), "");
-        assert!(warning(until - 9 * 86_400).ends_with("expires on 3000-01-01"));
+        assert_eq!(warning(until - 31 * 86_400), "");
+        assert!(warning(until - 29 * 86_400).ends_with("expires on 3000-01-01"));
         assert!(warning(until + 1).ends_with("expired on 3000-01-01"));
         assert_eq!(load(&second.0, &second.1), Some(true));
         assert_eq!(warning(until + 1), "");

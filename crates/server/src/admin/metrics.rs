@@ -4,6 +4,7 @@
 use super::file_limits;
 use super::state::AdminState;
 use crate::presence::{Presence, Receiver};
+use crate::status::StatusReporter;
 use metrics::{counter, gauge};
 use metrics_exporter_prometheus::{Matcher, PrometheusBuilder, PrometheusHandle};
 use parking_lot::Mutex;
@@ -12,7 +13,7 @@ use rustchat_chat::limits;
 use rustchat_raft::NodeStatus;
 use rustchat_report::links::{self, LinkCondition};
 use rustchat_report::reason::Reason;
-use rustchat_wire::code::Role;
+use rustchat_wire::code::{GatewayFault, GatewayState, Role};
 use rustchat_wire::status::Status;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::OnceLock;
@@ -75,10 +76,7 @@ pub(super) fn text(state: &AdminState) -> Option<String> {
         }
         let backup = seconds(admin.reporter.last_backup.at_ms().unwrap_or(0));
         gauge!("rustchat_backup_last_success_timestamp_seconds").set(backup);
-        let certificates = admin.reporter.public_certificates.iter();
-        if let Some(at_s) = certificates.filter_map(|it| it.expires_at_s()).min() {
-            gauge!("rustchat_tls_cert_expiry_timestamp_seconds").set(float(at_s));
-        }
+        record_gateways(&admin.reporter);
     }
     Some(in_seconds(&handle.render()))
 }
@@ -177,6 +175,27 @@ fn record_status(s: &Status) {
     gauge!("process_resident_memory_bytes").set(float(s.resident_bytes));
     gauge!("rustchat_clock_seconds").set(seconds(s.now_ms));
     gauge!("process_start_time_seconds").set(seconds(s.now_ms.saturating_sub(s.uptime_ms)));
+}
+
+fn record_gateways(reporter: &StatusReporter) {
+    for gateway in reporter.gateways.statuses() {
+        let kind = || gateway.kind.to_string();
+        for state in GatewayState::ALL {
+            gauge!("rustchat_gateway_state", "gateway" => kind(), "state" => state.code())
+                .set(flag(gateway.state == state));
+        }
+        for fault in GatewayFault::ALL {
+            gauge!("rustchat_gateway_problem", "gateway" => kind(), "cause" => fault.code())
+                .set(flag(gateway.has(fault)));
+        }
+    }
+    let certificates = || reporter.public_certificates.iter();
+    if let Some(at_s) = certificates().filter_map(|it| it.expires_at_s()).min() {
+        gauge!("rustchat_tls_cert_expiry_timestamp_seconds").set(float(at_s));
+    }
+    if let Some(at_s) = certificates().filter_map(|it| it.overdue_at_s()).min() {
+        gauge!("rustchat_tls_cert_overdue_timestamp_seconds").set(float(at_s));
+    }
 }
 
 fn record_space(s: &Status) {
@@ -293,6 +312,12 @@ fn describe_gauges() {
             "rustchat_tls_cert_expiry_timestamp_seconds",
             "When the first certificate of the gateways expires, in seconds of UNIX time",
         ),
+        (
+            "rustchat_tls_cert_overdue_timestamp_seconds",
+            "From when the renewal of a certificate of the gateways is overdue, in UNIX time",
+        ),
+        ("rustchat_gateway_state", "1 for the state of its page, its webhooks or its IRC"),
+        ("rustchat_gateway_problem", "Whether that gateway has a problem with this cause"),
         ("rustchat_ready", "Whether clients should be sent to this server"),
         ("rustchat_state_diverged", "Whether its data differs from that of the other servers"),
         ("rustchat_raft_poison_entry", "Whether it has stopped at an entry that it cannot apply"),

@@ -3,6 +3,7 @@
 mod origin;
 mod page;
 mod proxies;
+mod refused_origins;
 mod socket;
 mod urls;
 
@@ -25,6 +26,7 @@ use ipnet::IpNet;
 use parking_lot::Mutex;
 use rustchat_net::connection::ConnError;
 use rustchat_net::tls::{PublicCertificate, Stream};
+use rustchat_wire::message::host_port;
 use std::convert::Infallible;
 use std::io;
 use std::net::SocketAddr;
@@ -51,6 +53,28 @@ pub struct WebConfig {
     /// The certificate of `rustchat keys web`.
     pub certificate: Option<Arc<PublicCertificate>>,
     pub page: Page,
+}
+
+impl WebConfig {
+    /// The addresses at which browsers reach this server, which has `host` in its cluster.
+    pub(crate) fn own_urls(&self, scheme: &str, host: Option<&str>) -> Vec<Origin> {
+        if !self.urls.is_empty() {
+            return self.urls.clone();
+        }
+        let host = match host {
+            Some(host) if self.listen.ip().is_unspecified() => host.to_owned(),
+            _ => self.listen.ip().to_string(),
+        };
+        let url = format!("{scheme}://{}", host_port(&host, self.listen.port()));
+        Origin::parse(&url).into_iter().collect()
+    }
+
+    /// Whether browsers see a proxy's certificate at this URL. Another port alone does not tell,
+    /// since routers and containers forward ports; but they forward none to loopback.
+    pub(crate) fn is_proxied(&self, url: &Origin) -> bool {
+        let has_other_port = url.port() != self.listen.port();
+        !self.proxies.is_empty() || (self.listen.ip().is_loopback() && has_other_port)
+    }
 }
 
 struct WebGateway {
@@ -194,7 +218,7 @@ impl WebGateway {
             }
             _ => origin.is_local(),
         };
-        is_this_server || self.urls.contains(&origin)
+        is_this_server || self.urls.admit(origin)
     }
 }
 

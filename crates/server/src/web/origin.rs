@@ -1,6 +1,7 @@
 //! An address of the page, in the form in which browsers send it.
 
 use hyper::Uri;
+use rustchat_net::tls::web_authority::Host;
 use std::fmt;
 use std::net::IpAddr;
 
@@ -8,6 +9,8 @@ use std::net::IpAddr;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Origin {
     text: String,
+    host: String,
+    port: u16,
     is_local: bool,
 }
 
@@ -47,7 +50,17 @@ impl Origin {
             return Err(OriginError::Insecure);
         }
         let shown = if port == Some(usual_port) { host } else { &whole };
-        Ok(Self { text: format!("{scheme}://{shown}"), is_local })
+        let text = format!("{scheme}://{shown}");
+        Ok(Self { text, host: host.to_owned(), port: port.unwrap_or(usual_port), is_local })
+    }
+
+    /// `None` if it is neither an IP address nor a name that DNS allows.
+    pub(crate) fn host(&self) -> Option<Host> {
+        Host::parse(&self.host)
+    }
+
+    pub(super) const fn port(&self) -> u16 {
+        self.port
     }
 
     /// Whether it leads to the browser's own machine.

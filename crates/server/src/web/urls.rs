@@ -1,7 +1,8 @@
 //! Collects the members' URLs of the page. They are not replicated, so this server asks for them.
 //! It keeps them on disk: after a restart, it must accept the page of a server that is still down.
 
-use super::Origin;
+use super::refused_origins::{self, RefusedOrigins};
+use super::{Origin, WebConfig};
 use crate::config::ServerConfig;
 use crate::gateway::{GatewayAddress, GatewayTls};
 use crate::handle::ServerHandle;
@@ -12,14 +13,15 @@ use rustchat_chat::write::Registration;
 use rustchat_net::survey;
 use rustchat_os::{files, threads};
 use rustchat_wire::code::Role;
-use rustchat_wire::message::{ClusterState, ServerAddress, host_port};
+use rustchat_wire::message::{ClusterState, ServerAddress};
 use rustchat_wire::status::Status;
+use rustchat_wire::status_details::GatewayProblem;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout};
 
 /// In the data directory. Each line has a node ID and its URLs.
 const FILE: &str = "web-urls";
@@ -35,7 +37,8 @@ type Others = BTreeMap<NodeId, Vec<Origin>>;
 pub(crate) struct WebUrls {
     server: ServerHandle,
     gateway: Option<GatewayAddress>,
-    configured: Vec<Origin>,
+    config: Option<Arc<WebConfig>>,
+    refused: Mutex<RefusedOrigins>,
     others: Mutex<Others>,
     file: Option<PathBuf>,
 }
@@ -53,11 +56,17 @@ impl WebUrls {
         config: &ServerConfig,
         gateway: Option<GatewayAddress>,
     ) -> Self {
-        let configured = config.web.as_ref().map(|web| web.urls.clone()).unwrap_or_default();
         let file = gateway.and(config.local_dir()).map(|dir| dir.join(FILE));
         let text = file.as_ref().and_then(|file| std::fs::read_to_string(file).ok());
         let others = Mutex::new(decode(&text.unwrap_or_default()));
-        Self { server, gateway, configured, others, file }
+        Self {
+            server,
+            gateway,
+            config: config.web.clone(),
+            refused: Mutex::default(),
+            others,
+            file,
+        }
     }
 
     /// The addresses of this server.
@@ -66,16 +75,10 @@ impl WebUrls {
     }
 
     fn own_origins(&self) -> Vec<Origin> {
-        let Some(GatewayAddress { listen, tls }) = self.gateway else { return Vec::new() };
-        if !self.configured.is_empty() {
-            return self.configured.clone();
-        }
-        let is_own_host = listen.ip().is_unspecified();
-        let member = if is_own_host { self.server.address(self.server.node_id) } else { None };
-        let host = member.map_or_else(|| listen.ip().to_string(), |member| member.host);
-        let scheme = if tls == GatewayTls::Plain { "http" } else { "https" };
-        let url = format!("{scheme}://{}", host_port(&host, listen.port()));
-        Origin::parse(&url).into_iter().collect()
+        let (Some(gateway), Some(config)) = (self.gateway, &self.config) else { return Vec::new() };
+        let scheme = if gateway.tls == GatewayTls::Plain { "http" } else { "https" };
+        let host = self.server.address(self.server.node_id).map(|own| own.host);
+        config.own_urls(scheme, host.as_deref())
     }
 
     fn origins(&self) -> Vec<Origin> {
@@ -88,8 +91,21 @@ impl WebUrls {
         all
     }
 
-    pub(super) fn contains(&self, origin: &Origin) -> bool {
-        self.origins().contains(origin)
+    /// Whether a member has this address. A refusal is recorded.
+    pub(super) fn admit(&self, origin: Origin) -> bool {
+        let is_known = self.origins().contains(&origin);
+        if !is_known {
+            self.refused.lock().record(origin, Instant::now());
+        }
+        is_known
+    }
+
+    /// The recent refusals, unless a member has named their address since.
+    pub(crate) fn refusals(&self) -> Vec<GatewayProblem> {
+        let known = self.origins();
+        let refused = self.refused.lock();
+        let unknown = refused.recent(Instant::now()).filter(|origin| !known.contains(origin));
+        unknown.map(refused_origins::problem).collect()
     }
 
     /// A server without a page asks the members only now.

@@ -4,6 +4,7 @@ pub mod admin;
 mod cluster;
 mod effect;
 mod figures;
+mod gateways;
 mod graphs;
 mod head;
 mod history;

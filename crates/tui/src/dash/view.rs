@@ -4,7 +4,7 @@ use super::figures::{StyledLine, one};
 use super::keys::{KEYS, When, is_active};
 use super::model::Model;
 use super::settings::View;
-use super::{admin, graphs, head, links, panes, shards, table, views};
+use super::{admin, gateways, graphs, head, links, panes, shards, table, views};
 use crate::theme::{Role, Theme};
 use crate::{cells, paint};
 use ratatui::Frame;
@@ -18,6 +18,8 @@ const PLAIN_EVENTS: usize = 16;
 const TIMELINE: usize = 4;
 /// With graphs of the servers' disks, the timeline keeps this many lines.
 const LONG_TIMELINE: usize = 8;
+/// Maximum lines for the gateways.
+const GATEWAYS: usize = 9;
 /// Lines of the first graphs and the leader strip, with the blank ones around them.
 const CHARTS: usize = 7;
 /// With this many lines below the nodes, graphs are two lines high.
@@ -47,6 +49,7 @@ pub fn plain(model: &Model, width: usize) -> String {
     lines.extend(shards::summary(model.shown(), width));
     lines.extend(shards::servers(model.shown(), width));
     lines.extend(links::panel(model.shown(), width));
+    lines.extend(gateways::panel(model.shown(), width, usize::MAX));
     lines.push(StyledLine::new());
     // Graphs need more than one sample.
     if model.shown().history.seconds.len() > 1 {
@@ -120,6 +123,8 @@ fn nodes(model: &Model, width: usize, available: usize) -> Vec<StyledLine> {
             lines.extend(panel);
         }
     }
+    let spare = available.saturating_sub(lines.len() + TIMELINE);
+    lines.extend(gateways::panel(state, width, spare.min(GATEWAYS)));
     lines.extend(charts(model, width, available - lines.len()));
     lines.extend(panes::timeline(model, width, available - lines.len()));
     lines

@@ -1,5 +1,6 @@
 //! Tests the dashboard with answers written by hand, from a cluster of three nodes.
 
+mod gateways;
 mod keys;
 mod links;
 mod recordings;

@@ -1,0 +1,126 @@
+//! The servers' gateways (the page, webhooks and IRC), compared with each other, as text and JSON.
+
+use crate::NodeReport;
+use crate::format::time;
+use crate::reason::Reason;
+use rustchat_chat::text::printable;
+use rustchat_wire::code::{GatewayFault, GatewayKind, GatewayState};
+use rustchat_wire::status_details::GatewayStatus;
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
+
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Line {
+    pub kind: LineKind,
+    pub text: String,
+}
+
+/// In the order in which they are shown.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum LineKind {
+    Problem,
+    Summary,
+    /// Leaves the cluster healthy.
+    Hint,
+}
+
+/// Empty if they are unknown: the server does not serve, or is of a release that reports none.
+#[must_use]
+pub fn of(row: &NodeReport) -> &[GatewayStatus] {
+    if row.fresh().is_some() { &row.details.gateways } else { &[] }
+}
+
+/// Whether the gateway is not set, although at least as many servers have it as have not set it.
+/// A gateway on a few servers is taken as intended.
+pub(crate) fn is_missing(rows: &[NodeReport], gateway: &GatewayStatus) -> bool {
+    let all = || rows.iter().flat_map(of).filter(|other| other.kind == gateway.kind);
+    let listening = all().filter(|other| other.listen.is_some()).count();
+    let unset = all().filter(|other| other.state == GatewayState::Unset).count();
+    gateway.state == GatewayState::Unset && listening > 0 && listening >= unset
+}
+
+fn state<'a>(rows: &[NodeReport], gateway: &'a GatewayStatus) -> &'a str {
+    if is_missing(rows, gateway) { "missing" } else { gateway.state.as_str() }
+}
+
+/// The gateways of one server, compared with those in `rows`; `null` if they are unknown.
+#[must_use]
+pub fn document(rows: &[NodeReport], gateways: &[GatewayStatus]) -> Value {
+    let entry = |gateway: &GatewayStatus| {
+        let problems = gateway.problems.iter();
+        let problems = problems.map(|it| json!({ "cause": it.cause.as_str(), "text": it.text }));
+        let value = json!({
+            "certificate_until": gateway.certificate_until_ms.and_then(time),
+            "listen": gateway.listen,
+            "problems": problems.collect::<Value>(),
+            "state": state(rows, gateway),
+        });
+        (gateway.kind.to_string(), value)
+    };
+    let sorted: BTreeMap<_, _> = gateways.iter().map(entry).collect();
+    if sorted.is_empty() { Value::Null } else { json!(sorted) }
+}
+
+/// A line for each problem, and one for each gateway that any server has.
+#[must_use]
+pub fn lines(rows: &[NodeReport]) -> Vec<Line> {
+    let mut lines = problems(rows);
+    lines.extend(GatewayKind::ALL.into_iter().filter_map(|kind| summary(rows, kind)));
+    lines.sort_by_key(|line| line.kind);
+    for line in &mut lines {
+        line.text = printable(&line.text).into_owned();
+    }
+    lines
+}
+
+fn summary(rows: &[NodeReport], kind: GatewayKind) -> Option<Line> {
+    let all = || rows.iter().flat_map(of).filter(|gateway| gateway.kind == kind);
+    if all().all(|gateway| gateway.listen.is_none()) {
+        return None;
+    }
+    let server = |row: &NodeReport| {
+        let gateway = of(row).iter().find(|gateway| gateway.kind == kind)?;
+        Some(format!("{} {}", row.name(), state(rows, gateway)))
+    };
+    let servers: Vec<_> = rows.iter().filter_map(server).collect();
+    let mut text = format!("{}: {}", kind.code(), servers.join(", "));
+    let expiry = all().filter_map(|gateway| gateway.certificate_until_ms).min().and_then(time);
+    if let Some((day, _)) = expiry.as_ref().and_then(|at| at.split_once('T')) {
+        text += &format!("; certificate expiry {day}");
+    }
+    Some(Line { kind: LineKind::Summary, text })
+}
+
+/// Gateways share their certificate, and servers often their mistakes, so equal texts are joined.
+fn problems(rows: &[NodeReport]) -> Vec<Line> {
+    let mut servers: BTreeMap<_, Vec<String>> = BTreeMap::new();
+    for row in rows {
+        let mut gateways: BTreeMap<Line, Vec<&str>> = BTreeMap::new();
+        for gateway in of(row) {
+            for problem in problems_of(rows, gateway) {
+                gateways.entry(problem).or_default().push(gateway.kind.as_str());
+            }
+        }
+        for problem_with_gateways in gateways {
+            servers.entry(problem_with_gateways).or_default().push(row.name());
+        }
+    }
+    let lines = servers.into_iter().map(|((Line { kind, text }, gateways), servers)| {
+        let text = format!("{} on {}: {text}", gateways.join(", "), servers.join(", "));
+        Line { kind, text }
+    });
+    lines.collect()
+}
+
+fn problems_of(rows: &[NodeReport], gateway: &GatewayStatus) -> Vec<Line> {
+    if is_missing(rows, gateway) {
+        let text = format!("not set, unlike on others: {}", Reason::GatewayMissing.advice());
+        return vec![Line { kind: LineKind::Problem, text }];
+    }
+    let lines = gateway.problems.iter().map(|problem| {
+        let is_hint = problem.cause == GatewayFault::OriginRefused;
+        let kind = if is_hint { LineKind::Hint } else { LineKind::Problem };
+        Line { kind, text: problem.text.clone() }
+    });
+    lines.collect()
+}
