@@ -36,7 +36,8 @@ pub trait LogStore: Send + Sync + 'static {
     /// Saves the vote; durable on return.
     async fn save_vote(&self, vote: Vote) -> Result<(), StoreError>;
 
-    /// Records how far the log is committed. Becomes durable with the next sync.
+    /// Records how far the log is committed. Becomes durable within about a second, also if
+    /// nothing else is written.
     async fn save_committed(&self, id: Option<LogId>) -> Result<(), StoreError>;
 
     /// The last value given to `save_committed`, or an earlier one.

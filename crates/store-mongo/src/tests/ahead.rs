@@ -1,9 +1,10 @@
-//! Entries that other nodes commit before they are in this node's log.
+//! The state becomes durable by itself, but never before its entries are in this node's log.
 
 use crate::testing::Database;
 use rustchat_chat::ids::NodeId;
 use rustchat_store::prelude::*;
 use rustchat_store::samples::{Sample, append, take};
+use rustchat_testing::wait::wait_until;
 use std::time::Duration;
 
 /// Longer than the interval of lease renewals, which also store the committed index.
@@ -43,4 +44,18 @@ async fn the_flushed_state_and_the_committed_index_wait_for_the_log() {
     store.persist().await.unwrap();
     store.close().await.unwrap();
     assert_eq!(database.open(NodeId(1)).await.unwrap().checkpoint(), step.checkpoint);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs a MongoDB server: tests/all"]
+async fn an_idle_store_makes_its_last_entry_durable() {
+    let database = Database::fresh();
+    let store = database.open(NodeId(1)).await.unwrap();
+    take(&store, Sample::new().found()).await.unwrap();
+    let last = store.checkpoint();
+    let is_flushed = || store.flush.state.flushed() == last.applied.map(|id| id.index);
+    wait_until(Duration::from_secs(30), "a flush", || is_flushed().then_some(()));
+    drop(store);
+    database.declare_free().await;
+    assert_eq!(database.open(NodeId(1)).await.unwrap().checkpoint(), last);
 }

@@ -5,9 +5,10 @@
 use super::failure::{WriteFailure, closed};
 use super::guard::Guard;
 use super::records::{Ballot, Payload, Records, SyncCallback, config, id, pair};
+use crate::poller::Poller;
 use crate::record::{LogBounds, LogEntry, LogId, Vote};
 use crate::{OnDurable, StoreError, follows};
-use parking_lot::{RwLock, RwLockReadGuard, RwLockWriteGuard};
+use parking_lot::{Mutex, RwLock, RwLockReadGuard, RwLockWriteGuard};
 use raft_log::RaftLog;
 use raft_log::api::raft_log_writer::RaftLogWriter as _;
 use rustchat_chat::ids::LogIndex;
@@ -16,7 +17,19 @@ use std::io;
 use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, mpsc};
+use std::time::Duration;
 use tokio::sync::watch;
+
+/// A committed index gets a sync of its own if no append has synced it for one to two such periods.
+const COMMIT_SYNC_PERIOD: Duration = Duration::from_millis(500);
+
+/// Whether a sync that covers the committed index is queued.
+#[derive(Clone, Copy)]
+enum CommitSync {
+    Queued,
+    AwaitsAppend,
+    Due,
+}
 
 /// The open log. Its methods block for a write to the page cache; those that also block for a sync
 /// say so.
@@ -30,6 +43,7 @@ pub(super) struct Log {
     bytes: AtomicU64,
     /// Index of the first entry, if there is one.
     start: AtomicU64,
+    commit_sync: Mutex<CommitSync>,
 }
 
 /// Opens the log's files, which must have been checked.
@@ -53,6 +67,7 @@ impl Log {
             failure,
             bytes: AtomicU64::new(bytes),
             start: AtomicU64::new(start),
+            commit_sync: Mutex::new(CommitSync::Queued),
             inner: RwLock::new(Some(log)),
         }
     }
@@ -141,6 +156,7 @@ impl Log {
         self.changed(log, appended)?;
         self.bytes.fetch_add(bytes, Ordering::AcqRel);
         let done = self.when_durable(entries.last().map(|entry| entry.id), on_durable);
+        *self.commit_sync.lock() = CommitSync::Queued;
         let flushed = log.flush(true, Some(done));
         self.changed(log, flushed)
     }
@@ -211,7 +227,35 @@ impl Log {
             return Ok(());
         }
         let noted = log.commit(committed).map(drop);
+        let mut sync = self.commit_sync.lock();
+        if matches!(*sync, CommitSync::Queued) {
+            *sync = CommitSync::AwaitsAppend;
+        }
         self.changed(log, noted)
+    }
+
+    /// Starts the thread that syncs the committed index of an idle log. After a power cut, a server
+    /// without a majority applies its log only up to that index.
+    pub(super) fn start_commit_syncs(self: Arc<Self>) -> io::Result<Poller> {
+        Poller::start("commit", move || {
+            // Ignored: a failure is recorded, and the next write reports it.
+            drop(self.sync_commit_if_due());
+            COMMIT_SYNC_PERIOD
+        })
+    }
+
+    fn sync_commit_if_due(&self) -> Result<(), StoreError> {
+        let mut sync = self.commit_sync.lock();
+        match *sync {
+            CommitSync::Queued => {}
+            CommitSync::AwaitsAppend => *sync = CommitSync::Due,
+            CommitSync::Due => {
+                *sync = CommitSync::Queued;
+                drop(sync);
+                self.wait(&self.queue(|_| Ok(()))?)?;
+            }
+        }
+        Ok(())
     }
 
     /// Truncates the log after durably lowering the guard. Blocks for two syncs.
@@ -314,4 +358,51 @@ fn fail(failure: &WriteFailure, durable: &watch::Sender<LogIndex>, error: io::Er
     let first = failure.note(error);
     durable.send_modify(|_| ());
     first
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::embedded::damage::{copy, open};
+    use crate::prelude::*;
+    use crate::samples::{append, entry};
+    use rustchat_testing::wait::wait_until;
+    use std::time::Duration;
+
+    #[tokio::test]
+    async fn an_idle_log_syncs_its_committed_index() {
+        let temp = tempfile::tempdir().unwrap();
+        let dir = temp.path().join("data");
+        let store = open(&dir).unwrap();
+        let id = entry(1, 0).id;
+        append(&store, vec![entry(1, 0)]).await.unwrap();
+        let before = syncs(&store);
+        store.save_committed(Some(id)).await.unwrap();
+        wait_until(Duration::from_secs(30), "a sync", || (syncs(&store) > before).then_some(()));
+        let after_cut = temp.path().join("copy");
+        copy(&dir, &after_cut);
+        assert_eq!(open(&after_cut).unwrap().committed(), Some(id));
+    }
+
+    #[tokio::test]
+    async fn a_busy_log_has_no_further_syncs_and_an_idle_one_has_one() {
+        let temp = tempfile::tempdir().unwrap();
+        let store = open(temp.path()).unwrap();
+        store.inner.commit_syncs.close();
+        let end_period = || store.inner.log.sync_commit_if_due().unwrap();
+        let before = syncs(&store);
+        for index in 0..5 {
+            append(&store, vec![entry(1, index)]).await.unwrap();
+            store.save_committed(Some(entry(1, index).id)).await.unwrap();
+            end_period();
+        }
+        assert_eq!(syncs(&store) - before, 5);
+        (0..5).for_each(|_| end_period());
+        assert_eq!(syncs(&store) - before, 6);
+    }
+
+    /// A sync may be counted after its callback.
+    fn syncs(store: &crate::embedded::Embedded) -> u64 {
+        store.inner.log.reading().as_ref().unwrap().wait_worker_idle().unwrap();
+        store.syncs()
+    }
 }

@@ -76,13 +76,14 @@ fn open_locked(
     state.index_deletions()?;
     let failure = Arc::new(WriteFailure::none(dir));
     let guard = Guard::start(file, promises, Arc::clone(&failure))?;
-    let log = Log::new(log, guard, failure);
+    let log = Arc::new(Log::new(log, guard, failure));
     let bounds = log.bounds();
     tracing::info!(dir = %dir.display(), ?bounds, applied = ?state.checkpoint().applied, "store opened");
     Ok(Embedded {
         inner: Arc::new(Inner {
             dir: dir.to_owned(),
             identity: Mutex::new(identity),
+            commit_syncs: Arc::clone(&log).start_commit_syncs()?,
             log,
             state,
             lock: Mutex::new(Some(lock)),

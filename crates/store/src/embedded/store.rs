@@ -22,7 +22,9 @@ pub struct Embedded {
 pub(super) struct Inner {
     pub(super) dir: PathBuf,
     pub(super) identity: Mutex<Identity>,
-    pub(super) log: Log,
+    /// Holds the log, so it is dropped before the lock.
+    pub(super) commit_syncs: Poller,
+    pub(super) log: Arc<Log>,
     pub(super) state: StateTables,
     /// The directory's lock, held until the store is closed.
     pub(super) lock: Mutex<Option<dir::Lock>>,
