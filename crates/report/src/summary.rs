@@ -15,10 +15,13 @@ pub(super) fn newest(rows: &[NodeReport]) -> Option<&Status> {
 
 /// The time of the last verified backup, and the server that it was taken from.
 pub(super) fn last_backup(rows: &[NodeReport]) -> Option<(u64, NodeId)> {
-    rows.iter()
-        .filter_map(NodeReport::fresh)
-        .filter_map(|s| Some((s.backup_at_ms?, s.node_id())))
-        .max()
+    let known = |row: &NodeReport| {
+        let status = row.fresh()?;
+        // Servers up to 0.3.0 report only their own.
+        let own = status.backup_at_ms.map(|at_ms| (at_ms, status.node_id()));
+        row.details.last_backup.map(|note| (note.at_ms, note.node_id)).or(own)
+    };
+    rows.iter().filter_map(known).max()
 }
 
 pub(super) fn lines(rows: &[NodeReport]) -> Vec<String> {

@@ -459,7 +459,7 @@ impl Supervisor {
             shards: Arc::clone(&shards),
             link_statuses: federation.link_statuses.clone(),
             counts: Arc::clone(&counts),
-            last_backup: LastBackup::load(config),
+            last_backup: LastBackup::load(config.local_dir(), config.node_id),
             old_data: Arc::clone(&old_data),
             public_certificates: config.public_certificates(),
             gateways: Arc::new(GatewayReporter::new(server.clone(), config, Arc::clone(&web_urls))),
@@ -577,6 +577,7 @@ impl Supervisor {
         }
         tasks.spawn(audit::run(server.clone(), audit));
         tasks.spawn(old_data::watch(server.clone(), old_data));
+        tasks.spawn(admin::spread_backup_notes(Arc::clone(&reporter)));
         tasks.spawn(integrity::watch(server.clone()));
         tasks.spawn(watchers::disk(Arc::clone(&reporter)));
         tasks.spawn(watchers::dismissal(server.clone(), dismissal_sender));

@@ -161,6 +161,7 @@ pub(super) fn details(reporter: &StatusReporter) -> StatusDetails {
         lag_bytes: Some(lag.bytes),
         links: links::link_details(&reporter.server.state),
         old_data: reporter.old_data.names(),
+        last_backup: reporter.last_backup.newest(),
         irc: None,
         web_urls: reporter.web_urls.own(),
         gateways: reporter.gateways.statuses(),

@@ -5,7 +5,7 @@ use crate::additions::IrcServer;
 use crate::code::{Code, GatewayFault, GatewayKind, GatewayState};
 use crate::convert::conversion;
 use crate::pb;
-use rustchat_chat::ids::ClusterId;
+use rustchat_chat::ids::{ClusterId, NodeId};
 
 /// Travels with a status. Servers that do not report a field leave it at its default.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -23,6 +23,8 @@ pub struct StatusDetails {
     pub web_urls: Vec<String>,
     /// Also those that are off.
     pub gateways: Vec<GatewayStatus>,
+    /// The newest that the server knows of, from any server.
+    pub last_backup: Option<BackupNote>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -49,6 +51,13 @@ pub struct GatewayProblem {
     pub text: String,
 }
 
+/// When a verified backup was taken, and from which server. Ordered by time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct BackupNote {
+    pub at_ms: u64,
+    pub node_id: NodeId,
+}
+
 /// Adds to the [`LinkView`](super::status::LinkView) of a cluster. The fields are those of
 /// [`Link`](rustchat_chat::link::Link).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -66,6 +75,7 @@ conversion!(struct StatusDetails = pb::StatusDetails {
     irc: _,
     web_urls,
     gateways: _,
+    last_backup: _,
 });
 conversion!(struct GatewayStatus = pb::GatewayStatus {
     kind: _,
@@ -75,4 +85,5 @@ conversion!(struct GatewayStatus = pb::GatewayStatus {
     problems: _,
 });
 conversion!(struct GatewayProblem = pb::GatewayProblem { cause: _, text });
+conversion!(struct BackupNote = pb::BackupNote { at_ms, node_id as seat: _ });
 conversion!(struct LinkDetails = pb::LinkDetails { cluster: _, refused, undelivered_ms });

@@ -39,9 +39,10 @@ fn part(Checked { head, .. }: &Checked) -> Option<String> {
 
 pub(super) fn summary(checked: &Checked) -> String {
     let Checked { head, counts } = checked;
+    let conversations = counts.conversations.saturating_add(counts.rooms);
     let summary = format!(
-        "cluster {} at entry {}: {} users, {} conversations, {} messages",
-        head.cluster, head.applied.index, counts.users, counts.conversations, counts.messages
+        "cluster {} at entry {}: {} users, {conversations} conversations, {} messages",
+        head.cluster, head.applied.index, counts.users, counts.messages
     );
     match counts.files {
         _ if head.without_files => format!("{summary}, without files"),

@@ -1,6 +1,7 @@
 //! Backups as the timer makes them.
 
-use super::Site;
+use super::{SOON, Site};
+use crate::harness::{texts, wait_until};
 use crate::operators::get;
 use std::fs;
 
@@ -43,4 +44,23 @@ fn the_newest_are_kept_and_only_verified_ones_count() {
     site.shows(1, "dash --once", "RESTORED COPY of west");
     site.run(1, 0, "backup create --dir all --keep 1");
     assert_eq!(fs::read_dir(site.path("all")).unwrap().count(), 3, "the original's backups stay");
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn every_server_learns_of_the_last_backup() {
+    let mut site = Site::of(3, "0");
+    site.start(&[1, 2, 3]);
+    site.run(1, 0, "rooms add ops");
+    site.stop(3);
+    site.shows(1, "backup create --dir all", "0 users, 1 conversations");
+    site.stop(1);
+    let last = site.on(2, "status").output().unwrap();
+    assert!(texts(&last).0.contains("from server 1"), "{last:?}");
+
+    site.start(&[3]);
+    let file = site.path("the data/west/3/last-backup-of-cluster");
+    wait_until(SOON, "server 3 is told", || file.exists().then_some(()));
+    site.stop(2);
+    site.shows(3, "status", "from server 1");
 }

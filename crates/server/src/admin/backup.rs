@@ -1,9 +1,7 @@
-//! Sends backups over HTTP, and notes when one was verified.
+//! Sends backups over HTTP.
 
-use super::api::Answer;
 use super::api::cluster::BackupQuery;
 use super::caller::Operator;
-use super::reply::{AdminError, Reply};
 use super::state::AdminState;
 use crate::backup::{BackupError, BackupRequest, stream};
 use crate::gather::Holder;
@@ -11,8 +9,6 @@ use axum::body::Body;
 use axum::extract::{Query, State};
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
-use rustchat_os::clock::now_ms;
-use rustchat_os::threads::spawn_blocking;
 use rustchat_store::StoreError;
 
 /// Sends the backup while it is made.
@@ -35,16 +31,6 @@ pub(super) async fn send(
             (kind, Body::from_stream(source.into_stream())).into_response()
         }
         Err(error) => (code(&error), error.to_string()).into_response(),
-    }
-}
-
-/// Notes that the caller has verified and stored a backup. The server alone cannot know that.
-pub(super) async fn confirm(State(state): State<AdminState>, _: Operator) -> Reply {
-    let admin = state.ready()?;
-    let noted = spawn_blocking(move || admin.reporter.last_backup.record(now_ms())).await;
-    match noted.map_err(std::io::Error::other).flatten() {
-        Ok(()) => Ok(Answer::done("the time of the backup is noted")),
-        Err(why) => Err(AdminError::unavailable(format!("cannot store the time: {why}"))),
     }
 }
 

@@ -8,6 +8,7 @@ mod access;
 mod accounts;
 mod audit;
 mod backup;
+mod backup_notes;
 mod caller;
 mod command_line;
 mod file_limits;
@@ -41,6 +42,7 @@ mod verify;
 #[cfg(test)]
 mod tests;
 
+pub(crate) use backup_notes::spread_backup_notes;
 pub(crate) use http::{bind_loopback, serve};
 pub use metrics::install;
 pub(crate) use metrics::run_upkeep;

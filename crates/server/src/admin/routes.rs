@@ -3,8 +3,8 @@
 use super::caller::Caller;
 use super::state::AdminState;
 use super::{
-    access, accounts, api, audit, backup, hooks, invitations, links, metrics, new_users, orders,
-    reply, retention, rooms, user_lists, users, verify,
+    access, accounts, api, audit, backup, backup_notes, hooks, invitations, links, metrics,
+    new_users, orders, reply, retention, rooms, user_lists, users, verify,
 };
 use axum::extract::{Query, State};
 use axum::http::{StatusCode, header};
@@ -40,6 +40,7 @@ pub(super) fn for_servers(state: AdminState, caller: Caller) -> Router {
     Router::new()
         .route(api::AUDIT, get(audit::page))
         .route(api::DIGESTS, post(verify::digests))
+        .route(api::LAST_BACKUP, post(backup_notes::receive))
         .layer(axum::extract::DefaultBodyLimit::max(limits::ADMIN_BODY))
         .layer(Extension(caller))
         .with_state(state)
@@ -48,7 +49,7 @@ pub(super) fn for_servers(state: AdminState, caller: Caller) -> Router {
 /// The routes for administrators only.
 fn commands() -> Router<AdminState> {
     Router::new()
-        .route(api::BACKUP, get(backup::send).post(backup::confirm))
+        .route(api::BACKUP, get(backup::send).post(backup_notes::confirm))
         .route(api::ORDERS, post(orders::handle))
         .route(api::REGISTRATION, get(accounts::show_registration).post(accounts::set_registration))
         .route(api::INVITATIONS, get(invitations::list).post(invitations::add))

@@ -32,6 +32,7 @@ pub const USERS: &str = "/v1/users";
 pub const VERIFY: &str = "/v1/verify";
 /// Only for the other servers of the cluster.
 pub(super) const DIGESTS: &str = "/v1/digests";
+pub(super) const LAST_BACKUP: &str = "/v1/last-backup";
 
 /// The query of a POST whose command was typed with `add`. It only chooses the word in the audit
 /// trail, where programs may look for the earlier spelling.
