@@ -1,18 +1,18 @@
 //! Options that say where a stopped server keeps its data.
 
 use super::connect_args::node_id_parser;
-use super::installed::{self, Machine};
+use super::installed::Machine;
 use super::last_store::Server;
 use super::outcome::{Failure, Kind};
 use super::output::warn;
-use crate::config::founded::absolute;
+use crate::config::founded::{self, absolute};
 use crate::config::settings::{Given, Origin, Sources};
 use crate::config::{Nodes, StoreUrl, secrets};
 use clap::Args;
 use rustchat_chat::ids::{ClusterId, NodeId};
 use rustchat_server::mongo::DatabaseLocation;
 use rustchat_store::check::DataLocation;
-use rustchat_store::{NO_MONGODB, StoreError};
+use rustchat_store::{NO_MONGODB, StoreError, embedded};
 use std::io::IsTerminal;
 use std::path::{Path, PathBuf};
 
@@ -23,8 +23,8 @@ pub struct DataLocationArgs {
     /// Node ID of the server in nodes.conf [default: found by this machine's addresses]
     #[arg(long, value_name = "ID", value_parser = node_id_parser())]
     pub node: Option<NodeId>,
-    /// File that lists the servers of the cluster [env: RUSTCHAT_NODES] [default: ./nodes.conf,
-    /// else that of the installed server]
+    /// File that lists the servers of the cluster [env: RUSTCHAT_NODES] [default: that of the
+    /// installed server, else ./nodes.conf]
     #[arg(long, value_name = "FILE")]
     pub nodes: Option<PathBuf>,
 }
@@ -33,7 +33,7 @@ pub struct DataLocationArgs {
 #[derive(Clone, Debug, Default, Args)]
 pub struct StoreLocationArgs {
     /// Data directory of the stopped server [default: where `serve` keeps it]
-    #[arg(long, value_name = "DIR", conflicts_with_all = ["store", "store_file"])]
+    #[arg(long, value_name = "DIR")]
     pub data: Option<PathBuf>,
     /// `embedded`, or the URL of its database [default: from its settings]
     #[arg(long, value_name = "STORE")]
@@ -55,29 +55,63 @@ pub(super) struct Found {
 
 impl DataLocationArgs {
     pub(super) fn machine(&self) -> Result<Machine, Failure> {
-        Machine::configured_by(self.store.config.as_deref(), self.nodes.as_deref())
+        let config = self.store.config.as_deref();
+        let machine = Machine::of_server(config, self.nodes.as_deref())?;
+        if config.is_none() && self.store.data.is_none() && !self.store.names_store() {
+            machine.check_is_own_cluster()?;
+        }
+        Ok(machine)
     }
 
-    /// Finds the directory or database that `serve` would use with the same options.
-    pub(super) fn find(&self) -> Result<Found, Failure> {
-        if let Some(dir) = &self.store.data {
-            return Ok(Found::directory(dir.clone()));
+    /// Like [`Self::find`], for a command that only reads: `--data` may also name a copy or the old
+    /// data of any server, whatever the settings are.
+    pub(super) fn find_to_read(&self) -> Result<Found, Failure> {
+        match &self.store.data {
+            Some(dir) if !self.store.names_store() && !ran_with_database(dir) => {
+                Ok(self.directory(dir.clone()))
+            }
+            _ => self.find(),
         }
+    }
+
+    /// Finds the directory or database that `serve` would use with the same options. Fails if
+    /// another one may be meant.
+    pub(super) fn find(&self) -> Result<Found, Failure> {
         let machine = self.machine()?;
         let nodes = machine.nodes()?;
-        let node_id = machine.own(&nodes, self.node)?.node_id;
         let store = self.store.choose(&machine, &nodes)?;
+        let own = machine.own(&nodes, self.node);
+        if let Some(dir) = &self.store.data
+            && !ran_with_database(dir)
+        {
+            match store.value {
+                StoreUrl::Mongo(_) if !self.store.names_store() => {
+                    return Err(ambiguous(dir, &store));
+                }
+                // A directory knows whose it is.
+                StoreUrl::Embedded if own.is_err() => return Ok(self.directory(dir.clone())),
+                _ => {}
+            }
+        }
+        let node_id = own?.node_id;
+        let data = self.store.data.clone().map_or_else(|| machine.data(&nodes, node_id), Ok);
         // A database needs no directory, and so no home.
-        if let Ok(data) = machine.data(&nodes, node_id) {
+        if let Ok(data) = &data {
             let keys = machine.keys();
-            let server =
-                Server { cluster: &nodes.cluster, node_id, data: &data, keys: keys.as_deref() };
+            let server = Server { cluster: &nodes.cluster, node_id, data, keys: keys.as_deref() };
             if let Some(warning) = server.compare(&store)? {
                 warn(&warning);
             }
         }
         match &store.value {
-            StoreUrl::Embedded => self.directory(&machine, &nodes, node_id),
+            StoreUrl::Embedded => {
+                let dir = data?;
+                if self.store.data.is_none() {
+                    machine.check_is_of(node_id)?;
+                    check_is_not_elsewhere(&dir, machine.last_data(&nodes, node_id))?;
+                }
+                Ok(self.directory(dir))
+            }
             StoreUrl::Mongo(_) if cfg!(not(feature = "mongodb")) => {
                 Err(Failure::config(NO_MONGODB))
             }
@@ -93,22 +127,12 @@ impl DataLocationArgs {
         }
     }
 
-    fn directory(
-        &self,
-        machine: &Machine,
-        nodes: &Nodes,
-        node_id: NodeId,
-    ) -> Result<Found, Failure> {
-        machine.check_is_of(node_id)?;
-        let dir = machine.data(nodes, node_id)?;
-        let installed = installed::sources(self.store.config.as_deref()).nodes();
-        if machine.settings.is_none()
-            && installed.is_some_and(|own| Some(own.value) != machine.file)
-        {
-            let text = "this nodes.conf is not the installed server's, so the data directory is";
-            warn(&format!("{text} {}", dir.display()));
+    fn directory(&self, dir: PathBuf) -> Found {
+        let mut options = vec!["--data".to_owned(), path(&dir)];
+        if self.store.names_store() {
+            options.extend(["--store".to_owned(), StoreUrl::Embedded.to_string()]);
         }
-        Ok(Found::directory(dir))
+        Found { location: DataLocation::Directory(dir), options }
     }
 
     fn database_options(
@@ -135,6 +159,10 @@ impl DataLocationArgs {
 }
 
 impl StoreLocationArgs {
+    pub(super) const fn names_store(&self) -> bool {
+        self.store.is_some() || self.store_file.is_some()
+    }
+
     fn choose(&self, machine: &Machine, nodes: &Nodes) -> Result<Given<StoreUrl>, Failure> {
         let flag = match (&self.store, &self.store_file) {
             (Some(url), _) if secrets::is_masked(url) => match machine.store(nodes) {
@@ -155,10 +183,32 @@ impl StoreLocationArgs {
     }
 }
 
-impl Found {
-    fn directory(dir: PathBuf) -> Self {
-        let options = vec!["--data".to_owned(), path(&dir)];
-        Self { location: DataLocation::Directory(dir), options }
+/// Whether the server with this data directory last kept its data in a database.
+pub(super) fn ran_with_database(dir: &Path) -> bool {
+    founded::of_database(dir).exists()
+}
+
+fn ambiguous(dir: &Path, store: &Given<StoreUrl>) -> Failure {
+    Failure::config(format!(
+        "with these options, `serve` keeps its data in {} ({}), not in {}. For the database, leave \
+         out --data. For the directory, add --store embedded, here and to `serve`",
+        store.value,
+        store.origin,
+        dir.display()
+    ))
+}
+
+/// The service may get its directory from a flag or a variable, which other commands do not see.
+fn check_is_not_elsewhere(dir: &Path, last: Option<PathBuf>) -> Result<(), Failure> {
+    match last {
+        Some(last) if embedded::holds_data(&last) && !embedded::holds_data(dir) => {
+            Err(Failure::config(format!(
+                "the server last ran with the data in {}, not in {}: choose one with --data",
+                last.display(),
+                dir.display()
+            )))
+        }
+        _ => Ok(()),
     }
 }
 

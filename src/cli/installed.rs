@@ -22,12 +22,20 @@ const NODES_VARIABLE: &str = "RUSTCHAT_NODES";
 pub(super) struct Machine {
     /// The `nodes.conf` to use.
     pub file: Option<PathBuf>,
-    /// The valid settings of the installed server, unless `file` is not its `nodes.conf`.
+    /// The valid settings of the configuration file, if that applies.
     pub settings: Option<Settings>,
     /// Without these settings: those of the environment that say where the data is.
     variables: Option<Settings>,
     /// Errors in the settings. Commands that only query a running server ignore them.
     errors: Vec<ConfigError>,
+}
+
+/// When the configuration file is used.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Applies {
+    Always,
+    /// Only with the `nodes.conf` that it names.
+    ToOwnCluster,
 }
 
 impl Machine {
@@ -41,10 +49,17 @@ impl Machine {
         config: Option<&Path>,
         given: Option<&Path>,
     ) -> Result<Self, Failure> {
-        Self::of(named_file(given), &sources(config))
+        Self::of(named_file(given), &sources(config), Applies::ToOwnCluster)
     }
 
-    fn of(named: Option<PathBuf>, sources: &Sources) -> Result<Self, Failure> {
+    /// The server that `serve` would run with these values of `--config` and `--nodes`.
+    pub(super) fn of_server(config: Option<&Path>, given: Option<&Path>) -> Result<Self, Failure> {
+        let sources = sources(config);
+        let named = given_or_variable(given).or_else(|| Some(sources.nodes()?.value));
+        Self::of(given_or_here(named), &sources, Applies::Always)
+    }
+
+    fn of(named: Option<PathBuf>, sources: &Sources, applies: Applies) -> Result<Self, Failure> {
         let plain = |file| {
             let (variables, errors) = location_variables(sources).load_valid();
             Ok(Self { file, settings: None, variables: Some(variables), errors })
@@ -56,7 +71,10 @@ impl Machine {
         let (settings, errors) = sources.load_valid();
         let own = settings.nodes.as_ref().map(|nodes| nodes.value.clone());
         match (named, own) {
-            (Some(named), own) if own.as_deref().map(absolute) != Some(absolute(&named)) => {
+            (Some(named), own)
+                if applies == Applies::ToOwnCluster
+                    && own.as_deref().map(absolute) != Some(absolute(&named)) =>
+            {
                 plain(Some(named))
             }
             (None, None) if !errors.iter().all(is_of_credential) => Err(errors.into()),
@@ -123,6 +141,27 @@ impl Machine {
         }))
     }
 
+    /// Fails if the settings are those of another `nodes.conf`, and no variable names the data.
+    pub(super) fn check_is_own_cluster(&self) -> Result<(), Failure> {
+        let origins = [
+            self.given(|s| &s.data).map(|data| data.origin),
+            self.given(|s| &s.store).map(|store| store.origin),
+        ];
+        if origins.iter().any(|origin| matches!(origin, Some(Origin::Variable(_)))) {
+            return Ok(());
+        }
+        match self.setting(|s| &s.nodes) {
+            Some(own) if config::read(&own).ok() != Some(self.nodes()?) => {
+                Err(Failure::config(format!(
+                    "this nodes.conf is not the installed server's, {}, whose settings `serve` \
+                     would use with it: name the data with --data DIR, --store URL or --config FILE",
+                    own.display()
+                )))
+            }
+            _ => Ok(()),
+        }
+    }
+
     /// Fails if the data directory in the settings belongs to a server other than `node_id`.
     pub(super) fn check_is_of(&self, node_id: NodeId) -> Result<(), Failure> {
         match self.setting(|s| &s.node) {
@@ -140,16 +179,21 @@ impl Machine {
             return Ok(dir);
         }
         // A unit may name the directory by a flag or a variable, which no other process sees.
-        let keys = if self.settings.is_some() { self.keys() } else { None };
-        let record = keys.and_then(|keys| Founded::read(&founded::beside_keys(&keys, node_id)));
-        if let Some(record) = record.filter(|n| n.cluster == nodes.cluster && n.data.is_absolute())
+        if self.settings.is_some()
+            && let Some(dir) = self.last_data(nodes, node_id)
         {
-            return Ok(record.data);
+            return Ok(dir);
         }
         if self.is_service() {
             return Ok(Path::new(STATE_DIR).join(&nodes.cluster).join(node_id.to_string()));
         }
         Ok(config::dirs::data(&nodes.cluster, node_id)?)
+    }
+
+    /// The directory of the embedded store that a server last ran with.
+    pub(super) fn last_data(&self, nodes: &Nodes, node_id: NodeId) -> Option<PathBuf> {
+        let record = Founded::read(&founded::beside_keys(&self.keys()?, node_id))?;
+        (record.cluster == nodes.cluster && record.data.is_absolute()).then_some(record.data)
     }
 
     /// Whether the server is the one that the systemd unit starts.
@@ -209,9 +253,13 @@ fn is_of_credential(error: &ConfigError) -> bool {
 /// The `nodes.conf` that was given, else that of the environment, else the one in the current
 /// directory.
 pub(super) fn named_file(given: Option<&Path>) -> Option<PathBuf> {
+    given_or_here(given_or_variable(given))
+}
+
+fn given_or_variable(given: Option<&Path>) -> Option<PathBuf> {
     // Read by hand: clap would report a conflict with the arguments, and reject an empty value.
     let variable = std::env::var_os(NODES_VARIABLE).filter(|file| !file.is_empty());
-    given_or_here(given.map(Path::to_path_buf).or_else(|| variable.map(PathBuf::from)))
+    given.map(Path::to_path_buf).or_else(|| variable.map(PathBuf::from))
 }
 
 /// The file given, else the `nodes.conf` in the current directory.
@@ -245,7 +293,7 @@ mod tests {
         let file = dir.join("rustchat.toml");
         std::fs::write(&file, format!("nodes = \"nodes.conf\"\n{settings}")).unwrap();
         let sources = Sources { file: Some(file), ..Sources::default() };
-        Machine::of(named.map(|name| dir.join(name)), &sources)
+        Machine::of(named.map(|name| dir.join(name)), &sources, Applies::ToOwnCluster)
     }
 
     #[test]

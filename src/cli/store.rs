@@ -10,7 +10,7 @@ use clap::{Args, Subcommand};
 use rustchat_chat::command::Command;
 use rustchat_chat::ids::LogIndex;
 use rustchat_chat::units::size_in_words;
-use rustchat_store::check::{self, DataLocation, Replay, Report};
+use rustchat_store::check::{self, Replay, Report};
 use rustchat_store::record::LogEntry;
 use rustchat_store::{StoreError, format};
 use rustchat_wire::raft::{Batch, Payload};
@@ -35,7 +35,7 @@ pub enum StoreCommand {
         #[arg(long, conflicts_with = "dump")]
         json: bool,
         /// The same as --data
-        #[arg(conflicts_with_all = ["data", "store", "store_file", "node", "nodes"])]
+        #[arg(conflicts_with = "data")]
         dir: Option<PathBuf>,
         #[command(flatten)]
         location: DataLocationArgs,
@@ -45,10 +45,9 @@ pub enum StoreCommand {
 /// Checks the data, and prints it with `--dump`.
 pub(super) fn run(command: &StoreCommand) -> Outcome {
     let StoreCommand::Check { dump, json, dir, location } = command;
-    let location = match dir {
-        Some(dir) => DataLocation::Directory(dir.clone()),
-        None => location.find()?.location,
-    };
+    let mut args = location.clone();
+    args.store.data = dir.clone().or(args.store.data);
+    let location = args.find_to_read()?.location;
     let _owner = KeepOwner::of_data(&location);
     let store = rustchat_server::stopped_store::open(&location)?;
     let mut out = BufWriter::new(output());

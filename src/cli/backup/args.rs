@@ -111,7 +111,7 @@ pub struct CreateArgs {
     pub stopped: bool,
     /// Node ID of the stopped server [default: found by this machine's addresses]
     // For a running server, the earlier spelling of `--admin`.
-    #[arg(long, value_name = "ID", conflicts_with = "data")]
+    #[arg(long, value_name = "ID")]
     pub node: Vec<String>,
     #[command(flatten)]
     pub location: StoreLocationArgs,
@@ -125,7 +125,6 @@ impl CreateArgs {
     }
 
     pub(super) const fn is_of_stopped(&self) -> bool {
-        let StoreLocationArgs { data, store, store_file, .. } = &self.location;
-        self.stopped || data.is_some() || store.is_some() || store_file.is_some()
+        self.stopped || self.location.data.is_some() || self.location.names_store()
     }
 }

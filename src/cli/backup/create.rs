@@ -129,7 +129,7 @@ fn stopped(args: &CreateArgs) -> Result<(DataLocation, NodeId), Failure> {
     };
     let store = args.location.clone();
     let location =
-        DataLocationArgs { store, node, nodes: args.admin.nodes.clone() }.find()?.location;
+        DataLocationArgs { store, node, nodes: args.admin.nodes.clone() }.find_to_read()?.location;
     let node_id = node_id_at(&location)?;
     Ok((location, node_id))
 }

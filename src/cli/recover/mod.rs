@@ -44,7 +44,7 @@ fn make(
     file: Option<&Path>,
     json: bool,
 ) -> Result<(), Failure> {
-    let (plan, _) = make_plan(&location.find()?)?;
+    let (plan, _) = make_plan(&location.find_to_read()?)?;
     if let Some(file) = file {
         plan::write(file, &plan)?;
     }

@@ -47,7 +47,7 @@ pub(super) fn test(
 
 /// The data directory, or before the first start the directory in which it will be created.
 fn data_disk(options: &TestOptions) -> Result<PathBuf, Failure> {
-    let machine = Machine::find(options.nodes.as_deref())?;
+    let machine = Machine::of_server(None, options.nodes.as_deref())?;
     let nodes = machine.nodes()?;
     let unknown = |_| Failure::usage("cannot tell which server this machine is: name a directory");
     let data =

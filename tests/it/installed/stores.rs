@@ -48,6 +48,56 @@ fn no_command_falls_back_to_the_embedded_store_and_printed_ones_work() {
 }
 
 #[test]
+#[ignore = "needs a MongoDB server: tests/all"]
+fn the_options_of_serve_name_its_database() {
+    let mut site = Site::of(1, "0");
+    fs::write(site.path("own.toml"), format!("store = {:?}", fresh_database("options"))).unwrap();
+    let without_data = "--config own.toml --nodes etc-1/nodes.conf --node 1";
+    let options = format!("{without_data} --data own");
+    site.spawn(1, site.on(1, &format!("serve {options}")));
+    let record = site.path("own/database.founded");
+    wait_until(SOON, "it records its store", || record.exists().then_some(()));
+    site.run(1, 0, "backup create --out b");
+    site.stop(1);
+    site.edit("etc-1/nodes.conf", "cluster_id", "# cluster_id");
+    for options in [&options, without_data] {
+        let restored = site.json(1, 0, &format!("backup restore b --move-aside {options}"));
+        assert!(restored["moved_aside"].as_str().unwrap().contains("aside_"), "{restored}");
+        let checked = site.json(1, 0, &format!("store check {options}"));
+        assert_eq!(checked["cluster"], restored["cluster"]["id"]);
+    }
+    assert_eq!(site.json(1, 0, &format!("backup create --out c {options}"))["store"], "mongodb");
+    assert!(site.run(1, 78, "backup restore b --move-aside --data own").contains("last ran with"));
+    assert!(!site.path("own/identity").exists());
+
+    let drill = format!("{without_data} --data drill");
+    assert!(site.run(1, 78, &format!("backup restore b {drill}")).contains("--store embedded"));
+    let restored = site.json(1, 0, &format!("backup restore b {drill} --store embedded"));
+    let checked = site.json(1, 0, &format!("store check {drill}"));
+    assert_eq!(checked["cluster"], restored["cluster"]["id"]);
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn commands_use_the_directory_of_serve_or_ask() {
+    let mut site = Site::of(1, "0");
+    site.spawn(1, site.on(1, "serve --data own"));
+    let record = site.path("etc-1/keys/node-1.founded");
+    wait_until(SOON, "it records its store", || record.exists().then_some(()));
+    site.run(1, 0, "backup create --out b");
+    site.stop(1);
+    assert!(site.run(1, 78, "backup restore b").contains("last ran with the data in"));
+
+    fs::remove_dir_all(site.path("own")).unwrap();
+    fs::copy(site.path("etc-1/nodes.conf"), site.path("nodes.conf")).unwrap();
+    site.edit("nodes.conf", "\"west\"", "\"east\"");
+    assert!(site.run(1, 78, "backup restore b --nodes nodes.conf").contains("--data DIR"));
+    site.run(1, 0, "backup restore b");
+    assert!(site.path("the data/west/1/identity").exists(), "./nodes.conf hides no settings");
+    site.run(1, 0, "store check --nodes rustchat-west/nodes.conf");
+}
+
+#[test]
 #[ignore = "slow: tests/all"]
 fn a_url_that_was_printed_without_its_password_is_completed_or_refused() {
     let site = Site::of(1, "0");

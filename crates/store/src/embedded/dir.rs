@@ -92,7 +92,7 @@ pub(super) fn lock(dir: &Path) -> Result<Lock, StoreError> {
 }
 
 /// Whether the directory contains any data of a server, complete or not.
-pub(super) fn holds_data(dir: &Path) -> bool {
+pub fn holds_data(dir: &Path) -> bool {
     [IDENTITY, GUARD, LOG].iter().any(|name| dir.join(name).exists())
 }
 
