@@ -5,6 +5,7 @@ use super::chat_session::{self, ScriptClient};
 use super::connect_args::ConnectArgs;
 use super::outcome::{End, Failure, Kind, Outcome};
 use super::output::{output, print_lines};
+use super::reserve::Reserve;
 use super::signals::Signals;
 use clap::Args;
 use rustchat_chat::ids::MessageId;
@@ -78,6 +79,7 @@ async fn fetch(client: &Client, args: &DownloadArgs) -> Outcome {
     if args.is_to_stdout() {
         return print(download).await;
     }
+    Reserve::if_beside_server(&args.output).check(download.info().size)?;
     let file = FileObject::of(download.info());
     let path = download.save(&args.output).await?.display().to_string();
     if args.json {

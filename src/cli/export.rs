@@ -4,6 +4,7 @@ use super::chat_session::{self, ScriptClient};
 use super::connect_args::ConnectArgs;
 use super::outcome::{End, Failure, Kind, Outcome};
 use super::output::{output, warn};
+use super::reserve::Reserve;
 use super::signals::Signals;
 use clap::{Args, ValueEnum};
 use jiff::tz::TimeZone;
@@ -72,7 +73,9 @@ pub(super) async fn run(args: &ExportArgs) -> Outcome {
     let request = ExportRequest { conversation, own_name: String::new(), from_ms, to_ms, format };
     let mut signals = Signals::new()?;
     let mut started = None;
+    let reserve = args.files.as_deref().map(Reserve::if_beside_server).unwrap_or_default();
     let result = tokio::select! {
+        full = reserve.reached() => Err(full.into()),
         result = write(args, request, &mut started) => result,
         () = signals.next() => Err(Failure::text(Kind::Again, "stopped by a signal")),
     };

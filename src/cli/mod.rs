@@ -39,6 +39,7 @@ mod pipe;
 mod qr_code;
 mod recover;
 mod reload;
+mod reserve;
 mod runtime;
 mod search;
 mod selftest;

@@ -4,6 +4,7 @@
 pub use rustchat_store::location::DatabaseLocation;
 
 use rustchat_store::check::StoppedStore;
+use rustchat_store::location::DatabaseSpace;
 use rustchat_store::{NO_MONGODB, Store, StoreError};
 use std::future::{Ready, ready};
 use std::sync::Arc;
@@ -35,6 +36,10 @@ pub fn copy_aside(_: &DatabaseLocation) -> Refusal<String> {
 }
 
 pub fn list_aside(_: &DatabaseLocation) -> Refusal<Vec<String>> {
+    ready(Err(refusal()))
+}
+
+pub fn disk_space(_: &DatabaseLocation) -> Refusal<Option<DatabaseSpace>> {
     ready(Err(refusal()))
 }
 

@@ -1,10 +1,12 @@
-//! Measures how much of the database's disk is left for files.
+//! Measures how much of the database's disk is left.
 
-use super::db::Db;
+use super::db::{Db, database_name};
 use super::fields::number;
 use mongodb::bson::{Document, doc};
 use rustchat_chat::limits::STORE_ATTEMPT;
+use rustchat_store::StoreError;
 use rustchat_store::disk::Disk;
+use rustchat_store::location::{DatabaseLocation, DatabaseSpace};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
@@ -20,9 +22,7 @@ const POLL_INTERVAL: (Duration, Duration) = (Duration::from_secs(10), Duration::
 /// Runs until it is dropped. The space stays `None` if the database does not report its disk.
 pub(super) async fn measure(db: Arc<Db>, file_space: watch::Sender<Option<u64>>) {
     loop {
-        // Not repeated: a failure here must not count as one of the database.
-        let ask = db.database.run_command(doc! { "dbStats": 1, "freeStorage": 1 });
-        if let Ok(Ok(stats)) = timeout(STORE_ATTEMPT, ask).await {
+        if let Some(stats) = stats(&db.database).await {
             file_space.send_replace(file_space_in(&stats));
         }
         let is_tight = file_space.borrow().is_some_and(|bytes| bytes < PLENTY);
@@ -30,17 +30,43 @@ pub(super) async fn measure(db: Arc<Db>, file_space: watch::Sender<Option<u64>>)
     }
 }
 
+/// Measures once; `None` if the database does not report its disk.
+///
+/// # Errors
+/// The URL is invalid.
+pub async fn disk_space(location: &DatabaseLocation) -> Result<Option<DatabaseSpace>, StoreError> {
+    let db = Db::new(Db::parse(&location.url).await?, &database_name(location))?;
+    let Some(own) = stats(&db.database).await else { return Ok(None) };
+    let disk = match disk_in(&own) {
+        Some(disk) => Some(disk),
+        // A database that does not exist yet reports no disk.
+        None => stats(&db.database.client().database("admin")).await.as_ref().and_then(disk_in),
+    };
+    let data_bytes = number(&own, "dataSize").unwrap_or(0);
+    Ok(disk.map(|disk| DatabaseSpace { disk, data_bytes }))
+}
+
+/// Not repeated: a failure here must not count as one of the database.
+async fn stats(database: &mongodb::Database) -> Option<Document> {
+    let ask = database.run_command(doc! { "dbStats": 1, "freeStorage": 1 });
+    timeout(STORE_ATTEMPT, ask).await.ok()?.ok()
+}
+
+fn disk_in(stats: &Document) -> Option<Disk> {
+    let total = number(stats, "fsTotalSize").filter(|total| *total > 0)?;
+    let free = total.saturating_sub(number(stats, "fsUsedSize")?).saturating_sub(MONGODB_NEEDS);
+    Some(Disk { free, total })
+}
+
 /// MongoDB keeps the space of removed documents for new ones. It counts as free, unless the disk
 /// itself is down to its reserve.
 fn file_space_in(stats: &Document) -> Option<u64> {
-    let total = number(stats, "fsTotalSize").filter(|total| *total > 0)?;
-    let free = total.saturating_sub(number(stats, "fsUsedSize")?).saturating_sub(MONGODB_NEEDS);
-    let disk = Disk { free, total };
-    if free <= disk.reserve() {
+    let disk = disk_in(stats)?;
+    if disk.free <= disk.reserve() {
         return Some(0);
     }
     let kept = number(stats, "freeStorageSize").unwrap_or(0);
-    Some(Disk { free: free.saturating_add(kept), total }.file_space())
+    Some(Disk { free: disk.free.saturating_add(kept), ..disk }.file_space())
 }
 
 #[cfg(test)]

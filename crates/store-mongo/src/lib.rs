@@ -54,6 +54,7 @@ mod validity;
 mod writer;
 
 pub use aside::{copy_aside, is_empty, list_aside, move_aside, remove};
+pub use disk::disk_space;
 pub use inspect::open_stopped;
 pub use rustchat_store::location::DatabaseLocation;
 

@@ -1,5 +1,6 @@
 //! Says where a server's data is, whether or not this program can open it.
 
+use crate::disk::Disk;
 use rustchat_chat::ids::{ClusterId, NodeId};
 use std::path::PathBuf;
 
@@ -24,4 +25,11 @@ pub const NO_MONGODB: &str =
 pub enum DataLocation {
     Directory(PathBuf),
     Database(DatabaseLocation),
+}
+
+#[derive(Clone, Copy, Debug)]
+pub struct DatabaseSpace {
+    pub disk: Disk,
+    /// The size of all documents, without compression.
+    pub data_bytes: u64,
 }

@@ -7,7 +7,7 @@ use super::report::{document, print_line, print_verdict};
 use super::target::BackupFile;
 use super::{fetch, rotation};
 use crate::cli::archive::failed;
-use crate::cli::data_location::{DataLocationArgs, refused};
+use crate::cli::data_location::{DataLocationArgs, ran_with_database, refused};
 use crate::cli::data_owner::KeepOwner;
 use crate::cli::json::print_json_line;
 use crate::cli::operate::api::{endpoints, read};
@@ -15,6 +15,7 @@ use crate::cli::operate::error::Error;
 use crate::cli::operate::http::{self, Endpoint};
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
 use crate::cli::output::warn;
+use crate::cli::reserve::{Reserve, local_data};
 use crate::cli::runtime::wait_for;
 use rustchat_chat::ids::NodeId;
 use rustchat_os::priority::lower_priority_moderately;
@@ -25,6 +26,7 @@ use rustchat_store::check::DataLocation;
 use rustchat_store::{Store, embedded};
 use std::fs::DirBuilder;
 use std::os::unix::fs::DirBuilderExt;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tokio::task::spawn_blocking;
 
@@ -36,10 +38,18 @@ pub(super) fn run(args: &CreateArgs) -> Outcome {
     DirBuilder::new().recursive(true).mode(0o700).create(&dir).map_err(|why| failed(&dir, &why))?;
     let recipients = recipients(args);
     let unnamed = dir.join(rotation::UNNAMED);
-    let mut target = BackupFile::new(args.out.as_ref().unwrap_or(&unnamed), &recipients)?;
+    let stopped = args.is_of_stopped().then(|| stopped(args)).transpose()?;
+    let reserve = reserve(
+        args,
+        args.out.as_ref().unwrap_or(&dir),
+        stopped.as_ref().map(|(location, _)| location),
+    );
+    // Before the backup, which may need their space.
+    let mut deleted =
+        if args.keep.is_some() { rotation::delete_abandoned(&dir)? } else { Vec::new() };
+    let mut target = BackupFile::new(args.out.as_ref().unwrap_or(&unnamed), &recipients, reserve)?;
     let mut server = None;
-    let end = if args.is_of_stopped() {
-        let (location, node_id) = stopped(args)?;
+    let end = if let Some((location, node_id)) = stopped {
         let _owner = KeepOwner::of_data(&location);
         wait_for(from_stopped(&location, node_id, args.request(), &mut target))?
     } else {
@@ -74,14 +84,13 @@ pub(super) fn run(args: &CreateArgs) -> Outcome {
     {
         wait_for(confirm(&server))?;
     }
-    let deleted = match args.keep {
+    match args.keep {
         Some(_) if checked.head.stale => {
             warn("this backup may lack messages that earlier ones have, so none is deleted");
-            Vec::new()
         }
-        Some(keep) => rotation::prune(&dir, &prefix, &file, keep.get())?,
-        None => Vec::new(),
-    };
+        Some(keep) => deleted.extend(rotation::prune(&dir, &prefix, &file, keep.get())?),
+        None => {}
+    }
     let deleted = deleted.iter().map(|old| old.display().to_string());
     if args.json {
         let mut document = document(&file, &checked);
@@ -93,6 +102,22 @@ pub(super) fn run(args: &CreateArgs) -> Outcome {
         print_line(&format!("{old}: deleted"))?;
     }
     Ok(End::Done)
+}
+
+/// On a server's machine, any disk may be its data disk unless the data is known to be on another.
+fn reserve(args: &CreateArgs, to: &Path, stopped: Option<&DataLocation>) -> Reserve {
+    let mut data = local_data(args.admin.nodes.as_deref());
+    let is_embedded = |dir: &PathBuf| embedded::holds_data(dir) && !ran_with_database(dir);
+    let is_known = match stopped {
+        Some(DataLocation::Directory(dir)) => {
+            data.push(dir.clone());
+            true
+        }
+        Some(DataLocation::Database(_)) => false,
+        None if args.admin.operator.is_some() => true,
+        None => args.admin.admin.is_empty() && !data.is_empty() && data.iter().all(is_embedded),
+    };
+    if is_known { Reserve::if_beside(to, &data) } else { Reserve::on(to) }
 }
 
 /// Not read by clap: an empty variable counts as not set, but an empty argument is a mistake.

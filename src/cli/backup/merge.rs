@@ -9,9 +9,11 @@ use crate::cli::data_location::DataLocationArgs;
 use crate::cli::data_owner::KeepOwner;
 use crate::cli::json::print_json_line;
 use crate::cli::outcome::{Failure, Outcome};
+use crate::cli::reserve::{Reserve, check_database};
 use crate::cli::runtime::wait_for;
 use rustchat_server::backup::{Checked, Merge, Merged};
 use rustchat_store::Store;
+use rustchat_store::check::DataLocation;
 use serde_json::json;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -24,10 +26,15 @@ pub(super) fn run(files: &[PathBuf], read: &ReadArgs, args: &DataLocationArgs) -
     let node_id = node_id_at(&location)?;
     let backups = files.iter().map(|file| Ok((file.clone(), verify(file, &identities)?)));
     let backups = backups.collect::<Result<Vec<_>, Failure>>()?;
+    let reserve = Reserve::of_store(&location);
     wait_for(async {
+        if let DataLocation::Database(database) = &location {
+            let bytes = files.iter().flat_map(std::fs::metadata).map(|file| file.len()).sum();
+            check_database(database, |_| bytes).await?;
+        }
         let store = open_stopped(&location, node_id).await?;
         let into = Arc::clone(&store);
-        let merged = spawn_blocking(move || merge(into, &backups, &identities)).await;
+        let merged = spawn_blocking(move || merge(into, &backups, &identities, &reserve)).await;
         let closed = store.close().await;
         let Merged { added, missing, added_files, missing_files } =
             merged.map_err(std::io::Error::other)??;
@@ -60,13 +67,14 @@ fn merge(
     store: Arc<dyn Store>,
     backups: &[(PathBuf, Checked)],
     identities: &Identities,
+    reserve: &Reserve,
 ) -> Result<Merged, Failure> {
     let mut merge = Merge::begin(store)?;
     for (file, checked) in backups {
         merge.accepts(&checked.head).map_err(|why| about(file, why))?;
     }
     for (file, _) in backups {
-        merge.add(open(file, identities)?).map_err(|why| about(file, why))?;
+        merge.add(reserve.limit(open(file, identities)?)).map_err(|why| about(file, why))?;
     }
     Ok(merge.finish()?)
 }

@@ -49,6 +49,9 @@ impl From<BackupError> for Failure {
             {
                 BackupError::Damaged(why.to_string()).into()
             }
+            BackupError::Io(why) if why.kind() == ErrorKind::StorageFull => {
+                Self::new(Kind::Refused, why)
+            }
             BackupError::Io(_) => Self::new(Kind::Io, error),
             BackupError::NoQuorum | BackupError::NoHolder(_) => Self::new(Kind::Unavailable, error),
         }

@@ -11,6 +11,7 @@ use crate::cli::data_owner::KeepOwner;
 use crate::cli::json::print_json_line;
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
 use crate::cli::output::warn;
+use crate::cli::reserve::{Reserve, check_database};
 use crate::cli::runtime::wait_for;
 use crate::cli::shell;
 use rustchat_chat::ids::NodeId;
@@ -49,10 +50,16 @@ pub(super) fn run(args: &RestoreArgs) -> Outcome {
     let new = &target.new;
     let _owner = KeepOwner::of_data(location);
     let old = if args.move_aside { later_state(location, &checked) } else { None };
-    let from = open(file, &identities)?;
+    let reserve = Reserve::of_store(location);
+    let bytes = std::fs::metadata(file)?.len();
+    let from = reserve.limit(open(file, &identities)?);
     let mut moved = None;
     let mut state = State::default();
     wait_for(async {
+        match location {
+            DataLocation::Directory(_) => reserve.check(embedded::bytes_to_import(bytes))?,
+            DataLocation::Database(database) => check_database(database, |_| bytes).await?,
+        }
         let store = empty(location, new.own.node_id, args.move_aside, &mut moved).await?;
         let restored = fill(from, Arc::clone(&store), new.clone()).await;
         let closed = store.close().await;
@@ -253,7 +260,7 @@ fn is_empty(dir: &Path) -> Result<bool, StoreError> {
 
 /// Returns the restored state.
 async fn fill(
-    from: Box<dyn Read + Send>,
+    from: impl Read + Send + 'static,
     store: Arc<dyn Store>,
     new: NewCluster,
 ) -> Result<State, Failure> {

@@ -36,27 +36,40 @@ pub(super) fn prune(
     new: &Path,
     keep: usize,
 ) -> Result<Vec<PathBuf>, Failure> {
-    let mut backups = Vec::new();
-    let mut abandoned = Vec::new();
-    for entry in fs::read_dir(dir).map_err(|why| failed(dir, &why))? {
-        let entry = entry.map_err(|why| failed(dir, &why))?;
-        let name = entry.file_name().display().to_string();
-        let plain = name.strip_suffix(ENCRYPTED).unwrap_or(&name);
+    let mut backups = list(dir, |name| {
+        let plain = name.strip_suffix(ENCRYPTED).unwrap_or(name);
         let time = plain.strip_prefix(prefix).and_then(|rest| rest.strip_suffix(".backup"));
-        let age = || entry.metadata().ok()?.modified().ok()?.elapsed().ok();
-        if time.is_some_and(|time| DateTime::strptime(TIME, time).is_ok()) && entry.path() != new {
-            backups.push(entry.path());
-        } else if name.starts_with(UNNAMED) && name.ends_with(".part") && age() > Some(ABANDONED) {
-            abandoned.push(entry.path());
-        }
-    }
+        time.is_some_and(|time| DateTime::strptime(TIME, time).is_ok())
+    })?;
+    backups.retain(|file| file != new);
     backups.sort();
     backups.truncate((backups.len() + 1).saturating_sub(keep));
-    backups.extend(abandoned);
-    for file in &backups {
+    delete(backups)
+}
+
+pub(super) fn delete_abandoned(dir: &Path) -> Result<Vec<PathBuf>, Failure> {
+    let mut parts = list(dir, |name| name.starts_with(UNNAMED) && name.ends_with(".part"))?;
+    let age = |file: &Path| file.symlink_metadata().ok()?.modified().ok()?.elapsed().ok();
+    parts.retain(|file| age(file) > Some(ABANDONED));
+    delete(parts)
+}
+
+fn list(dir: &Path, matches: impl Fn(&str) -> bool) -> Result<Vec<PathBuf>, Failure> {
+    let mut files = Vec::new();
+    for entry in fs::read_dir(dir).map_err(|why| failed(dir, &why))? {
+        let entry = entry.map_err(|why| failed(dir, &why))?;
+        if matches(&entry.file_name().to_string_lossy()) {
+            files.push(entry.path());
+        }
+    }
+    Ok(files)
+}
+
+fn delete(files: Vec<PathBuf>) -> Result<Vec<PathBuf>, Failure> {
+    for file in &files {
         fs::remove_file(file).map_err(|why| failed(file, &why))?;
     }
-    Ok(backups)
+    Ok(files)
 }
 
 #[cfg(test)]
@@ -81,7 +94,8 @@ mod tests {
         create(&format!("{UNNAMED}.1.part"));
         let abandoned_file = create(&format!("{UNNAMED}.2.part"));
         fs::File::open(&abandoned_file).unwrap().set_modified(std::time::UNIX_EPOCH).unwrap();
-        assert_eq!(prune(dir.path(), &own, &new, 3).unwrap(), [oldest, abandoned_file]);
+        assert_eq!(prune(dir.path(), &own, &new, 3).unwrap(), [oldest]);
+        assert_eq!(delete_abandoned(dir.path()).unwrap(), [abandoned_file]);
         assert_eq!(prune(dir.path(), &own, &new, 1).unwrap().len(), 2);
         assert_eq!(fs::read_dir(dir.path()).unwrap().count(), 4);
         assert!(new.exists());

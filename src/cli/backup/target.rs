@@ -2,6 +2,7 @@
 
 use super::encryption::{Encrypter, Identities};
 use crate::cli::outcome::{Failure, Kind};
+use crate::cli::reserve::Reserve;
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Write};
 use std::os::unix::fs::OpenOptionsExt;
@@ -17,13 +18,15 @@ pub(super) struct BackupFile {
     file: File,
     /// Writes to `file`, if the backup has recipients.
     encrypter: Option<Encrypter>,
+    reserve: Reserve,
+    written: u64,
     unsynced: usize,
     is_renamed: bool,
 }
 
 impl BackupFile {
     /// Creates the temporary file, readable by this user only. Fails if the final file exists.
-    pub(super) fn new(to: &Path, recipients: &[String]) -> Result<Self, Failure> {
+    pub(super) fn new(to: &Path, recipients: &[String], reserve: Reserve) -> Result<Self, Failure> {
         refuse_to_overwrite(to)?;
         let mut part = to.as_os_str().to_owned();
         part.push(format!(".{:016x}.part", rand::random::<u64>()));
@@ -32,7 +35,15 @@ impl BackupFile {
         // `create_new` never opens a file that somebody else has put there.
         options.create_new(true).write(true).mode(0o600);
         let file = options.open(&part).map_err(|why| failed(&part, why))?;
-        let mut target = Self { part, file, encrypter: None, unsynced: 0, is_renamed: false };
+        let mut target = Self {
+            part,
+            file,
+            encrypter: None,
+            reserve,
+            written: 0,
+            unsynced: 0,
+            is_renamed: false,
+        };
         if !recipients.is_empty() {
             target.encrypter = Some(Encrypter::new(recipients, target.file.try_clone()?)?);
         }
@@ -45,6 +56,12 @@ impl BackupFile {
     }
 
     pub(super) fn write(&mut self, bytes: &[u8]) -> Result<(), Failure> {
+        if let Err(why) = self.reserve.check(bytes.len() as u64) {
+            let advice = "Delete older backups and lower --keep, or add --without-files";
+            let text = format!("no backup was made: {}. {advice}", why.before(self.written));
+            return Err(Failure::text(Kind::Refused, text));
+        }
+        self.written += bytes.len() as u64;
         let written = match &mut self.encrypter {
             Some(encrypter) => encrypter.write_all(bytes),
             None => self.file.write_all(bytes),

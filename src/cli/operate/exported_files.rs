@@ -4,6 +4,7 @@ use super::user_args::NamedArgs;
 use super::users::send;
 use crate::cli::outcome::{Failure, Kind};
 use crate::cli::output::warn;
+use crate::cli::reserve::Reserve;
 use rustchat_chat::files::safe_name;
 use rustchat_server::admin::api::users::{ExportedFile, MessageEntry, Order};
 use std::io::{self, Write as _};
@@ -16,6 +17,7 @@ pub(super) async fn save(
     directory: &Path,
 ) -> Result<(), Failure> {
     let Some(file) = &message.file else { return Ok(()) };
+    Reserve::if_beside_server(directory).check(file.size)?;
     let directory = directory.join(safe_name(&message.id));
     let path = directory.join(safe_name(&file.name));
     let failed = |error: io::Error| {

@@ -9,6 +9,7 @@ use crate::cli::data_location::{DataLocationArgs, refused};
 use crate::cli::data_owner::KeepOwner;
 use crate::cli::json::print_json_line;
 use crate::cli::outcome::{End, Failure, Kind};
+use crate::cli::reserve::{Reserve, check_database};
 use crate::cli::runtime::wait_for;
 use rustchat_chat::command::Command;
 use rustchat_chat::ids::NodeId;
@@ -111,6 +112,10 @@ async fn change(
     now: &Plan,
     bump: u64,
 ) -> Result<(String, Recovered), Failure> {
+    match location {
+        DataLocation::Directory(dir) => Reserve::on(dir).check(embedded::bytes_to_copy(dir)?)?,
+        DataLocation::Database(database) => check_database(database, |documents| documents).await?,
+    }
     let (store, copy) = open(location, now.node_id()?).await.map_err(refused)?;
     let changed = recover(store.as_ref(), now, bump).await;
     let closed = store.close().await;

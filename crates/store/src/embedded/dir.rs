@@ -220,6 +220,24 @@ pub(super) fn check_owner(
     }
 }
 
+fn has_fixed_files(dir: &Path) -> bool {
+    dir.file_name().is_some_and(|name| name == "tables" || name == "blobs")
+}
+
+/// The disk space that a copy of a data directory takes on a file system with hard links.
+pub fn bytes_to_copy(dir: &Path) -> io::Result<u64> {
+    let mut bytes = 0;
+    for file in fs::read_dir(dir)? {
+        let file = file?;
+        if file.file_type()?.is_dir() {
+            bytes += bytes_to_copy(&file.path())?;
+        } else if !has_fixed_files(dir) {
+            bytes += file.metadata()?.len();
+        }
+    }
+    Ok(bytes)
+}
+
 /// Copies a directory. Large files that never change are shared by `link`, unless that fails.
 pub(super) fn copy(
     from: &Path,
@@ -227,7 +245,7 @@ pub(super) fn copy(
     link: fn(&Path, &Path) -> io::Result<()>,
 ) -> io::Result<()> {
     files::make_dir(to)?;
-    let fixed = from.file_name().is_some_and(|name| name == "tables" || name == "blobs");
+    let fixed = has_fixed_files(from);
     for file in fs::read_dir(from)? {
         let file = file?;
         let from = file.path();

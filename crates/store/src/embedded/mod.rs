@@ -46,7 +46,7 @@ mod write_buffer;
 
 pub use aside::list_aside;
 pub use copy_aside::copy_aside;
-pub use dir::{holds_data, move_aside};
+pub use dir::{bytes_to_copy, holds_data, move_aside};
 pub use inspect::open_stopped;
 #[cfg(any(test, feature = "testing"))]
 pub(crate) use recover::LogAndState;
@@ -82,4 +82,10 @@ pub fn open_with(
     log_file_bytes: usize,
 ) -> Result<Embedded, StoreError> {
     recover::open(dir, node_id, cluster, log_file_bytes)
+}
+
+/// The disk space that an import of this many bytes takes: the last ones are in the journal, too.
+#[must_use]
+pub fn bytes_to_import(rows: u64) -> u64 {
+    rows + rows.min(state_tables::JOURNAL)
 }

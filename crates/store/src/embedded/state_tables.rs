@@ -32,7 +32,7 @@ use std::time::{Duration, Instant};
 /// must hold the largest filter of a history that 0.1.0 has created: about 2 MiB.
 const CACHE_PER_CORE: u64 = 16 << 20;
 /// Maximum size of the journal in bytes; the minimum that `fjall` accepts.
-const JOURNAL: u64 = 64 << 20;
+pub(super) const JOURNAL: u64 = 64 << 20;
 /// Number of `fjall` worker threads. `fjall` 3.1 reserves the first for flushes: it requeues
 /// compactions, over and over, while all others are busy, which with two workers took a tenth of a
 /// loaded server's time. A single worker could deadlock: it sends to its own queue, which commits
