@@ -1,16 +1,36 @@
 //! Gives the files that root creates among a server's data to the owner of that data, so that the
 //! server can open them afterwards.
 
+use super::archive::failed;
 use super::installed::STATE_DIR;
+use super::outcome::Failure;
+use super::service_user::{User, user};
 use super::shell;
+use crate::config::founded::absolute;
 use rustchat_store::check::DataLocation;
 use rustix::fs::{CWD, Dir, Mode, OFlags, openat};
 use rustix::io::Errno;
-use std::fs::{self, File};
+use std::fs::{self, DirBuilder, File};
 use std::io::{self, Write};
 use std::os::fd::{AsFd, BorrowedFd};
-use std::os::unix::fs::{MetadataExt, fchown};
-use std::path::PathBuf;
+use std::os::unix::fs::{DirBuilderExt, MetadataExt, fchown};
+use std::path::{Path, PathBuf};
+
+/// Creates a directory of the service and gives it to its user, as systemd does at a start. On a
+/// new disk it is missing, or belongs to root.
+pub(super) fn give_directory(user: &User, dir: &Path) -> Result<(), Failure> {
+    DirBuilder::new().recursive(true).mode(0o700).create(dir).map_err(|why| failed(dir, &why))?;
+    if fs::metadata(dir)?.uid() == 0 {
+        drop(KeepOwner { top: absolute(dir), uid: user.uid, gid: user.gid });
+    }
+    Ok(())
+}
+
+/// Whether the user owns this directory, or the one in which it would be created.
+pub(super) fn is_within_own(user: &User, dir: &Path) -> bool {
+    let existing = absolute(dir).ancestors().find_map(|dir| fs::metadata(dir).ok());
+    existing.is_some_and(|metadata| metadata.uid() == user.uid)
+}
 
 /// Changes the owner when dropped, so also after a command that failed.
 pub(super) struct KeepOwner {
@@ -23,13 +43,19 @@ impl KeepOwner {
     /// `None` unless root works on the data of another user.
     pub(super) fn of_data(location: &DataLocation) -> Option<Self> {
         let DataLocation::Directory(dir) = location else { return None };
+        if !rustix::process::geteuid().is_root() {
+            return None;
+        }
         let dir = std::path::absolute(dir).ok()?;
         // Elsewhere, a parent directory may belong to an unrelated user.
         let top = if dir.starts_with(STATE_DIR) { PathBuf::from(STATE_DIR) } else { dir };
+        if let Some(new) = top.ancestors().take_while(|dir| !dir.exists()).last() {
+            let User { uid, gid, .. } = user().filter(|user| is_within_own(user, new))?;
+            return Some(Self { top: absolute(new.parent()?).join(new.file_name()?), uid, gid });
+        }
         let top = top.canonicalize().ok()?;
         let metadata = fs::metadata(&top).ok()?;
-        let foreign = rustix::process::geteuid().is_root() && metadata.uid() != 0;
-        foreign.then(|| Self { top, uid: metadata.uid(), gid: metadata.gid() })
+        (metadata.uid() != 0).then(|| Self { top, uid: metadata.uid(), gid: metadata.gid() })
     }
 
     /// Does not follow symbolic links: with one, the owner could make root chown any file.

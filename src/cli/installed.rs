@@ -3,6 +3,7 @@
 
 use super::outcome::Failure;
 use super::setting_args::SettingArgs;
+use super::unit::Unit;
 use crate::config::dirs::keys_beside;
 use crate::config::founded::{self, Founded, absolute};
 use crate::config::settings::{DEFAULT_FILE, Given, Origin, Settings, Sources, variable};
@@ -199,7 +200,9 @@ impl Machine {
     /// Whether the server is the one that the systemd unit starts.
     pub(super) fn is_service(&self) -> bool {
         let file = self.settings.as_ref().and_then(|settings| settings.file.as_deref());
-        file == Some(Path::new(DEFAULT_FILE)) && Path::new(STATE_DIR).is_dir()
+        // The directory may be lost with its disk.
+        let is_installed = || Path::new(STATE_DIR).is_dir() || Unit::installed().is_some();
+        file.map(absolute) == Some(absolute(DEFAULT_FILE.as_ref())) && is_installed()
     }
 
     /// Admin addresses of the servers that may run on this machine.

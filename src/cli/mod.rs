@@ -48,6 +48,7 @@ mod send_file;
 mod send_progress;
 mod serve;
 mod service;
+mod service_user;
 mod setting_args;
 mod setup;
 mod shell;

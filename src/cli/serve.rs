@@ -21,6 +21,7 @@ use rustchat_net::tls::Identity;
 use rustchat_raft as raft;
 use rustchat_server as server;
 use rustchat_server::{Liveness, ServeError, ServerConfig, ShardSettings, StoreSpec};
+use rustchat_wire::status::{MemberView, Status};
 use std::io::{Read, Write};
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -32,6 +33,8 @@ use tokio_util::sync::CancellationToken;
 
 /// How often to check for a leader until there is one.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
+/// How often to check whether the server has joined, which may take hours.
+const JOIN_POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 #[derive(Clone, Debug, Args)]
 pub struct ServeArgs {
@@ -39,6 +42,9 @@ pub struct ServeArgs {
     /// damaged or that the other servers refuse
     #[arg(long)]
     pub rejoin: bool,
+    /// Exit once the server has joined, so that its service can be started
+    #[arg(long, requires = "rejoin")]
+    pub until_joined: bool,
     /// Start a new, empty cluster although this server already belongs to one; use it on all
     /// servers
     #[arg(long, conflicts_with = "rejoin")]
@@ -56,11 +62,20 @@ pub struct ServeArgs {
     pub settings: SettingArgs,
 }
 
-/// Runs one server until a signal stops it.
+/// Runs one server until a signal stops it, or with `--until-joined` until it has joined.
 pub(super) async fn run(args: &ServeArgs) -> Outcome {
     if args.rejoin {
         super::service::rejoin_as_service(&args.settings)?;
     }
+    let mut has_joined = false;
+    let end = serve(args, &mut has_joined).await?;
+    if args.until_joined && !has_joined {
+        return Err(Failure::text(Kind::Again, "stopped before it had joined: run this again"));
+    }
+    Ok(end)
+}
+
+async fn serve(args: &ServeArgs, has_joined: &mut bool) -> Outcome {
     // Before anything else, so that SIGHUP does not kill the process from here on.
     let mut signals = Signals::for_a_server()?;
     let hangups = Hangups::new()?;
@@ -114,7 +129,20 @@ pub(super) async fn run(args: &ServeArgs) -> Outcome {
     let config = ServerConfig { keys, first_commands, web, ..config };
     let (ready, listening) = oneshot::channel();
     let (pulse, pulses) = watch::channel(Liveness::default());
-    let announcement = Box::pin(print_start(running.clone(), security, data.pristine, listening));
+    let started = print_start(running.clone(), security, data.pristine, listening);
+    let own = running.client_listen;
+    let stop_joined = stop.clone();
+    let announcement = Box::pin(async move {
+        started.await;
+        if args.rejoin {
+            print_joined(own, security).await;
+            *has_joined = true;
+        }
+        if args.until_joined {
+            print_line("next: start its service");
+            stop_joined.cancel();
+        }
+    });
     let served = Box::pin(server::run(config, stop.clone(), ready, pulse.clone()));
     let attend = ServerLoop {
         args,
@@ -388,6 +416,28 @@ async fn print_start(
         // Ignored: at worst, the cluster is not recorded.
         drop(tokio::task::spawn_blocking(move || data::write_record(&running, now.cluster)).await);
         return;
+    }
+}
+
+async fn print_joined(own: SocketAddr, security: Security) {
+    loop {
+        let report =
+            survey::ask(reachable(own).to_string(), POLL_INTERVAL * 10, None, security).await;
+        if let Some(status) = report.status
+            && is_joined(&status)
+        {
+            return print_line(&format!("server {} has joined", status.node_id()));
+        }
+        tokio::time::sleep(JOIN_POLL_INTERVAL).await;
+    }
+}
+
+/// Whether the server has taken its predecessor's place, and votes or awaits `member promote`.
+fn is_joined(status: &Status) -> bool {
+    let is_own = |member: &&MemberView| member.server.node_id() == status.node_id();
+    match status.members.iter().filter(is_own).collect::<Vec<_>>()[..] {
+        [only] => only.raft_id == status.raft_id && (only.voter || only.held),
+        _ => false,
     }
 }
 

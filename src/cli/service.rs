@@ -1,41 +1,30 @@
-//! The systemd service's user and directories, and commands that root repeats as that user.
+//! The systemd service's directories, and commands that root repeats as its user.
 
+use super::data_owner::{give_directory, is_within_own};
 use super::effective_config::Effective;
 use super::installed::{CONFIG_DIR, Machine, STATE_DIR};
 use super::outcome::{Failure, Kind};
+use super::service_user::user;
 use super::setting_args::SettingArgs;
 use super::unit::Unit;
 use crate::config::StoreUrl;
+use crate::config::founded::absolute;
 use crate::config::settings::{Origin, Settings, variable};
 use std::ffi::OsString;
 use std::os::unix::process::CommandExt;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
-/// The user in `assets/rustchat.service`.
-const USER: &str = "rustchat";
+/// The systemd unit's directory for log files.
+const LOG_DIR: &str = "/var/log/rustchat";
 /// The variable in which systemd names [`STATE_DIR`].
 const STATE_VARIABLE: &str = "STATE_DIRECTORY";
 
-pub(super) struct User {
-    name: String,
-    pub uid: u32,
-    pub gid: u32,
-}
-
-/// The service's user, if it exists and is not root.
-pub(super) fn user() -> Option<User> {
-    let unit = Unit::installed();
-    let name = unit.as_ref().and_then(Unit::user).unwrap_or(USER);
-    let (uid, gid) = find(&std::fs::read_to_string("/etc/passwd").ok()?, name)?;
-    (uid != 0).then(|| User { name: name.to_owned(), uid, gid })
-}
-
 /// This command, as the service would run it. Like systemd, root reads the file with the store's
 /// URL for it, unless the configuration file names that: the service must read that one itself.
-fn again_as(user: &User, settings: &Settings) -> std::io::Result<Command> {
+fn again(settings: &Settings) -> std::io::Result<Command> {
     let mut command = Command::new(std::env::current_exe()?);
-    command.args(without_store_file(std::env::args_os().skip(1))).uid(user.uid).gid(user.gid);
+    command.args(without_store_file(std::env::args_os().skip(1)));
     if let Some(store) = &settings.store
         && !matches!(store.origin, Origin::Line { .. })
     {
@@ -64,23 +53,36 @@ fn without_store_file(mut words: impl Iterator<Item = OsString>) -> Vec<OsString
     kept
 }
 
-/// Replaces root's plain `serve --rejoin` on an installed server by the same command of the
+/// Replaces root's `serve --rejoin` on an installed server by the same command of the
 /// service's user. It would otherwise fill a directory that the service cannot use.
 pub(super) fn rejoin_as_service(settings: &SettingArgs) -> Result<(), Failure> {
     let sources = settings.sources();
     let by_hand = rustix::process::getuid().is_root() && std::env::var_os(STATE_VARIABLE).is_none();
-    if !by_hand || settings.data.is_some() {
+    if !by_hand {
+        return Ok(());
+    }
+    let Some(user) = user() else { return Ok(()) };
+    let is_other_data =
+        |dir: &Path| !absolute(dir).starts_with(STATE_DIR) && !is_within_own(&user, dir);
+    if settings.data.as_deref().map(Path::new).is_some_and(is_other_data) {
         return Ok(());
     }
     let nodes = sources.nodes().map(|given| given.value);
-    let is_service = sources.file().is_some_and(|file| file.starts_with(CONFIG_DIR))
+    let is_service = sources
+        .file()
+        .is_some_and(|file| absolute(&file).starts_with(absolute(CONFIG_DIR.as_ref())))
         && Machine::find(nodes.as_deref()).is_ok_and(|machine| machine.is_service());
     if !is_service {
         return Ok(());
     }
-    let Some(user) = user() else { return Ok(()) };
-    let why = again_as(&user, &sources.load()?)?.exec();
-    Err(Failure::config(format!("cannot run this as the service's user {}: {why}", user.name)))
+    let settings = sources.load()?;
+    give_directory(&user, STATE_DIR.as_ref())?;
+    if settings.log.dir.as_ref().is_some_and(|dir| dir.value.starts_with(LOG_DIR)) {
+        give_directory(&user, LOG_DIR.as_ref())?;
+    }
+    user.run(&mut again(&settings)?, |command| Err(command.exec())).map_err(|why| {
+        Failure::config(format!("cannot run this as the service's user {}: {why}", user.name))
+    })
 }
 
 /// Sets the data directory that the service has by default, in place of this user's.
@@ -104,13 +106,13 @@ pub(super) fn check(effective: &Effective) -> Result<Option<Vec<u8>>, Failure> {
         return Ok(None);
     }
     let Some(user) = user() else { return Ok(None) };
-    let mut command = again_as(&user, &effective.settings)?;
+    let mut command = again(&effective.settings)?;
     let name = &user.name;
     command.stdin(Stdio::null());
     if command.get_args().all(|word| word != "--json") {
         command.arg("--json");
     }
-    let output = match command.output() {
+    let output = match user.run(&mut command, Command::output) {
         Ok(output) => output,
         Err(why) => {
             let text =
@@ -124,24 +126,4 @@ pub(super) fn check(effective: &Effective) -> Result<Option<Vec<u8>>, Failure> {
     let errors = String::from_utf8_lossy(&output.stderr);
     let errors = errors.trim().trim_start_matches("rustchat: ");
     Err(Failure::config(format!("the service runs as user {name}, and for that user: {errors}")))
-}
-
-/// User and group ID of a name in `/etc/passwd`.
-fn find(users: &str, name: &str) -> Option<(u32, u32)> {
-    let mut fields = users.lines().map(|line| line.split(':'));
-    let mut own = fields.find(|fields| fields.clone().next() == Some(name))?.skip(2);
-    Some((own.next()?.parse().ok()?, own.next()?.parse().ok()?))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_user_is_found_by_its_whole_name() {
-        let users =
-            "root:x:0:0:root:/root:/bin/sh\nrustchat2:x:7:8::/:/x\nrustchat:x:998:997::/:/x\n";
-        assert_eq!(find(users, "rustchat"), Some((998, 997)));
-        assert_eq!(find(users, "rust"), None);
-    }
 }

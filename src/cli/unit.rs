@@ -16,7 +16,8 @@ const DIRECTORIES: [&str; 4] = [
 const CREDENTIALS: &str = "/etc/credstore";
 
 /// The text of the unit, followed by that of its drop-ins.
-pub(super) struct Unit(String);
+#[derive(Default)]
+pub(super) struct Unit(pub String);
 
 impl Unit {
     pub(super) fn installed() -> Option<Self> {
@@ -45,6 +46,14 @@ impl Unit {
 
     pub(super) fn user(&self) -> Option<&str> {
         self.values("User").next()
+    }
+
+    pub(super) fn group(&self) -> Option<&str> {
+        self.values("Group").next()
+    }
+
+    pub(super) fn supplementary_groups(&self) -> impl Iterator<Item = &str> {
+        self.values("SupplementaryGroups").flat_map(str::split_whitespace)
     }
 
     /// The file with the store's URL, which systemd reads for the service.

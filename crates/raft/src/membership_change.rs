@@ -24,8 +24,8 @@ pub(super) async fn add(raft: &Raft, id: u64, member: Member) -> OrderAnswer {
     let node_id = member.node_id;
     let node = Member { raft_id: 0, incarnation: None, manual_promotion: true, ..member };
     let text = format!(
-        "server {node_id} is a learner: start it with --rejoin, then run \
-         `rustchat member promote {node_id}`"
+        "server {node_id} is a learner: start it (with --rejoin, unless `rustchat setup add` made \
+         its archive), then run `rustchat member promote {node_id}`"
     );
     committed(raft.add_learner(id, node, false), text).await
 }

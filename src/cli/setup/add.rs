@@ -4,7 +4,7 @@
 use super::args::AddArgs;
 use super::files::{ADDED_LATER, NODES, PUBLIC};
 use super::server::{self, NODES_END};
-use super::web::WebPlan;
+use super::web::{Certificate, WebPlan};
 use crate::cli::archive::{self, failed};
 use crate::cli::json::print_json_line;
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
@@ -48,7 +48,7 @@ pub(super) fn run(args: &AddArgs) -> Outcome {
         "This server joins its cluster at its first start, as with `rustchat serve --rejoin`.\n";
     files.insert(format!("keys/{ADDED_LATER}"), note.into());
     archive::write(&archive, &files)?;
-    report(&node, &archive, &file, args.json)
+    report(&node, &archive, &file, &web, args.json)
 }
 
 /// The directory that was given, else the only one here that has a cluster's key.
@@ -116,7 +116,7 @@ fn with_server(
     Ok((text, node.ok_or_else(|| Failure::text(Kind::Bug, "the new server is not listed"))?))
 }
 
-fn report(node: &Node, archive: &Path, nodes: &Path, as_json: bool) -> Outcome {
+fn report(node: &Node, archive: &Path, nodes: &Path, web: &WebPlan, as_json: bool) -> Outcome {
     let Node { node_id, host, client, peer, .. } = node;
     let mut add = format!("rustchat member add {node_id} {}", shell::word(host));
     if (*client, *peer) != (SINGLE_CLIENT_PORT, SINGLE_PEER_PORT) {
@@ -141,5 +141,14 @@ fn report(node: &Node, archive: &Path, nodes: &Path, as_json: bool) -> Outcome {
         shell::path(archive),
         shell::path(nodes)
     ))?;
+    print_lines("\nBefore its start, repeat there the settings that you gave the other servers.")?;
+    if web.certificate == Certificate::Public {
+        print_lines(&format!(
+            "It also needs fullchain.pem and privkey.pem, valid for {host}, too."
+        ))?;
+    }
+    if let Some(name) = &web.name {
+        print_lines(&format!("Once it runs, add its address to {name} in DNS."))?;
+    }
     Ok(End::Done)
 }

@@ -1,13 +1,13 @@
 //! `rustchat setup install`: unpacks a server's archive, with the owners and modes that the service
 //! needs.
 
-use super::files::{ADDED_LATER, AUTHORITY, NODES, PUBLIC, SETTINGS};
+use super::files::{ADDED_LATER, AUTHORITY, NODES, PUBLIC, SETTINGS, is_added_later};
 use super::invitations;
 use crate::cli::archive::{self, Files, PRIVATE, failed, write_new};
 use crate::cli::installed::CONFIG_DIR;
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
-use crate::cli::output::output;
-use crate::cli::{service, shell};
+use crate::cli::output::{output, warn};
+use crate::cli::{service_user, shell};
 use crate::config;
 use rustchat_net::tls::web_authority::SERVER_FILE;
 use std::fs::{self, File, Permissions};
@@ -31,13 +31,23 @@ pub(super) fn run(archive: &Path, into: &Path) -> Outcome {
     let server = describe(&files).map_err(wrong)?;
     let is_service = into == Path::new(CONFIG_DIR);
     let is_root = rustix::process::geteuid().is_root();
-    let owner = if is_service && is_root { service::user() } else { None };
+    let owner = if is_service && is_root { service_user::user() } else { None };
     write(&files, into, owner.as_ref())?;
     let mut out = output();
     writeln!(out, "{server} is installed in {}. Start it:", into.display())?;
+    let serve = match owner {
+        Some(_) => "rustchat serve".to_owned(),
+        None => format!("rustchat serve --config {}", shell::path(&into.join(SETTINGS))),
+    };
     match owner {
         Some(_) => writeln!(out, "  systemctl enable --now rustchat rustchat-backup.timer")?,
-        None => writeln!(out, "  rustchat serve --config {}", shell::path(&into.join(SETTINGS)))?,
+        None => writeln!(out, "  {serve}")?,
+    }
+    if !is_added_later(&into.join("keys")) && config::read(&into.join(NODES))?.nodes.len() > 1 {
+        warn(&format!(
+            "if this machine replaces a lost server, first copy nodes.conf, certificates and your \
+             own settings from another one, and run: {serve} --rejoin --until-joined"
+        ));
     }
     Ok(End::Done)
 }
@@ -62,7 +72,7 @@ fn describe(files: &Files) -> Result<String, String> {
     }
 }
 
-fn write(files: &Files, into: &Path, owner: Option<&service::User>) -> Result<(), Failure> {
+fn write(files: &Files, into: &Path, owner: Option<&service_user::User>) -> Result<(), Failure> {
     let mut missing = Vec::new();
     for (name, bytes) in files {
         let path = into.join(name);

@@ -4,6 +4,7 @@
 mod backups;
 #[cfg(feature = "age")]
 mod encrypted;
+mod repairs;
 mod reserve;
 mod selftest;
 mod setup;
