@@ -191,10 +191,11 @@ impl Machines {
 
     #[track_caller]
     fn join(&mut self, node_ids: &[u32]) {
-        let [join] = blocks("operations.md", "Join");
+        let [join, settle] = blocks("operations.md", "Join");
         for node_id in node_ids {
             self.follow(*node_id, &join);
         }
+        self.follow(1, &settle);
         self.assert_repaired();
     }
 
