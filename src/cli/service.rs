@@ -68,9 +68,7 @@ pub(super) fn rejoin_as_service(settings: &SettingArgs) -> Result<(), Failure> {
         return Ok(());
     }
     let nodes = sources.nodes().map(|given| given.value);
-    let is_service = sources
-        .file()
-        .is_some_and(|file| absolute(&file).starts_with(absolute(CONFIG_DIR.as_ref())))
+    let is_service = sources.file().is_some_and(|file| file.starts_with(CONFIG_DIR))
         && Machine::find(nodes.as_deref()).is_ok_and(|machine| machine.is_service());
     if !is_service {
         return Ok(());
