@@ -74,6 +74,7 @@ pub(super) const ERR_CHANNELISFULL: &str = "471";
 pub(super) const ERR_UNKNOWNMODE: &str = "472";
 pub(super) const ERR_INVITEONLYCHAN: &str = "473";
 pub(super) const ERR_BANNEDFROMCHAN: &str = "474";
+pub(super) const ERR_BADCHANNELKEY: &str = "475";
 pub(super) const ERR_CHANOPRIVSNEEDED: &str = "482";
 pub(super) const ERR_USERSDONTMATCH: &str = "502";
 pub(super) const ERR_HELPNOTFOUND: &str = "524";

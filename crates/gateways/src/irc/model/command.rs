@@ -60,7 +60,9 @@ pub(crate) struct RoomRequest {
 }
 
 pub(crate) enum Change {
-    Join,
+    Join {
+        has_key: bool,
+    },
     /// With the reason.
     Part(String),
     Set(RoomSetting),

@@ -17,6 +17,7 @@ use rustchat_chat::state::State;
 use rustchat_chat::write::RoomRole;
 use rustchat_wire::message::ClientMsg;
 
+pub(super) const NO_KEYS: &str = "rooms have invitations instead of keys";
 const NO_INVITATION: &str = "you need an invitation to this room";
 
 fn one_line(text: &str) -> String {
@@ -41,9 +42,14 @@ impl Translator {
         next.is_some_and(|step| matches!(step, None | Some(Step::Settle | Step::Change(_))))
     }
 
-    pub(super) fn on_join(&mut self, channels: &str) {
+    pub(super) fn on_join(&mut self, channels: &str, keys: &str) {
         if channels != "0" {
-            return channels.split(',').for_each(|channel| self.request(channel, Change::Join));
+            let mut keys = keys.split(',');
+            for channel in channels.split(',') {
+                let has_key = keys.next().is_some_and(|key| !key.is_empty());
+                self.request(channel, Change::Join { has_key });
+            }
+            return;
         }
         let shown = self.rooms.keys().filter_map(|id| Some(self.shown(*id)?.0.to_owned()));
         for channel in shown.collect::<Vec<_>>() {
@@ -91,7 +97,7 @@ impl Translator {
         let state = view.state;
         let channel = request.channel.as_str();
         let action = match &request.change {
-            Change::Join => self.join(state, channel)?,
+            Change::Join { has_key } => self.join(state, channel, *has_key)?,
             Change::Part(reason) => self.part(state, self.own_room(state, channel)?, reason),
             Change::Set(setting) => {
                 let version = self.own_room(state, channel)?.row.version;
@@ -117,7 +123,12 @@ impl Translator {
         self.shown(room.row.id).map(|_| room).ok_or_else(outside)
     }
 
-    fn join(&mut self, state: &State, channel: &str) -> Refusable<Option<RoomAction>> {
+    fn join(
+        &mut self,
+        state: &State,
+        channel: &str,
+        has_key: bool,
+    ) -> Refusable<Option<RoomAction>> {
         let Some(room) = names::find_room(state, channel) else {
             let why = match RoomName::fold(channel) {
                 _ if !channel.starts_with('#') => "the name must start with #".to_owned(),
@@ -127,6 +138,14 @@ impl Translator {
                     if let Some(room) = state.private_room_once_named(&name) {
                         return Err(self.renamed(channel, room));
                     }
+                    if has_key {
+                        let why = format!(
+                            "Not created: {NO_KEYS}. JOIN without one, then MODE +i and INVITE"
+                        );
+                        // Many clients show their own words for the numeric.
+                        self.notice(&format!("{channel}: {why}"));
+                        return Err(self.numeric(ERR_BADCHANNELKEY, &[channel], &why));
+                    }
                     let name = name.as_str().to_owned();
                     let topic = String::new();
                     return Ok(Some(RoomAction::Create { name, topic, private: false }));
@@ -134,6 +153,9 @@ impl Translator {
             };
             return Err(self.numeric(ERR_NOSUCHCHANNEL, &[channel], &why));
         };
+        if has_key && !room.row.private {
+            self.notice(&format!("{channel} is open to everybody: {NO_KEYS}"));
+        }
         if !room.role(self.user).is_present() {
             return Ok(Some(RoomAction::SetRole { user: self.user, role: RoomRole::Member }));
         }
@@ -214,7 +236,9 @@ impl Translator {
             (Refusal::RoomNameTaken | Refusal::RoomChanged, _) => {
                 return self.first(Step::Change(request));
             }
-            (Refusal::NoSuchConversation, Change::Join) => (ERR_INVITEONLYCHAN, NO_INVITATION),
+            (Refusal::NoSuchConversation, Change::Join { .. }) => {
+                (ERR_INVITEONLYCHAN, NO_INVITATION)
+            }
             (Refusal::NoSuchConversation, _) => (ERR_NOSUCHCHANNEL, why.as_str()),
             (Refusal::Banned, _) => (ERR_BANNEDFROMCHAN, why.as_str()),
             (Refusal::RoomFull, _) => (ERR_CHANNELISFULL, why.as_str()),

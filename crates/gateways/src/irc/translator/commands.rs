@@ -133,7 +133,7 @@ impl Translator {
             "TAGMSG" => self.on_tagmsg(state, message),
             "REDACT" => self.on_redact(state, message)?,
             "BATCH" => self.on_batch(message)?,
-            "JOIN" => self.on_join(first),
+            "JOIN" => self.on_join(first, message.param(1)),
             "PART" => self.on_part(message),
             "KICK" => self.on_kick(message),
             "INVITE" => self.on_invite(state, message),

@@ -1,5 +1,6 @@
 //! `MODE`: the settings of rooms and the roles of their members as letters.
 
+use super::changes::NO_KEYS;
 use super::{Refusable, Translator};
 use crate::irc::capabilities::Cap;
 use crate::irc::input::Message;
@@ -44,11 +45,16 @@ fn modes(words: &[String]) -> Vec<Mode> {
     all
 }
 
-/// Whether the room is to be private after all these modes; `None` if they do not say. `+i` and
-/// `+s` both close a room, and only `-i` opens it.
+/// Whether the room is to be private after all these modes; `None` if they do not say. `+i`, `+p`
+/// and `+s` close a room, and only `-i` opens it.
 fn privacy(modes: &[Mode]) -> Option<bool> {
     let last = |letter| modes.iter().rfind(|mode| mode.letter == letter).map(|mode| mode.on);
-    last('s').filter(|on| *on).or(last('i'))
+    if last('s') == Some(true) || last('p') == Some(true) {
+        return Some(true);
+    }
+    // `-i+k` asks for another lock, not for none.
+    let sets_unknown = modes.iter().any(|mode| mode.on && !"bimnopstv".contains(mode.letter));
+    last('i').filter(|on| *on || !sets_unknown)
 }
 
 pub(super) fn ban_mask(name: &str) -> String {
@@ -96,11 +102,15 @@ impl Translator {
         for Mode { on, letter, argument } in modes.into_iter().take(LETTERS) {
             let mut request = |change| self.request(target, change);
             match (letter, argument) {
-                ('s', _) if !on && private.unwrap_or(room.row.private) => {
+                ('s' | 'p', _) if !on && private.unwrap_or(room.row.private) => {
                     let text = "cannot be removed: a private room is never listed, and -i opens it";
-                    self.reply(ERR_UNKNOWNMODE, &["s"], text);
+                    self.reply(ERR_UNKNOWNMODE, &[&letter.to_string()], text);
                 }
-                ('i' | 's', _) => {}
+                ('i' | 's' | 'p', _) => {}
+                ('k', _) if on => {
+                    let text = format!("is not set: {NO_KEYS}, and +i makes one private");
+                    self.reply(ERR_UNKNOWNMODE, &["k"], &text);
+                }
                 ('m', _) => request(Change::Set(RoomSetting::Moderated(on))),
                 ('t', _) => request(Change::Set(RoomSetting::OpenTopic(!on))),
                 ('o', Some(nick)) => request(Change::Member(nick, MemberChange::Moderator(on))),
@@ -194,13 +204,27 @@ mod tests {
         let private =
             |line: &str| privacy(&modes(&line.split(' ').map(str::to_owned).collect::<Vec<_>>()));
         let long = format!("+{}i", "m".repeat(2 * LETTERS));
-        for line in ["+i", "i", "+s", "+i-s", "-s+i", "-i+s", "+s-i", "-i+i", "+o ann +i", &long] {
+        for line in [
+            "+i",
+            "+p",
+            "-i+p",
+            "+ik key",
+            "i",
+            "+s",
+            "+i-s",
+            "-s+i",
+            "-i+s",
+            "+s-i",
+            "-i+i",
+            "+o ann +i",
+            &long,
+        ] {
             assert_eq!(private(line), Some(true), "{line}");
         }
         for line in ["-i", "-is", "+i-i", "+m -i"] {
             assert_eq!(private(line), Some(false), "{line}");
         }
-        for line in ["", "-s", "+s-s", "+b -i", "+m ian"] {
+        for line in ["", "-p", "-i+k key", "+l-i 2", "-i+R", "-s", "+s-s", "+b -i", "+m ian"] {
             assert_eq!(private(line), None, "{line}");
         }
     }

@@ -85,7 +85,7 @@ impl Translator {
         let network: String = state.meta().name.chars().filter(char::is_ascii_graphic).collect();
         let tokens = format!(
             "AWAYLEN={topic} BOT=B \
-             CASEMAPPING=ascii CHANMODES=b,,,imnst CHANNELLEN={channel} CHANTYPES=# \
+             CASEMAPPING=ascii CHANMODES=b,,,imnpst CHANNELLEN={channel} CHANTYPES=# \
              CHATHISTORY={HISTORY_LIMIT} \
              CLIENTTAGDENY=*,-draft/react,-draft/reply,-draft/unreact,-reply,-typing \
              ELIST=MNU KICKLEN={topic} MODES=4 MONITOR={MONITOR_LIMIT} MSGREFTYPES=msgid,timestamp \
