@@ -2,7 +2,7 @@
 //! once; then each alert has a line with its own fields.
 
 use super::hashing::{combine, combine_unordered, hash};
-use super::request::Key;
+use super::request::{AlertGroup, Key};
 use super::texts::{adds_to, join};
 use super::value::Value;
 use jiff::Timestamp;
@@ -128,15 +128,29 @@ pub(super) fn key(group: &Value) -> Option<Key> {
         combine([alert.digest(&["generatorURL", "endsAt"]), hash([path, end])])
     };
     let states = alerts.iter().map(state).chain([group.digest(&["alerts", "externalURL"])]);
-    Some(Key::Alerts { subject: combine_unordered(names), key: combine_unordered(states) })
+    let all_resolved = group["status"].peek() == "resolved";
+    let group = AlertGroup {
+        hash: group["groupKey"].digest(&[]),
+        has_firing: alerts.iter().any(|alert| !is_resolved(alert, all_resolved)),
+        has_resolved: alerts.iter().any(|alert| is_resolved(alert, all_resolved)),
+    };
+    Some(Key::Alerts { subject: combine_unordered(names), key: combine_unordered(states), group })
+}
+
+fn is_resolved(alert: &Value, all_resolved: bool) -> bool {
+    match alert["status"].peek() {
+        "firing" => false,
+        "resolved" => true,
+        _ => all_resolved,
+    }
 }
 
 impl<'a> Alert<'a> {
     fn new(alert: &'a Value, all_resolved: bool) -> Self {
-        let resolved = match alert["status"].peek() {
-            "firing" | "resolved" => alert["status"].take() == "resolved",
-            _ => all_resolved,
-        };
+        let resolved = is_resolved(alert, all_resolved);
+        if matches!(alert["status"].peek(), "firing" | "resolved") {
+            alert["status"].take();
+        }
         let labels = take_pairs(&alert["labels"]);
         let mut details = take_pairs(&alert["annotations"]);
         for (field, name) in LINKS {

@@ -2,13 +2,31 @@
 //! replicated state. Of "down", "up", "down" the third is new although it repeats the first, so
 //! content without an identity is a copy only of the post that was shown last. Groups of alerts
 //! do not count for this: their sender may notify the same hook in a second format.
+//!
+//! An alert may be resolved beside other members of its group, and so under another subject. After
+//! any such post, the group's firing alerts are new again.
 
 use super::hashing::combine;
-use super::request::Key;
+use super::request::{AlertGroup, Key};
 use rustchat_chat::write::RecentPost;
 
 /// Set in the subjects of groups of alerts, and clear in those of content without an identity.
 const ALERTS: u64 = 1;
+/// In the ID of a post that resolves alerts, these bits are those of its group's hash.
+const GROUP_BITS: u64 = (1 << 24) - 1;
+/// Each time that the same alerts fire again, their key rises by one, up to this many times.
+const RETURNS: u64 = 1 << 16;
+
+/// The ID under which the hook remembers a post.
+#[must_use]
+pub const fn post_id(key: Key, random: u64) -> u64 {
+    match key {
+        Key::Alerts { group, .. } if group.has_resolved => {
+            (random & !GROUP_BITS) | (group.hash & GROUP_BITS)
+        }
+        _ => random,
+    }
+}
 
 /// Submitted with a post. Apply drops the post if the last one about its subject had its key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -46,7 +64,16 @@ pub fn identify(key: Key, posts: &[RecentPost], now_ms: u64) -> Option<Identity>
     let last = last_about(posts, subject);
     let open = last.filter(|last| now_ms < last.until_ms);
     match key {
-        Key::Event(key) | Key::Alerts { key, .. } => {
+        Key::Alerts { key, group, .. } => {
+            match last.filter(|last| last.key.wrapping_sub(key) < RETURNS) {
+                Some(same) if group.has_firing && was_resolved(posts, subject, group) => {
+                    Some(Identity { subject, key: same.key.wrapping_add(1) })
+                }
+                Some(_) if open.is_some() => None,
+                _ => Some(Identity { subject, key }),
+            }
+        }
+        Key::Event(key) => {
             open.is_none_or(|last| last.key != key).then_some(Identity { subject, key })
         }
         Key::Content(_) if open.is_some() && last_shown(posts) == Some(subject) => None,
@@ -60,16 +87,23 @@ fn last_about(posts: &[RecentPost], subject: u64) -> Option<&RecentPost> {
     posts.iter().rfind(|post| post.subject == subject)
 }
 
-/// The subject of the last post that apply has not dropped, apart from groups of alerts.
-fn last_shown(mut posts: &[RecentPost]) -> Option<u64> {
-    loop {
-        let (post, earlier) = posts.split_last()?;
-        let is_new = || last_about(earlier, post.subject).is_none_or(|last| last.key != post.key);
-        if !is_alerts(post) && is_new() {
-            return Some(post.subject);
-        }
-        posts = earlier;
-    }
+/// The posts that apply has not dropped, the newest first.
+fn shown(posts: &[RecentPost]) -> impl Iterator<Item = &RecentPost> {
+    posts.iter().enumerate().rev().filter_map(|(at, post)| {
+        let last = last_about(&posts[..at], post.subject);
+        last.is_none_or(|last| last.key != post.key).then_some(post)
+    })
+}
+
+/// The subject of the last post that was shown, apart from groups of alerts.
+fn last_shown(posts: &[RecentPost]) -> Option<u64> {
+    shown(posts).find(|post| !is_alerts(post)).map(|post| post.subject)
+}
+
+/// Whether alerts of a group were resolved since the last post about this subject was shown.
+fn was_resolved(posts: &[RecentPost], subject: u64, group: AlertGroup) -> bool {
+    let mut later = shown(posts).take_while(|post| post.subject != subject);
+    later.any(|post| is_alerts(post) && post.id & GROUP_BITS == group.hash & GROUP_BITS)
 }
 
 #[cfg(test)]
@@ -132,6 +166,56 @@ mod tests {
         let before = state.last_seq(OPS);
         state.apply(0, &[Command::Account(AccountCommand::HookPost(post.clone()))]);
         state.hook_outcome(&post).unwrap().map(|()| state.last_seq(OPS) > before)
+    }
+
+    /// A capital letter is an alert that fires, a small one the same alert when it is resolved.
+    fn notification(group: &str, letters: &str) -> Key {
+        let alert = |letter: char| {
+            serde_json::json!({
+                "status": if letter.is_uppercase() { "firing" } else { "resolved" },
+                "labels": { "host": letter.to_ascii_lowercase() },
+                "startsAt": "2030-01-01T00:00:00Z",
+            })
+        };
+        let alerts: Vec<_> = letters.chars().map(alert).collect();
+        let body = serde_json::json!({ "groupKey": group, "alerts": alerts }).to_string().into();
+        crate::hooks::read(&crate::hooks::Request { body, ..Default::default() }).unwrap().key
+    }
+
+    #[test]
+    fn an_alert_that_fires_again_is_shown_once_however_it_was_resolved() {
+        seeds(5, |rng| {
+            let mut state = cluster_with_hook();
+            for (step, (group, letters, is_new)) in [
+                ("db", "A", true),
+                ("db", "AB", true),
+                ("web", "c", true),
+                ("db", "A", false),
+                ("db", "ab", true),
+                ("db", "A", true),
+                ("db", "A", false),
+                ("db", "ab", false),
+                ("db", "aD", true),
+                ("db", "A", true),
+                ("db", "a", true),
+                ("db", "A", true),
+                ("db", "A", false),
+            ]
+            .into_iter()
+            .enumerate()
+            {
+                let request = notification(group, letters);
+                let identity =
+                    identify(request, state.recent_posts(device(BOT)), state.meta().last_at_ms);
+                assert_eq!(identity.is_some(), is_new, "step {step}");
+                let Some(Identity { subject, key }) = identity else { continue };
+                // Two servers have got it at once.
+                for is_shown in [true, false] {
+                    let id = post_id(request, rng.random());
+                    assert_eq!(post(&mut state, id, subject, key), Ok(is_shown), "step {step}");
+                }
+            }
+        });
     }
 
     #[test]

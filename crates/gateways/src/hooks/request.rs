@@ -78,9 +78,17 @@ pub enum Key {
     Event(u64),
     /// The state of the alerts that `subject` names. They may fire again with their old start, so
     /// only a repeat of their last state is a copy.
-    Alerts { subject: u64, key: u64 },
+    Alerts { subject: u64, key: u64, group: AlertGroup },
     /// A hash of the content, which a later event may have again.
     Content(u64),
+}
+
+/// The sender's group, whose members differ from one request to the next.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct AlertGroup {
+    pub hash: u64,
+    pub has_firing: bool,
+    pub has_resolved: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

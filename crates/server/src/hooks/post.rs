@@ -6,7 +6,7 @@ use super::shared::Hooks;
 use crate::handle::ServerHandle;
 use rustchat_chat::command::{AccountCommand, Command, HookPost};
 use rustchat_chat::message::Body;
-use rustchat_gateways::hooks::duplicates::{Identity, identify};
+use rustchat_gateways::hooks::duplicates::{Identity, identify, post_id};
 use rustchat_gateways::hooks::secret::Credential;
 use rustchat_gateways::hooks::{Key, LongText, Post};
 use rustchat_store::disk::DiskSpace;
@@ -78,7 +78,7 @@ async fn command(
     texts: Vec<String>,
     window: Duration,
 ) -> Result<Option<HookPost>, Rejection> {
-    let id = rand::random();
+    let id = post_id(key, rand::random());
     let identity = if window.is_zero() {
         Some(Identity::unique(key, id))
     } else {

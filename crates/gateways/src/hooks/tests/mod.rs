@@ -107,7 +107,7 @@ fn a_text_is_new_again_after_any_post_but_a_group_of_alerts() {
         let other = rng.random();
         let first = |key| identify(key, &[], 0).unwrap();
         for (between, is_new) in [
-            (first(Key::Alerts { subject: other, key: 1 }), false),
+            (first(Key::Alerts { subject: other, key: 1, group: Default::default() }), false),
             (first(Key::Event(other)), true),
             (first(Key::Content(other)), true),
             (Identity::unique(Key::Event(other), rng.random()), true),
