@@ -70,6 +70,18 @@ fn assert_room(reader: &Person, expected: &[&str], content: &[u8]) {
 
 #[test]
 #[ignore = "slow: tests/all"]
+fn an_abandoned_upload_gives_way_to_the_next_file() {
+    let cluster = Cluster::setup().option("--file-rate", "256KiB/s").start(1);
+    let (alice, bob) = people(&cluster);
+    cluster.done(&["quota", "set", "8MiB"]);
+    drop(send_halfway(&cluster, &alice, &noise((8 << 20) - 10_000)));
+    let content = noise(20_000);
+    let sent = alice.elsewhere("job").known().send_file("#ops", "report", &content);
+    assert!(bob.fetch_file(&sent.id) == content);
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
 fn json_describes_the_files_that_the_cluster_has_and_no_others() {
     let cluster = Cluster::start(1);
     let (alice, bob) = people(&cluster);

@@ -33,6 +33,9 @@ pub const FILE_NAME_BYTES: usize = 255;
 pub const DEVICE_UPLOADS: usize = 8;
 /// An upload that is idle for this long is removed. Its device then begins it again.
 pub const UPLOAD_TIME: Duration = Duration::from_secs(24 * 3600);
+/// An upload that is idle for this long gives way to one that needs its space. That outlasts a
+/// change of server, and a chunk on the slowest connection.
+pub const UPLOAD_PAUSE: Duration = Duration::from_secs(15);
 /// Default rate at which a server accepts files, in bytes per second: a small part of a disk.
 pub const FILE_RATE: u64 = 4 << 20;
 
@@ -397,6 +400,9 @@ pub(crate) const GUEST_ROWS: usize = ROOM_ROWS / 2;
 /// there; a refusal may add one more. Bounded, because they are in a row that each of the device's
 /// messages writes.
 pub(crate) const UNPLACED: usize = 64;
+/// How long a command waits for the cluster that owns a room to confirm a deletion. Outlasts an
+/// election there.
+pub const OWNER_ANSWER_TIME: Duration = Duration::from_secs(10);
 /// Rooms that new users join automatically.
 pub const DEFAULT_ROOMS: usize = 16;
 /// Bytes of a room's topic. Bounded, because each log entry with a message writes the room's row.

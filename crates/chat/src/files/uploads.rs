@@ -12,6 +12,17 @@ use crate::space::counted_bytes;
 use crate::state::State;
 use crate::write::{Device, SentIndex};
 use bytes::Bytes;
+use std::cmp::Reverse;
+
+/// What removing some open uploads would free.
+#[derive(Clone, Copy, Default)]
+struct Freed {
+    files: usize,
+    bytes: u64,
+    /// Of the user who begins an upload.
+    own_bytes: u64,
+    awaited: u64,
+}
 
 impl State {
     pub(crate) fn change_files(&mut self, changes: &mut Changes, command: &FileCommand) {
@@ -44,7 +55,7 @@ impl State {
     #[must_use]
     pub fn upload_outcome(&self, upload: &Upload) -> Option<Result<u64, FileRefusal>> {
         let Some(shelf) = self.open_upload(upload.by, upload.id) else {
-            return self.check_upload(upload).err().map(Err);
+            return self.check_upload(upload, Freed::default()).err().map(Err);
         };
         let is_same = shelf.file.as_ref().is_some_and(|file| file.info == upload.info);
         Some(if is_same { Ok(shelf.stored()) } else { Err(Refusal::Protocol.into()) })
@@ -62,6 +73,44 @@ impl State {
         self.shelves.awaited
     }
 
+    /// The open uploads that must end before a new one fits, the idlest ones; `None` if that would
+    /// not help. The disks have space for `most_awaited` further bytes of the others.
+    #[must_use]
+    pub fn uploads_in_the_way(
+        &self,
+        upload: &Upload,
+        most_awaited: u64,
+    ) -> Option<Vec<&StoredFile>> {
+        let user = self.uploader(upload.by)?.user;
+        let shelves = self.shelves.uploads.values().filter_map(|id| self.shelf(*id));
+        let mut open: Vec<_> =
+            shelves.filter_map(|shelf| Some((shelf.file.as_deref()?, shelf.stored()))).collect();
+        open.sort_by_key(|(file, _)| Reverse(file.at_ms));
+        let mut freed = Freed::default();
+        let mut chosen = Vec::new();
+        loop {
+            let at = match self.check_upload(upload, freed) {
+                Ok(_) if self.shelves.awaited - freed.awaited <= most_awaited => {
+                    return Some(chosen);
+                }
+                Ok(_) => open.iter().rposition(|(file, stored)| *stored < file.info.size),
+                Err(FileRefusal::OverQuota { .. }) => {
+                    open.iter().rposition(|(file, _)| file.user == user)
+                }
+                Err(FileRefusal::ClusterFull { .. } | FileRefusal::TooMany) => {
+                    open.len().checked_sub(1)
+                }
+                Err(_) => None,
+            };
+            let (file, stored) = open.remove(at?);
+            freed.files += 1;
+            freed.bytes += file.info.size;
+            freed.own_bytes += if file.user == user { file.info.size } else { 0 };
+            freed.awaited += file.info.size - stored;
+            chosen.push(file);
+        }
+    }
+
     fn uploader(&self, by: SessionRef) -> Option<&Device> {
         let row = &self.device(by.device)?.row;
         (!row.revoked && row.epoch == by.epoch).then_some(row)
@@ -72,7 +121,7 @@ impl State {
     }
 
     /// Returns the sender.
-    fn check_upload(&self, upload: &Upload) -> Result<UserId, FileRefusal> {
+    fn check_upload(&self, upload: &Upload, freed: Freed) -> Result<UserId, FileRefusal> {
         self.check_safeguards_format()?;
         let device = self.uploader(upload.by).ok_or(Refusal::UnknownDevice)?;
         let user = device.user;
@@ -84,7 +133,7 @@ impl State {
         let size = upload.info.size;
         let limits = self.meta.space.files;
         let text = Body::text(upload.info.text_with(""));
-        let used = self.bytes_of(user).saturating_add(counted_bytes(&text));
+        let used = (self.bytes_of(user) - freed.own_bytes).saturating_add(counted_bytes(&text));
         let exceeded = quota.filter(|quota| size > quota.saturating_sub(used));
         if !upload.info.is_valid() {
             Err(FileRefusal::Invalid)
@@ -92,9 +141,9 @@ impl State {
             Err(FileRefusal::TooLarge { limit: limits.largest() })
         } else if let Some(limit) = exceeded {
             Err(FileRefusal::OverQuota { limit })
-        } else if size > limits.total().saturating_sub(self.shelves.bytes) {
+        } else if size > limits.total().saturating_sub(self.shelves.bytes - freed.bytes) {
             Err(FileRefusal::ClusterFull { limit: limits.total() })
-        } else if self.shelves.count() >= limits::FILES {
+        } else if self.shelves.count() - freed.files >= limits::FILES {
             Err(FileRefusal::TooMany)
         } else {
             Ok(user)
@@ -103,7 +152,8 @@ impl State {
 
     fn begin_upload(&mut self, changes: &mut Changes, upload: &Upload) {
         let device = upload.by.device;
-        let (None, Ok(user)) = (self.uploaded(device, upload.id), self.check_upload(upload)) else {
+        let checked = self.check_upload(upload, Freed::default());
+        let (None, Ok(user)) = (self.uploaded(device, upload.id), checked) else {
             return;
         };
         // A device that has lost its files must not wait until their uploads expire.

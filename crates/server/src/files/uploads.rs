@@ -4,10 +4,10 @@
 use crate::handle::ServerHandle;
 use crate::shares::Shares;
 use bytes::Bytes;
-use rustchat_chat::command::Command;
-use rustchat_chat::files::{FileCommand, FileRefusal, Upload};
+use rustchat_chat::command::{Command, SessionRef};
+use rustchat_chat::files::{FileCommand, FileRefusal, StoredFile, Upload};
 use rustchat_chat::ids::UserId;
-use rustchat_chat::limits::{FILE_CHUNK, FILE_PART};
+use rustchat_chat::limits::{FILE_CHUNK, FILE_PART, UPLOAD_PAUSE};
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::state::State;
 use rustchat_wire::log;
@@ -93,14 +93,55 @@ impl Uploads {
         self.server.state.read(|r| r.state.upload_outcome(upload))
     }
 
+    /// Cancels abandoned uploads whose space a new one needs. While they may still be in progress,
+    /// the new one must wait: they either become files or turn out to be abandoned.
+    async fn make_way(&self, upload: &Upload, most_awaited: u64) -> Result<(), FileRefusal> {
+        let now_ms = self.server.node.now_ms();
+        let is_idle = |file: &&StoredFile| {
+            Duration::from_millis(now_ms.saturating_sub(file.at_ms)) >= UPLOAD_PAUSE
+        };
+        let idle = self.server.state.read(|r| {
+            let state = &r.state;
+            if state.uploaded(upload.by.device, upload.id).is_some() {
+                return Ok(Vec::new());
+            }
+            let others = state.uploads_in_the_way(upload, most_awaited).unwrap_or_default();
+            if !others.iter().all(is_idle) {
+                // An alert must not wait. It is posted without its file.
+                let is_hook =
+                    state.device(upload.by.device).is_some_and(|known| known.row.hook().is_some());
+                return if is_hook { Ok(Vec::new()) } else { Err(NOT_NOW) };
+            }
+            let with_session = |file: &StoredFile| {
+                let epoch = state.device(file.device)?.row.epoch;
+                Some((SessionRef { device: file.device, epoch }, file.upload))
+            };
+            Ok(others.into_iter().filter_map(with_session).collect())
+        })?;
+        let cancel = |&(by, upload)| Command::Files(FileCommand::Cancel { by, upload });
+        let commands: Vec<_> = idle.iter().map(cancel).collect();
+        let are_gone = |state: &State| {
+            idle.iter().all(|(by, id)| state.uploaded(by.device, *id).is_none()).then_some(())
+        };
+        self.server.propose_until(&commands, COMMIT_TIME, are_gone).await.ok_or(NOT_NOW)
+    }
+
     async fn begin(&self, upload: Upload) -> Result<u64, FileRefusal> {
         // The upload may have got further on another server.
         self.server.node.read_barrier().await.map_err(|_| NOT_NOW)?;
+        let most_awaited = self
+            .server
+            .node
+            .file_space()
+            .checked_sub(upload.info.size.saturating_mul(COPIES_ON_DISK));
+        if let Some(most_awaited) = most_awaited {
+            self.make_way(&upload, most_awaited).await?;
+        }
         if let Some(outcome) = self.outcome(&upload) {
             return outcome;
         }
         let awaited = self.server.state.read(|r| r.state.awaited_file_bytes());
-        if awaited + COPIES_ON_DISK * upload.info.size > self.server.node.file_space() {
+        if most_awaited.is_none_or(|most| awaited > most) {
             return Err(FileRefusal::NoDiskSpace);
         }
         let begin = [Command::Files(FileCommand::Begin(upload.clone()))];

@@ -211,6 +211,28 @@ fn a_further_upload_replaces_the_idlest_one_of_its_device() {
 }
 
 #[test]
+fn only_the_idlest_uploads_whose_space_helps_are_in_the_way() {
+    let mut state = team(FORMAT);
+    for (by, number) in [(2, 1), (1, 2), (1, 3)] {
+        let open = upload(&state, by, number, 1000);
+        begin(&mut state, &open).unwrap();
+    }
+    let in_the_way = |state: &State, by, size, most_awaited| {
+        let files = state.uploads_in_the_way(&upload(state, by, 9, size), most_awaited)?;
+        Some(files.iter().map(|file| file.upload.0[0]).collect::<Vec<_>>())
+    };
+    assert_eq!(in_the_way(&state, 1, 1000, 3000), Some(vec![]));
+    assert_eq!(in_the_way(&state, 1, 1000, 2999), Some(vec![1]));
+    set_limits(&mut state, FileLimits { total_bytes: 3500, ..FileLimits::default() });
+    assert_eq!(in_the_way(&state, 3, 2000, 3000), Some(vec![1, 2]));
+    assert_eq!(in_the_way(&state, 3, 3501, 3000), None);
+    let settings = state.meta().space.settings;
+    apply(&mut state, Command::Space(SpaceCommand::SetQuota { settings, user: None, quota: 2500 }));
+    assert_eq!(in_the_way(&state, 1, 1000, 3000), Some(vec![2]));
+    assert_eq!(in_the_way(&state, 1, 2500, 3000), None);
+}
+
+#[test]
 fn a_hook_posts_a_file_without_a_quota_and_never_the_body_of_a_lost_one() {
     let mut state = team(FORMAT);
     apply(&mut state, Command::Space(SpaceCommand::SetQuota { settings: 0, user: None, quota: 1 }));
