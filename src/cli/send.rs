@@ -1,6 +1,8 @@
 //! `rustchat chat --send TO`: sends each line of standard input as a message to a user or room.
 //! Succeeds only once all of them are committed.
 
+mod deletion;
+
 use super::chat_args::ChatArgs;
 use super::chat_session::{self, ScriptClient};
 use super::lines::{Batch, Lines, Piece};
@@ -64,6 +66,9 @@ pub(super) async fn run(args: &ChatArgs) -> Outcome {
             }
             result
         }
+        Ok(_) if sending.as_ref().is_some_and(|sending| sending.awaits_owner) => {
+            Err(deletion::unconfirmed(&to))
+        }
         Ok((timed_out, why)) => {
             let reading = sending.as_ref().filter(|sending| sending.reading);
             let known = reading.map(|sending| sending.progress.clone());
@@ -102,7 +107,11 @@ async fn send(
         let text = "messages of an earlier run are still in the outbox and are sent first";
         warn(&format!("{waiting} {text}"));
     }
-    sending.insert(Sending::new(session, args, to)).run(input(args)).await
+    let sending = sending.insert(Sending::new(session, args, to));
+    match args.delete {
+        Some(message) if to.contains('@') => sending.delete_across_link(message).await,
+        _ => sending.run(input(args)).await,
+    }
 }
 
 /// Whether the command edits, deletes or reacts to a message instead of sending new ones.
@@ -228,6 +237,8 @@ struct Sending {
     changed: AlteredLines,
     /// Whether standard input is being read.
     reading: bool,
+    /// A deletion is committed here, and the cluster that owns its room has yet to answer.
+    awaits_owner: bool,
 }
 
 /// Lines that were not sent as they were written.
@@ -286,6 +297,7 @@ impl Sending {
             refused: None,
             changed: AlteredLines::default(),
             reading: false,
+            awaits_owner: false,
             session,
         }
     }

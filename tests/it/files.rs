@@ -124,6 +124,21 @@ fn files_stay_in_their_cluster_and_are_fetched_through_the_link() {
     wait_until(SOON, "the guest's file goes", || (file_usage(&east)["count"] == 0).then_some(()));
 }
 
+/// Links a cluster to the west, and lets a new user of it join `#ops` there.
+fn join(west: &Cluster, guest: &Cluster, name: &str, user: &str) -> Person {
+    guest.leader();
+    west.trusts(guest.address(1), &guest.fingerprint());
+    guest.trusts(west.address(1), &west.fingerprint());
+    let person = guest.person(user);
+    person.register();
+    let invite = ["rooms", "role", "ops", &format!("*@{name}"), "member"];
+    wait_until(SOON, "it is invited", || west.rustchat(&invite).status.success().then_some(()));
+    wait_until(SOON, "its user joins", || {
+        person.run(&["--send", "#ops@west"], &["here"]).status.success().then_some(())
+    });
+    person
+}
+
 /// The guests are not linked to each other, and their copies begin at different seqs of the room.
 #[test]
 #[ignore = "slow: tests/all"]
@@ -134,22 +149,9 @@ fn the_owner_of_a_room_passes_files_from_one_guest_to_another() {
     west.newest_format();
     west.person("alice").register();
     create(&west, &["ops", "--owner", "alice"]);
-    let join = |guest: &Cluster, name: &str, user: &str| {
-        guest.newest_format();
-        west.trusts(guest.address(1), &guest.fingerprint());
-        guest.trusts(west.address(1), &west.fingerprint());
-        let person = guest.person(user);
-        person.register();
-        let invite = ["rooms", "role", "ops", &format!("*@{name}"), "member"];
-        wait_until(SOON, "it is invited", || west.rustchat(&invite).status.success().then_some(()));
-        wait_until(SOON, "its user joins", || {
-            person.run(&["--send", "#ops@west"], &["here"]).status.success().then_some(())
-        });
-        person
-    };
-    let bob = join(&east, "east", "bob");
+    let bob = join(&west, &east, "east", "bob");
     bob.send_file("#ops@west", "before.txt", b"before the north came");
-    let carol = join(&north, "north", "carol");
+    let carol = join(&west, &north, "north", "carol");
     let content = noise(SIZE);
     bob.send_file("#ops@west", "core", &content);
     carol.send_file("#ops@west", "graph", b"from the north");
@@ -161,8 +163,72 @@ fn the_owner_of_a_room_passes_files_from_one_guest_to_another() {
     assert!(refused(&eve, &of_bob, 64).contains(NO_MESSAGE));
     assert_eq!(file_usage(&west)["count"], 0);
 
+    let answer = north.done(&["user", "delete", "carol", "--messages", "--yes"]);
+    assert!(answer.contains("messages deleted: 2"), "{answer}");
+    wait_until_gone(&bob, "graph");
+    assert_eq!(file_usage(&north)["count"], 0);
+
+    eve.send("#ops@west", &[]);
     east.kill_all();
-    refused(&carol, &of_bob, 75);
+    refused(&eve, &of_bob, 75);
+    west.done(&["rooms", "delete", "ops", "--yes"]);
+    east.start_all();
+    east.leader();
+    wait_until(SOON, "the files go", || (file_usage(&east)["count"] == 0).then_some(()));
+}
+
+#[track_caller]
+fn wait_until_gone(reader: &Person, text: &str) {
+    wait_until(SOON, "the text goes", || {
+        // An export fails while a cluster with one of its files is starting.
+        let output = reader.command("export", &["#ops@west", "--json"]);
+        (output.status.success() && !texts(&output).0.contains(text)).then_some(())
+    });
+}
+
+#[test]
+#[ignore = "needs released programs: tests/all"]
+fn a_guests_file_always_goes_and_commands_say_where_its_message_stays() {
+    let mut west = Cluster::setup().named("west").start(1);
+    let east = Cluster::setup().named("east").beside(&west).start(1);
+    let mut north = Cluster::setup().named("north").beside(&west).of(1);
+    north.node(1).runs_on(&crate::released::V0_3_0.program());
+    north.start_all();
+    west.newest_format();
+    west.person("alice").register();
+    create(&west, &["ops", "--owner", "alice"]);
+    let bob = join(&west, &east, "east", "bob");
+    let carol = join(&west, &north, "north", "carol");
+    let [first, second, third] =
+        ["first", "second", "third"].map(|name| bob.send_file("#ops@west", name, b"secret").id);
+    east.person("eve").send("#ops@west", &["hello"]);
+    assert_eq!(fetch_when_there(&carol, &id_of_file(&carol, "third")), b"secret");
+    let delete = |id: &str| bob.run(&["--send", "#ops@west", "--delete", id], &[]);
+
+    assert!(ends(&delete(&first), 5).contains("need version 0.4.0"));
+    assert_eq!(file_usage(&east)["count"], 2);
+    let erased = east.rustchat(&["user", "delete", "eve", "--messages", "--yes"]);
+    assert!(ends(&erased, 5).contains("#ops@west stay"));
+    assert!(texts(&erased).0.contains("messages deleted: 0"));
+
+    north.kill_all();
+    north.node(1).runs_on(crate::harness::PROGRAM.as_ref());
+    north.start_all();
+    wait_until(SOON, "the north is upgraded", || delete(&first).status.success().then_some(()));
+    wait_until_gone(&carol, "[file: first");
+
+    west.kill_all();
+    assert!(ends(&delete(&second), 75).contains("not deleted yet"));
+    assert_eq!(file_usage(&east)["count"], 1);
+    west.start_all();
+    wait_until_gone(&carol, "[file: second");
+
+    west.done(&["rooms", "role", "ops", "*@east", "none"]);
+    wait_until(SOON, "the copy ends", || {
+        (!east.done(&["rooms", "list"]).contains("ops@")).then_some(())
+    });
+    assert!(ends(&delete(&third), 64).contains("the file is removed"));
+    assert_eq!(file_usage(&east)["count"], 0);
 }
 
 #[test]

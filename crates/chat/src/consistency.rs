@@ -65,7 +65,13 @@ impl State {
             ensure(self.names.get(&user.name) == Some(&user.id), "a name has one user", user)?;
         }
         for device in self.devices.values() {
-            ensure(self.users.contains_key(&device.row.user), "a device has a user", device)?;
+            // Number 0 has the devices that another cluster relays.
+            let user = device.row.user;
+            ensure(
+                user.number == 0 || self.users.contains_key(&user),
+                "a device has a user",
+                device,
+            )?;
             for sent in device.sent.values() {
                 let numbers = || sent.refusals.iter().map(|(number, _)| *number);
                 let holds = numbers().is_sorted_by(|a, b| a < b)

@@ -2,11 +2,11 @@
 //! target message. The state does not hold the target, but knows whose device sent it.
 
 use super::ids::{ConversationId, DeviceId, Group, MessageId, Seq, UserId};
-use super::link::{KNOWS_EDITS, Link};
+use super::link::{KNOWS_ALL_DELETIONS, KNOWS_EDITS, Link};
 use super::message::{Body, KIND_DELETION, KIND_EDIT, KIND_NOTE, KIND_REACTION, Run};
 use super::note::Note;
 use super::refusal::Refusal;
-use super::state::{EDITS_FORMAT, SAFEGUARDS_FORMAT, State};
+use super::state::{DELETIONS_FORMAT, EDITS_FORMAT, SAFEGUARDS_FORMAT, State};
 use super::write::{Meta, RoomRole};
 use crate::limits;
 
@@ -44,11 +44,11 @@ impl State {
         if self.meta.format < EDITS_FORMAT {
             return Ok(());
         }
-        if !self.has_edits_everywhere(id) {
+        if !self.all_know(id, KNOWS_EDITS) {
             return Err(Refusal::NoEditsThere);
         }
         if message.group == Group::MAX && self.is_copy(id) {
-            // A copy assigns such IDs to messages from third clusters.
+            // A copy assigns such IDs to third clusters' messages that were not relayed.
             return Err(Refusal::ThirdCluster);
         }
         let is_moderator =
@@ -58,7 +58,7 @@ impl State {
             return if is_moderator() { Ok(()) } else { Err(Refusal::NotAllowed) };
         }
         let author = self.author(from, message).ok_or(Refusal::NoSuchMessage)?;
-        if !self.is_known_everywhere(id, author) {
+        if !self.is_known_everywhere(id, author, message) {
             return Err(Refusal::ThirdCluster);
         }
         match body.kind {
@@ -109,24 +109,29 @@ impl State {
             || (refusal == Refusal::Archived && self.meta.format >= SAFEGUARDS_FORMAT)
     }
 
-    /// Whether all other clusters in a conversation support edits.
-    pub(super) fn has_edits_everywhere(&self, id: ConversationId) -> bool {
-        let has_edits = |link: &Link| link.features & KNOWS_EDITS != 0;
+    /// Whether all other clusters in a conversation have a feature, as far as they are linked here.
+    pub(super) fn all_know(&self, id: ConversationId, feature: u64) -> bool {
+        let knows = |link: &Link| link.knows(feature);
         if let Some(remote) = self.remote_member(id) {
-            return self.link_of(remote).is_some_and(has_edits);
+            return self.link_of(remote).is_some_and(knows);
         }
         let Some(room) = self.rooms.get(&id) else { return true };
         let owner = room.row.original.map(|original| original.link);
         let mut others = room.row.shared.iter().copied().chain(owner);
-        others.all(|number| self.links.get(&number).is_some_and(has_edits))
+        others.all(|number| self.links.get(&number).is_some_and(knows))
     }
 
-    /// Whether this user's messages have the same IDs in all clusters that share a room. A guest's
-    /// messages keep their IDs only in the owning cluster and in the guest's own.
-    fn is_known_everywhere(&self, id: ConversationId, author: UserId) -> bool {
-        let home = self.link_of(author).map(|link| link.number);
+    /// Whether deleting a deletion removes its reason on every server that has the conversation.
+    #[must_use]
+    pub fn can_delete_reasons(&self, id: ConversationId) -> bool {
+        self.meta.format >= DELETIONS_FORMAT && self.all_know(id, KNOWS_ALL_DELETIONS)
+    }
+
+    /// Whether all clusters that share a room can follow a change of this author's message.
+    fn is_known_everywhere(&self, id: ConversationId, author: UserId, message: MessageId) -> bool {
+        let Some(home) = self.link_of(author) else { return true };
         let shared = self.rooms.get(&id).map_or(&[][..], |room| room.row.shared.as_slice());
-        home.is_none_or(|home| shared.iter().all(|number| *number == home))
+        shared.iter().all(|number| *number == home.number || self.relays(message, *number))
     }
 
     /// The user whose device has sent this message; `None` if no device has. `from` is the message

@@ -3,13 +3,14 @@
 //! reach stores, clients and linked clusters like any other.
 
 use super::changes::Changes;
-use super::command::Erase;
+use super::command::{Erase, Target};
 use super::ids::{ConversationId, DeviceId, MessageId, UserId};
+use super::link::KNOWS_EDITS;
 use super::message::Body;
 use super::refusal::Refusal;
-use super::state::State;
+use super::state::{DELETIONS_FORMAT, State};
 use super::write::{Device, UserStatus};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 impl State {
     /// The conversations and rooms in which a user may have written, including through a hook.
@@ -31,13 +32,14 @@ impl State {
 
     /// Checks whether a user's messages in a conversation can be deleted from here.
     pub fn may_erase(&self, user: UserId, id: ConversationId) -> Result<(), Refusal> {
-        if !self.has_edits_everywhere(id) {
+        if !self.all_know(id, KNOWS_EDITS) {
             return Err(Refusal::NoEditsThere);
         }
         match self.room(id) {
             // The cluster that owns the room decides, as for any deletion by a member.
             Some(_) if self.is_copy(id) => match self.may_post(user, id) {
                 Err(Refusal::NotAllowed) => Ok(()),
+                Err(Refusal::Archived) if self.meta.format >= DELETIONS_FORMAT => Ok(()),
                 result => result,
             },
             Some(_) => Ok(()),
@@ -55,6 +57,40 @@ impl State {
         self.check_erase(erase).err().map(Err)
     }
 
+    /// How many messages the user's last [`Erase`] has deleted; `None` until the owner of the room
+    /// has answered. `before` is the last send number of its device before it.
+    #[must_use]
+    pub fn erased_count(&self, erase: &Erase, before: u64) -> Option<usize> {
+        let Some(sent) = self.sent(erase.device, 0) else { return Some(0) };
+        let mut count = 0;
+        for number in (before + 1..=sent.last_number).rev().take(erase.messages.len()) {
+            // Refused ranges come first, and may span messages that still wait.
+            let range = sent.unplaced.iter().rfind(|range| range.numbers().contains(&number));
+            if range.is_some_and(|range| range.refusal.is_none()) {
+                return None;
+            }
+            let is_refused =
+                range.is_some() || sent.refusals.iter().any(|(refused, _)| *refused == number);
+            count += usize::from(!is_refused);
+        }
+        Some(count)
+    }
+
+    /// What a user has written for other clusters' rooms, and no history has yet.
+    #[must_use]
+    pub fn unplaced_of(&self, user: UserId) -> BTreeMap<ConversationId, Vec<MessageId>> {
+        let origin = self.meta.cluster;
+        let mut all: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        let own = self.devices_of(user).filter(|known| Some(known.row.id) != self.eraser_of(user));
+        for sent in own.filter_map(|known| known.sent.get(&0)) {
+            let id = |number| MessageId { origin, device: sent.device, group: 0, number };
+            for range in sent.unplaced.iter().filter(|range| range.refusal.is_none()) {
+                all.entry(range.room).or_default().extend(range.numbers().map(id));
+            }
+        }
+        all
+    }
+
     fn check_erase(&self, erase: &Erase) -> Result<(), Refusal> {
         let account = &self.local_user(erase.user)?.account;
         if account.status != UserStatus::Disabled || account.version != erase.version {
@@ -70,6 +106,10 @@ impl State {
         };
         if !erase.messages.iter().all(is_own) {
             return Err(Refusal::NotAuthor);
+        }
+        if self.meta.format >= DELETIONS_FORMAT {
+            // The files go even where the texts must stay.
+            return Ok(());
         }
         self.may_erase(erase.user, erase.conversation)
     }
@@ -90,6 +130,9 @@ impl State {
         changes.users.insert(erase.user);
         changes.devices.insert(erase.device);
         let bodies: Vec<Body> = erase.messages.iter().copied().map(Body::deletion).collect();
-        self.post_as(changes, erase.device, erase.conversation, &bodies);
+        self.withdraw_files(changes, erase.user, Target::Conversation(erase.conversation), &bodies);
+        if self.may_erase(erase.user, erase.conversation).is_ok() {
+            self.post_as(changes, erase.device, erase.conversation, &bodies);
+        }
     }
 }

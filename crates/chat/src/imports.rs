@@ -223,9 +223,9 @@ impl State {
         link.features |= KNOWS_ROOMS;
         match &export.update {
             RoomUpdate::Settings(settings) => self.copy_settings(changes, number, room, settings),
-            RoomUpdate::Posted { run, members, may_mention_all } => {
+            RoomUpdate::Posted { run, members, may_mention_all, is_relayed } => {
                 let id = self.set_copy_size(changes, number, room, *members)?;
-                self.copy_run(changes, number, at_ms, id, run, *may_mention_all)
+                self.copy_run(changes, number, id, run, *may_mention_all, *is_relayed)
             }
             RoomUpdate::Role { user, role, answers } => {
                 self.report_if_missing(changes, number, *user);

@@ -54,6 +54,7 @@ mod membership;
 mod new_users;
 mod numbers;
 mod pins;
+mod relayed;
 mod remote_names;
 mod room_changes;
 mod room_copies;

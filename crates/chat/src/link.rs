@@ -22,6 +22,8 @@ pub const KNOWS_EDITS: u64 = 4;
 pub const KNOWS_RENAMES: u64 = 16;
 /// Feature bit: the cluster supports [`RoomUpdate::TurnedDown`].
 pub const KNOWS_TURNED_DOWN: u64 = 32;
+/// Feature bit: the cluster carries out the deletions of [`crate::state::DELETIONS_FORMAT`].
+pub const KNOWS_ALL_DELETIONS: u64 = 64;
 
 /// Another cluster, and the progress of the exchange with it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -56,7 +58,7 @@ pub struct Link {
     /// `crate::limits::LINK_ROWS`.
     pub rows: u64,
     /// The feature bits that the cluster last reported: [`KNOWS_ROOMS`], [`KNOWS_EDITS`],
-    /// [`KNOWS_RENAMES`], [`KNOWS_TURNED_DOWN`].
+    /// [`KNOWS_RENAMES`], [`KNOWS_TURNED_DOWN`], [`KNOWS_ALL_DELETIONS`].
     pub features: u64,
     /// The last imported [`Export::Room`].
     pub last_room_export: RoomExportPosition,
@@ -144,6 +146,9 @@ impl Export {
             Self::Marks(_) => 0,
             Self::Room(RoomExport { update: RoomUpdate::Renamed { .. }, .. }) => KNOWS_RENAMES,
             Self::Room(RoomExport { update: RoomUpdate::TurnedDown(_), .. }) => KNOWS_TURNED_DOWN,
+            Self::Room(RoomExport {
+                update: RoomUpdate::Posted { is_relayed: true, .. }, ..
+            }) => KNOWS_ALL_DELETIONS,
             Self::Room(room) => KNOWS_ROOMS | room.run().map_or(0, |run| for_changes(&run.bodies)),
             Self::Deleted { .. } => KNOWS_EDITS,
             Self::DeletedInRoom { .. } => KNOWS_ROOMS | KNOWS_EDITS,
@@ -205,6 +210,9 @@ pub enum RoomUpdate {
         /// Their sender may mention everybody, whatever that number is. Not part of the chain's
         /// hash, since clusters of earlier versions drop it.
         may_mention_all: bool,
+        /// They are from a third cluster, and changes will refer to them by their IDs. Otherwise
+        /// the owner names such messages by their seqs. Not part of the chain's hash either.
+        is_relayed: bool,
     },
     /// From the owner: the role of a user of the other cluster.
     Role {
@@ -254,6 +262,7 @@ pub struct SharedSettings {
     pub name: String,
     pub topic: String,
     pub moderated: bool,
+    /// With an empty name: the room is deleted.
     pub archived: bool,
     /// New members see earlier messages.
     pub shared_history: bool,
@@ -350,6 +359,11 @@ impl Link {
     #[must_use]
     pub const fn is_open(&self) -> bool {
         matches!(self.trust, Trust::Trusted | Trust::Stopped(_))
+    }
+
+    #[must_use]
+    pub const fn knows(&self, feature: u64) -> bool {
+        self.features & feature != 0
     }
 
     /// True if its exports are imported.
@@ -450,7 +464,7 @@ impl Hasher {
                 let switches = [s.moderated, s.archived, s.shared_history, s.is_open];
                 self.bytes(&switches.map(u8::from));
             }
-            RoomUpdate::Posted { run, members, may_mention_all: _ } => {
+            RoomUpdate::Posted { run, members, may_mention_all: _, is_relayed: _ } => {
                 self.bytes(&[2]);
                 self.run(run);
                 self.number(*members);

@@ -7,7 +7,16 @@ use super::ids::{ClusterId, UserId};
 use super::link::{Imported, Link, LinkNumber, Stop, Trust};
 use super::name::{EVERYBODY, UserName};
 use super::state::{ROOMS_FORMAT, SAFEGUARDS_FORMAT, State};
+use super::write::Meta;
 use crate::limits;
+
+impl Meta {
+    /// True for this cluster's present and former IDs, and for the zero ID that it has at first.
+    #[must_use]
+    pub fn is_own_cluster(&self, cluster: ClusterId) -> bool {
+        [self.cluster, ClusterId::default()].contains(&cluster) || self.former.contains(&cluster)
+    }
+}
 
 impl State {
     /// Records a cluster that was discovered or has answered again. Ignored if the maximum is
@@ -217,10 +226,8 @@ impl State {
         }
     }
 
-    /// True for this cluster's present and former IDs, and for the zero ID that it has at first.
     pub(super) fn is_own_cluster(&self, cluster: ClusterId) -> bool {
-        let own = [self.meta.cluster, ClusterId::default()];
-        own.contains(&cluster) || self.meta.former.contains(&cluster)
+        self.meta.is_own_cluster(cluster)
     }
 
     /// True for a user that this cluster registered.

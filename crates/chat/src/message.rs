@@ -100,6 +100,27 @@ impl Body {
         !is_deletion && !self.is_deleted()
     }
 
+    /// Whether this is a deletion with a text of its sender.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn has_reason(&self) -> bool {
+        self.kind == KIND_DELETION && self.is_change() && self.data.as_ref() != DELETED
+    }
+
+    /// Carries out a deletion of this body, and returns whether it has changed. A deletion loses
+    /// its reason, but stays in force.
+    #[doc(hidden)]
+    pub fn clear(&mut self) -> bool {
+        if self.has_content() {
+            *self = self.deleted();
+        } else if self.has_reason() {
+            self.data = Bytes::from_static(DELETED);
+        } else {
+            return false;
+        }
+        true
+    }
+
     /// A change or a deleted message as plain text, for clients and output that support only texts.
     /// `None` for any other body.
     #[must_use]

@@ -76,8 +76,8 @@ pub enum Refusal {
     OldCluster,
     /// The server has reached its limit of concurrent searches.
     SearchBusy,
-    /// The target message is from a guest, in a room that three or more clusters share. The third
-    /// cluster has it under another ID and could not apply the change.
+    /// The target message is from a guest, and a third cluster in the room could not apply the
+    /// change: that cluster or the owner is too old, or was when the message arrived.
     ThirdCluster,
     /// The command needs [`super::state::ADMIN_FORMAT`].
     OldServers,
@@ -165,7 +165,7 @@ impl Refusal {
         (
             Self::ThirdCluster,
             38,
-            "while three or more clusters share a room, guests' messages there cannot be changed",
+            "to change a guest's message, all clusters in this room need version 0.4.0 or later",
         ),
         (Self::OldServers, 39, "this works once all servers are up and have this version"),
         (Self::Disabled, 40, "this account is disabled: ask an administrator"),

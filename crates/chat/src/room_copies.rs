@@ -6,7 +6,7 @@ use super::command::Send;
 use super::edits::is_short;
 use super::event::{Event, Outcome};
 use super::exports::parts;
-use super::ids::{ChangeId, ConversationId, DeviceId, Group, MessageId, Seq, UserId};
+use super::ids::{ChangeId, ConversationId, DeviceId, Group, MessageId, UserId};
 use super::imports::{LAST_NUMBER, Rejected};
 use super::link::{Link, LinkNumber, RoomUpdate, SharedSettings};
 use super::membership::check;
@@ -15,15 +15,12 @@ use super::name::{FullName, RoomName};
 use super::note::Note;
 use super::refusal::Refusal;
 use super::room_changes::{Author, check_topic};
+use super::room_deletion::deletion_note;
 use super::sends::{Batch, fits};
-use super::state::{ADMIN_FORMAT, SAFEGUARDS_FORMAT, State};
+use super::state::{ADMIN_FORMAT, DELETIONS_FORMAT, SAFEGUARDS_FORMAT, State};
 use super::write::{OriginalRoom, Room, RoomMember, RoomRole, Sent, Unplaced};
 use crate::limits;
 use std::ops::Range;
-
-/// In the ID that a copy gives to a third cluster's message, these bytes of the device say how much
-/// higher its seq is in the owner's room. In the ID of a note they are 0.
-const DISTANCE: Range<usize> = 8..12;
 
 impl State {
     /// Whether another cluster owns this room.
@@ -36,26 +33,10 @@ impl State {
     #[must_use]
     pub fn unplaced_in(&self, message: MessageId) -> Option<ConversationId> {
         let ranges = &self.sent(message.device, message.group)?.unplaced;
-        let range = ranges.iter().find(|range| {
-            let numbers = range.first_number..range.first_number + range.count;
-            range.refusal.is_none() && numbers.contains(&message.number)
-        });
+        let range = ranges
+            .iter()
+            .find(|range| range.refusal.is_none() && range.numbers().contains(&message.number));
         range.map(|range| range.room)
-    }
-
-    /// For a third cluster's message in a copy: the owner, and the room and seq there. After the
-    /// owner was restored, another message may be at that seq.
-    #[must_use]
-    pub fn place_at_owner(
-        &self,
-        copy: ConversationId,
-        message: MessageId,
-    ) -> Option<(&Link, ConversationId, Seq)> {
-        let original = self.rooms.get(&copy)?.row.original?;
-        let distance = i32::from_be_bytes(message.device.0[DISTANCE].try_into().ok()?);
-        let seq = Seq(message.number.wrapping_add_signed(distance.into()));
-        let owner = self.links.get(&original.link)?;
-        (message.group == Group::MAX).then_some((owner, original.id, seq))
     }
 
     /// Applies the owner's settings. Creates the copy if there is none; an empty name ends it.
@@ -70,6 +51,9 @@ impl State {
         if received.name.is_empty() {
             if let Some(id) = known {
                 self.end_copy(changes, id);
+                if received.archived {
+                    self.discard_copy(changes, id);
+                }
             }
             return Ok(());
         }
@@ -85,6 +69,7 @@ impl State {
             Some(id) => id,
             None => self.add_copy(number, original)?,
         };
+        self.stop_discarding(changes, id);
         self.edit_room(changes, id, |row| row.name = Some(name));
         if !received.is_open {
             self.remove_unconfirmed(changes, id);
@@ -205,16 +190,17 @@ impl State {
         Ok(id)
     }
 
-    /// Appends messages that the owner has placed. `may_mention_all` is the owner's decision.
+    /// Appends messages that the owner has placed; see [`RoomUpdate::Posted`].
     pub(super) fn copy_run(
         &mut self,
         changes: &mut Changes,
         number: LinkNumber,
-        at_ms: u64,
         id: ConversationId,
         received: &Run,
         may_mention_all: bool,
+        is_relayed: bool,
     ) -> Result<(), Rejected> {
+        let at_ms = self.meta.last_at_ms;
         let end = received.first_number.checked_add(received.count()).ok_or(Rejected)?;
         let is_valid = received.first_number > 0
             && end <= LAST_NUMBER
@@ -228,6 +214,11 @@ impl State {
         if is_own && !self.take_unplaced(changes, id, received) {
             // Not sent from here, or already placed. The latter happens when the owner has lost the
             // messages and imported them again.
+            return Ok(());
+        }
+        let is_relayed = is_relayed && !is_own && !is_note && self.meta.format >= DELETIONS_FORMAT;
+        if is_relayed && self.was_relayed(number, received) {
+            // The same. A deletion would not reach a second copy.
             return Ok(());
         }
         let first_seq = self.rooms.get(&id).ok_or(Rejected)?.row.last_seq.next().0;
@@ -245,20 +236,28 @@ impl State {
                 .collect(),
             ..*received
         };
-        if !is_own && !self.keeps_id(changes, number, at_ms, received) {
+        let masked = if is_relayed { self.take_relayed(changes, number, received) } else { None };
+        if let Some(device) = masked {
+            run.device = device;
+        } else if !is_own && !self.keeps_id(changes, number, at_ms, received) {
             // No device here has such an ID, so it is unique.
             run.origin = self.meta.cluster;
             run.device = self.note_device(id);
             run.group = Group::MAX;
             run.first_number = first_seq;
             if !is_note && self.meta.format >= SAFEGUARDS_FORMAT {
-                let distance = received.first_seq.wrapping_sub(first_seq) as u32;
-                run.device.0[DISTANCE].copy_from_slice(&distance.to_be_bytes());
+                run.device = self.device_at_distance(&run, received.first());
             }
         }
+        self.translate_references(number, &mut run.bodies);
         self.refer_to_copied_notes(&mut run, received.first());
+        self.resolve_seqs(&mut run, received.first());
         let is_allowed = may_mention_all && self.meta.format >= SAFEGUARDS_FORMAT;
         self.append_with_right(changes, run, is_allowed);
+        // An older owner says it only by this note.
+        if is_note && received.bodies.contains(&deletion_note().body()) {
+            self.discard_copy(changes, id);
+        }
         Ok(())
     }
 
@@ -296,15 +295,25 @@ impl State {
         {
             return false;
         }
-        let known = self.add_device_of(changes, number, at_ms, received.sender, received.device);
-        let Ok(known) = known else { return false };
-        let fresh = Sent { device: received.device, ..Sent::default() };
+        self.add_device_of(changes, number, at_ms, received.sender, received.device).is_ok()
+            && self.use_numbers(changes, received.device, received)
+    }
+
+    /// Records the send numbers of these messages for a device. False unless all are new.
+    pub(super) fn use_numbers(
+        &mut self,
+        changes: &mut Changes,
+        device: DeviceId,
+        received: &Run,
+    ) -> bool {
+        let Some(known) = self.devices.get_mut(&device) else { return false };
+        let fresh = Sent { device, ..Sent::default() };
         let sent = known.sent.entry(0).or_insert(fresh);
         if received.first_number <= sent.last_number {
             return false;
         }
         sent.last_number = received.first_number + received.count() - 1;
-        changes.sent.insert((received.device, 0));
+        changes.sent.insert((device, 0));
         true
     }
 
@@ -437,7 +446,7 @@ impl State {
             return self.refuse(changes, send, first_number, count, Refusal::Unreachable);
         }
         self.advance_sent(send, first_number + count - 1, &[]);
-        let run = Run {
+        let mut run = Run {
             conversation: original.id,
             first_seq: last_seq.next().0,
             at_ms,
@@ -449,6 +458,7 @@ impl State {
             first_number,
             bodies: bodies.to_vec(),
         };
+        self.translate_references(original.link, &mut run.bodies);
         for run in parts(&run) {
             self.export_update(changes, original.link, original.id, RoomUpdate::Written(run));
         }
@@ -498,6 +508,12 @@ impl State {
         {
             link.refused = link.refused.saturating_add(count);
         }
+    }
+}
+
+impl Unplaced {
+    pub(super) const fn numbers(&self) -> Range<u64> {
+        self.first_number..self.first_number + self.count
     }
 }
 

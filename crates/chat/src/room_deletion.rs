@@ -1,17 +1,24 @@
-//! Deletes a room for an administrator. The room ends at once, and retention removes its messages.
+//! Deletes a room for an administrator. The room ends at once, and retention removes its messages,
+//! also from its copies in other clusters.
 
 use super::changes::Changes;
 use super::ids::{ChangeId, ConversationId, DeviceId};
+use super::link::{KNOWS_ALL_DELETIONS, RoomUpdate, SharedSettings};
 use super::note::Note;
 use super::refusal::Refusal;
 use super::room_changes::Author;
 use super::space::Retention;
-use super::state::State;
+use super::state::{DELETIONS_FORMAT, State};
 use super::write::{RoomMember, RoomRole};
 use crate::limits;
+use std::collections::BTreeSet;
 
 /// No message is within these limits. The size also reaches those with a time in the future.
 const KEEP_NOTHING: Retention = Retention { max_age_s: 1, max_bytes: 1 };
+
+pub(super) fn deletion_note() -> Note {
+    Note::Set("deleted".to_owned(), true)
+}
 
 impl State {
     /// The result of deleting a room, derived from the state; `None` while the room is there.
@@ -52,7 +59,7 @@ impl State {
             self.revoke(changes, hook);
         }
         let author = Author { user: None, change: ChangeId::default() };
-        self.add_note(changes, author, id, &Note::Set("deleted".to_owned(), true));
+        self.add_note(changes, author, id, &deletion_note());
         for member in present {
             self.put_member(changes, RoomMember { role: RoomRole::None, voiced: false, ..member });
         }
@@ -64,8 +71,43 @@ impl State {
             row.default = false;
             row.topic = String::new();
             row.pins = Vec::new();
-            row.space.retention = KEEP_NOTHING;
         });
+        self.put_retention(changes, id, KEEP_NOTHING);
+        self.export_deletion(changes, id);
+    }
+
+    /// Tells all clusters that ever had a guest in the room, since an ended copy keeps its history.
+    fn export_deletion(&mut self, changes: &mut Changes, id: ConversationId) {
+        if self.meta.format < DELETIONS_FORMAT {
+            return;
+        }
+        let members = self.room(id).into_iter().flat_map(|room| room.members());
+        let homes = members.filter_map(|member| self.link_of(member.user));
+        let homes = homes.filter(|link| link.knows(KNOWS_ALL_DELETIONS));
+        for number in homes.map(|link| link.number).collect::<BTreeSet<_>>() {
+            let deleted = SharedSettings { archived: true, ..SharedSettings::default() };
+            self.export_update(changes, number, id, RoomUpdate::Settings(deleted));
+        }
+    }
+
+    /// Lets retention remove the messages in the copy of a deleted room, and so their files.
+    pub(super) fn discard_copy(&mut self, changes: &mut Changes, id: ConversationId) {
+        if self.meta.format >= DELETIONS_FORMAT {
+            self.put_retention(changes, id, KEEP_NOTHING);
+        }
+    }
+
+    /// A restore of the owner can bring a deleted room back.
+    pub(super) fn stop_discarding(&mut self, changes: &mut Changes, id: ConversationId) {
+        let is_discarded =
+            self.room(id).is_some_and(|room| room.row.space.retention == KEEP_NOTHING);
+        if is_discarded && self.meta.format >= DELETIONS_FORMAT {
+            self.put_retention(changes, id, Retention::default());
+        }
+    }
+
+    fn put_retention(&mut self, changes: &mut Changes, id: ConversationId, retention: Retention) {
+        self.edit_room(changes, id, |row| row.space.retention = retention);
         self.meta.space.settings += 1;
         self.meta.space.version += 1;
     }

@@ -87,10 +87,14 @@ impl State {
             let (bodies, later) = rest.split_at(same.len());
             rest = later;
             let count = bodies.len() as u64;
+            let has_withdrawn = self.withdraw_files(changes, sender, send.to, bodies);
             let done = match same[0] {
                 Ok(conversation) => {
                     let batch = Batch { conversation, at_ms, sender, first_number: number, bodies };
                     self.post_batch(changes, send, batch)
+                }
+                Err(Refusal::NoSuchConversation) if has_withdrawn => {
+                    self.refuse(changes, send, number, count, Refusal::NotShared)
                 }
                 Err(refusal) => self.refuse(changes, send, number, count, refusal),
             };

@@ -226,8 +226,9 @@ impl State {
         let members = room.size();
         let may_mention_all = is_allowed && self.meta.format >= SAFEGUARDS_FORMAT;
         for number in shared {
+            let is_relayed = self.relays(run.id(0), number);
             for run in parts(run) {
-                let update = RoomUpdate::Posted { run, members, may_mention_all };
+                let update = RoomUpdate::Posted { run, members, may_mention_all, is_relayed };
                 self.export_update(changes, number, id, update);
             }
         }

@@ -17,7 +17,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 
 /// Highest format of the replicated state that this build can apply.
-pub const FORMAT: u32 = 6;
+pub const FORMAT: u32 = 7;
 /// Format after the founding command. It stays 1, so that a log always gives the same state; the
 /// next command raises it.
 const FIRST_FORMAT: u32 = 1;
@@ -33,6 +33,9 @@ pub const SHARDS_FORMAT: u32 = 5;
 /// webhooks, links and shared limits; and with profiles, pins, labels of invitations, users that
 /// an administrator adds, the deletion of rooms, and files.
 pub const SAFEGUARDS_FORMAT: u32 = 6;
+/// The first format in which deletions reach guests' messages in third clusters, the copies of a
+/// deleted room and the reasons of deletions, and remove a file without another cluster's consent.
+pub const DELETIONS_FORMAT: u32 = 7;
 
 /// A device and its send progress.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -438,11 +438,7 @@ fn clear_deleted(chat: &mut RecentConversation) -> bool {
         let author = author(run.sender);
         for (body, number) in run.bodies.iter_mut().zip(run.first_number..) {
             let mut ids = body.subject().into_iter().chain([MessageId { number, ..first }]);
-            let has_text = body.kind != KIND_DELETION && !body.is_deleted();
-            if has_text && ids.any(|id| deleted.contains(&(id, author))) {
-                *body = body.deleted();
-                is_changed = true;
-            }
+            is_changed |= ids.any(|id| deleted.contains(&(id, author))) && body.clear();
         }
     }
     is_changed

@@ -5,7 +5,7 @@ use crate::model::{Account, Cut, Entry, Id, Kind, Limits, Message, Opened, Perso
 use crate::trace;
 use crate::workload::cause_of;
 use crate::world::World;
-use rustchat_chat::command::{Command, RoomAction};
+use rustchat_chat::command::{AccountCommand, Command, RoomAction};
 use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, MessageId, UserId};
 use rustchat_chat::message::{self, Body, Run};
 use rustchat_chat::space::{Retention, SpaceCommand};
@@ -73,6 +73,7 @@ fn entry(applied: &AppliedEntry<'_>) -> Entry {
             0 => 0,
             age_s => state.meta().last_at_ms.saturating_sub(age_s.saturating_mul(1000)),
         },
+        withdrawn: commands.iter().flat_map(|it| withdrawn(state, it)).map(model_id).collect(),
         ..Entry::default()
     };
     let changes_account = |it: &Command| {
@@ -105,6 +106,19 @@ fn entry(applied: &AppliedEntry<'_>) -> Entry {
         entry.sets_limit = commands.iter().any(sets_limit);
     }
     entry
+}
+
+fn withdrawn(state: &State, command: &Command) -> Vec<MessageId> {
+    let user = |device| state.device(device).map(|known| known.row.user);
+    match command {
+        Command::Account(AccountCommand::Erase(erase)) => erase.messages.clone(),
+        Command::Send(send) => {
+            let deletions = send.bodies.iter().filter(|body| body.kind == message::KIND_DELETION);
+            let messages = deletions.filter_map(|body| body.refers_to);
+            messages.filter(|id| user(id.device) == user(send.device)).collect()
+        }
+        _ => Vec::new(),
+    }
 }
 
 fn person(state: &State, user: UserId) -> Option<Person> {

@@ -34,7 +34,8 @@ pub(super) async fn clear_copies(
 ) -> Result<Vec<Cleared>, StoreError> {
     let mut ids = BTreeSet::new();
     for run in rows.iter().flat_map(|row| &row.runs) {
-        for (body, offset) in run.bodies.iter().zip(0..).filter(|(body, _)| body.has_content()) {
+        let bodies = run.bodies.iter().zip(0..);
+        for (body, offset) in bodies.filter(|(body, _)| body.has_content() || body.has_reason()) {
             ids.insert(run.id(offset));
             ids.extend(known::edited(body));
         }
@@ -207,8 +208,8 @@ pub(super) fn clear_runs(runs: &mut [Run], is_deleted: impl Fn(MessageId) -> boo
     for run in runs {
         let first = run.id(0);
         for (body, number) in run.bodies.iter_mut().zip(run.first_number..) {
-            if body.has_content() && is_deleted(MessageId { number, ..first }) {
-                *body = body.deleted();
+            if is_deleted(MessageId { number, ..first }) {
+                body.clear();
             }
         }
     }

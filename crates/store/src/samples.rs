@@ -315,7 +315,12 @@ impl Sample {
         };
         [
             written,
-            self.import_update(RoomUpdate::Posted { run, members: 2, may_mention_all: false }),
+            self.import_update(RoomUpdate::Posted {
+                run,
+                members: 2,
+                may_mention_all: false,
+                is_relayed: false,
+            }),
         ]
     }
 

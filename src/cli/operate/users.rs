@@ -11,7 +11,7 @@ use super::user_tables::{LONG_ABSENCE, absence, account, device_table, user_tabl
 use super::{exported_files, new_users};
 use crate::cli::connect::password_from;
 use crate::cli::json::print_json_line;
-use crate::cli::outcome::{End, Failure, Outcome};
+use crate::cli::outcome::{End, Failure, Kind, Outcome};
 use crate::cli::output::warn;
 use rustchat_server::admin::api::users::{
     ConversationEntry, Described, DeviceEntry, Erased, Exported, Order, UserEntry, UserQuery,
@@ -45,6 +45,8 @@ struct ExportLine<'a, T> {
 struct Deletion {
     deleted: usize,
     kept_in: BTreeSet<String>,
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    waiting_in: BTreeSet<String>,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     incomplete: bool,
 }
@@ -142,7 +144,15 @@ async fn delete(who: &NamedArgs, messages: bool, yes: bool) -> Outcome {
     let deletion = if messages { erase(who).await? } else { Deletion::default() };
     let answer: Answer = send(who, Order::Delete {}).await?;
     for recipient in &deletion.kept_in {
-        warn(&format!("the messages to {recipient} stay: only the other cluster can delete them"));
+        warn(&format!(
+            "the messages to {recipient} stay: the user can no longer delete there, or a server or \
+             a linked cluster is too old. Ask a moderator to delete them"
+        ));
+    }
+    for room in &deletion.waiting_in {
+        warn(&format!(
+            "the messages to {room} stay until its cluster answers: see `rustchat link list`"
+        ));
     }
     if deletion.incomplete {
         warn("lost messages were not deleted: `rustchat backup merge` would bring them back");
@@ -151,7 +161,11 @@ async fn delete(who: &NamedArgs, messages: bool, yes: bool) -> Outcome {
         true => format!("{}; messages deleted: {}", answer.text, deletion.deleted),
         false => format!("{}; the messages stay", answer.text),
     };
-    print(who.call.json, &Answer::done(&text).with(deletion), &text)
+    print(who.call.json, &Answer::done(&text).with(&deletion), &text)?;
+    if deletion.kept_in.is_empty() && deletion.waiting_in.is_empty() {
+        return Ok(End::Done);
+    }
+    Err(Failure::text(Kind::Refused, "the user is deleted, but not all of their messages are"))
 }
 
 async fn erase(who: &NamedArgs) -> Result<Deletion, Failure> {
@@ -162,6 +176,7 @@ async fn erase(who: &NamedArgs) -> Result<Deletion, Failure> {
         all.deleted += page.deleted;
         all.incomplete |= page.incomplete;
         all.kept_in.extend(page.kept_in);
+        all.waiting_in.extend(page.waiting_in);
         let Some(next) = page.next else { return Ok(all) };
         warn(&format!("{} messages deleted so far", all.deleted));
         after = Some(next);

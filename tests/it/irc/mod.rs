@@ -160,8 +160,33 @@ fn reactions_are_undone_and_a_redaction_has_its_reason() {
     let id = tag(&bob.ask("PRIVMSG #ops :hunter2", ":hunter2"), "msgid");
     bob.ask(&format!("REDACT #nowhere {id}"), "FAIL REDACT INVALID_TARGET #nowhere ");
     bob.send(&format!("REDACT #ops {id} :wrong window"));
-    eve.expect(&format!(" REDACT #ops {id} :wrong window"));
+    let deletion = tag(&eve.expect(&format!(" REDACT #ops {id} :wrong window")), "msgid");
     old.expect("ACTION deleted a message: wrong window");
+
+    let has_reason = || cluster.done(&["user", "export", "bob"]).contains("wrong window");
+    eve.ask(&format!("REDACT #ops {deletion}"), "FAIL REDACT REDACT_FORBIDDEN");
+    assert!(has_reason());
+    bob.send(&format!("REDACT #ops {deletion} :never mind"));
+    eve.expect(":never mind");
+    assert!(!has_reason());
+    // The remaining reaction, and the second reason.
+    let answer = cluster.done(&["user", "delete", "bob", "--messages", "--yes"]);
+    assert!(answer.contains("messages deleted: 2"), "{answer}");
+    cluster.done(&["verify"]);
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn a_key_creates_no_room_and_opens_none() {
+    let (cluster, _) = start(1);
+    let mut bob = Irc::register(address(&cluster, 1), "bob", MODERN);
+    bob.ask("JOIN #board,#lunch sesame", " 475 bob #board ");
+    bob.expect(" 366 bob #lunch ");
+    bob.ask("MODE #board", " 403 ");
+    bob.ask("JOIN #ops sesame", "#ops is open to everybody");
+    bob.ask("MODE #lunch +p", " MODE #lunch +i");
+    bob.ask("MODE #lunch -i+k sesame", " 472 bob k ");
+    bob.ask("MODE #lunch", " 324 bob #lunch +i");
 }
 
 #[test]

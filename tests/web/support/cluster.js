@@ -102,7 +102,7 @@ export class Cluster {
     this.#processes.get(id).kill(name);
   }
 
-  /** Waits until all running servers follow one leader in the newest format. Returns its ID. */
+  /** Waits until all running servers follow one leader in at least FORMAT. Returns its ID. */
   ready() {
     return eventually(async () => {
       const { nodes } = JSON.parse(await this.run(["status", "--json"], { mayFail: true }));

@@ -2,10 +2,12 @@
 
 use super::{Shelf, StoredFile};
 use crate::changes::Changes;
-use crate::ids::{ConversationId, DeviceId, MessageId, Seq};
+use crate::command::Target;
+use crate::ids::{ConversationId, DeviceId, MessageId, Seq, UserId};
 use crate::limits;
+use crate::link::KNOWS_EDITS;
 use crate::message::{Body, KIND_DELETION, Run};
-use crate::state::{SAFEGUARDS_FORMAT, State};
+use crate::state::{DELETIONS_FORMAT, SAFEGUARDS_FORMAT, State};
 use crate::write::Meta;
 use std::borrow::Cow;
 
@@ -117,6 +119,49 @@ impl State {
                 self.remove_file_of(changes, message, run.conversation);
             }
         }
+    }
+
+    /// The shelf that a user's deletion of their own message clears at once. Another cluster may
+    /// delay or prevent the deletion of the text, but the file is this cluster's. Conversation 0
+    /// stands for the message's own, which its author may no longer find.
+    #[must_use]
+    pub fn withdrawn_file(
+        &self,
+        user: UserId,
+        to: Target,
+        message: MessageId,
+    ) -> Option<ConversationId> {
+        if self.meta.format < DELETIONS_FORMAT {
+            return None;
+        }
+        let shelf = self.file_of(message)?;
+        let file = shelf.file.as_ref().filter(|file| file.user == user)?;
+        let id = self.unplaced_in(message).unwrap_or(file.conversation);
+        let is_meant = match to {
+            Target::Conversation(named) => named == id || named == ConversationId::default(),
+            Target::User(other) => self.direct(user, other) == Some(id),
+        };
+        let depends_on_others =
+            self.is_copy(id) || self.remote_member(id).is_some() || !self.all_know(id, KNOWS_EDITS);
+        (is_meant && depends_on_others).then_some(shelf.id)
+    }
+
+    /// Clears the [`Self::withdrawn_file`] of each deletion. Returns whether there was any.
+    pub(crate) fn withdraw_files(
+        &mut self,
+        changes: &mut Changes,
+        user: UserId,
+        to: Target,
+        bodies: &[Body],
+    ) -> bool {
+        let mut has_any = false;
+        for body in bodies.iter().filter(|body| body.kind == KIND_DELETION) {
+            if let Some(shelf) = body.refers_to.and_then(|id| self.withdrawn_file(user, to, id)) {
+                self.edit_shelf(changes, shelf, Shelf::clear);
+                has_any = true;
+            }
+        }
+        has_any
     }
 
     /// Removes the file of a message, if that is in this conversation.

@@ -103,6 +103,7 @@ pub fn room_export(rng: &mut StdRng) -> RoomExport {
             run: run(rng),
             members: rng.random(),
             may_mention_all: rng.random(),
+            is_relayed: rng.random(),
         },
         2 => RoomUpdate::Role { user, role: role(rng), answers: change },
         3 => RoomUpdate::Refused {

@@ -211,6 +211,7 @@ fn room_export(rng: &mut StdRng, state: &State, theirs: UserId, ours: UserId) ->
                     run,
                     members: rng.random_range(0..30),
                     may_mention_all: rng.random(),
+                    is_relayed: rng.random(),
                 },
             )
         }

@@ -11,20 +11,20 @@ use crate::handle::ServerHandle;
 use crate::history::{History, HistoryError, is_lost};
 use rustchat_chat::command::{AccountCommand, Erase, UserAction};
 use rustchat_chat::ids::{ChangeId, ConversationId, DeviceId, MessageId, Seq, SeqRange, UserId};
-use rustchat_chat::limits::FILE_PART;
+use rustchat_chat::limits::{FILE_PART, OWNER_ANSWER_TIME};
 use rustchat_chat::message::{
     Body, KIND_DELETED, KIND_DELETION, KIND_EDIT, KIND_NOTE, KIND_REACTION, KIND_TEXT, Run,
 };
 use rustchat_chat::note::Note;
 use rustchat_chat::refusal::Refusal;
-use rustchat_chat::state::State as Chat;
+use rustchat_chat::state::{DELETIONS_FORMAT, State as Chat};
 use rustchat_chat::text::printable_json;
 use rustchat_chat::time::rfc3339;
 use rustchat_chat::visibility::Visibility;
 use rustchat_wire::files::FileRange;
 use rustchat_wire::stored;
 use serde_json::json;
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::VecDeque;
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -196,7 +196,8 @@ fn message(chat: &Chat, run: &Run, offset: u64, body: &Body) -> MessageEntry {
         kind: kind.to_owned(),
         refers_to: body.refers_to.map(|id| id.to_string()),
         seq: run.first() + offset,
-        text: body.has_content().then(|| String::from_utf8_lossy(&body.data).into_owned()),
+        text: (body.has_content() || body.has_reason())
+            .then(|| String::from_utf8_lossy(&body.data).into_owned()),
         to: title(chat, run.sender, run.conversation),
     }
 }
@@ -242,43 +243,80 @@ pub(super) async fn erase(
         None => Ok(()),
     })?;
     change(server, user, UserAction::Disable).await?;
+    let mut erased = Erased::default();
+    if after.is_none() {
+        for (room, messages) in server.state.read(|r| r.state.unplaced_of(user)) {
+            for batch in messages.chunks(BATCH as usize) {
+                erase_batch(server, user, room, batch.to_vec(), &mut erased).await?;
+            }
+        }
+    }
     // The state may be ahead of the store, and the scan must see the user's last messages.
     let current = server.node.read_barrier().await;
     current.map_err(|_| AdminError::no_majority())?;
     let mut scan = Scan::new(server, history, user, after)?;
-    let mut deleted = 0;
-    let mut kept_in = BTreeSet::new();
     while let Some((conversation, runs)) = scan.read().await? {
-        let messages = server.state.read(|r| erasable(&r.state, &runs, user));
-        if messages.is_empty() {
-            continue;
-        }
-        if server.state.read(|r| r.state.may_erase(user, conversation)).is_err() {
-            kept_in.insert(server.state.read(|r| title(&r.state, user, conversation)));
-            continue;
-        }
-        deleted += messages.len();
-        let device = server.state.read(|r| r.state.eraser_of(user));
-        let device = device.unwrap_or_else(|| DeviceId(rand::random()));
-        let version = version(server, user);
-        let change = ChangeId(rand::random());
-        let erase = Erase { user, version, change, device, conversation, messages };
-        submit(server, AccountCommand::Erase(erase.clone()), |chat| chat.erase_outcome(&erase))
-            .await?;
+        let messages = server.state.read(|r| erasable(&r.state, &runs, user, &mut erased));
+        erase_batch(server, user, conversation, messages, &mut erased).await?;
     }
-    let incomplete = scan.is_incomplete;
-    let erased = Erased { deleted, kept_in, incomplete, next: scan.next_position() };
-    Ok(Answer::done(format!("messages deleted: {deleted}")).with(erased))
+    erased.incomplete = scan.is_incomplete;
+    erased.next = scan.next_position();
+    Ok(Answer::done(format!("messages deleted: {}", erased.deleted)).with(erased))
 }
 
-/// The user's messages, edits and reactions that still have their content, and their notes with a
-/// topic or a reason.
-fn erasable(chat: &Chat, runs: &[Run], user: UserId) -> Vec<MessageId> {
+/// Deletes messages of one conversation, and adds to `erased` what has become of them.
+async fn erase_batch(
+    server: &ServerHandle,
+    user: UserId,
+    conversation: ConversationId,
+    messages: Vec<MessageId>,
+    erased: &mut Erased,
+) -> Result<(), AdminError> {
+    if messages.is_empty() {
+        return Ok(());
+    }
+    let name = server.state.read(|r| title(&r.state, user, conversation));
+    let is_futile = server.state.read(|r| {
+        r.state.meta().format < DELETIONS_FORMAT && r.state.may_erase(user, conversation).is_err()
+    });
+    if is_futile {
+        erased.kept_in.insert(name);
+        return Ok(());
+    }
+    let device = server.state.read(|r| r.state.eraser_of(user));
+    let device = device.unwrap_or_else(|| DeviceId(rand::random()));
+    let sent = server.state.read(|r| r.state.sent(device, 0).cloned()).unwrap_or_default();
+    let version = version(server, user);
+    let change = ChangeId(rand::random());
+    let erase = Erase { user, version, change, device, conversation, messages };
+    submit(server, AccountCommand::Erase(erase.clone()), |chat| chat.erase_outcome(&erase)).await?;
+    // An owner that has left the previous batch unanswered is not waited for again.
+    let is_silent =
+        sent.unplaced.iter().any(|range| range.room == conversation && range.refusal.is_none());
+    let limit = if is_silent { Duration::ZERO } else { OWNER_ANSWER_TIME };
+    let count =
+        server.propose_until(&[], limit, |chat| chat.erased_count(&erase, sent.last_number));
+    let Some(count) = count.await else {
+        erased.waiting_in.insert(name);
+        return Ok(());
+    };
+    erased.deleted += count;
+    if count < erase.messages.len() {
+        erased.kept_in.insert(name);
+    }
+    Ok(())
+}
+
+/// The user's messages, edits and reactions that still have their content, and their notes and
+/// deletions with a topic or a reason. Records in `erased` where a reason must stay.
+fn erasable(chat: &Chat, runs: &[Run], user: UserId, erased: &mut Erased) -> Vec<MessageId> {
     let mut ids = Vec::new();
     for run in runs.iter().filter(|run| run.sender == user) {
         for (id, body) in (0..).map(|offset| run.id(offset)).zip(&run.bodies) {
             let is_note = chat.is_deletable_note(run.conversation, id) && Note::has_free_text(body);
-            if is_note || (run.group == 0 && body.has_content()) {
+            if body.has_reason() && !chat.can_delete_reasons(run.conversation) {
+                erased.kept_in.insert(title(chat, user, run.conversation));
+            } else if is_note || (run.group == 0 && (body.has_content() || body.has_reason())) {
                 ids.push(id);
             }
         }

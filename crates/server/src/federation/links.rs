@@ -12,10 +12,13 @@ use rustchat_chat::command::{AddRemoteUser, Command};
 use rustchat_chat::ids::{ClusterId, UserId};
 use rustchat_chat::limits;
 use rustchat_chat::link::{
-    KNOWS_EDITS, KNOWS_RENAMES, KNOWS_ROOMS, KNOWS_TURNED_DOWN, Link, LinkNumber,
+    KNOWS_ALL_DELETIONS, KNOWS_EDITS, KNOWS_RENAMES, KNOWS_ROOMS, KNOWS_TURNED_DOWN, Link,
+    LinkNumber,
 };
 use rustchat_chat::name::UserName;
-use rustchat_chat::state::{ADMIN_FORMAT, EDITS_FORMAT, ROOMS_FORMAT, SAFEGUARDS_FORMAT, State};
+use rustchat_chat::state::{
+    ADMIN_FORMAT, DELETIONS_FORMAT, EDITS_FORMAT, ROOMS_FORMAT, SAFEGUARDS_FORMAT, State,
+};
 use rustchat_federation::{LinkStatuses, LocalCluster, LocalIdentity, dial, pull_loop, serve};
 use rustchat_net::connection::ConnError;
 use rustchat_net::tls::NodeKeys;
@@ -64,7 +67,8 @@ impl LocalCluster for Federation {
         let edits = if format >= EDITS_FORMAT { KNOWS_EDITS } else { 0 };
         let renames = if format >= ADMIN_FORMAT { KNOWS_RENAMES } else { 0 };
         let turned_down = if format >= SAFEGUARDS_FORMAT { KNOWS_TURNED_DOWN } else { 0 };
-        let features = rooms | edits | renames | turned_down;
+        let deletions = if format >= DELETIONS_FORMAT { KNOWS_ALL_DELETIONS } else { 0 };
+        let features = rooms | edits | renames | turned_down | deletions;
         Some(LocalIdentity { cluster, name, generation, node_id, features })
     }
 

@@ -42,7 +42,7 @@ pub(crate) async fn for_user(
     linked::fetch(federation, &owner, ask, length).await
 }
 
-/// Reads a file in the cluster of its sender.
+/// Reads a file in the cluster of its sender, or through the owner of a room that has relayed it.
 async fn from_home(federation: &Federation, range: FileRange) -> Result<FilePart, FileError> {
     let Federation { server, history, .. } = federation;
     let home = server.state.read(|r| {
@@ -52,7 +52,8 @@ async fn from_home(federation: &Federation, range: FileRange) -> Result<FilePart
     match home {
         None => read(&federation.downloads, history, &server.state, range).await,
         Some(link) => {
-            let ask = |length| LinkAsk::File(FileRange { length, ..range });
+            let message = server.state.read(|r| r.state.translated(link.number, range.message));
+            let ask = |length| LinkAsk::File(FileRange { message, length, ..range });
             linked::fetch(federation, &link, ask, range.length).await
         }
     }
@@ -100,7 +101,7 @@ pub(crate) async fn for_cluster(
     if find().is_none() {
         server.node.read_barrier().await.map_err(|_| Refusal::Overloaded)?;
     }
-    let Some((id, seq)) = find() else { return Ok(FilePart::default()) };
+    let Some((id, seq)) = find() else { return relayed(federation, link, range).await };
     let (has_all, is_shared) = server.state.read(|r| match r.state.room(id) {
         Some(room) => {
             let owner = room.row.original.map(|original| original.link);
@@ -119,13 +120,30 @@ pub(crate) async fn for_cluster(
 }
 
 /// Answers a cluster that has a copy of a room, with a file that another guest has sent there.
-pub(crate) async fn of_guest(
+async fn relayed(
     federation: &Federation,
     link: LinkNumber,
-    range: GuestFileRange,
+    range: FileRange,
 ) -> Result<FilePart, FileError> {
     let Federation { server, history, .. } = federation;
-    let GuestFileRange { room, seq, sha256, offset, length } = range;
+    if server.state.read(|r| r.state.relays(range.message, link))
+        && let Some(found) = Locator::default().find(history, range.message).await?
+        && !found.body.is_deleted()
+        && has_copy(federation, link, found.conversation, found.seq).await?
+    {
+        return from_home(federation, range).await;
+    }
+    Ok(FilePart::default())
+}
+
+/// Whether a cluster was sent this message of a room, and still shares the room.
+async fn has_copy(
+    federation: &Federation,
+    link: LinkNumber,
+    room: ConversationId,
+    seq: Seq,
+) -> Result<bool, FileError> {
+    let Federation { server, history, .. } = federation;
     let is_shared = || {
         server.state.read(|r| {
             r.state.room(room).is_some_and(|known| {
@@ -138,7 +156,18 @@ pub(crate) async fn of_guest(
     if !is_shared() {
         server.node.read_barrier().await.map_err(|_| Refusal::Overloaded)?;
     }
-    if !is_shared() || !history.was_exported(link, room, seq).await? {
+    Ok(is_shared() && history.was_exported(link, room, seq).await?)
+}
+
+/// Like [`relayed`], for a message that the copy knows only by its seq.
+pub(crate) async fn of_guest(
+    federation: &Federation,
+    link: LinkNumber,
+    range: GuestFileRange,
+) -> Result<FilePart, FileError> {
+    let Federation { history, .. } = federation;
+    let GuestFileRange { room, seq, sha256, offset, length } = range;
+    if !has_copy(federation, link, room, seq).await? {
         return Ok(FilePart::default());
     }
     let Some((_, value)) = history.page(room, seq, seq, 1).await?.pop() else {

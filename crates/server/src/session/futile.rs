@@ -69,8 +69,15 @@ async fn has_effect(
     if state.read(|r| r.state.unplaced_in(message) == Some(id)) {
         return Ok(true);
     }
+    if kind == KIND_DELETION && state.read(|r| r.state.withdrawn_file(user, to, message).is_some())
+    {
+        return Ok(true);
+    }
     let found = locator.find(history, message).await?;
     Ok(state.read(|r| match found {
+        Some(found) if kind == KIND_DELETION && found.body.has_reason() => {
+            found.conversation == id && r.state.can_delete_reasons(id)
+        }
         Some(found) if found.seq > r.state.removed_upto(found.conversation) => {
             found.conversation == id && found.body.is_affected_by(kind, message)
         }

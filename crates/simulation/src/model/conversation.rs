@@ -184,6 +184,8 @@ impl Conversation {
         }
         if let Some(target) = message.refers_to.and_then(|id| self.seqs.get(&id))
             && message.kind == Kind::Deletion
+            // A deletion stays in force, and loses only its reason.
+            && self.at(*target).is_some_and(|target| target.kind != Kind::Deletion)
         {
             self.deletions.entry(*target).or_insert(message.seq);
         }

@@ -28,6 +28,8 @@ pub(crate) struct Entry {
     pub has_unresolved_deletions: bool,
     /// The files up to this time are older than their limit; 0 without one.
     pub files_expired_ms: u64,
+    /// The messages that it tries to delete in the name of their authors.
+    pub withdrawn: Vec<Id>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -160,11 +162,19 @@ impl History {
         let is_copy = conversation.is_copy();
         let (since, at_ms) = if is_copy { (0, 1) } else { (message.index, message.at_ms) };
         let is_old = |(_, entry): (&u64, &Entry)| entry.files_expired_ms >= at_ms;
+        // Across a link, a file goes before its message, and also if the deletion is refused.
+        let has_remote =
+            conversation.pair.iter().flatten().any(|it| !self.accounts.contains_key(it));
+        let is_withdrawn = (is_copy || has_remote)
+            && self.entries.values().any(|entry| entry.withdrawn.contains(&message.id));
         if is_gone(floor) || message.kind == Kind::Tombstone {
             Sight::Hidden("its message was deleted or cut off")
         } else if !is_copy && self.entries.range(floor.max(since)..).all(is_old) {
             Sight::Hidden("it has expired")
-        } else if is_gone(u64::MAX) || self.may_have_lost || self.entries.range(since..).any(is_old)
+        } else if is_withdrawn
+            || is_gone(u64::MAX)
+            || self.may_have_lost
+            || self.entries.range(since..).any(is_old)
         {
             Sight::Either
         } else {

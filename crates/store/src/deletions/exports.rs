@@ -37,10 +37,7 @@ pub(crate) fn clear_exported(
         };
         let mut is_changed = false;
         for (body, number) in bodies.iter_mut().zip(first_number..) {
-            if body.has_content() && is_deleted(device, group, number) {
-                *body = body.deleted();
-                is_changed = true;
-            }
+            is_changed |= is_deleted(device, group, number) && body.clear();
         }
         if is_changed {
             *item = with_hash(item.clone(), hash);
@@ -104,7 +101,7 @@ mod tests {
             let settings = SharedSettings { topic, ..SharedSettings::default() };
             [
                 RoomUpdate::Settings(settings),
-                RoomUpdate::Posted { run, members: 1, may_mention_all: false },
+                RoomUpdate::Posted { run, members: 1, may_mention_all: false, is_relayed: false },
             ]
             .map(|update| Export::Room(RoomExport { began_ms: 0, room, update }))
         };

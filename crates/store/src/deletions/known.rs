@@ -137,8 +137,7 @@ impl KnownDeletions {
                     continue;
                 }
                 note(id, in_room);
-                if body.has_content() {
-                    *body = body.deleted();
+                if body.clear() {
                     positions.insert(run.first_seq + offset);
                 }
             }

@@ -81,12 +81,14 @@ impl Exported {
             _ => None,
         });
         let copies: BTreeSet<_> = copies.collect();
+        let Some(Write::Meta(meta)) = writes.first() else { return };
         for write in writes {
             if let Write::History { conversation, runs } = write
                 && copies.contains(conversation)
             {
-                // Other groups are those of notes and of messages from third clusters.
-                let own = runs.iter().filter(|run| run.group == 0 && !owner.owns(run.sender));
+                let own = runs
+                    .iter()
+                    .filter(|run| run.group == 0 && meta.is_own_cluster(run.sender.cluster));
                 self.0.extend(own.map(start));
             }
         }

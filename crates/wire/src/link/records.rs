@@ -63,7 +63,7 @@ conversion!(struct RoomExport = pb::ExportedRoom {
 });
 conversion!(enum RoomUpdate = pb::exported_room::News {
     Settings(settings: _) = Settings,
-    Posted { run: required("run"), members, may_mention_all } = Posted(pb::RoomPosts),
+    Posted { run: required("run"), members, may_mention_all, is_relayed } = Posted(pb::RoomPosts),
     Role { user: _, role: _, answers: change_or_zero } = Role(pb::RoomRole),
     Refused { device: _, first_number, count, refusal as code: _ } = Refused(pb::RoomRefused),
     TurnedDown(messages: _) = TurnedDown,

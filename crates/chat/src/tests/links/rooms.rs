@@ -1,6 +1,7 @@
 //! Rooms that clusters share: whatever the network and the servers do, all clusters have the same
 //! messages in the same order, and each message once.
 
+mod deletions;
 mod private;
 mod restores;
 mod rules;

@@ -253,11 +253,14 @@ pub struct ExportedFile {
     pub data: String,
 }
 
-#[derive(Debug, Deserialize, Serialize)]
+#[derive(Debug, Default, Deserialize, Serialize)]
 pub struct Erased {
     pub deleted: usize,
     /// Conversations in which only another cluster can delete.
     pub kept_in: BTreeSet<String>,
+    /// Rooms whose cluster has not answered the deletions yet.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub waiting_in: BTreeSet<String>,
     pub incomplete: bool,
     pub next: Option<String>,
 }

@@ -146,11 +146,12 @@ impl Cluster {
             let earlier = earlier.map(|number| self.sample.message(*number));
             let body = match (earlier, rng.random_range(0..10)) {
                 (Some(id), 0..3) => Body::edit(text(number), id),
-                (Some(id), 3..5) => Body::deletion(id),
+                (Some(id), 3) => Body::deletion(id),
+                (Some(id), 4) => Body { data: text(number).into(), ..Body::deletion(id) },
                 (Some(id), 5) => Body::reaction("+1", id),
                 _ => Body::text(text(number)),
             };
-            if body.kind != KIND_DELETION {
+            if body.has_content() || body.has_reason() {
                 self.sent[place].push(number);
             }
             bodies.push(body);

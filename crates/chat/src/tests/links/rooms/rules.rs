@@ -198,7 +198,8 @@ fn a_note_that_arrives_without_its_text_is_not_unread() {
     for sender in [west.user(1), east.user(1)] {
         let bodies = vec![Body::text("a topic").deleted()];
         let note = Run { group: Group::MAX, bodies, ..run(sender, "") };
-        let update = RoomUpdate::Posted { run: note, members: 2, may_mention_all: false };
+        let update =
+            RoomUpdate::Posted { run: note, members: 2, may_mention_all: false, is_relayed: false };
         assert_eq!(import_update(&mut east, &west, west.room().row.id, update), 0);
     }
     assert_eq!((east.room().row.last_seq, unread(&east)), (before.0 + 2, before.1));
@@ -264,7 +265,8 @@ fn an_owner_cannot_speak_for_guests_or_give_them_power() {
     let ops = west.room().row.id;
     let guest = east.user(1);
     let members = 2;
-    let posted = |run| RoomUpdate::Posted { run, members, may_mention_all: false };
+    let posted =
+        |run| RoomUpdate::Posted { run, members, may_mention_all: false, is_relayed: false };
     // A message that nobody here has written is not an error: after a recovery the owner may send
     // one again.
     assert_eq!(import_without_effect(&mut east, &west, ops, posted(run(guest, "forged"))), 0);
@@ -328,7 +330,8 @@ fn nobody_passes_for_a_user_of_another_cluster() {
         (nobody, "eve", "eve@c1.c1"),
     ] {
         let run = Run { sender_name: named.to_owned(), ..run(sender, "who am I?") };
-        let update = RoomUpdate::Posted { run, members: 2, may_mention_all: false };
+        let update =
+            RoomUpdate::Posted { run, members: 2, may_mention_all: false, is_relayed: false };
         assert_eq!(import_update(&mut east, &west, west.room().row.id, update), 0, "{named}");
         assert_eq!(east.history.last().unwrap().sender_name, name);
     }
@@ -345,7 +348,8 @@ fn a_sender_always_has_a_name_of_their_own() {
     for (named, name) in [("eve@c2", long), ("", nobody.to_string()), ("E v e", nobody.to_string())]
     {
         let run = Run { sender_name: named.to_owned(), ..run(nobody, "who am I?") };
-        let update = RoomUpdate::Posted { run, members: 2, may_mention_all: false };
+        let update =
+            RoomUpdate::Posted { run, members: 2, may_mention_all: false, is_relayed: false };
         assert_eq!(import_update(&mut east, &west, west.room().row.id, update), 0, "{named}");
         assert_eq!(east.history.last().unwrap().sender_name, name);
     }
@@ -384,7 +388,7 @@ fn the_owner_decides_who_mentions_everybody_in_a_large_copy() {
     let mentions = |of: &Cluster| of.room().mentions(of.room().member(of.user(1)).unwrap());
     for (number, may_mention_all, expected) in [(1, false, 0), (2, true, 1)] {
         let run = Run { first_number: number, ..run(west.user(1), "@all failover") };
-        let update = RoomUpdate::Posted { run, members: 50, may_mention_all };
+        let update = RoomUpdate::Posted { run, members: 50, may_mention_all, is_relayed: false };
         assert_eq!(import_update(&mut east, &west, west.room().row.id, update), 0);
         assert_eq!(mentions(&east), expected);
     }
@@ -471,7 +475,7 @@ fn news_of_rooms_are_turned_down_before_there_are_rooms() {
 }
 
 /// User 1 sends the next body to the only room. Returns why it is refused at once.
-fn post(from: &mut Cluster, body: Body) -> Option<Refusal> {
+pub(super) fn post(from: &mut Cluster, body: Body) -> Option<Refusal> {
     let device = from.own_device(1);
     let room = from.room().row.id;
     let epoch = from.state.device(device).unwrap().row.epoch;
@@ -485,7 +489,7 @@ fn post(from: &mut Cluster, body: Body) -> Option<Refusal> {
 }
 
 /// Message `number` of user 1.
-fn message(of: &Cluster, number: u64) -> MessageId {
+pub(super) fn message(of: &Cluster, number: u64) -> MessageId {
     MessageId { origin: of.id, device: of.own_device(1), group: 0, number }
 }
 
@@ -561,7 +565,7 @@ fn a_copy_knows_where_the_owner_has_a_message_of_a_third_cluster() {
 }
 
 #[test]
-fn guest_messages_cannot_be_changed_while_a_third_cluster_is_in_the_room() {
+fn guest_messages_cannot_be_changed_while_an_old_third_cluster_is_in_the_room() {
     let mut world = sharing(3);
     world.settle();
     for at in [1, 2] {
