@@ -8,7 +8,7 @@ use crate::handle::ServerHandle;
 use crate::state_reader::StateReader;
 use bytes::Bytes;
 use rustchat_chat::command::Command;
-use rustchat_chat::ids::{ConversationId, LogIndex, SeqRange};
+use rustchat_chat::ids::{LogIndex, SeqRange};
 use rustchat_chat::limits;
 use rustchat_chat::shards::{Slot, Slots, ranges, slot_of};
 use rustchat_chat::state::State;
@@ -124,8 +124,7 @@ async fn of_history(
     // The holders of a lost slot may have different parts of it.
     let mut held = own.held().await - everywhere - shards.incomplete;
     let mut sums: BTreeMap<Slot, RowSum> = BTreeMap::new();
-    let mut after = (from > LogIndex::ZERO)
-        .then(|| ExportKey { index: from - 1, conversation: ConversationId(u64::MAX) });
+    let mut after = (from > LogIndex::ZERO).then(|| ExportKey::end_of(from - 1));
     let mut sum = RowSum::default();
     let mut rows = 0;
     let mut has_deleted_text = false;
