@@ -129,10 +129,15 @@ pub(super) fn key(group: &Value) -> Option<Key> {
     };
     let states = alerts.iter().map(state).chain([group.digest(&["alerts", "externalURL"])]);
     let all_resolved = group["status"].peek() == "resolved";
+    let members = |resolved: bool| {
+        let mut found = alerts.iter().filter(|alert| is_resolved(alert, all_resolved) == resolved);
+        let first = found.next()?["labels"].digest(&[]) as u16;
+        Some(if found.next().is_some() { AlertGroup::SEVERAL } else { first })
+    };
     let group = AlertGroup {
-        hash: group["groupKey"].digest(&[]),
-        has_firing: alerts.iter().any(|alert| !is_resolved(alert, all_resolved)),
-        has_resolved: alerts.iter().any(|alert| is_resolved(alert, all_resolved)),
+        hash: group["groupKey"].digest(&[]) as u16,
+        firing: members(false),
+        resolved: members(true),
     };
     Some(Key::Alerts { subject: combine_unordered(names), key: combine_unordered(states), group })
 }

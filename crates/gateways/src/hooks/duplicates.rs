@@ -4,7 +4,7 @@
 //! do not count for this: their sender may notify the same hook in a second format.
 //!
 //! An alert may be resolved beside other members of its group, and so under another subject. After
-//! any such post, the group's firing alerts are new again.
+//! a post that may have done so, the alert is new again.
 
 use super::hashing::combine;
 use super::request::{AlertGroup, Key};
@@ -12,17 +12,15 @@ use rustchat_chat::write::RecentPost;
 
 /// Set in the subjects of groups of alerts, and clear in those of content without an identity.
 const ALERTS: u64 = 1;
-/// In the ID of a post that resolves alerts, these bits are those of its group's hash.
-const GROUP_BITS: u64 = (1 << 24) - 1;
 /// Each time that the same alerts fire again, their key rises by one, up to this many times.
 const RETURNS: u64 = 1 << 16;
 
-/// The ID under which the hook remembers a post.
+/// The ID under which the hook remembers a post. Its lower half says which alerts it resolves.
 #[must_use]
 pub const fn post_id(key: Key, random: u64) -> u64 {
     match key {
-        Key::Alerts { group, .. } if group.has_resolved => {
-            (random & !GROUP_BITS) | (group.hash & GROUP_BITS)
+        Key::Alerts { group: AlertGroup { hash, resolved: Some(resolved), .. }, .. } => {
+            (random << 32) | ((hash as u64) << 16) | resolved as u64
         }
         _ => random,
     }
@@ -66,7 +64,7 @@ pub fn identify(key: Key, posts: &[RecentPost], now_ms: u64) -> Option<Identity>
     match key {
         Key::Alerts { key, group, .. } => {
             match last.filter(|last| last.key.wrapping_sub(key) < RETURNS) {
-                Some(same) if group.has_firing && was_resolved(posts, subject, group) => {
+                Some(same) if was_resolved(posts, subject, group) => {
                     Some(Identity { subject, key: same.key.wrapping_add(1) })
                 }
                 Some(_) if open.is_some() => None,
@@ -100,10 +98,16 @@ fn last_shown(posts: &[RecentPost]) -> Option<u64> {
     shown(posts).find(|post| !is_alerts(post)).map(|post| post.subject)
 }
 
-/// Whether alerts of a group were resolved since the last post about this subject was shown.
+/// Whether a firing alert may have been resolved since the last shown post about this subject.
 fn was_resolved(posts: &[RecentPost], subject: u64, group: AlertGroup) -> bool {
+    let Some(firing) = group.firing else { return false };
     let mut later = shown(posts).take_while(|post| post.subject != subject);
-    later.any(|post| is_alerts(post) && post.id & GROUP_BITS == group.hash & GROUP_BITS)
+    later.any(|post| {
+        let hash = (post.id >> 16) as u16;
+        let resolved = post.id as u16;
+        let may_overlap = resolved == firing || [resolved, firing].contains(&AlertGroup::SEVERAL);
+        is_alerts(post) && hash == group.hash && may_overlap
+    })
 }
 
 #[cfg(test)]
@@ -189,7 +193,8 @@ mod tests {
             for (step, (group, letters, is_new)) in [
                 ("db", "A", true),
                 ("db", "AB", true),
-                ("web", "c", true),
+                ("web", "ce", true),
+                ("db", "Ab", true),
                 ("db", "A", false),
                 ("db", "ab", true),
                 ("db", "A", true),

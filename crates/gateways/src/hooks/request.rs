@@ -86,9 +86,15 @@ pub enum Key {
 /// The sender's group, whose members differ from one request to the next.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct AlertGroup {
-    pub hash: u64,
-    pub has_firing: bool,
-    pub has_resolved: bool,
+    pub hash: u16,
+    /// A hash of the only alert that fires, or [`Self::SEVERAL`].
+    pub firing: Option<u16>,
+    /// The same for the resolved ones.
+    pub resolved: Option<u16>,
+}
+
+impl AlertGroup {
+    pub(super) const SEVERAL: u16 = 0;
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
