@@ -6,14 +6,19 @@ use crate::machines::{self, Machine};
 use crate::model::Site;
 use crate::plan::ClusterPlan;
 use bytes::Bytes;
-use rustchat_chat::ids::{ClusterId, NodeId};
+use futures::FutureExt;
+use rustchat_chat::files::Shelf;
+use rustchat_chat::ids::{ClusterId, ConversationId, NodeId, Seq, SeqRange};
+use rustchat_chat::shards::ShardMap;
+use rustchat_chat::write::Write;
 use rustchat_net::security::Security;
 use rustchat_net::tls::{self, Fingerprint, Identity};
 use rustchat_os::clock::system_time;
 use rustchat_raft::{Founders, NodeConfig};
 use rustchat_server::{ServeError, ServerConfig, ShardSettings, StoreSpec};
 use rustchat_store::memory::Memory;
-use rustchat_store::{LogStore, StateStore};
+use rustchat_store::{HistoryStore, LogStore, StateStore};
+use rustchat_wire::stored;
 use serde_json::Value;
 use std::cell::{Cell, RefCell};
 use std::net::{Ipv4Addr, SocketAddr};
@@ -45,6 +50,8 @@ pub(crate) struct Cluster {
     pub is_reserved: Cell<bool>,
     /// The losses that it still survives, until the cluster has healed.
     pub margin: Cell<Margin>,
+    /// As of the last entry that any server has applied.
+    pub shards: RefCell<ShardMap>,
     /// The faults that `status` must report, each with its beginning.
     pub troubles: RefCell<Vec<(String, Duration)>>,
     /// Backups of the present data, the oldest first.
@@ -127,6 +134,7 @@ impl Cluster {
             is_founded: Cell::new(false),
             is_reserved: Cell::new(false),
             margin: Cell::default(),
+            shards: RefCell::default(),
             troubles: RefCell::default(),
             backups: RefCell::default(),
             servers: RefCell::default(),
@@ -328,6 +336,21 @@ impl Server {
     /// The highest one that it has ever had, and so may have told other servers.
     pub(crate) fn highest_applied(&self) -> u64 {
         self.applied().max(self.applied_before_crashes.get())
+    }
+
+    /// Whether its history has a message, or a chunk of a file.
+    pub(crate) fn stores(&self, id: ConversationId, seq: Seq) -> bool {
+        let disk = self.disk.borrow();
+        let rows = disk.history(id, SeqRange::new(seq, seq), 1).now_or_never().unwrap().unwrap();
+        let mut runs =
+            rows.into_iter().flat_map(|(_, value)| stored::decode_runs(value).unwrap().0);
+        runs.any(|run| run.body_at(seq).is_some())
+    }
+
+    pub(crate) fn shelves(&self) -> Vec<Shelf> {
+        let rows = self.disk.borrow().load().now_or_never().unwrap().unwrap();
+        let shelf = |row| if let Write::Shelf(shelf) = row { Some(shelf) } else { None };
+        rows.into_iter().filter_map(shelf).collect()
     }
 
     pub(crate) fn is_running(&self) -> bool {

@@ -44,6 +44,9 @@ fn on_applied(world: &World, applied: &AppliedEntry<'_>) {
     let entry = entry(applied);
     let mut model = world.model.borrow_mut();
     if applied.index.0 > model.at(site).floor().index {
+        if let Some(cluster) = world.clusters.get(site as usize) {
+            cluster.shards.replace(applied.state.shards().clone());
+        }
         entry.messages.iter().for_each(|message| note!("applies {message:?}"));
         for Cut { conversation, upto, .. } in &entry.cuts {
             let known = model.at(site).conversations.get(conversation);

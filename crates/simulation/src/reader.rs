@@ -49,7 +49,8 @@ impl Reader {
                 fail!("{path}: {person} got {got:?}, which was never applied");
             };
             let problem = if run.sender_name == LOST {
-                (!history.may_have_lost).then_some("it is lost, although enough disks survived")
+                (!history.losses.affect(known))
+                    .then_some("it is lost, although enough disks survived")
             } else if run.is_placeholder() {
                 let is_cut = history.conversations[&got.conversation].is_cut(got.seq, u64::MAX);
                 (!is_cut).then_some("retention has not removed it")

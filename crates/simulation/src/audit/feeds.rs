@@ -21,7 +21,8 @@ pub(crate) fn difference(history: &History, person: Person, client: &Client) -> 
     let details = client.details().borrow().clone().unwrap_or_default();
     history.conversations.iter().find_map(|(id, conversation)| {
         let told = details.get(&ConversationId(*id)).cloned().unwrap_or_default();
-        let room = conversation.own_room().filter(|_| !history.may_have_lost)?;
+        let room =
+            conversation.own_room().filter(|_| !history.losses.affect_any_of(conversation))?;
         let Some(stay) = room.members().find(|stay| stay.person == person) else {
             return (!told.is_empty()).then(|| format!("is not in c{id}, but has {told:?}"));
         };

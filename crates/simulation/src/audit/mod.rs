@@ -55,6 +55,7 @@ pub(crate) async fn run(world: &'static World, auditor: &'static Machine) {
         let problem = || format!("{} cannot be verified", cluster.site);
         until(HEALING, async || (health::verify(cluster).await != Some(true)).then(problem)).await;
         check_disks(world, cluster).await;
+        world.model.borrow_mut().end_losses(cluster.site);
     }
 }
 

@@ -7,16 +7,13 @@ use crate::world::World;
 use futures::FutureExt;
 use rustchat_chat::files::Shelf;
 use rustchat_chat::ids::{Seq, SeqRange};
-use rustchat_chat::write::Write;
-use rustchat_store::{HistoryStore, StateStore};
+use rustchat_store::HistoryStore;
 use rustchat_wire::stored;
 
 /// A file that a server's state should not have any more, or a chunk that its store should not.
 pub(super) fn leftover(world: &World, cluster: &Cluster) -> Option<String> {
     cluster.servers().into_iter().find_map(|server| {
-        let rows = server.disk.borrow().load().now_or_never().unwrap().unwrap();
-        let problem = rows.iter().find_map(|row| {
-            let Write::Shelf(shelf) = row else { return None };
+        let problem = server.shelves().iter().find_map(|shelf| {
             needless_file(world, cluster, shelf).or_else(|| removed_chunk(server, shelf))
         })?;
         Some(format!("{} still has {problem}", server.machine.name))

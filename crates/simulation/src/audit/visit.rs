@@ -129,11 +129,11 @@ impl Visit {
             ensure!(!(info.private && info.default), "new users join the private #{}", room.name);
             // A cut may reach the server between the login and the answer.
             let cut = conversation.cut_upto(u64::MAX);
+            let may_have_lost = model.at(site).losses.affect_any_of(conversation);
             // Retention cannot tell which of the lost messages were notes.
-            let is_countable = cut == 0 || !model.at(site).may_have_lost;
+            let is_countable = cut == 0 || !may_have_lost;
             if is_countable && conversation.cut_upto(self.reader.floor.index) == cut {
                 let read = info.read.max(info.visible_from.saturating_sub(1));
-                let may_have_lost = model.at(site).may_have_lost;
                 let unread = conversation.unread(read, may_have_lost);
                 let mentions = conversation.mentions(person, read, may_have_lost);
                 ensure!(
@@ -233,8 +233,9 @@ impl Visit {
                     .with(id, |it| it.present_text(it.at(seq).unwrap()).unwrap().contains(word));
                 let is_found = distinct.contains(&(id, seq));
                 // An edit may be among the lost messages.
+                let model = self.reader.world.model.borrow();
                 let may_differ =
-                    self.reader.world.model.borrow().at(self.reader.site).may_have_lost;
+                    self.with(id, |it| model.at(self.reader.site).losses.affect_any_of(it));
                 ensure!(
                     has_word == is_found || may_differ,
                     "{path} for {word}: c{id}#{seq} found: {is_found}"

@@ -7,13 +7,11 @@ use crate::cluster::{Cluster, Margin, Server};
 use crate::machines;
 use crate::model::Message;
 use crate::world::World;
-use futures::FutureExt;
-use rustchat_chat::ids::{ConversationId, NodeId, Seq, SeqRange};
+use rustchat_chat::ids::{ConversationId, NodeId, Seq};
 use rustchat_chat::shards::Slots;
 use rustchat_report::judge::Judgement;
 use rustchat_report::shards;
-use rustchat_store::{HistoryStore, LogStore};
-use rustchat_wire::stored;
+use rustchat_store::LogStore;
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 use tokio::time::sleep;
@@ -92,7 +90,7 @@ pub(crate) async fn copies(world: &'static World, cluster: &'static Cluster) {
         let history = model.at(cluster.site);
         let Margin { copies, voters, lost_disks } = cluster.margin.get();
         // A restore or a recovery leaves no margin.
-        if history.may_have_lost || voters == 0 {
+        if history.losses.is_ongoing() || voters == 0 {
             continue;
         }
         let promised = copies.min(voters / 2 + 1).saturating_sub(lost_disks).max(1);
@@ -102,7 +100,7 @@ pub(crate) async fn copies(world: &'static World, cluster: &'static Cluster) {
             let servers = cluster.servers().into_iter().filter(|server| has(server, message));
             let names = Vec::from_iter(servers.map(|server| &server.machine.name));
             ensure!(
-                names.len() >= promised as usize,
+                names.len() >= promised as usize || history.losses.affect(message),
                 "{message:?} is only on {names:?}, although {promised} copies are promised"
             );
         }
@@ -114,12 +112,6 @@ fn has(server: &Server, message: &Message) -> bool {
     let disk = server.disk.borrow();
     let bounds = disk.bounds();
     let [purged, last] = [bounds.purged, bounds.last].map(|id| id.map_or(0, |id| id.index.0));
-    if (purged + 1..=last).contains(&message.index) {
-        return true;
-    }
-    let seq = Seq(message.seq);
-    let read = disk.history(ConversationId(message.conversation), SeqRange::new(seq, seq), 1);
-    let rows = read.now_or_never().unwrap().unwrap().into_iter();
-    let mut runs = rows.flat_map(|(_, value)| stored::decode_runs(value).unwrap().0);
-    runs.any(|run| run.body_at(seq).is_some())
+    (purged + 1..=last).contains(&message.index)
+        || server.stores(ConversationId(message.conversation), Seq(message.seq))
 }

@@ -1,6 +1,6 @@
 //! Backups, and the two ways out of a disaster: a restore and a recovery.
 
-use super::Claim;
+use super::{Claim, losses};
 use crate::chance::{one_in, pick, seconds};
 use crate::cluster::{Cluster, Margin, Server, Standing};
 use crate::machines::between_steps;
@@ -107,7 +107,9 @@ pub(super) async fn recover(world: &'static World, cluster: &'static Cluster) ->
     let commands = [Command::Recover { generation, skip: SKIPPED }, Command::Shards(collapse)];
     let items = commands.iter().map(encode_command).collect();
     recovery::recover(&*disk, generation, items, now_ms()).await.unwrap();
-    world.model.borrow_mut().at_mut(cluster.site).may_have_lost |= is_sharded;
+    if is_sharded {
+        losses::record(world, cluster);
+    }
     if let Some(file) = cluster.backups.take().pop()
         && !one_in(4)
     {

@@ -2,6 +2,7 @@
 
 mod backups;
 pub(crate) mod elections;
+mod losses;
 mod servers;
 
 pub(crate) use backups::{back_up, restore_into};

@@ -1,7 +1,7 @@
 //! Changes of the servers, their disks and their shares of the history. They stay within what the
 //! manual promises to survive.
 
-use super::{Claim, Fault};
+use super::{Claim, Fault, losses};
 use crate::chance::{one_in, pick, seconds};
 use crate::cluster::{CLIENT_PORT, Cluster, Margin, PEER_PORT, Server, Standing};
 use crate::plan::CAPACITIES;
@@ -69,9 +69,11 @@ pub(super) async fn lose_disk(world: &World, cluster: &'static Cluster) -> Optio
     }
     let claim = Claim::any(cluster)?;
     cluster.margin.set(Margin { lost_disks, ..margin });
-    world.model.borrow_mut().at_mut(cluster.site).may_have_lost |= !is_covered;
     claim.0.power_off().await;
     claim.0.replace_disk(Memory::new(claim.0.id));
+    if !is_covered || world.model.borrow().at(cluster.site).losses.is_ongoing() {
+        losses::record(world, cluster);
+    }
     let _trouble = claim.trouble(cluster, "has lost its disk", 0);
     world.last(seconds(0.2, 10.0)).await;
     claim.0.machine.power_on().await;
@@ -121,7 +123,7 @@ pub(super) async fn remove(world: &World, cluster: &Cluster, servers: Vec<&Serve
     server.standing.set(Standing::Leaving);
     let mut request = removal(server.id);
     if world.plan.is_reckless && one_in(2) {
-        world.model.borrow_mut().at_mut(cluster.site).may_have_lost = true;
+        losses::record(world, cluster);
         request["accept_loss"] = json!(true);
     }
     insist(world, cluster, server, request).await

@@ -30,7 +30,7 @@ impl Model {
     pub(crate) fn reported_lost(&mut self, token: Token) {
         let history = self.at(self.written[token.0].site);
         if let Some(message) = history.find(token)
-            && history.may_have_lost
+            && history.losses.affect(message)
             && self.files.contains_key(&token)
         {
             self.lost_files.insert(token, message.id);

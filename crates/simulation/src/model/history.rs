@@ -1,6 +1,7 @@
 //! The entries that one cluster has applied.
 
 use super::conversation::{Conversation, Id, Kind, Message, Sight};
+use super::losses::Losses;
 use super::room::Room;
 use super::{Person, Token, Verdict, room_number};
 use std::collections::{BTreeMap, BTreeSet};
@@ -90,8 +91,7 @@ pub(crate) struct Floor {
 pub(crate) struct History {
     pub conversations: BTreeMap<u64, Conversation>,
     pub accounts: BTreeMap<Person, Account>,
-    /// More disks were lost than the copies cover.
-    pub may_have_lost: bool,
+    pub losses: Losses,
     /// The texts that are here twice, with the ID of the first one.
     pub doubled: BTreeMap<Token, Id>,
     /// The texts that a restore or a recovery has undone.
@@ -173,7 +173,7 @@ impl History {
             Sight::Hidden("it has expired")
         } else if is_withdrawn
             || is_gone(u64::MAX)
-            || self.may_have_lost
+            || self.losses.affect_file_of(message)
             || self.entries.range(since..).any(is_old)
         {
             Sight::Either
@@ -185,13 +185,16 @@ impl History {
     /// The history of a cluster that continues from this index.
     pub(crate) fn continued_from(&self, index: u64) -> Self {
         let era = self.era + 1;
-        let mut history = Self { era, may_have_lost: self.may_have_lost, ..Self::default() };
+        let mut history = Self { era, losses: self.losses.clone(), ..Self::default() };
         for (index, entry) in self.entries.range(..=index) {
             history.append(*index, entry.clone()).unwrap();
         }
         for (id, conversation) in &mut history.conversations {
             conversation.restored_from(&self.conversations[id]);
         }
+        let is_kept =
+            |(id, seq): &(u64, u64)| self.message(*id, *seq).is_some_and(|it| it.index <= index);
+        history.losses.rewind(index, is_kept);
         let undone = self.tokens.keys().filter(|token| !history.tokens.contains_key(token));
         history.undone = undone.chain(&self.undone).copied().collect();
         history
@@ -306,8 +309,10 @@ impl History {
         let is_due = (is_set(age_s) && last.at_ms + age_s * 1000 <= cut.at_ms)
             || is_near(conversation.bytes(), cut.of_room.bytes)
             || is_near(all_bytes, cut.of_cluster.bytes);
-        // The time of a lost message is a guess.
-        if !is_due && !is_excused && !self.may_have_lost {
+        // The time and the size of a lost message are guesses.
+        let is_guess = self.losses.affect_any_of(conversation)
+            || (is_set(cut.of_cluster.bytes) && !self.losses.is_empty());
+        if !is_due && !is_excused && !is_guess {
             return Err(format!("no limit asks for {cut:?} of {last:?}"));
         }
         conversation.cuts.push((index, cut.upto));

@@ -5,11 +5,13 @@ mod conversation;
 mod files;
 mod history;
 mod links;
+mod losses;
 mod room;
 
 pub(crate) use conversation::{Conversation, Id, Kind, Message, Sight};
 pub(crate) use files::File;
 pub(crate) use history::{Account, Cut, Entry, Floor, History, Limits, Opened};
+pub(crate) use losses::Loss;
 
 use room::Room;
 use std::collections::{BTreeMap, BTreeSet};
@@ -272,7 +274,7 @@ impl Model {
             _ if is_second_reaction && history.was_sharded() => Sight::Either,
             hidden @ Sight::Hidden(_) => hidden,
             // The message that it changes may be lost.
-            _ if history.may_have_lost && message.is_change() => Sight::Either,
+            _ if message.is_change() && history.losses.affect_any_of(conversation) => Sight::Either,
             here if conversation.is_copy() => self.sight_in_copy(site, person, message, here),
             here => here,
         }
