@@ -35,7 +35,7 @@ pub(crate) fn begin(world: &'static World) {
 }
 
 fn site_of(state: &State) -> Option<Site> {
-    let sites = [Site::West, Site::East, Site::Copy];
+    let sites = [Site::West, Site::East, Site::North, Site::Copy];
     sites.into_iter().find(|site| site.to_string() == state.meta().name)
 }
 

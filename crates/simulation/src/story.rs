@@ -66,7 +66,7 @@ async fn tell(plan: Plan) {
 
 async fn set_up(plan: Plan) -> &'static World {
     let mut clusters = Vec::new();
-    for (site, cluster) in [Site::West, Site::East].into_iter().zip(&plan.clusters) {
+    for (site, cluster) in Site::LINKED.into_iter().zip(&plan.clusters) {
         clusters.push(Cluster::new(site, cluster, plan.has_keys).await);
     }
     let mut laptops = Vec::new();

@@ -2,7 +2,7 @@
 
 use crate::cluster::Cluster;
 use crate::machines::Machine;
-use crate::model::Model;
+use crate::model::{Model, Site};
 use crate::plan::Plan;
 use crate::workload::Device;
 use std::cell::{Cell, RefCell};
@@ -51,6 +51,10 @@ impl World {
             is_active: watch::Sender::new(false),
             busy: Cell::new(0),
         }))
+    }
+
+    pub(crate) fn clusters_besides(&self, site: Site) -> impl Iterator<Item = &'static Cluster> {
+        self.clusters.iter().copied().filter(move |cluster| cluster.site != site)
     }
 
     pub(crate) fn set_active(&self, is_active: bool) {

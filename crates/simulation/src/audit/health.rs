@@ -151,14 +151,15 @@ fn problem_in(
 /// Makes the clusters trust each other, also again after a restore.
 pub(crate) async fn link(world: &'static World) {
     for cluster in &world.clusters {
-        let problem = || format!("{} cannot trust the other cluster", cluster.site);
-        until(HEALING, async || trust(world, cluster).await.is_none().then(problem)).await;
+        for other in world.clusters_besides(cluster.site) {
+            let problem = || format!("{} cannot trust {}", cluster.site, other.site);
+            until(HEALING, async || trust(cluster, other).await.is_none().then(problem)).await;
+        }
     }
     sleep(Duration::from_secs(1)).await;
 }
 
-pub(crate) async fn trust(world: &World, cluster: &Cluster) -> Option<Value> {
-    let other = world.clusters[cluster.site.other() as usize];
+pub(crate) async fn trust(cluster: &Cluster, other: &Cluster) -> Option<Value> {
     let key = other.keys.as_ref()?.1.to_string();
     let request = json!({ "order": "trust", "who": pick(other.addresses())?, "fingerprint": key });
     cluster.command("/v1/links", request).await

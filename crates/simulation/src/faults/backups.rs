@@ -130,7 +130,7 @@ fn merge(disk: Arc<Memory>, file: &[u8]) -> Result<backup::Merged, backup::Backu
 async fn destroy(world: &World, cluster: &Cluster, claims: &[Claim], spared: &Server) {
     {
         let mut model = world.model.borrow_mut();
-        model.link_breaks += 1;
+        model.break_links_of(cluster.site);
         model.disturbed.extend(
             world.devices.iter().map(|it| it.person).filter(|it| it.site() == cluster.site),
         );
@@ -152,7 +152,7 @@ fn rewind(world: &World, cluster: &Cluster, index: u64) {
     note!("{} continues from entry {index}", cluster.site);
     let mut model = world.model.borrow_mut();
     *model.at_mut(cluster.site) = model.at(cluster.site).continued_from(index);
-    model.link_breaks += 1;
+    model.break_links_of(cluster.site);
 }
 
 async fn start_again(world: &'static World, cluster: &Cluster, claims: Vec<Claim>, first: &Server) {
@@ -170,6 +170,8 @@ async fn start_again(world: &'static World, cluster: &Cluster, claims: Vec<Claim
     }))
     .await;
     if world.is_linked.get() {
-        crate::audit::health::trust(world, world.clusters[cluster.site.other() as usize]).await;
+        for other in world.clusters_besides(cluster.site) {
+            crate::audit::health::trust(other, cluster).await;
+        }
     }
 }

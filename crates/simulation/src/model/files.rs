@@ -60,13 +60,21 @@ impl Model {
         };
         let history = self.at(site);
         let is_local = message.sender.is_none_or(|sender| history.accounts.contains_key(&sender));
+        let home = self.written[token.0].site;
+        // The owner of a room passes on the files of third clusters.
+        let relay = self.owner_of(site, message).unwrap_or(home);
+        let is_disrupted = |from: Site, to: Site| {
+            let there = self.at(from);
+            self.has_broken_since(*token, from, to)
+                || there.find(*token).is_some_and(|it| there.losses.affect(it))
+        };
         let kept = if is_local {
             history.keeps_file(message, history.index_for(person, floor))
-        } else if site == Site::Copy || self.written[token.0].link_breaks != self.link_breaks {
+        } else if site == Site::Copy || is_disrupted(site, relay) || is_disrupted(relay, home) {
             Sight::Either
         } else {
             // Any server of the sender's cluster may answer, however far it is behind.
-            let home = self.at(site.other());
+            let home = self.at(home);
             home.find(*token).map_or(Sight::Either, |original| home.keeps_file(original, 0))
         };
         match (self.sight(site, person, message, floor), kept) {

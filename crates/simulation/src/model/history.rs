@@ -3,7 +3,7 @@
 use super::conversation::{Conversation, Id, Kind, Message, Sight};
 use super::losses::Losses;
 use super::room::Room;
-use super::{Person, Token, Verdict, room_number};
+use super::{Person, Site, Token, Verdict, room_number};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The retention limit "forever", or "none".
@@ -262,6 +262,7 @@ impl History {
             Opened::Copy { name } => {
                 let room = conversation.room.get_or_insert_default();
                 room.is_copy = true;
+                room.owner = Site::in_name(name).or(room.owner);
                 room.name.clone_from(name);
                 room.number = room_number(name).unwrap_or(0);
             }

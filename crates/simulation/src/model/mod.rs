@@ -22,21 +22,24 @@ use std::fmt;
 pub(crate) enum Site {
     West,
     East,
+    North,
     Copy,
 }
 
 impl Site {
-    pub(crate) const fn other(self) -> Self {
-        match self {
-            Self::West => Self::East,
-            Self::East | Self::Copy => Self::West,
-        }
+    /// Those that can be linked.
+    pub(crate) const LINKED: [Self; 3] = [Self::West, Self::East, Self::North];
+
+    /// The cluster in a name like `u11@east`.
+    fn in_name(name: &str) -> Option<Self> {
+        let (_, alias) = name.split_once('@')?;
+        Self::LINKED.into_iter().find(|site| alias.starts_with(&site.to_string()))
     }
 }
 
 impl fmt::Display for Site {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(["west", "east", "copy"][*self as usize])
+        f.write_str(["west", "east", "north", "copy"][*self as usize])
     }
 }
 
@@ -51,7 +54,7 @@ impl Person {
     }
 
     pub(crate) const fn site(self) -> Site {
-        if self.0 < 10 { Site::West } else { Site::East }
+        Site::LINKED[self.0 as usize / 10]
     }
 
     pub(crate) fn named(name: &str) -> Option<Self> {
@@ -110,8 +113,10 @@ struct Written {
     site: Site,
     to: Destination,
     floor: Floor,
-    /// [`Model::link_breaks`] at that time.
-    link_breaks: u32,
+    /// The number of [`Model::link_breaks`] at that time.
+    link_breaks: usize,
+    /// The cluster that owns its room, if that is another one.
+    owner: Option<Site>,
 }
 
 /// A rule that was broken.
@@ -119,7 +124,7 @@ pub(crate) type Verdict = Result<(), String>;
 
 #[derive(Default)]
 pub(crate) struct Model {
-    histories: [History; 3],
+    histories: [History; 4],
     /// By token.
     written: Vec<Written>,
     pub files: BTreeMap<Token, File>,
@@ -131,8 +136,8 @@ pub(crate) struct Model {
     pub retried: BTreeSet<Token>,
     /// The people whose account or devices were changed, so that a client may be logged out.
     pub disturbed: BTreeSet<Person>,
-    /// Counts distrusts, restores and recoveries. Each excuses what was on its way.
-    pub link_breaks: u32,
+    /// The two ends of each link that a distrust, a restore or a recovery has broken, in turn.
+    link_breaks: Vec<[Site; 2]>,
     last_number: u32,
 }
 
@@ -159,7 +164,12 @@ impl Model {
         to: Destination,
         floor: Floor,
     ) -> Token {
-        self.written.push(Written { author, site, to, floor, link_breaks: self.link_breaks });
+        let is_meant = |(id, room): &(u64, &Room)| {
+            [Destination::Conversation(*id), Destination::Room(room.number)].contains(&to)
+        };
+        let owner = self.at(site).rooms().filter(is_meant).find_map(|(_, room)| room.owner);
+        let link_breaks = self.link_breaks.len();
+        self.written.push(Written { author, site, to, floor, link_breaks, owner });
         Token(self.written.len() - 1)
     }
 
@@ -220,6 +230,10 @@ impl Model {
     /// A device's messages to one conversation keep their order, unless the user sends one again.
     /// They do not wait for a file.
     fn check_order(&self, conversation: &Conversation, token: Token, message: &Message) -> Verdict {
+        // A copy may give one device to all messages of third clusters.
+        if message.id.group == u16::MAX {
+            return Ok(());
+        }
         let is_in_turn = |token: &Token| {
             let by_id = matches!(self.written[token.0].to, Destination::Conversation(_));
             by_id && !self.retried.contains(token) && !self.files.contains_key(token)
@@ -235,11 +249,13 @@ impl Model {
         }
     }
 
-    /// Whether a text is in a cluster, or is excused by a restore, a recovery or a broken link.
+    /// Whether a text is or was in a cluster, or may have waited for a link that broke.
     pub(crate) fn is_accounted_for(&self, token: Token) -> bool {
         let written = self.written[token.0];
-        self.histories.iter().any(|history| history.find(token).is_some())
-            || written.link_breaks != self.link_breaks
+        self.histories
+            .iter()
+            .any(|history| history.find(token).is_some() || history.undone.contains(&token))
+            || written.owner.is_some_and(|owner| self.has_broken_since(token, written.site, owner))
     }
 
     /// A sender was told that its cluster has a text, in this conversation and at this seq.
@@ -251,7 +267,7 @@ impl Model {
         let is_there = found.is_some_and(|(id, seq)| {
             place == (id, seq) || history.conversations[&id].is_cut(seq, u64::MAX)
         });
-        match is_there || written.link_breaks != self.link_breaks {
+        match is_there || (found.is_none() && history.undone.contains(&token)) {
             true => Ok(()),
             false => Err(format!("{token} was acknowledged at {place:?}, and is at {found:?}")),
         }

@@ -2,7 +2,7 @@
 
 use super::conversation::Message;
 use super::{Person, Site, Verdict, room_number};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
 /// So many former names of a private room are kept from public ones.
@@ -28,9 +28,11 @@ pub(crate) struct Room {
     pub is_private: bool,
     /// Another cluster owns it.
     pub is_copy: bool,
+    /// That cluster. Unknown only if the copy has ended in the entry that made it.
+    pub owner: Option<Site>,
     pub stays: Vec<Stay>,
-    /// The seq from which another cluster may have the messages.
-    pub shared_since: Option<u64>,
+    /// The seq from which each other cluster may have the messages.
+    pub shared_since: BTreeMap<Site, u64>,
     /// The seq from which new members read.
     history_from: Option<u64>,
     former_names: Vec<String>,
@@ -38,8 +40,8 @@ pub(crate) struct Room {
     /// written then; `None`: anybody.
     audiences: Vec<(u64, Option<BTreeSet<Person>>)>,
     invited: BTreeSet<Person>,
-    /// A cluster whose users are all invited.
-    invited_site: Option<Site>,
+    /// The clusters whose users are all invited.
+    invited_sites: BTreeSet<Site>,
     banned: BTreeSet<Person>,
     moderators: BTreeSet<Person>,
 }
@@ -68,7 +70,7 @@ impl Room {
     }
 
     pub(crate) fn is_invited(&self, person: Person) -> bool {
-        self.invited.contains(&person) || self.invited_site == Some(person.site())
+        self.invited.contains(&person) || self.invited_sites.contains(&person.site())
     }
 
     /// Whether the person was ever a moderator or an owner.
@@ -112,7 +114,7 @@ impl Room {
         let words: Vec<&str> = note.text.lines().next().unwrap_or("").split(' ').collect();
         let named = words.get(1).and_then(|name| Person::named(name));
         let is_named = |site: &Site| words.get(1).is_some_and(|name| *name == format!("*@{site}"));
-        let everybody_at = [Site::West, Site::East].into_iter().find(is_named);
+        let everybody_at = Site::LINKED.into_iter().find(is_named);
         match (&words[..], note.sender, named) {
             (["created"], Some(person), _) => self.admit(person, note),
             (["joined"], Some(person), _) => {
@@ -132,23 +134,23 @@ impl Room {
             }
             (["invited", name], _, person) => {
                 self.invited.extend(person);
-                self.invited_site = everybody_at.or(self.invited_site);
+                self.invited_sites.extend(everybody_at);
                 self.banned.retain(|banned| Some(*banned) != person);
-                if name.contains('@') {
-                    self.shared_since.get_or_insert(note.seq);
+                if let Some(site) = Site::in_name(name) {
+                    self.shared_since.entry(site).or_insert(note.seq);
                 }
             }
             (["left"], Some(person), _) | (["removed", _], _, Some(person)) => {
                 self.dismiss(person, note)
             }
             (["removed", _], ..) if everybody_at.is_some() => {
-                self.invited_site = None;
+                self.invited_sites.retain(|site| Some(*site) != everybody_at);
                 let people = self.members().map(|stay| stay.person).chain(self.invited.clone());
                 let guests = people.filter(|person| Some(person.site()) == everybody_at);
                 Vec::from_iter(guests).into_iter().for_each(|guest| self.dismiss(guest, note));
             }
             (["set", "deleted", "on"], ..) => {
-                self.invited_site = None;
+                self.invited_sites.clear();
                 let people = self.members().map(|stay| stay.person).chain(self.invited.clone());
                 Vec::from_iter(people).into_iter().for_each(|person| self.dismiss(person, note));
             }
@@ -163,7 +165,9 @@ impl Room {
             }
             (["set", "private", on], ..) => {
                 self.is_private = *on == "on";
-                self.invited_site.take_if(|_| self.is_private);
+                if self.is_private {
+                    self.invited_sites.clear();
+                }
                 self.history_from = (!self.is_private).then_some(note.seq);
             }
             (["set", "shared-history", on], ..) => {
@@ -172,7 +176,7 @@ impl Room {
             _ => {}
         }
         let people = self.members().map(|stay| stay.person).chain(self.invited.clone()).collect();
-        let is_closed = self.history_from.is_none() && self.invited_site.is_none();
+        let is_closed = self.history_from.is_none() && self.invited_sites.is_empty();
         self.audiences.push((note.seq, is_closed.then_some(people)));
         Ok(())
     }

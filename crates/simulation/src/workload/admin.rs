@@ -5,7 +5,7 @@ use super::{FileOp, PASSWORD, anybody, choose_privacy, hooks, name_at, new_room_
 use crate::audit::health;
 use crate::chance::{around, one_in, pick, seconds};
 use crate::cluster::Cluster;
-use crate::model::{Person, Token};
+use crate::model::{Person, Site, Token};
 use crate::world::World;
 use rustchat_server::admin::api::users::NewUserRequest;
 use serde_json::{Value, json};
@@ -73,7 +73,8 @@ async fn perform(world: &'static World, cluster: &'static Cluster, op: AdminOp) 
     let room = pick(world.model.borrow().at(site).rooms()).map(|(_, room)| room.name.clone());
     let person = pick(world.devices.iter().map(|it| it.person).filter(|it| it.site() == site))?;
     let user = name_at(world, site, person);
-    let other = site.other().to_string();
+    let linked = pick(world.clusters_besides(site));
+    let other = linked.map_or(Site::East, |it| it.site).to_string();
     let (path, body) = match op {
         AdminOp::CreateRoom => {
             let room = new_room_name(world, site);
@@ -170,14 +171,14 @@ async fn perform(world: &'static World, cluster: &'static Cluster, op: AdminOp) 
         AdminOp::Trust | AdminOp::Distrust | AdminOp::Resume if !world.is_linked.get() => {
             return None;
         }
-        AdminOp::Trust => return health::trust(world, cluster).await,
+        AdminOp::Trust => return health::trust(cluster, linked?).await,
         AdminOp::Resume => ("/v1/links", json!({ "order": "resume", "who": other })),
         AdminOp::Distrust => {
-            world.model.borrow_mut().link_breaks += 1;
+            world.model.borrow_mut().break_link(site, linked?.site);
             cluster.command("/v1/links", json!({ "order": "distrust", "who": other })).await;
             world.last(seconds(0.5, 10.0)).await;
-            let trusted = health::trust(world, cluster).await;
-            world.model.borrow_mut().link_breaks += 1;
+            let trusted = health::trust(cluster, linked?).await;
+            world.model.borrow_mut().break_link(site, linked?.site);
             return trusted;
         }
     };

@@ -263,7 +263,8 @@ impl User {
             UserOp::InviteCluster if self.world.is_linked.get() => {
                 let role = if one_in(4) { RoomRole::None } else { RoomRole::Invited };
                 return Some(RoomAction::SetRole {
-                    user: look_up(format!("*@{}", site.other())).await?,
+                    user: look_up(format!("*@{}", pick(self.world.clusters_besides(site))?.site))
+                        .await?,
                     role,
                 });
             }
