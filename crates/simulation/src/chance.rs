@@ -57,10 +57,13 @@ impl<T: Copy + PartialEq> Mix<T> {
         Self(Vec::new())
     }
 
-    pub(crate) fn with(mut self, choice: T, weight: u32) -> Self {
-        if !self.has(choice) {
-            self.0.push((choice, weight));
-        }
+    pub(crate) fn with(self, choice: T, weight: u32) -> Self {
+        if self.has(choice) { self } else { self.plus(choice, weight) }
+    }
+
+    /// Adds to the weight of a choice.
+    pub(crate) fn plus(mut self, choice: T, weight: u32) -> Self {
+        self.0.push((choice, weight));
         self
     }
 

@@ -1,5 +1,7 @@
 //! A seed's choices, made before the run begins.
 
+mod areas;
+
 use crate::chance::Mix;
 use crate::faults::Fault;
 use crate::faults::elections::Nuisance;
@@ -22,11 +24,13 @@ enum Focus {
 
 #[derive(Debug)]
 pub(crate) struct Plan {
-    /// With a second one, the two are linked.
+    /// Each is linked with all others.
     pub clusters: Vec<ClusterPlan>,
     pub has_keys: bool,
     /// The administrators trust each other only after the first round.
     pub links_late: bool,
+    /// The first cluster begins with a room for the users of all clusters.
+    pub has_common_room: bool,
     pub tick: Duration,
     /// How long each round of work and faults lasts.
     pub rounds: Vec<Duration>,
@@ -69,8 +73,11 @@ fn millis(rng: &mut impl Rng, choices: &[u64]) -> Duration {
 }
 
 impl Plan {
-    pub(crate) fn new(rng: &mut impl Rng) -> Self {
+    pub(crate) fn new(seed: u64, rng: &mut impl Rng) -> Self {
         use Focus::{Everything, Links, Storage};
+        if let Some(plan) = areas::plan(seed, rng) {
+            return plan;
+        }
         let plan = Self::any(rng);
         match one_of(rng, &[Everything, Everything, Everything, Everything, Storage, Links]) {
             Everything if rng.random_ratio(1, 16) => plan.for_elections(rng),
@@ -180,6 +187,7 @@ impl Plan {
             clusters,
             has_keys: is_linked || rng.random_ratio(1, 5),
             links_late: rounds > 1 && rng.random_ratio(1, 3),
+            has_common_room: false,
             tick: millis(rng, &[2, 5, 10, 10, 10, 10, 20, 20]),
             rounds: (0..rounds).map(|_| millis(rng, &[6_000, 12_000, 20_000, 40_000])).collect(),
             user_pause: millis(rng, &[250, 500, 500, 1200]),

@@ -26,7 +26,7 @@ pub(crate) fn run(seed: u64) -> ! {
     // A new thread has drawn nothing yet. Unoptimised futures need a large stack.
     let thread = std::thread::Builder::new().stack_size(64 << 20).spawn(move || {
         trace::begin(seed);
-        let plan = Plan::new(&mut StdRng::seed_from_u64(seed));
+        let plan = Plan::new(seed, &mut StdRng::seed_from_u64(seed));
         note!("{plan:?}");
         machines::run(seed, plan.tick, tell(plan))
     });
@@ -49,6 +49,9 @@ async fn tell(plan: Plan) {
         if world.clusters.len() > 1 && round == usize::from(world.plan.links_late) {
             world.is_linked.set(true);
             health::link(world).await;
+        }
+        if round == 0 && world.plan.has_common_room {
+            workload::open_common_room(world).await;
         }
         note!("== round {}", round + 1);
         world.set_active(true);

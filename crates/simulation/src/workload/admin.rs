@@ -6,7 +6,7 @@ use crate::audit::health;
 use crate::chance::{around, one_in, pick, seconds};
 use crate::cluster::Cluster;
 use crate::model::{Person, Site, Token};
-use crate::world::World;
+use crate::world::{World, until};
 use rustchat_server::admin::api::users::NewUserRequest;
 use serde_json::{Value, json};
 use tokio::task::spawn_local;
@@ -65,6 +65,25 @@ pub(crate) async fn administer(world: &'static World, cluster: &'static Cluster)
             perform(world, cluster, op).await;
             drop(busy);
         });
+    }
+}
+
+/// Makes a room with the users of the first cluster, and invites all other clusters.
+pub(crate) async fn open_common_room(world: &World) {
+    let cluster = world.clusters[0];
+    let room = new_room_name(world, cluster.site);
+    let owner = Person::new(cluster.site, 1).to_string();
+    let mut orders = vec![
+        json!({ "order": "create", "room": room, "default": true, "owner": owner }),
+        json!({ "order": "join", "room": room, "everybody": true }),
+    ];
+    for other in world.clusters_besides(cluster.site) {
+        let everybody = format!("*@{}", other.site);
+        orders.push(json!({ "order": "role", "room": room, "user": everybody, "role": "member" }));
+    }
+    for order in orders {
+        let fails = async || cluster.command("/v1/rooms", order.clone()).await.is_none();
+        until(health::HEALING, async || fails().await.then(|| format!("{order} fails"))).await;
     }
 }
 

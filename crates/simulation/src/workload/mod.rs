@@ -8,7 +8,7 @@ mod hooks;
 mod irc;
 mod user;
 
-pub(crate) use admin::{AdminOp, administer};
+pub(crate) use admin::{AdminOp, administer, open_common_room};
 pub(crate) use causes::cause_of;
 pub(crate) use device::{Device, client_config};
 pub(crate) use files::FileOp;
