@@ -23,6 +23,7 @@ use serde_json::Value;
 use std::cell::{Cell, RefCell};
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
+use std::rc::{Rc, Weak};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{oneshot, watch};
@@ -52,8 +53,8 @@ pub(crate) struct Cluster {
     pub margin: Cell<Margin>,
     /// As of the last entry that any server has applied.
     pub shards: RefCell<ShardMap>,
-    /// The faults that `status` must report, each with its beginning.
-    pub troubles: RefCell<Vec<(String, Duration)>>,
+    /// The faults that `status` must report.
+    troubles: RefCell<Vec<Weak<Trouble>>>,
     /// Backups of the present data, the oldest first.
     pub backups: RefCell<Vec<Bytes>>,
     servers: RefCell<Vec<&'static Server>>,
@@ -90,6 +91,10 @@ pub(crate) struct Server {
     pub was_empty: Cell<bool>,
     /// A fault decides when it runs.
     pub is_claimed: Cell<bool>,
+    /// It may be drained: an order to end that can fail.
+    pub is_drained: Cell<bool>,
+    /// Each fault that hinders it while it runs holds a clone.
+    hindrances: Rc<()>,
     pub sync_time: Cell<Duration>,
     pub is_full: Cell<bool>,
     /// Its disk was told to fail.
@@ -157,6 +162,8 @@ impl Cluster {
             standing: Cell::new(Standing::Joining),
             was_empty: Cell::new(false),
             is_claimed: Cell::new(false),
+            is_drained: Cell::new(false),
+            hindrances: Rc::default(),
             sync_time: Cell::new(self.sync_time),
             is_full: Cell::new(false),
             is_failing: Cell::new(false),
@@ -183,13 +190,12 @@ impl Cluster {
         self.servers.borrow().iter().map(|server| server.machine.ip).collect()
     }
 
-    /// A fault that `status` must have reported since this time. While members come and go, a
+    /// The faults that `status` must have reported since this time. While members come and go, a
     /// server may be none.
-    pub(crate) fn trouble_since(&self, time: Duration) -> Option<String> {
+    pub(crate) fn troubles_since(&self, time: Duration) -> Vec<Rc<Trouble>> {
         let is_steady = self.servers.borrow().iter().all(|it| it.is_member());
         let troubles = self.troubles.borrow();
-        let due = troubles.iter().find(|(_, since)| is_steady && *since <= time);
-        due.map(|(text, _)| text.clone())
+        troubles.iter().filter_map(Weak::upgrade).filter(|it| is_steady && it.due <= time).collect()
     }
 
     /// Takes into account that the present settings may ask for fewer copies.
@@ -353,6 +359,19 @@ impl Server {
         rows.into_iter().filter_map(shelf).collect()
     }
 
+    /// It does not count as healthy while the result lives.
+    pub(crate) fn hinder(&self) -> Rc<()> {
+        Rc::clone(&self.hindrances)
+    }
+
+    /// Whether it runs, and no fault affects it but a partition.
+    pub(crate) fn is_healthy(&self) -> bool {
+        self.is_running()
+            && !self.is_claimed.get()
+            && !self.is_drained.get()
+            && Rc::strong_count(&self.hindrances) == 1
+    }
+
     pub(crate) fn is_running(&self) -> bool {
         self.process.borrow().is_some()
     }
@@ -432,18 +451,23 @@ impl Server {
 }
 
 /// A fault that `status` must report while this value lives.
-pub(crate) struct Trouble(&'static Cluster, String);
+pub(crate) struct Trouble {
+    pub text: String,
+    /// It must name one of these.
+    pub servers: Vec<&'static Server>,
+    due: Duration,
+}
 
 impl Trouble {
     /// `notice` is the time that the servers have to notice it.
-    pub(crate) fn new(cluster: &'static Cluster, text: String, notice: Duration) -> Self {
-        cluster.troubles.borrow_mut().push((text.clone(), machines::now() + notice));
-        Self(cluster, text)
-    }
-}
-
-impl Drop for Trouble {
-    fn drop(&mut self) {
-        self.0.troubles.borrow_mut().retain(|(text, _)| *text != self.1);
+    pub(crate) fn new(
+        cluster: &Cluster,
+        servers: Vec<&'static Server>,
+        text: String,
+        notice: Duration,
+    ) -> Rc<Self> {
+        let trouble = Rc::new(Self { text, servers, due: machines::now() + notice });
+        cluster.troubles.borrow_mut().push(Rc::downgrade(&trouble));
+        trouble
     }
 }

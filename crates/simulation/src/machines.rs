@@ -142,6 +142,14 @@ impl Machine {
         }
     }
 
+    /// Whether both are on, and packets pass in both directions.
+    pub(crate) fn reaches(&self, other: &Self) -> bool {
+        self.is_on.get()
+            && other.is_on.get()
+            && !is_cut(self.ip, other.ip)
+            && !is_cut(other.ip, self.ip)
+    }
+
     pub(crate) fn spawn(&self, job: impl Future<Output = ()> + 'static) {
         if self.is_on.get() {
             self.jobs.borrow_mut().push(job.boxed_local());

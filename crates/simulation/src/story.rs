@@ -1,7 +1,7 @@
 //! The course of one run: rounds of work and faults. After each, the clusters must heal and pass an
 //! audit.
 
-use crate::audit::{self, health, watch};
+use crate::audit::{self, health, progress, watch};
 use crate::cluster::Cluster;
 use crate::machines::{self, Machine};
 use crate::model::Site;
@@ -90,6 +90,12 @@ async fn set_up(plan: Plan) -> &'static World {
         spawn_local(watch::troubles(world, cluster));
         spawn_local(watch::lagging_holders(world, cluster));
         spawn_local(watch::copies(world, cluster));
+    }
+    // A lossy network leaves no server healthy.
+    if !world.plan.nuisances.contains(&faults::elections::Nuisance::BadNetwork) {
+        for device in &world.devices {
+            spawn_local(progress::of_device(world, device));
+        }
     }
     spawn_local(faults::run(world));
     spawn_local(faults::elections::run(world, world.clusters[0]));

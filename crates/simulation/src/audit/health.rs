@@ -51,7 +51,10 @@ pub(crate) async fn heal(world: &'static World) {
         until(HEALING, async || problem(cluster, &PAST_EVENTS).await).await;
         let voters = u32::try_from(cluster.servers().len()).unwrap();
         cluster.margin.set(Margin { copies: u32::MAX, voters, lost_disks: 0 });
-        cluster.servers().iter().for_each(|server| server.was_empty.set(false));
+        for server in cluster.servers() {
+            server.was_empty.set(false);
+            server.is_drained.set(false);
+        }
         cluster.narrow_margin();
         note!("{} has healed", cluster.site);
     }

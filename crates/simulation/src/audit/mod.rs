@@ -1,8 +1,9 @@
 //! Once the faults have ended, everybody reads everything through every server, on every path.
-//! [`watch`] has the checks that run before.
+//! [`watch`] and [`progress`] have the checks that run before.
 
 pub(crate) mod feeds;
 pub(crate) mod health;
+pub(crate) mod progress;
 mod shelves;
 mod visit;
 pub(crate) mod watch;

@@ -10,7 +10,7 @@ use crate::world::World;
 use rustchat_chat::ids::{ConversationId, NodeId, Seq};
 use rustchat_chat::shards::Slots;
 use rustchat_report::judge::Judgement;
-use rustchat_report::shards;
+use rustchat_report::{NodeReport, shards};
 use rustchat_store::LogStore;
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
@@ -25,17 +25,24 @@ fn is_well(judgement: &Judgement) -> bool {
     judgement.leader.is_some() && judgement.reasons.iter().all(|it| PAST_EVENTS.contains(it))
 }
 
-/// Servers that are down, cut off or full are reported.
+/// Whether the status has a reason that concerns this server.
+fn names(rows: &[NodeReport], judgement: &Judgement, server: &Server) -> bool {
+    let row = rows.iter().position(|row| row.addr == server.address());
+    row.is_some_and(|row| !judgement.of_node[&row].is_empty())
+}
+
+/// Servers that cannot serve are named.
 pub(crate) async fn troubles(world: &'static World, cluster: &'static Cluster) {
     loop {
         drop(world.turn(around(Duration::from_secs(2))).await);
         let begin = machines::now();
-        if cluster.trouble_since(begin).is_none() {
+        if cluster.troubles_since(begin).is_empty() {
             continue;
         }
-        let (_, judgement) = status(cluster).await;
-        if let Some(trouble) = cluster.trouble_since(begin) {
-            ensure!(!is_well(&judgement), "status says that all is well, but {trouble}");
+        let (rows, judgement) = status(cluster).await;
+        for trouble in cluster.troubles_since(begin) {
+            let is_named = trouble.servers.iter().any(|server| names(&rows, &judgement, server));
+            ensure!(is_named, "{}, and status says only {:?}", trouble.text, judgement.of_node);
         }
     }
 }
@@ -58,7 +65,7 @@ pub(crate) async fn lagging_holders(world: &'static World, cluster: &'static Clu
             earlier.is_some_and(|earlier| server.highest_applied() < *earlier)
         };
         let is_due = running.iter().any(|it| running.iter().any(|other| lags(it, other.id)))
-            && cluster.trouble_since(machines::now()).is_none()
+            && cluster.troubles_since(machines::now()).is_empty()
             && world.model.borrow().at(cluster.site).was_sharded();
         if !is_due {
             continue;

@@ -15,6 +15,7 @@ use crate::workload;
 use crate::world::World;
 use futures::future::join_all;
 use std::net::IpAddr;
+use std::rc::Rc;
 use std::time::Duration;
 use tokio::task::{JoinHandle, spawn_local};
 
@@ -111,10 +112,12 @@ impl Claim {
     }
 
     /// The trouble that `status` must report, unless the server may not be a member.
-    fn trouble(&self, cluster: &'static Cluster, what: &str, notice_s: u64) -> Option<Trouble> {
+    fn trouble(&self, cluster: &'static Cluster, what: &str, notice_s: u64) -> Option<Rc<Trouble>> {
         let text = format!("{} {what}", self.0.machine.name);
         note!("fault: {text}");
-        self.0.is_member().then(|| Trouble::new(cluster, text, Duration::from_secs(notice_s)))
+        self.0
+            .is_member()
+            .then(|| Trouble::new(cluster, vec![self.0], text, Duration::from_secs(notice_s)))
     }
 }
 
@@ -194,7 +197,9 @@ async fn inject(world: &'static World, cluster: &'static Cluster, fault: Fault) 
         }
         Fault::Partition | Fault::CutOnePair => partition(world, cluster, fault).await,
         Fault::Delay => {
-            let server = pick(cluster.servers())?.machine;
+            let server = pick(cluster.servers())?;
+            let _hindrance = server.hinder();
+            let server = server.machine;
             let others: Vec<_> =
                 addresses(world).into_iter().filter(|ip| *ip != server.ip).collect();
             let most = seconds(0.02, 0.8);
@@ -205,6 +210,7 @@ async fn inject(world: &'static World, cluster: &'static Cluster, fault: Fault) 
         }
         Fault::SlowDisk => {
             let server = pick(cluster.servers())?;
+            let _hindrance = server.hinder();
             server.sync_time.set(seconds(0.05, 3.0));
             note!("fault: syncs of {} take {:?}", server.machine.name, server.sync_time.get());
             a_while().await;
@@ -231,7 +237,9 @@ async fn inject(world: &'static World, cluster: &'static Cluster, fault: Fault) 
             claim.0.kill().await;
         }
         Fault::WrongClock => {
-            let server = pick(cluster.servers())?.machine;
+            let server = pick(cluster.servers())?;
+            let _hindrance = server.hinder();
+            let server = server.machine;
             // The log's time waits for clocks that a majority had ahead. They must catch up soon.
             let skew = i64::try_from(seconds(0.5, 30.0).as_millis()).ok()?;
             server.skew_ms.set(if one_in(2) { skew } else { -skew * pick([1, 100])? });
@@ -244,6 +252,7 @@ async fn inject(world: &'static World, cluster: &'static Cluster, fault: Fault) 
         Fault::Transfer => servers::order(cluster, "transfer", pick(cluster.servers())?).await?,
         Fault::Drain => {
             let server = pick(cluster.servers())?;
+            server.is_drained.set(true);
             servers::order(cluster, "drain", server).await;
             a_while().await;
             servers::order(cluster, "undrain", server).await?;
@@ -301,7 +310,7 @@ async fn partition(world: &'static World, cluster: &'static Cluster, fault: Faul
     };
     let _trouble = servers.iter().find(is_cut_off).map(|second| {
         let text = format!("{} is cut off from {}", first.machine.name, second.machine.name);
-        Trouble::new(cluster, text, Duration::from_secs(5))
+        Trouble::new(cluster, vec![*first, *second], text, Duration::from_secs(5))
     });
     world.last(seconds(0.3, 20.0)).await;
     note!("the cut between {near:?} and {far:?} ends");

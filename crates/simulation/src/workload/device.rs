@@ -3,9 +3,9 @@
 use super::{PASSWORD, name_at, user};
 use crate::audit::feeds;
 use crate::chance::{around, one_in, seconds};
-use crate::cluster::Cluster;
+use crate::cluster::{Cluster, Server};
 use crate::machines::Machine;
-use crate::model::{Floor, Person, Token};
+use crate::model::{Floor, History, Person, Token};
 use crate::observer;
 use crate::reader::Reader;
 use crate::world::World;
@@ -42,9 +42,19 @@ pub(crate) struct Device {
     floor: Cell<Floor>,
 }
 
+/// Something that a cluster owes a device.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Awaited {
+    Login,
+    Answer(Token),
+    Push { conversation: u64, seq: u64 },
+}
+
 pub(super) struct Process {
     pub client: Client,
     is_ready: bool,
+    /// The node ID of its last server.
+    seat: u32,
     /// The servers in its configuration.
     servers: Vec<String>,
     /// The applied position when the process began, and when its connection did.
@@ -153,6 +163,7 @@ impl Device {
         self.process.replace(Some(Process {
             client: client.clone(),
             is_ready: false,
+            seat: 0,
             servers,
             started,
             connecting: started,
@@ -237,6 +248,7 @@ impl Device {
                     // A login passes through the log, or the model is told of it.
                     Connection::Ready { seat, .. } => {
                         note!("{} is ready at server {seat}", self.label());
+                        process.seat = seat;
                         self.floor.set(process.connecting);
                     }
                     _ => {}
@@ -353,12 +365,50 @@ impl Device {
         if let Some(difference) = feeds::difference(history, self.person, &process.client) {
             return Some(format!("{label} {difference}"));
         }
-        process.pushed.iter().find_map(|(id, seq)| {
-            let conversation = history.conversations.get(id).filter(|it| !it.is_copy())?;
-            let has_more = conversation.last_seq() > conversation.cut_upto(u64::MAX).max(*seq);
-            let is_behind = has_more && conversation.has_member(self.person);
-            is_behind.then(|| format!("{label} is pushed nothing after c{id}#{seq}"))
-        })
+        let missing = process.missing_pushes(history, self.person);
+        missing.first().map(|push| format!("{label} still waits for {push:?}"))
+    }
+
+    /// What its own cluster owes it at this moment.
+    pub(crate) fn awaited(&self, world: &World) -> BTreeSet<Awaited> {
+        let mut awaited = BTreeSet::new();
+        let model = world.model.borrow();
+        let process = self.process.borrow();
+        let Some(process) = process.as_ref() else { return awaited };
+        if model.disturbed.contains(&self.person) || process.servers != self.cluster.addresses() {
+            return awaited;
+        }
+        if !process.is_ready || process.client.is_read_only() {
+            awaited.insert(Awaited::Login);
+        }
+        let sent = process
+            .client
+            .waiting()
+            .into_iter()
+            .filter(|it| matches!(it.state, WaitingState::Sent { .. }));
+        awaited.extend(sent.filter_map(|it| observer::token_of(&it.body)).map(Awaited::Answer));
+        // A client that only receives notices a silent host by TCP's keepalive, which turmoil lacks.
+        let is_silent =
+            |server: &&Server| server.id.0 == process.seat && !self.laptop.reaches(server.machine);
+        if !self.cluster.servers().iter().any(is_silent) {
+            awaited.extend(process.missing_pushes(model.at(self.cluster.site), self.person));
+        }
+        awaited
+    }
+}
+
+impl Process {
+    /// The messages after the last push, in the conversations that the person is in.
+    fn missing_pushes(&self, history: &History, person: Person) -> Vec<Awaited> {
+        let mut missing = Vec::new();
+        for (id, last) in &self.pushed {
+            let Some(conversation) = history.conversations.get(id) else { continue };
+            if !conversation.is_copy() && conversation.has_member(person) {
+                let seqs = conversation.cut_upto(u64::MAX).max(*last) + 1..=conversation.last_seq();
+                missing.extend(seqs.map(|seq| Awaited::Push { conversation: *id, seq }));
+            }
+        }
+        missing
     }
 }
 

@@ -1,0 +1,69 @@
+//! Users are served during the faults, as long as they reach a healthy majority. This check only
+//! watches the devices, so it does not change the course of a seed.
+
+use crate::cluster::{Cluster, Server};
+use crate::machines::{self, Machine};
+use crate::workload::Device;
+use crate::world::World;
+use rustchat_chat::ids::NodeId;
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+use tokio::time::sleep;
+
+/// The longest wait: time to notice a silent server, for an election, and for a few attempts.
+pub(crate) const BOUND: Duration = Duration::from_secs(15);
+const INTERVAL: Duration = Duration::from_millis(200);
+
+/// The servers of all majorities that are healthy, and connected with each other and with a
+/// machine. Empty if the cluster owes that machine nothing.
+pub(crate) fn healthy_majority(cluster: &Cluster, from: Option<&Machine>) -> BTreeSet<NodeId> {
+    let servers = cluster.servers();
+    let margin = cluster.margin.get();
+    // Until the cluster has healed from these, it is not known who votes.
+    if margin.voters == 0 || margin.lost_disks > 0 || !servers.iter().all(|it| it.is_member()) {
+        return BTreeSet::new();
+    }
+    let mut needed = servers.len() / 2 + 1;
+    if cluster.shards.borrow().is_sharded() {
+        // Unread messages and snapshots need a holder of each slot.
+        needed = needed.max((servers.len() + 1).saturating_sub(margin.copies as usize));
+    }
+    let is_usable = |server: &&Server| {
+        server.is_healthy() && from.is_none_or(|from| from.reaches(server.machine))
+    };
+    let mut groups: Vec<Vec<&Server>> = vec![Vec::new()];
+    for server in servers.into_iter().filter(is_usable) {
+        let fitting =
+            groups.iter().filter(|group| group.iter().all(|it| it.machine.reaches(server.machine)));
+        let larger = Vec::from_iter(fitting.map(|group| [&group[..], &[server]].concat()));
+        groups.extend(larger);
+    }
+    groups.iter().filter(|group| group.len() >= needed).flatten().map(|server| server.id).collect()
+}
+
+/// A device logs in, sends and receives within the bound. A further fault starts the time anew.
+pub(crate) async fn of_device(world: &'static World, device: &'static Device) {
+    let mut serving = BTreeSet::new();
+    let mut waits = BTreeMap::new();
+    loop {
+        sleep(INTERVAL).await;
+        let awaited = device.awaited(world);
+        waits.retain(|what, _| awaited.contains(what));
+        if awaited.is_empty() {
+            continue;
+        }
+        let majority = healthy_majority(device.cluster, Some(device.laptop));
+        if majority.is_empty() || !majority.is_superset(&serving) {
+            waits.clear();
+        }
+        serving = majority;
+        for what in awaited {
+            let since = *waits.entry(what).or_insert_with(machines::now);
+            ensure!(
+                machines::now() < since + BOUND,
+                "progress: {} has waited {BOUND:?} for {what:?}, although it reaches {serving:?}",
+                device.label()
+            );
+        }
+    }
+}
