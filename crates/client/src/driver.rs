@@ -148,8 +148,7 @@ impl Driver {
     /// Does all pending work, then waits for the next event.
     async fn step(&mut self) -> Result<(), ClientError> {
         self.absorb();
-        let now = self.now();
-        self.session.on_tick(now);
+        self.tick()?;
         if let Some(presence) = self.session.take_presence() {
             self.shared.presence.send_replace(presence);
         }
@@ -181,6 +180,21 @@ impl Driver {
                 self.syncing = None;
                 return result.map_err(outbox_failed);
             }
+        }
+        Ok(())
+    }
+
+    /// Handles the session's deadlines. Without TLS, a stalled address shows only here: it accepts
+    /// the connection, and does not answer the hello.
+    fn tick(&mut self) -> Result<(), ClientError> {
+        let was_greeting = self.session.is_greeting();
+        self.session.on_tick(self.now());
+        if was_greeting
+            && !self.session.is_up()
+            && let Some(referrer) = self.reachability.stayed_silent()
+        {
+            self.act()?;
+            self.dial(referrer, true);
         }
         Ok(())
     }

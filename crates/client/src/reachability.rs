@@ -11,6 +11,8 @@ pub(super) struct Reachability {
     limited: bool,
     /// The server that sent the client to the one that it is dialling.
     referrer: Option<String>,
+    /// The server that sent the client to the one that it has connected to.
+    last_referrer: Option<String>,
 }
 
 impl Reachability {
@@ -43,10 +45,18 @@ impl Reachability {
         self.referrer.take()
     }
 
+    /// Returns the server that sent the client to one that accepted the connection and then stayed
+    /// silent, once.
+    pub(super) fn stayed_silent(&mut self) -> Option<String> {
+        self.referrer = None;
+        self.last_referrer.take()
+    }
+
     /// Records that the server at `address` answers. `no_redirect` means that the client asks to
     /// stay there. A server that redirects it all the same is drained, and no use as a fallback.
     pub(super) fn connected(&mut self, address: &str, no_redirect: bool) {
         self.limited &= self.own.as_deref() == Some(address);
+        self.last_referrer = self.referrer.take();
         self.referrer = (!no_redirect).then(|| address.to_owned());
     }
 
@@ -103,5 +113,16 @@ mod tests {
         reach.route(Some(reported[0].clone()), reported[1].clone(), &reported);
         assert_eq!(reach.failed(&reported[1]), None);
         assert!(!reach.is_limited());
+    }
+
+    #[test]
+    fn a_silent_server_leads_back_to_the_one_that_named_it() {
+        let mut reachability = Reachability::default();
+        let reported = ["leader:1".to_owned(), "follower:1".to_owned()];
+        reachability.route(Some(reported[1].clone()), reported[0].clone(), &reported);
+        reachability.connected("leader:1", false);
+        assert_eq!(reachability.stayed_silent().as_deref(), Some("follower:1"));
+        reachability.connected("follower:1", true);
+        assert_eq!(reachability.stayed_silent(), None, "the two do not alternate");
     }
 }
