@@ -165,9 +165,11 @@ impl Driver {
         let shared = self.shared.clone();
         let wake = self.session.wake().map(|ms| self.begin + Duration::from_millis(ms));
         let sync_at = self.sync_at;
+        // A login, too, waits in vain at a server without a leader.
+        let is_welcomed = self.session.is_up() && !self.session.is_greeting();
         tokio::select! {
             step = self.link.step(read) => self.on_step(step),
-            found = self.leader_search.find(&self.finder), if self.session.is_live() => {
+            found = self.leader_search.find(&self.finder), if is_welcomed => {
                 self.on_better(found);
             }
             () = shared.stop.cancelled() => {}
