@@ -46,7 +46,7 @@ impl<T: Copy + PartialEq> Mix<T> {
     pub(crate) fn new(rng: &mut impl Rng, all: &[T], share: f64, usual: fn(T) -> u32) -> Self {
         let mut weights = Vec::new();
         for choice in all {
-            if rng.random_bool(share) {
+            if usual(*choice) > 0 && rng.random_bool(share) {
                 weights.push((*choice, usual(*choice) << rng.random_range(0..4)));
             }
         }

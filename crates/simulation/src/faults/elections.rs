@@ -96,7 +96,7 @@ fn term_of(server: &Server) -> u64 {
 }
 
 /// The last server that has won an election, and its term.
-fn elected(cluster: &Cluster) -> Option<(u64, &'static Server)> {
+pub(super) fn elected(cluster: &Cluster) -> Option<(u64, &'static Server)> {
     let winners = cluster.servers().into_iter().filter_map(|server| {
         let disk = server.disk.borrow();
         let vote = disk.vote().filter(|vote| vote.committed)?;

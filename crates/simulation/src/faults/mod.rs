@@ -2,6 +2,7 @@
 
 mod backups;
 pub(crate) mod elections;
+mod lines;
 mod losses;
 mod servers;
 
@@ -54,6 +55,8 @@ choices! {
         Recover,
         /// Only one server is left, and may restart.
         Outage,
+        /// For long, neither the users nor some of the servers reach a server.
+        Isolation,
     }
 }
 
@@ -68,6 +71,8 @@ impl Fault {
             | Self::Migration
             | Self::RemoveServer => 1,
             Self::Kill | Self::Stop | Self::Partition | Self::Capacity => 4,
+            // Only the seeds of their areas have these.
+            Self::Isolation => 0,
             _ => 2,
         }
     }
@@ -133,7 +138,9 @@ pub(crate) async fn run(world: &'static World) {
         let busy = world.turn(around(world.plan.fault_pause)).await;
         let Some(fault) = world.plan.faults.next() else { return };
         begun.retain(|(_, task)| !task.is_finished());
-        if fault.is_long() && begun.iter().any(|(other, _)| *other == fault) && !one_in(30) {
+        let is_running = begun.iter().any(|(other, _)| *other == fault);
+        let is_of_area = fault.weight() == 0;
+        if is_running && (is_of_area || (fault.is_long() && !one_in(30))) {
             continue;
         }
         let cluster = if one_in(3) { pick(&world.clusters).unwrap() } else { &world.clusters[0] };
@@ -270,6 +277,7 @@ async fn inject(world: &'static World, cluster: &'static Cluster, fault: Fault) 
             world.last(seconds(2.0, 60.0)).await;
         }
         Fault::Recover => backups::recover(world, cluster).await?,
+        Fault::Isolation => lines::isolate(world, cluster).await?,
     }
     Some(())
 }

@@ -1,7 +1,7 @@
 //! Faults that need a setting of their own: more clusters, more time, or more bytes. The last two
 //! digits of a seed choose them, so that each area can be run by itself.
 
-use super::{ClusterPlan, Plan, millis};
+use super::{ClusterPlan, Plan, millis, one_of};
 use crate::chance::Mix;
 use crate::faults::Fault;
 use crate::workload::{AdminOp, FileOp, UserOp};
@@ -12,6 +12,7 @@ use std::time::Duration;
 pub(super) fn plan(seed: u64, rng: &mut impl Rng) -> Option<Plan> {
     Some(match seed % 100 {
         42..=49 => three_clusters(rng),
+        76..=79 => lasting_faults(rng),
         _ => return None,
     })
 }
@@ -36,5 +37,43 @@ fn three_clusters(rng: &mut impl Rng) -> Plan {
             .plus(UserOp::Delete, 15),
         file_ops: Mix::new(rng, FileOp::ALL, 1.0, FileOp::weight),
         ..Plan::any(rng)
+    }
+}
+
+/// Servers with all of the history, users who only talk, and no fault yet.
+fn calm(rng: &mut impl Rng, servers: usize) -> Plan {
+    let cluster = ClusterPlan {
+        capacities: vec![1; servers],
+        copies: 9,
+        people: 3,
+        ..ClusterPlan::new(rng, &[1])
+    };
+    Plan {
+        clusters: vec![cluster],
+        has_common_room: true,
+        tick: Duration::from_millis(20),
+        rounds: vec![Duration::from_secs(30)],
+        user_pause: Duration::from_secs(1),
+        fault_pause: Duration::from_secs(1),
+        padding: 200,
+        faults: Mix::none(),
+        admin_ops: Mix::none(),
+        user_ops: Mix::none()
+            .with(UserOp::Write, 20)
+            .with(UserOp::History, 4)
+            .with(UserOp::Search, 1),
+        irc_ops: Mix::none(),
+        ..Plan::any(rng)
+    }
+}
+
+fn lasting_faults(rng: &mut impl Rng) -> Plan {
+    use Fault::{Absence, Isolation};
+    let servers = one_of(rng, &[3, 3, 5]);
+    let plan = calm(rng, servers);
+    Plan {
+        faults: Mix::none().with(one_of(rng, &[Isolation, Isolation, Isolation, Absence]), 1),
+        user_ops: plan.user_ops.with(UserOp::Restart, 1).with(UserOp::Reconnect, 1),
+        ..plan
     }
 }
