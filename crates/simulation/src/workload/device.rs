@@ -9,6 +9,7 @@ use crate::model::{Floor, History, Person, Token};
 use crate::observer;
 use crate::reader::Reader;
 use crate::world::World;
+use rustchat_chat::message::KIND_DELETION;
 use rustchat_client::{
     Account, Client, ClientConfig, ClientError, ClientEvent, Connection, FileError, Finding,
     Outgoing, PresenceSettings, Refusal, Run, StartOptions, WaitingState,
@@ -356,6 +357,11 @@ impl Device {
             if !matches!(message.state, WaitingState::Failed(_)) {
                 return Some(format!("{label} has not sent {token:?}: {:?}", message.state));
             }
+            ensure!(
+                message.body.kind != KIND_DELETION
+                    || message.state != WaitingState::Failed(Refusal::ThirdCluster),
+                "{label} cannot delete a message, because three clusters share its room"
+            );
             unsent.retain(|unsent| Some(*unsent) != token);
         }
         unsent.retain(|token| !model.is_accounted_for(*token));
