@@ -7,6 +7,7 @@ use crate::model::Site;
 use crate::plan::ClusterPlan;
 use bytes::Bytes;
 use futures::FutureExt;
+use futures::future::join3;
 use rustchat_chat::files::Shelf;
 use rustchat_chat::ids::{ClusterId, ConversationId, NodeId, Seq, SeqRange};
 use rustchat_chat::shards::ShardMap;
@@ -36,6 +37,8 @@ pub(crate) const IRC_PORT: u16 = 6667;
 pub(crate) const HOOK_PORT: u16 = 7443;
 const ADMIN_PORT: u16 = 7301;
 const ADMIN_TIME: Duration = Duration::from_secs(60);
+/// A server with a sound disk does not forget what it has applied this long ago.
+pub(crate) const SETTLING: Duration = Duration::from_secs(4);
 
 pub(crate) struct Cluster {
     pub site: Site,
@@ -102,6 +105,10 @@ pub(crate) struct Server {
     /// The servers in its `nodes.conf` when it started.
     pub configured: RefCell<Vec<NodeConfig>>,
     applied_before_crashes: Cell<u64>,
+    /// The last entry that it must know after any crash.
+    pub settled: Cell<u64>,
+    /// The end of its last slow sync.
+    slow_until: Cell<Duration>,
     /// Stops the running process.
     process: RefCell<Option<CancellationToken>>,
 }
@@ -169,6 +176,8 @@ impl Cluster {
             is_failing: Cell::new(false),
             configured: RefCell::default(),
             applied_before_crashes: Cell::new(0),
+            settled: Cell::new(0),
+            slow_until: Cell::default(),
             process: RefCell::default(),
         }));
         self.servers.borrow_mut().push(server);
@@ -248,7 +257,7 @@ impl Cluster {
             let run = rustchat_server::run(config, stop, ready, watch::Sender::default());
             let result = tokio::select! {
                 result = Box::pin(run) => result,
-                never = server.run_disk(&disk) => never,
+                (never, ..) = join3(server.run_disk(&disk), disk.sync_idle_log(), server.settle()) => never,
             };
             note!("exits: {result:?}");
             match result {
@@ -400,8 +409,24 @@ impl Server {
         disk.hold_syncs();
         loop {
             disk.sync_wanted().await;
-            sleep(around(self.sync_time.get())).await;
+            let time = around(self.sync_time.get());
+            if time > SETTLING / 10 {
+                self.slow_until.set(machines::now() + time);
+            }
+            sleep(time).await;
             disk.sync_held();
+        }
+    }
+
+    /// Keeps `settled` up to date while the process runs.
+    async fn settle(&self) {
+        loop {
+            let applied = self.applied();
+            let begin = machines::now();
+            sleep(SETTLING).await;
+            if self.slow_until.get() <= begin && !self.is_failing.get() {
+                self.settled.update(|settled| settled.max(applied));
+            }
         }
     }
 
@@ -419,12 +444,15 @@ impl Server {
 
     fn lose_unsynced(&self) {
         let disk = self.disk.borrow().crash(&mut rand::rng());
+        let settled = self.settled.get();
         self.replace_disk(disk);
+        self.settled.set(settled);
     }
 
     pub(crate) fn replace_disk(&self, disk: Memory) {
         self.applied_before_crashes.set(self.highest_applied());
         self.disk.replace(Arc::new(disk));
+        self.settled.set(0);
         self.is_failing.set(false);
     }
 

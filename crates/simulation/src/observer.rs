@@ -2,9 +2,9 @@
 //! limits that were in force. Who may see what, the model works out by itself.
 
 use crate::model::{Account, Cut, Entry, Id, Kind, Limits, Message, Opened, Person, Site, Token};
-use crate::trace;
 use crate::workload::cause_of;
 use crate::world::World;
+use crate::{machines, trace};
 use rustchat_chat::command::{AccountCommand, Command, RoomAction};
 use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, MessageId, UserId};
 use rustchat_chat::message::{self, Body, Run};
@@ -28,6 +28,13 @@ pub(crate) fn begin(world: &'static World) {
             let person = person(state, user).unwrap();
             note!("lets {person} read without a majority, at entry {index}");
             trace::record_cause("ReadOnlyLogin".to_owned());
+            let mut servers = world.clusters.iter().flat_map(|cluster| cluster.servers());
+            let server = servers.find(|server| server.machine.name == machines::current_name());
+            let settled = server.map_or(0, |server| server.settled.get());
+            ensure!(
+                index.0 >= settled,
+                "{person} reads at entry {index}, but the server had applied {settled} long before"
+            );
             let verdict = world.model.borrow_mut().at_mut(site).read_only_login(person, index.0);
             verdict.unwrap_or_else(|why| fail!("{why}"));
         }

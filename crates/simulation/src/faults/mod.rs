@@ -57,6 +57,8 @@ choices! {
         Outage,
         /// For long, neither the users nor some of the servers reach a server.
         Isolation,
+        /// All lose power, and the last one runs alone before and after.
+        Blackout,
     }
 }
 
@@ -72,7 +74,7 @@ impl Fault {
             | Self::RemoveServer => 1,
             Self::Kill | Self::Stop | Self::Partition | Self::Capacity => 4,
             // Only the seeds of their areas have these.
-            Self::Isolation => 0,
+            Self::Isolation | Self::Blackout => 0,
             _ => 2,
         }
     }
@@ -278,6 +280,7 @@ async fn inject(world: &'static World, cluster: &'static Cluster, fault: Fault) 
         }
         Fault::Recover => backups::recover(world, cluster).await?,
         Fault::Isolation => lines::isolate(world, cluster).await?,
+        Fault::Blackout => servers::black_out(world, cluster).await?,
     }
     Some(())
 }

@@ -3,9 +3,10 @@
 
 use super::{Claim, Fault, losses};
 use crate::chance::{one_in, pick, seconds};
-use crate::cluster::{CLIENT_PORT, Cluster, Margin, PEER_PORT, Server, Standing};
+use crate::cluster::{CLIENT_PORT, Cluster, Margin, PEER_PORT, SETTLING, Server, Standing};
 use crate::plan::CAPACITIES;
 use crate::world::World;
+use futures::future::join_all;
 use rustchat_chat::ids::NodeId;
 use rustchat_store::memory::Memory;
 use serde_json::{Value, json};
@@ -58,6 +59,23 @@ pub(super) async fn restart_in_turn(world: &World, cluster: &'static Cluster) {
         drop((trouble, claim));
         world.last(seconds(1.0, 3.0)).await;
     }
+}
+
+/// One server outlives the others, so its log is idle when it loses power. It returns first.
+pub(super) async fn black_out(world: &World, cluster: &Cluster) -> Option<()> {
+    let mut others = Claim::all(cluster).await?;
+    let last = others.swap_remove(rand::random_range(0..others.len()));
+    note!("fault: all of {} loses power, {} last", cluster.site, last.0.machine.name);
+    join_all(others.iter().map(|claim| claim.0.power_off())).await;
+    world.last(SETTLING * 2).await;
+    last.0.power_off().await;
+    last.0.machine.power_on().await;
+    drop(last);
+    world.last(seconds(6.0, 10.0)).await;
+    join_all(others.iter().map(|claim| claim.0.machine.power_on())).await;
+    drop(others);
+    world.last(seconds(3.0, 6.0)).await;
+    Some(())
 }
 
 pub(super) async fn lose_disk(world: &World, cluster: &'static Cluster) -> Option<()> {

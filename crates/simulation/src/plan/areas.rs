@@ -12,6 +12,7 @@ use std::time::Duration;
 pub(super) fn plan(seed: u64, rng: &mut impl Rng) -> Option<Plan> {
     Some(match seed % 100 {
         42..=49 => three_clusters(rng),
+        50..=52 => power_cuts(rng),
         76..=79 => lasting_faults(rng),
         _ => return None,
     })
@@ -74,6 +75,17 @@ fn lasting_faults(rng: &mut impl Rng) -> Plan {
     Plan {
         faults: Mix::none().with(one_of(rng, &[Isolation, Isolation, Isolation, Absence]), 1),
         user_ops: plan.user_ops.with(UserOp::Restart, 1).with(UserOp::Reconnect, 1),
+        ..plan
+    }
+}
+
+fn power_cuts(rng: &mut impl Rng) -> Plan {
+    let plan = calm(rng, 3);
+    Plan {
+        rounds: vec![Duration::from_secs(45)],
+        faults: Mix::none().with(Fault::Blackout, 1),
+        admin_ops: Mix::new(rng, &[AdminOp::Disable, AdminOp::SetRole], 0.5, AdminOp::weight),
+        user_ops: plan.user_ops.with(UserOp::Delete, 4),
         ..plan
     }
 }

@@ -6,6 +6,10 @@ use crate::{LogStore, OnDurable, StateStore as _, StoreError};
 use async_trait::async_trait;
 use rustchat_chat::ids::LogIndex;
 use std::collections::{BTreeMap, VecDeque};
+use std::time::Duration;
+
+/// The longest time for which the embedded store leaves a committed index unsynced.
+const COMMIT_SYNC_TIME: Duration = Duration::from_secs(1);
 
 type Entries = BTreeMap<LogIndex, LogEntry>;
 
@@ -113,6 +117,21 @@ impl Log {
         let last = self.last_entry().or(Some(upto));
         self.change(None, removed).bounds = LogBounds { purged: Some(upto), last };
         self.bytes = 0;
+    }
+}
+
+impl Memory {
+    /// Keeps syncing a committed index that no append has synced, as a thread of the embedded store
+    /// does. Never ends.
+    pub async fn sync_idle_log(&self) {
+        loop {
+            let changes = self.lock().log.changes();
+            tokio::time::sleep(COMMIT_SYNC_TIME / 2).await;
+            if self.lock().log.synced < changes {
+                // The next write reports a failure.
+                drop(self.sync_log().await);
+            }
+        }
     }
 }
 
