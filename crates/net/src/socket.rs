@@ -7,7 +7,9 @@
 mod switched;
 
 #[cfg(feature = "simulation")]
-pub use switched::{OwnedReadHalf, OwnedWriteHalf, TcpListener, TcpStream, reset_connection};
+pub use switched::{
+    OwnedReadHalf, OwnedWriteHalf, TcpListener, TcpStream, pace_writes, reset_connection,
+};
 #[cfg(not(feature = "simulation"))]
 pub use tokio::net::{
     TcpListener, TcpStream,

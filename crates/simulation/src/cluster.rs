@@ -94,6 +94,8 @@ pub(crate) struct Server {
     pub was_empty: Cell<bool>,
     /// A fault decides when it runs.
     pub is_claimed: Cell<bool>,
+    /// For how long it has lacked an entry, while it ran and a majority was healthy.
+    pub lag: Cell<Duration>,
     /// It may be drained: an order to end that can fail.
     pub is_drained: Cell<bool>,
     /// Each fault that hinders it while it runs holds a clone.
@@ -169,6 +171,7 @@ impl Cluster {
             standing: Cell::new(Standing::Joining),
             was_empty: Cell::new(false),
             is_claimed: Cell::new(false),
+            lag: Cell::default(),
             is_drained: Cell::new(false),
             hindrances: Rc::default(),
             sync_time: Cell::new(self.sync_time),

@@ -1,5 +1,6 @@
 //! Machines, their clocks, and the network between them, on turmoil.
 
+pub(crate) mod bandwidth;
 pub(crate) mod lossy;
 
 use futures::FutureExt;
@@ -76,6 +77,7 @@ fn clocks() -> Clocks {
 /// Runs the simulation until the process ends. Packets move once each `tick`.
 pub(crate) fn run(seed: u64, tick: Duration, story: impl Future<Output = ()> + 'static) -> ! {
     simulation::activate(clocks);
+    rustchat_net::socket::pace_writes(bandwidth::pace);
     let mut sim = turmoil::Builder::new()
         .rng_seed(seed)
         .tick_duration(tick)
@@ -93,6 +95,7 @@ pub(crate) fn run(seed: u64, tick: Duration, story: impl Future<Output = ()> + '
         }
         pass_open_directions(&sim);
         lossy::step(&sim);
+        bandwidth::step();
         sim.step().unwrap();
         STEPS.fetch_add(1, Ordering::Relaxed);
     }

@@ -40,6 +40,8 @@ pub(crate) struct Plan {
     pub fault_pause: Duration,
     /// The most bytes that a text is padded with.
     pub padding: usize,
+    /// The users begin with large files, until all files have so many bytes.
+    pub bulk_bytes: usize,
     /// More disks may be lost than the copies cover.
     pub is_reckless: bool,
     pub faults: Mix<Fault>,
@@ -194,6 +196,7 @@ impl Plan {
             admin_pause: millis(rng, &[400, 1500]),
             fault_pause: millis(rng, &[700, 2000, 4000]),
             padding: one_of(rng, &[0, 0, 200, 3000]),
+            bulk_bytes: 0,
             is_reckless: rng.random_ratio(1, 8),
             faults: Mix::new(rng, Fault::ALL, fault_share, Fault::weight),
             nuisances: Vec::new(),

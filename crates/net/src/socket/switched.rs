@@ -5,7 +5,7 @@ use std::cell::Cell;
 use std::io::{self, IoSlice};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::pin::Pin;
-use std::task::{Context, Poll};
+use std::task::{Context, Poll, ready};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
 /// Evaluates the same expression for either kind of socket.
@@ -18,9 +18,18 @@ macro_rules! either {
     };
 }
 
+/// Says how many of the bytes from one address to another may be written now.
+type Pacer = fn(SocketAddr, SocketAddr, usize, &Context<'_>) -> Poll<usize>;
+
 thread_local! {
     /// The arguments of [`reset_connection`].
     static RESET: Cell<Option<(IpAddr, IpAddr, u16)>> = const { Cell::new(None) };
+    static PACER: Cell<Pacer> = const { Cell::new(|_, _, bytes, _| Poll::Ready(bytes)) };
+}
+
+/// Lets `pacer` limit each write to a simulated socket. turmoil has no bandwidth.
+pub fn pace_writes(pacer: Pacer) {
+    PACER.set(pacer);
 }
 
 /// Makes the next read fail that a simulated machine does on a connection with another one, which
@@ -165,8 +174,14 @@ macro_rules! writable {
             fn poll_write(
                 self: Pin<&mut Self>,
                 cx: &mut Context<'_>,
-                bytes: &[u8],
+                mut bytes: &[u8],
             ) -> Poll<io::Result<usize>> {
+                if let Self::Simulated(socket) = &*self {
+                    let from = socket.local_addr()?;
+                    let to = socket.peer_addr()?;
+                    let allowed = ready!(PACER.get()(from, to, bytes.len(), cx));
+                    bytes = bytes.get(..allowed).unwrap_or(bytes);
+                }
                 either!(self.get_mut(), socket => Pin::new(socket).poll_write(cx, bytes))
             }
 
@@ -175,6 +190,11 @@ macro_rules! writable {
                 cx: &mut Context<'_>,
                 pieces: &[IoSlice<'_>],
             ) -> Poll<io::Result<usize>> {
+                if let Self::Simulated(_) = &*self
+                    && let Some(first) = pieces.iter().find(|piece| !piece.is_empty())
+                {
+                    return self.poll_write(cx, first);
+                }
                 either!(self.get_mut(), socket => Pin::new(socket).poll_write_vectored(cx, pieces))
             }
 

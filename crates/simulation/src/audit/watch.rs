@@ -2,8 +2,9 @@
 //! each message is on as many disks as the manual promises.
 
 use super::health::{PAST_EVENTS, status};
+use super::progress::healthy_majority;
 use crate::chance::{around, pick};
-use crate::cluster::{Cluster, Margin, Server};
+use crate::cluster::{Cluster, Margin, Server, Trouble};
 use crate::machines;
 use crate::model::Message;
 use crate::world::World;
@@ -11,7 +12,7 @@ use rustchat_chat::ids::{ConversationId, NodeId, Seq};
 use rustchat_chat::shards::Slots;
 use rustchat_report::judge::Judgement;
 use rustchat_report::{NodeReport, shards};
-use rustchat_store::LogStore;
+use rustchat_store::{Lifecycle, LogStore};
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 use tokio::time::sleep;
@@ -19,6 +20,8 @@ use tokio::time::sleep;
 const INTERVAL: Duration = Duration::from_millis(200);
 /// A holder is behind if it lacks what the leader had applied so many intervals ago: 8 s.
 const BEHIND_INTERVALS: usize = 40;
+/// `status` names a server that is this far behind.
+const REPORTED_LAG: Duration = Duration::from_secs(12);
 
 /// Whether the status has no reason that concerns the present.
 fn is_well(judgement: &Judgement) -> bool {
@@ -40,9 +43,20 @@ pub(crate) async fn troubles(world: &'static World, cluster: &'static Cluster) {
             continue;
         }
         let (rows, judgement) = status(cluster).await;
+        let is_named =
+            |trouble: &Trouble| trouble.servers.iter().any(|it| names(&rows, &judgement, it));
+        if cluster.troubles_since(begin).iter().all(|trouble| is_named(trouble)) {
+            continue;
+        }
+        // The end of a lag shows only in its next measurement.
+        sleep(INTERVAL * 2).await;
         for trouble in cluster.troubles_since(begin) {
-            let is_named = trouble.servers.iter().any(|server| names(&rows, &judgement, server));
-            ensure!(is_named, "{}, and status says only {:?}", trouble.text, judgement.of_node);
+            ensure!(
+                is_named(&trouble),
+                "{}, and status says only {:?}",
+                trouble.text,
+                judgement.of_node
+            );
         }
     }
 }
@@ -121,4 +135,39 @@ fn has(server: &Server, message: &Message) -> bool {
     let [purged, last] = [bounds.purged, bounds.last].map(|id| id.map_or(0, |id| id.index.0));
     (purged + 1..=last).contains(&message.index)
         || server.stores(ConversationId(message.conversation), Seq(message.seq))
+}
+
+/// Measures how far each server is behind a healthy majority, and makes a long lag a trouble.
+pub(crate) async fn lagging_servers(world: &'static World, cluster: &'static Cluster) {
+    // For each server, the last entries of the cluster that it has not reached, with their times.
+    let mut missed: BTreeMap<NodeId, VecDeque<(Duration, u64)>> = BTreeMap::new();
+    let mut troubles = BTreeMap::new();
+    loop {
+        sleep(INTERVAL).await;
+        let last = world.model.borrow().at(cluster.site).floor().index;
+        let majority = healthy_majority(cluster, None);
+        for server in cluster.servers() {
+            let missed = missed.entry(server.id).or_default();
+            missed.push_back((machines::now(), last));
+            missed.retain(|(_, index)| *index > server.applied());
+            // These are troubles of their own, after which it needs time to learn of its lag.
+            let is_cut_off = cluster.servers().iter().any(|other| {
+                majority.contains(&other.id) && !other.machine.reaches(server.machine)
+            });
+            let is_out = !server.is_running() || server.disk.borrow().ran_out_of_space();
+            if majority.is_empty() || is_cut_off || is_out {
+                missed.clear();
+            }
+            let lag = missed.front().map_or(Duration::ZERO, |(at, _)| machines::now() - *at);
+            server.lag.set(lag);
+            if lag < REPORTED_LAG {
+                troubles.remove(&server.id);
+                continue;
+            }
+            let text = format!("{} is {REPORTED_LAG:?} behind", server.machine.name);
+            troubles
+                .entry(server.id)
+                .or_insert_with(|| Trouble::new(cluster, vec![server], text, Duration::ZERO));
+        }
+    }
 }

@@ -4,7 +4,7 @@ use super::elections::elected;
 use crate::audit::progress::BOUND;
 use crate::chance::{one_in, pick};
 use crate::cluster::Cluster;
-use crate::machines;
+use crate::machines::{self, bandwidth};
 use crate::world::World;
 
 /// Cuts a server off from the users, and from one or all of the other servers.
@@ -23,5 +23,17 @@ pub(super) async fn isolate(world: &World, cluster: &Cluster) -> Option<()> {
     machines::set_cut(directions.clone(), true).await;
     world.last(BOUND * 2).await;
     machines::set_cut(directions, false).await;
+    Some(())
+}
+
+/// Gives a follower a line on which the files take longer than users may wait.
+pub(super) async fn slow_down(world: &World, cluster: &Cluster) -> Option<()> {
+    let (_, leader) = elected(cluster)?;
+    let server = pick(cluster.servers().into_iter().filter(|it| it.id != leader.id))?;
+    let rate = pick([32 << 10, 64 << 10])?;
+    note!("fault: the line of {} carries {rate} bytes a second", server.machine.name);
+    let _hindrance = server.hinder();
+    let _limit = bandwidth::Limit::new(server.machine.ip, rate);
+    world.last(BOUND * 3).await;
     Some(())
 }

@@ -59,6 +59,8 @@ choices! {
         Isolation,
         /// All lose power, and the last one runs alone before and after.
         Blackout,
+        /// A follower's line has little bandwidth.
+        SlowLine,
     }
 }
 
@@ -74,7 +76,7 @@ impl Fault {
             | Self::RemoveServer => 1,
             Self::Kill | Self::Stop | Self::Partition | Self::Capacity => 4,
             // Only the seeds of their areas have these.
-            Self::Isolation | Self::Blackout => 0,
+            Self::Isolation | Self::Blackout | Self::SlowLine => 0,
             _ => 2,
         }
     }
@@ -281,6 +283,7 @@ async fn inject(world: &'static World, cluster: &'static Cluster, fault: Fault) 
         Fault::Recover => backups::recover(world, cluster).await?,
         Fault::Isolation => lines::isolate(world, cluster).await?,
         Fault::Blackout => servers::black_out(world, cluster).await?,
+        Fault::SlowLine => lines::slow_down(world, cluster).await?,
     }
     Some(())
 }

@@ -21,6 +21,11 @@ impl File {
 }
 
 impl Model {
+    /// The size of all files that were ever written.
+    pub(crate) fn file_bytes(&self) -> usize {
+        self.files.values().map(|file| file.size).sum()
+    }
+
     pub(crate) fn file_of(&self, message: &Message) -> Option<&File> {
         self.files.get(&Token::of(&message.text)?)
     }

@@ -4,7 +4,7 @@
 use super::{ClusterPlan, Plan, millis, one_of};
 use crate::chance::Mix;
 use crate::faults::Fault;
-use crate::workload::{AdminOp, FileOp, UserOp};
+use crate::workload::{AdminOp, FileOp, IrcOp, UserOp};
 use rand::Rng;
 use std::time::Duration;
 
@@ -13,6 +13,7 @@ pub(super) fn plan(seed: u64, rng: &mut impl Rng) -> Option<Plan> {
     Some(match seed % 100 {
         42..=49 => three_clusters(rng),
         50..=52 => power_cuts(rng),
+        55..=58 => slow_lines(rng),
         76..=79 => lasting_faults(rng),
         _ => return None,
     })
@@ -87,5 +88,24 @@ fn power_cuts(rng: &mut impl Rng) -> Plan {
         admin_ops: Mix::new(rng, &[AdminOp::Disable, AdminOp::SetRole], 0.5, AdminOp::weight),
         user_ops: plan.user_ops.with(UserOp::Delete, 4),
         ..plan
+    }
+}
+
+/// Three servers, and files of up to 1 MiB. Lines and disks are scaled down to these, since bytes
+/// take processor time.
+fn bulky(rng: &mut impl Rng, bulk_bytes: usize) -> Plan {
+    Plan {
+        bulk_bytes,
+        fault_pause: Duration::from_millis(200),
+        file_ops: Mix::none().with(FileOp::Upload, 4).with(FileOp::Download, 1),
+        ..calm(rng, 3)
+    }
+}
+
+fn slow_lines(rng: &mut impl Rng) -> Plan {
+    Plan {
+        faults: Mix::none().with(Fault::SlowLine, 1),
+        irc_ops: Mix::new(rng, &[IrcOp::Say], 0.5, IrcOp::weight),
+        ..bulky(rng, 2 << 20)
     }
 }

@@ -34,6 +34,9 @@ impl User {
     pub(super) async fn on_files(&self, op: FileOp) -> Option<Result<(), FileError>> {
         let has_file = |message: &Message| self.world.model.borrow().file_of(message).is_some();
         match op {
+            FileOp::Upload if self.owes_bulk() => {
+                Some(self.upload(rand::random_range(8 * CHUNK..16 * CHUNK)).await.map(drop))
+            }
             FileOp::Upload => Some(self.upload(size()).await.map(drop)),
             FileOp::Cancel => {
                 let id = self.upload(rand::random_range(1..6 * CHUNK)).await.ok()?;
@@ -49,6 +52,10 @@ impl User {
             }
             FileOp::Delete => Some(self.refer(UserOp::Delete, has_file).await?.map_err(Into::into)),
         }
+    }
+
+    pub(super) fn owes_bulk(&self) -> bool {
+        self.world.model.borrow().file_bytes() < self.world.plan.bulk_bytes
     }
 
     async fn upload(&self, size: usize) -> Result<LocalId, FileError> {

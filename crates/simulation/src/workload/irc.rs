@@ -1,8 +1,10 @@
 //! An IRC client for each person. Every line that it receives is judged.
 
 use super::{Device, PASSWORD, anybody, choose_privacy, name_at, text};
+use crate::audit::progress::BOUND;
 use crate::chance::{around, one_in, pick, seconds};
 use crate::cluster::{IRC_PORT, Server};
+use crate::faults::Fault;
 use crate::model::{Destination, Token, room_number};
 use crate::reader::Reader;
 use crate::world::World;
@@ -91,6 +93,7 @@ async fn converse(reader: Reader, server: &Server, password: &str) -> io::Result
             line = connection.receive() => drop(line?),
             _ = &mut turn => {
                 turn.set(next_turn());
+                ensure_is_not_kept(reader, server);
                 let op = world.plan.irc_ops.next().unwrap();
                 if let Some(line) = command(connection.reader, op) {
                     connection.send(&line).await?;
@@ -98,6 +101,17 @@ async fn converse(reader: Reader, server: &Server, password: &str) -> io::Result
             }
         }
     }
+}
+
+/// A server that its line holds back ends its connections, so that the clients go elsewhere.
+fn ensure_is_not_kept(reader: Reader, server: &Server) {
+    let lag = server.lag.get();
+    ensure!(
+        lag < BOUND || !reader.world.plan.faults.has(Fault::SlowLine),
+        "progress: {} is still on IRC at {}, which is {lag:?} behind",
+        reader.person,
+        server.machine.name
+    );
 }
 
 /// Returns all lines up to the last 200 messages of each of these rooms.

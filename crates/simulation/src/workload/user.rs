@@ -81,7 +81,9 @@ pub(super) struct User {
 pub(super) async fn operate(world: &'static World, device: &'static Device, client: Client) {
     let user = User { world, device, client, reader: device.reader(world) };
     let (op, result) = match world.plan.file_ops.next() {
-        Some(op) if one_in(PER_FILE_OP) => (format!("{op:?}"), user.on_files(op).await),
+        Some(op) if one_in(if user.owes_bulk() { 2 } else { PER_FILE_OP }) => {
+            (format!("{op:?}"), user.on_files(op).await)
+        }
         _ => {
             let op = world.plan.user_ops.next().unwrap();
             (format!("{op:?}"), user.perform(op).await.map(|result| Ok(result?)))
