@@ -1,11 +1,19 @@
 //! Faults of one server's line that last longer than users may wait.
 
+use super::Claim;
 use super::elections::elected;
 use crate::audit::progress::BOUND;
 use crate::chance::{one_in, pick};
 use crate::cluster::Cluster;
 use crate::machines::{self, bandwidth};
-use crate::world::World;
+use crate::world::{World, until};
+use std::time::Duration;
+use tokio::time::sleep;
+
+/// Bytes between two interruptions of a snapshot: more than two of its pages.
+const BETWEEN_CUTS: usize = 1200 << 10;
+/// Longer than servers keep a silent connection.
+const CUT_TIME: Duration = Duration::from_secs(2);
 
 /// Cuts a server off from the users, and from one or all of the other servers.
 pub(super) async fn isolate(world: &World, cluster: &Cluster) -> Option<()> {
@@ -36,4 +44,38 @@ pub(super) async fn slow_down(world: &World, cluster: &Cluster) -> Option<()> {
     let _limit = bandwidth::Limit::new(server.machine.ip, rate);
     world.last(BOUND * 3).await;
     Some(())
+}
+
+/// A server misses the files, and its line keeps failing while it copies them. It must catch up
+/// before it has received everything twice.
+pub(super) async fn interrupt_snapshot(world: &World, cluster: &Cluster) -> Option<()> {
+    let claim = Claim::any(cluster)?;
+    let server = claim.0;
+    let name = &server.machine.name;
+    note!("fault: {name} is away, and returns on a line that keeps failing");
+    server.kill().await;
+    world.last(BOUND).await;
+    let missed = world.model.borrow().at(cluster.site).floor().index;
+    let _hindrance = server.hinder();
+    let line = bandwidth::Limit::new(server.machine.ip, 512 << 10);
+    drop(claim);
+    let peers = cluster.all_addresses().into_iter().filter(|ip| *ip != server.machine.ip);
+    let directions = Vec::from_iter(peers.map(|peer| (peer, server.machine.ip)));
+    loop {
+        let before = line.received();
+        let is_copying = || server.applied() < missed && line.received() < before + BETWEEN_CUTS;
+        until(BOUND * 4, async || is_copying().then(|| format!("{name} copies nothing"))).await;
+        if server.applied() >= missed {
+            return Some(());
+        }
+        let files = world.model.borrow().file_bytes();
+        let received = line.received();
+        ensure!(
+            received < 2 * (files + BETWEEN_CUTS),
+            "snapshot: {name} has received {received} bytes for {files}, and is still behind"
+        );
+        machines::set_cut(directions.clone(), true).await;
+        sleep(CUT_TIME).await;
+        machines::set_cut(directions.clone(), false).await;
+    }
 }

@@ -61,6 +61,8 @@ choices! {
         Blackout,
         /// A follower's line has little bandwidth.
         SlowLine,
+        /// A server catches up over a line that keeps failing.
+        InterruptedSnapshot,
     }
 }
 
@@ -76,7 +78,7 @@ impl Fault {
             | Self::RemoveServer => 1,
             Self::Kill | Self::Stop | Self::Partition | Self::Capacity => 4,
             // Only the seeds of their areas have these.
-            Self::Isolation | Self::Blackout | Self::SlowLine => 0,
+            Self::Isolation | Self::Blackout | Self::SlowLine | Self::InterruptedSnapshot => 0,
             _ => 2,
         }
     }
@@ -284,6 +286,7 @@ async fn inject(world: &'static World, cluster: &'static Cluster, fault: Fault) 
         Fault::Isolation => lines::isolate(world, cluster).await?,
         Fault::Blackout => servers::black_out(world, cluster).await?,
         Fault::SlowLine => lines::slow_down(world, cluster).await?,
+        Fault::InterruptedSnapshot => lines::interrupt_snapshot(world, cluster).await?,
     }
     Some(())
 }

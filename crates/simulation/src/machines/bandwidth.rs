@@ -17,6 +17,7 @@ struct Line {
     rate: u32,
     sends_until: Duration,
     receives_until: Duration,
+    received: usize,
 }
 
 /// A connection whose last bytes are still on a line.
@@ -43,6 +44,11 @@ impl Limit {
     pub(crate) fn new(machine: IpAddr, rate: u32) -> Self {
         NETWORK.with_borrow_mut(|it| it.lines.insert(machine, Line { rate, ..Line::default() }));
         Self(machine)
+    }
+
+    /// The bytes that were sent to the machine so far.
+    pub(crate) fn received(&self) -> usize {
+        NETWORK.with_borrow(|network| network.lines[&self.0].received)
     }
 }
 
@@ -79,6 +85,7 @@ pub(super) fn pace(
         }
         if let Some(line) = lines.get_mut(&to.ip()) {
             occupy(&mut line.receives_until, line.rate);
+            line.received += bytes;
         }
         if until > now() + TURN {
             writers.insert((from, to), Writer { until, waker: None });

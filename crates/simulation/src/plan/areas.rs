@@ -14,6 +14,7 @@ pub(super) fn plan(seed: u64, rng: &mut impl Rng) -> Option<Plan> {
         42..=49 => three_clusters(rng),
         50..=52 => power_cuts(rng),
         55..=58 => slow_lines(rng),
+        61..=62 => interrupted_snapshots(rng),
         76..=79 => lasting_faults(rng),
         _ => return None,
     })
@@ -108,4 +109,12 @@ fn slow_lines(rng: &mut impl Rng) -> Plan {
         irc_ops: Mix::new(rng, &[IrcOp::Say], 0.5, IrcOp::weight),
         ..bulky(rng, 2 << 20)
     }
+}
+
+fn interrupted_snapshots(rng: &mut impl Rng) -> Plan {
+    let mut plan = bulky(rng, 3 << 20);
+    plan.clusters[0].snapshot_log_bytes = 64 << 10;
+    plan.rounds = vec![millis(rng, &[12_000, 25_000])];
+    plan.faults = Mix::none().with(Fault::InterruptedSnapshot, 1);
+    plan
 }
