@@ -1,7 +1,7 @@
 //! Faults of one server's line that last longer than users may wait.
 
-use super::Claim;
 use super::elections::elected;
+use super::{Claim, Fault};
 use crate::audit::progress::BOUND;
 use crate::chance::{one_in, pick};
 use crate::cluster::Cluster;
@@ -34,10 +34,11 @@ pub(super) async fn isolate(world: &World, cluster: &Cluster) -> Option<()> {
     Some(())
 }
 
-/// Gives a follower a line on which the files take longer than users may wait.
-pub(super) async fn slow_down(world: &World, cluster: &Cluster) -> Option<()> {
+/// Gives a follower or the leader a line on which the files take longer than users may wait.
+pub(super) async fn slow_down(world: &World, cluster: &Cluster, fault: Fault) -> Option<()> {
     let (_, leader) = elected(cluster)?;
-    let server = pick(cluster.servers().into_iter().filter(|it| it.id != leader.id))?;
+    let followers = cluster.servers().into_iter().filter(|it| it.id != leader.id);
+    let server = if fault == Fault::SlowLeader { leader } else { pick(followers)? };
     let rate = pick([32 << 10, 64 << 10])?;
     note!("fault: the line of {} carries {rate} bytes a second", server.machine.name);
     let _hindrance = server.hinder();

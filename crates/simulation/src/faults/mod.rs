@@ -63,6 +63,8 @@ choices! {
         SlowLine,
         /// A server catches up over a line that keeps failing.
         InterruptedSnapshot,
+        /// The leader's line has little bandwidth.
+        SlowLeader,
     }
 }
 
@@ -78,7 +80,11 @@ impl Fault {
             | Self::RemoveServer => 1,
             Self::Kill | Self::Stop | Self::Partition | Self::Capacity => 4,
             // Only the seeds of their areas have these.
-            Self::Isolation | Self::Blackout | Self::SlowLine | Self::InterruptedSnapshot => 0,
+            Self::Isolation
+            | Self::Blackout
+            | Self::SlowLine
+            | Self::InterruptedSnapshot
+            | Self::SlowLeader => 0,
             _ => 2,
         }
     }
@@ -285,7 +291,7 @@ async fn inject(world: &'static World, cluster: &'static Cluster, fault: Fault) 
         Fault::Recover => backups::recover(world, cluster).await?,
         Fault::Isolation => lines::isolate(world, cluster).await?,
         Fault::Blackout => servers::black_out(world, cluster).await?,
-        Fault::SlowLine => lines::slow_down(world, cluster).await?,
+        Fault::SlowLine | Fault::SlowLeader => lines::slow_down(world, cluster, fault).await?,
         Fault::InterruptedSnapshot => lines::interrupt_snapshot(world, cluster).await?,
     }
     Some(())

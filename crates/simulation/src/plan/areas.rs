@@ -14,6 +14,7 @@ pub(super) fn plan(seed: u64, rng: &mut impl Rng) -> Option<Plan> {
         42..=49 => three_clusters(rng),
         50..=52 => power_cuts(rng),
         55..=58 => slow_lines(rng),
+        59..=60 => slow_leader(rng),
         61..=62 => interrupted_snapshots(rng),
         76..=79 => lasting_faults(rng),
         _ => return None,
@@ -117,4 +118,8 @@ fn interrupted_snapshots(rng: &mut impl Rng) -> Plan {
     plan.rounds = vec![millis(rng, &[12_000, 25_000])];
     plan.faults = Mix::none().with(Fault::InterruptedSnapshot, 1);
     plan
+}
+
+fn slow_leader(rng: &mut impl Rng) -> Plan {
+    Plan { faults: Mix::none().with(Fault::SlowLeader, 1), ..bulky(rng, 2 << 20) }
 }
