@@ -8,13 +8,13 @@ mod lifecycle;
 mod log;
 mod restart;
 mod snapshots;
+mod space;
 mod state;
 mod syncs;
 #[cfg(test)]
 mod tests;
 mod upkeep;
 
-use super::disk::{Disk, DiskSpace};
 use super::received::Received;
 use super::record::{Row, Table};
 use super::tables::{Peek, Tables, Visit, visit_all};
@@ -23,6 +23,7 @@ use bytes::Bytes;
 use log::Log;
 use parking_lot::{Mutex, MutexGuard};
 use rustchat_chat::ids::{LogIndex, NodeId};
+use space::Space;
 use state::State;
 use std::cell::Cell;
 use std::collections::BTreeMap;
@@ -30,9 +31,6 @@ use std::io;
 use std::ops::Bound;
 use syncs::Syncs;
 use tokio::sync::Notify;
-
-/// The size of the disk that the store reports. Its reserve is 1 GiB.
-pub const DISK_BYTES: u64 = 100 << 30;
 
 /// A store in memory. Dropping it loses everything; see [`Memory::reopen`].
 pub struct Memory {
@@ -55,7 +53,7 @@ struct Inner {
     identity: Identity,
     log: Log,
     state: State,
-    disk: (Disk, DiskSpace),
+    space: Space,
     /// The imported history of a snapshot, and whether it replaces the existing one.
     import: Option<(Data, bool)>,
     syncs: Syncs,
@@ -81,21 +79,21 @@ impl Memory {
     /// An empty store for this node ID.
     #[must_use]
     pub fn new(node_id: NodeId) -> Self {
-        let disk = Disk { free: DISK_BYTES, total: DISK_BYTES };
-        Self::with(Identity::fresh(node_id), Log::default(), State::default(), disk)
+        Self::with(Identity::fresh(node_id), Log::default(), State::default(), Space::default())
     }
 
-    fn with(identity: Identity, log: Log, state: State, disk: Disk) -> Self {
-        let inner = Inner {
+    fn with(identity: Identity, log: Log, state: State, space: Space) -> Self {
+        let mut inner = Inner {
             identity,
             log,
             state,
-            disk: (disk, disk.space(DiskSpace::Enough)),
+            space,
             import: None,
             syncs: Syncs::default(),
             faults: Faults::default(),
             rows_read: Cell::new(0),
         };
+        inner.recount_space();
         Self {
             inner: Mutex::new(inner),
             changed: Notify::new(),
@@ -115,14 +113,6 @@ impl Memory {
         let mut values = inner.state.data.tables.values().flat_map(Rows::values);
         let finder = memchr::memmem::Finder::new(needle);
         needle.is_empty() || values.any(|row| finder.find(row).is_some())
-    }
-
-    /// Sets the free space of the disk, of [`DISK_BYTES`]. It outlasts a restart. No write fails
-    /// for it.
-    pub fn set_free_bytes(&self, free: u64) {
-        let (disk, space) = &mut self.lock().disk;
-        disk.free = free.min(disk.total);
-        *space = disk.space(*space);
     }
 
     /// Makes the sync of the next append fail, and every later write.

@@ -26,7 +26,12 @@ impl Lifecycle for Memory {
     }
 
     fn disk(&self) -> Option<(Disk, DiskSpace)> {
-        Some(self.lock().disk)
+        let space = self.lock().space;
+        Some((space.disk(), space.level))
+    }
+
+    fn ran_out_of_space(&self) -> bool {
+        self.lock().space.ran_out
     }
 
     fn owns_data(&self) -> bool {
@@ -38,6 +43,7 @@ impl Lifecycle for Memory {
             return Ok(());
         }
         self.sync_log().await?;
+        self.lock().space.close();
         self.persist().await
     }
 }

@@ -52,6 +52,10 @@ impl Log {
         self.entries.get(&index).map(|entry| entry.id)
     }
 
+    pub(super) fn stored_bytes(&self) -> u64 {
+        self.entries.values().map(|entry| entry.payload.len() as u64).sum()
+    }
+
     /// The number of changes so far.
     pub(super) fn changes(&self) -> u64 {
         self.synced + self.unsynced.len() as u64
@@ -79,7 +83,7 @@ impl Log {
             }
             log.entries.extend(undo.removed.clone());
         }
-        log.bytes = log.entries.values().map(|entry| entry.payload.len() as u64).sum();
+        log.bytes = log.stored_bytes();
         log
     }
 
@@ -156,6 +160,7 @@ impl LogStore for Memory {
             if inner.faults.broken {
                 return Err(failed());
             }
+            inner.space.take(entries.iter().map(|entry| entry.payload.len() as u64).sum(), 0)?;
             let log = &mut inner.log;
             crate::follows(log.bounds(), &entries)?;
             for entry in entries {
@@ -179,6 +184,7 @@ impl LogStore for Memory {
             self.persist().await?;
         }
         self.writable()?.log.purge(upto);
+        self.lock().recount_space();
         self.sync_log().await
     }
 

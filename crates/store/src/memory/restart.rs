@@ -44,6 +44,6 @@ impl Memory {
             }
         }
         log.synced(log.changes());
-        Self::with(inner.identity, log, state, inner.disk.0)
+        Self::with(inner.identity, log, state, inner.space.restarted())
     }
 }

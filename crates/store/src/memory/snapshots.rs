@@ -1,5 +1,6 @@
 //! Snapshots of the store in memory.
 
+use super::space::bytes_of;
 use super::{Data, Memory, put};
 use crate::record::{Checkpoint, Row};
 use crate::{SnapshotPage, SnapshotStore, StoreError, change_index, changes, tables};
@@ -20,6 +21,7 @@ impl SnapshotStore for Memory {
 
     async fn begin_import(&self, all: bool) -> Result<(), StoreError> {
         self.writable()?.import = Some((Data::default(), all));
+        self.lock().recount_space();
         self.received.begin(all);
         Ok(())
     }
@@ -30,6 +32,7 @@ impl SnapshotStore for Memory {
         let reactions = change_index::reactions_in_rows(&rows)?;
         self.received.add(&changes);
         let mut inner = self.writable()?;
+        inner.space.take(bytes_of(&rows), 0)?;
         let (data, _) = inner.import.get_or_insert_default();
         put(&mut data.tables, rows);
         put(
@@ -60,6 +63,7 @@ impl SnapshotStore for Memory {
         put(&mut data.tables, state);
         ours.installed = checkpoint.applied;
         ours.set_checkpoint(checkpoint);
+        inner.recount_space();
         Ok(())
     }
 }

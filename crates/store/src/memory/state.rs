@@ -1,5 +1,6 @@
 //! The applied state of the store in memory.
 
+use super::space::bytes_of;
 use super::{Data, Inner, Memory, failed};
 use crate::record::{Checkpoint, LogId, Row, Table};
 use crate::{StateStore, StoreError, changes, deletions, tables};
@@ -104,6 +105,8 @@ impl StateStore for Memory {
             return Err(failed());
         }
         if checkpoint.applied > inner.state.checkpoint.applied {
+            let bytes = bytes_of(&rows);
+            inner.space.take(bytes, bytes)?;
             inner.state.commit(checkpoint, rows);
         }
         Ok(())
@@ -113,7 +116,7 @@ impl StateStore for Memory {
         let applied = self.checkpoint().applied;
         let mut inner = self.sync_file().await?;
         inner.state.unsynced.retain(|undo| undo.before.applied >= applied);
-        Ok(())
+        inner.space.flush()
     }
 
     async fn load(&self) -> Result<Vec<Write>, StoreError> {

@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::StoreError;
+use crate::disk::DiskSpace;
 use crate::prelude::*;
 use crate::record::{LogId, Vote};
 use crate::samples::{Sample, append, entry, take};
@@ -116,4 +117,25 @@ fn the_free_space_sets_the_level_and_outlasts_a_restart() {
     assert_eq!(level(&store), DiskSpace::Enough);
     store.set_free_bytes(0);
     assert_eq!([level(&store), level(&store.reopen())], [DiskSpace::Spent; 2]);
+}
+
+#[tokio::test]
+async fn writes_use_up_a_disk_with_a_size() {
+    let store = Memory::new(NodeId(1));
+    store.set_size(1 << 20);
+    let free = || store.disk().unwrap().0.free;
+    let mut sample = Sample::new();
+    take(&store, sample.found()).await.unwrap();
+    let before = free();
+    let text = "x".repeat(5000);
+    take(&store, sample.send(&[&text])).await.unwrap();
+    assert!(before - free() >= 10_000, "it is in the journal and in a table");
+
+    store.set_free_bytes(0);
+    assert!(take(&store, sample.send(&[&text])).await.is_err());
+    assert!(store.ran_out_of_space());
+    assert!(matches!(store.close().await, Err(StoreError::Unavailable(_))));
+    store.set_free_bytes(u64::MAX);
+    store.persist().await.unwrap();
+    assert!(!store.ran_out_of_space());
 }

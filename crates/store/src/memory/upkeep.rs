@@ -1,5 +1,6 @@
 //! Upkeep of the store in memory.
 
+use super::space::bytes_of;
 use super::{Memory, put};
 use crate::record::Row;
 use crate::{Removal, StateStore as _, StoreError, Upkeep, UpkeepStore};
@@ -12,7 +13,9 @@ impl UpkeepStore for Memory {
     }
 
     async fn adopt(&self, rows: Vec<Row>) -> Result<(), StoreError> {
-        put(&mut self.sync_file().await?.state.durably().data.tables, rows);
+        let mut inner = self.sync_file().await?;
+        inner.space.take(bytes_of(&rows), 0)?;
+        put(&mut inner.state.durably().data.tables, rows);
         Ok(())
     }
 
@@ -26,6 +29,7 @@ impl UpkeepStore for Memory {
         for (table, key) in removal.keys {
             tables.entry(table).or_default().remove(&key);
         }
+        inner.recount_space();
         Ok(())
     }
 
