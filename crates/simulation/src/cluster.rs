@@ -17,8 +17,9 @@ use rustchat_net::tls::{self, Fingerprint, Identity};
 use rustchat_os::clock::system_time;
 use rustchat_raft::{Founders, NodeConfig};
 use rustchat_server::{ServeError, ServerConfig, ShardSettings, StoreSpec};
+use rustchat_store::disk::Disk;
 use rustchat_store::memory::Memory;
-use rustchat_store::{HistoryStore, LogStore, StateStore};
+use rustchat_store::{HistoryStore, Lifecycle, LogStore, StateStore};
 use rustchat_wire::stored;
 use serde_json::Value;
 use std::cell::{Cell, RefCell};
@@ -101,7 +102,6 @@ pub(crate) struct Server {
     /// Each fault that hinders it while it runs holds a clone.
     hindrances: Rc<()>,
     pub sync_time: Cell<Duration>,
-    pub is_full: Cell<bool>,
     /// Its disk was told to fail.
     pub is_failing: Cell<bool>,
     /// The servers in its `nodes.conf` when it started.
@@ -126,6 +126,9 @@ impl Cluster {
         let cluster = Self::without_servers(site, ClusterId(id), keys, plan);
         for capacity in &plan.capacities {
             cluster.add_server(*capacity).await.standing.set(Standing::Member);
+        }
+        for (server, bytes) in cluster.servers().iter().zip(&plan.disk_bytes) {
+            server.disk.borrow().set_size(*bytes);
         }
         cluster
     }
@@ -175,7 +178,6 @@ impl Cluster {
             is_drained: Cell::new(false),
             hindrances: Rc::default(),
             sync_time: Cell::new(self.sync_time),
-            is_full: Cell::new(false),
             is_failing: Cell::new(false),
             configured: RefCell::default(),
             applied_before_crashes: Cell::new(0),
@@ -249,7 +251,6 @@ impl Cluster {
     pub(crate) fn start(&self, server: &'static Server) {
         let disk = Arc::new(server.disk.borrow().reopen());
         server.disk.replace(Arc::clone(&disk));
-        server.set_full(server.is_full.get());
         let config = self.config(server, &disk);
         server.configured.replace(config.nodes.clone());
         let stop = CancellationToken::new();
@@ -433,9 +434,13 @@ impl Server {
         }
     }
 
-    pub(crate) fn set_full(&self, is_full: bool) {
-        self.is_full.set(is_full);
-        self.disk.borrow().set_free_bytes(if is_full { 1 << 20 } else { 1 << 40 });
+    /// Another program takes all but so many bytes of its disk; `u64::MAX` ends that.
+    pub(crate) fn leave_free(&self, bytes: u64) {
+        self.disk.borrow().set_free_bytes(bytes);
+    }
+
+    pub(crate) fn space(&self) -> Disk {
+        self.disk.borrow().disk().unwrap().0
     }
 
     fn on_refused(&self) {

@@ -57,6 +57,8 @@ pub(crate) struct Plan {
 pub(crate) struct ClusterPlan {
     /// One for each server.
     pub capacities: Vec<u32>,
+    /// The sizes of the first disks. The others have none.
+    pub disk_bytes: Vec<u64>,
     pub copies: u32,
     pub snapshot_log_bytes: u64,
     pub repair_after: Duration,
@@ -216,6 +218,7 @@ impl ClusterPlan {
         let servers = one_of(rng, sizes);
         Self {
             capacities: (0..servers).map(|_| one_of(rng, &CAPACITIES)).collect(),
+            disk_bytes: Vec::new(),
             copies: one_of(rng, &[1, 1, 2, 2, 2, 3, 3, 9]),
             snapshot_log_bytes: one_of(rng, &[16 << 10, 64 << 10, 256 << 10, 64 << 20]),
             repair_after: millis(rng, &[1000, 6000, 600_000]),

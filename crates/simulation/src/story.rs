@@ -90,6 +90,7 @@ async fn set_up(plan: Plan) -> &'static World {
         spawn_local(watch::troubles(world, cluster));
         spawn_local(watch::lagging_holders(world, cluster));
         spawn_local(watch::lagging_servers(world, cluster));
+        spawn_local(watch::reserves(cluster));
         spawn_local(watch::copies(world, cluster));
     }
     // A lossy network leaves no server healthy.

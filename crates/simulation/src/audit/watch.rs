@@ -171,3 +171,18 @@ pub(crate) async fn lagging_servers(world: &'static World, cluster: &'static Clu
         }
     }
 }
+
+/// Texts outlast files: with the few texts of a seed, only other programs use up a reserve.
+pub(crate) async fn reserves(cluster: &'static Cluster) {
+    loop {
+        sleep(INTERVAL).await;
+        for server in cluster.servers().into_iter().filter(|server| !server.is_claimed.get()) {
+            let disk = server.space();
+            ensure!(
+                disk.free >= disk.reserve(),
+                "full disk: files have taken the reserve of {}: {disk:?}",
+                server.machine.name
+            );
+        }
+    }
+}

@@ -1,6 +1,7 @@
 //! The faults. Each ends by itself, at the latest with the round.
 
 mod backups;
+mod disks;
 pub(crate) mod elections;
 mod lines;
 mod losses;
@@ -65,6 +66,10 @@ choices! {
         InterruptedSnapshot,
         /// The leader's line has little bandwidth.
         SlowLeader,
+        /// Another program fills a disk to its end.
+        LastByte,
+        /// Other programs fill disks into their reserve, until users have deleted their files.
+        CrowdedDisks,
     }
 }
 
@@ -84,7 +89,9 @@ impl Fault {
             | Self::Blackout
             | Self::SlowLine
             | Self::InterruptedSnapshot
-            | Self::SlowLeader => 0,
+            | Self::SlowLeader
+            | Self::LastByte
+            | Self::CrowdedDisks => 0,
             _ => 2,
         }
     }
@@ -237,10 +244,10 @@ async fn inject(world: &'static World, cluster: &'static Cluster, fault: Fault) 
         }
         Fault::FullDisk => {
             let claim = Claim::any(cluster)?;
-            claim.0.set_full(true);
+            claim.0.leave_free(1 << 20);
             let _trouble = claim.trouble(cluster, "has a full disk", 3);
             a_while().await;
-            claim.0.set_full(false);
+            claim.0.leave_free(u64::MAX);
         }
         Fault::FailingDisk => {
             let claim = Claim::any(cluster)?;
@@ -293,6 +300,8 @@ async fn inject(world: &'static World, cluster: &'static Cluster, fault: Fault) 
         Fault::Blackout => servers::black_out(world, cluster).await?,
         Fault::SlowLine | Fault::SlowLeader => lines::slow_down(world, cluster, fault).await?,
         Fault::InterruptedSnapshot => lines::interrupt_snapshot(world, cluster).await?,
+        Fault::LastByte => disks::take_last_byte(world, cluster).await?,
+        Fault::CrowdedDisks => disks::crowd(world, cluster).await?,
     }
     Some(())
 }

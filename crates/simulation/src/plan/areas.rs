@@ -17,6 +17,8 @@ pub(super) fn plan(seed: u64, rng: &mut impl Rng) -> Option<Plan> {
         59..=60 => slow_leader(rng),
         61..=62 => interrupted_snapshots(rng),
         76..=79 => lasting_faults(rng),
+        81..=83 => small_disk(rng),
+        84..=88 => crowded_disks(rng),
         _ => return None,
     })
 }
@@ -122,4 +124,27 @@ fn interrupted_snapshots(rng: &mut impl Rng) -> Plan {
 
 fn slow_leader(rng: &mut impl Rng) -> Plan {
     Plan { faults: Mix::none().with(Fault::SlowLeader, 1), ..bulky(rng, 2 << 20) }
+}
+
+fn small_disk(rng: &mut impl Rng) -> Plan {
+    let mut plan = bulky(rng, 4 << 20);
+    plan.clusters[0].disk_bytes = vec![4 << 20, 64 << 20, 64 << 20];
+    plan.clusters[0].snapshot_log_bytes = 256 << 10;
+    plan.rounds = vec![Duration::from_secs(15)];
+    plan.faults = Mix::new(rng, &[Fault::Absence], 0.7, Fault::weight);
+    plan
+}
+
+fn crowded_disks(rng: &mut impl Rng) -> Plan {
+    let mut plan = bulky(rng, 2 << 20);
+    plan.clusters[0].disk_bytes = vec![16 << 20; 3];
+    plan.clusters[0].snapshot_log_bytes = 256 << 10;
+    if rng.random_ratio(1, 4) {
+        plan.faults = Mix::none().with(Fault::LastByte, 1);
+    } else {
+        plan.faults = Mix::none().with(Fault::CrowdedDisks, 1);
+        // In the longer round, the deletions follow texts that wait for space.
+        plan.rounds = vec![millis(rng, &[6_000, 12_000])];
+    }
+    plan
 }

@@ -119,7 +119,11 @@ impl Device {
         format!("{}.{}", self.person, self.position)
     }
 
-    pub(super) fn reader(&self, world: &'static World) -> Reader {
+    pub(crate) fn client(&self) -> Option<Client> {
+        Some(self.process.borrow().as_ref()?.client.clone())
+    }
+
+    pub(crate) fn reader(&self, world: &'static World) -> Reader {
         Reader { world, site: self.cluster.site, person: self.person, floor: self.floor.get() }
     }
 

@@ -75,7 +75,7 @@ pub(super) async fn run(world: &'static World, device: &'static Device) {
 }
 
 async fn new_token(device: &Device) -> Option<String> {
-    let client = device.process.borrow().as_ref()?.client.clone();
+    let client = device.client()?;
     let token = DeviceToken::new(rand::random(), rand::random());
     let token_hash = *blake3::hash(&token.secret).as_bytes();
     let label = format!("irc{}", rand::random::<u16>());
