@@ -1,8 +1,9 @@
 //! A complete in-memory store for tests and simulations, as durable as the embedded one: the log
 //! and the state each remember how to undo what is not synced, and [`Memory::crash`] loses some of
 //! it. Faults can be injected: the next append or commit fails, syncs are held back, the disk is
-//! full, the store is unavailable, or another process owns the data.
+//! full, a row is damaged, the store is unavailable, or another process owns the data.
 
+mod damage;
 mod history;
 mod lifecycle;
 mod log;
@@ -25,18 +26,20 @@ use parking_lot::{Mutex, MutexGuard};
 use rustchat_chat::ids::{LogIndex, NodeId};
 use space::Space;
 use state::State;
-use std::cell::Cell;
-use std::collections::BTreeMap;
+use std::cell::{Cell, RefCell};
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::ops::Bound;
+use std::sync::Arc;
 use syncs::Syncs;
 use tokio::sync::Notify;
 
 /// A store in memory. Dropping it loses everything; see [`Memory::reopen`].
 pub struct Memory {
     inner: Mutex<Inner>,
-    /// Notified when a sync is queued or has run, and when the store becomes unavailable.
-    changed: Notify,
+    /// Notified when a sync is queued or has run, when a read fails, and when the store becomes
+    /// unavailable.
+    changed: Arc<Notify>,
     received: Received,
     upkeep: Upkeep,
 }
@@ -60,6 +63,9 @@ struct Inner {
     faults: Faults,
     /// Rows that queries have read.
     rows_read: Cell<u64>,
+    /// The keys of the damaged rows that queries have met.
+    failed_reads: RefCell<BTreeSet<Bytes>>,
+    changed: Arc<Notify>,
 }
 
 #[derive(Default)]
@@ -83,6 +89,7 @@ impl Memory {
     }
 
     fn with(identity: Identity, log: Log, state: State, space: Space) -> Self {
+        let changed = Arc::new(Notify::new());
         let mut inner = Inner {
             identity,
             log,
@@ -92,11 +99,13 @@ impl Memory {
             syncs: Syncs::default(),
             faults: Faults::default(),
             rows_read: Cell::new(0),
+            failed_reads: RefCell::default(),
+            changed: Arc::clone(&changed),
         };
         inner.recount_space();
         Self {
             inner: Mutex::new(inner),
-            changed: Notify::new(),
+            changed,
             received: Received::default(),
             upkeep: Upkeep::default(),
         }
@@ -199,7 +208,8 @@ fn put(tables: &mut BTreeMap<Table, Rows>, rows: Vec<Row>) {
 
 impl Tables for Inner {
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Bytes>, StoreError> {
-        Ok(self.state.data.tables.get(&table).and_then(|rows| rows.get(key)).cloned())
+        let found = self.state.data.tables.get(&table).and_then(|rows| rows.get_key_value(key));
+        found.map(|row| Ok(self.verified(row)?.1)).transpose()
     }
 
     fn scan(
@@ -210,7 +220,7 @@ impl Tables for Inner {
     ) -> Result<(), StoreError> {
         let Some(rows) = self.state.data.tables.get(&table) else { return Ok(()) };
         let rows = rows.range(range).inspect(|_| self.rows_read.update(|count| count + 1));
-        visit_all(rows.map(|(key, value)| Ok((key.clone(), value.clone()))), visit)
+        visit_all(rows.map(|row| self.verified(row)), visit)
     }
 
     fn last(
@@ -222,7 +232,7 @@ impl Tables for Inner {
         self.rows_read.update(|count| count + 1);
         let rows = self.state.data.tables.get(&table);
         let found = rows.and_then(|rows| rows.range(from..=to).next_back());
-        Ok(found.map(|(key, value)| (key.clone(), value.clone())))
+        found.map(|row| self.verified(row)).transpose()
     }
 
     fn peek(
@@ -233,6 +243,7 @@ impl Tables for Inner {
         visit: Peek<'_>,
     ) -> Result<(), StoreError> {
         let rows = self.state.data.tables.get(&table).into_iter();
-        rows.flat_map(|rows| rows.range(from.clone()..=to.clone())).try_for_each(|row| visit(row.1))
+        rows.flat_map(|rows| rows.range(from.clone()..=to.clone()))
+            .try_for_each(|row| visit(&self.verified(row)?.1))
     }
 }

@@ -1,6 +1,7 @@
 //! Identity and failures of the store in memory.
 
-use super::{Memory, unavailable};
+use super::damage::damaged;
+use super::{Inner, Memory, unavailable};
 use crate::disk::{Disk, DiskSpace};
 use crate::{Identity, Lifecycle, StateStore as _, StoreError};
 use async_trait::async_trait;
@@ -21,8 +22,10 @@ impl Lifecycle for Memory {
     }
 
     async fn failed(&self) -> StoreError {
-        self.until(|inner| inner.faults.unavailable.is_some()).await;
-        unavailable()
+        // The embedded store, too, fails as a whole once a read has met damage.
+        let met_damage = |inner: &Inner| !inner.failed_reads.borrow().is_empty();
+        self.until(|inner| inner.faults.unavailable.is_some() || met_damage(inner)).await;
+        if met_damage(&self.lock()) { damaged() } else { unavailable() }
     }
 
     fn disk(&self) -> Option<(Disk, DiskSpace)> {

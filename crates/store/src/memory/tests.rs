@@ -8,7 +8,7 @@ use crate::record::{LogId, Vote};
 use crate::samples::{Sample, append, entry, take};
 use rand::SeedableRng;
 use rand::rngs::StdRng;
-use rustchat_chat::ids::{LogIndex, NodeId};
+use rustchat_chat::ids::{LogIndex, NodeId, SeqRange};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use tokio::sync::oneshot;
@@ -138,4 +138,21 @@ async fn writes_use_up_a_disk_with_a_size() {
     store.set_free_bytes(u64::MAX);
     store.persist().await.unwrap();
     assert!(!store.ran_out_of_space());
+}
+
+#[tokio::test]
+async fn damage_fails_reads_until_its_row_is_replaced() {
+    let store = Memory::new(NodeId(1));
+    let mut sample = Sample::new();
+    take(&store, sample.found()).await.unwrap();
+    take(&store, sample.send(&["old"])).await.unwrap();
+    let copy = store.export(None, LogIndex(u64::MAX), usize::MAX).await.unwrap().unwrap();
+    let (id, seq) = store.damage(&mut StdRng::seed_from_u64(1), |_| true).unwrap();
+    let seqs = SeqRange::new(seq, seq);
+    let store = store.reopen();
+    assert!(store.inspect(id, seqs).is_none() && !store.has_known_damage());
+    assert!(matches!(store.history(id, seqs, 1).await, Err(StoreError::Corrupt(_))));
+    assert!(store.has_known_damage());
+    store.adopt(copy.rows).await.unwrap();
+    assert!(!store.is_damaged() && !store.has_known_damage());
 }
