@@ -19,7 +19,7 @@ use rustchat_raft::{Founders, NodeConfig};
 use rustchat_server::{ServeError, ServerConfig, ShardSettings, StoreSpec};
 use rustchat_store::disk::Disk;
 use rustchat_store::memory::Memory;
-use rustchat_store::{HistoryStore, Lifecycle, LogStore, StateStore};
+use rustchat_store::{Lifecycle, LogStore, StateStore};
 use rustchat_wire::stored;
 use serde_json::Value;
 use std::cell::{Cell, RefCell};
@@ -357,10 +357,10 @@ impl Server {
         self.applied().max(self.applied_before_crashes.get())
     }
 
-    /// Whether its history has a message, or a chunk of a file.
+    /// Whether its history has a message, or a chunk of a file. A damaged row counts.
     pub(crate) fn stores(&self, id: ConversationId, seq: Seq) -> bool {
         let disk = self.disk.borrow();
-        let rows = disk.history(id, SeqRange::new(seq, seq), 1).now_or_never().unwrap().unwrap();
+        let Some(rows) = disk.inspect(id, SeqRange::new(seq, seq)) else { return true };
         let mut runs =
             rows.into_iter().flat_map(|(_, value)| stored::decode_runs(value).unwrap().0);
         runs.any(|run| run.body_at(seq).is_some())

@@ -148,8 +148,12 @@ async fn read_everything(
     }
 }
 
-/// Removed files and deleted text are in no table of any server.
+/// Known damage, removed files and deleted text are in no table of any server.
 async fn check_disks(world: &World, cluster: &Cluster) {
+    for server in cluster.servers() {
+        let problem = || format!("{} keeps a damaged row", server.machine.name);
+        until(HEALING, async || server.disk.borrow().has_known_damage().then(problem)).await;
+    }
     until(HEALING, async || shelves::leftover(world, cluster)).await;
     let model = world.model.borrow();
     let deleted = model.at(cluster.site).conversations.values().flat_map(|conversation| {

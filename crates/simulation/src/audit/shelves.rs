@@ -4,10 +4,8 @@ use crate::cluster::{Cluster, Server};
 use crate::model::{Sight, Site};
 use crate::observer::model_id;
 use crate::world::World;
-use futures::FutureExt;
 use rustchat_chat::files::Shelf;
 use rustchat_chat::ids::{Seq, SeqRange};
-use rustchat_store::HistoryStore;
 use rustchat_wire::stored;
 
 /// A file that a server's state should not have any more, or a chunk that its store should not.
@@ -41,7 +39,7 @@ fn needless_file(world: &World, cluster: &Cluster, shelf: &Shelf) -> Option<Stri
 fn removed_chunk(server: &Server, shelf: &Shelf) -> Option<String> {
     let removed = SeqRange::new(Seq::FIRST, shelf.removed_upto);
     let disk = server.disk.borrow();
-    let rows = disk.history(shelf.id, removed, usize::MAX).now_or_never().unwrap().unwrap();
+    let rows = disk.inspect(shelf.id, removed)?;
     let mut runs = rows.into_iter().flat_map(|(_, value)| stored::decode_runs(value).unwrap().0);
     let seq = runs.find_map(|run| {
         let mut chunks = run.messages().filter(|(_, body)| !body.data.is_empty());

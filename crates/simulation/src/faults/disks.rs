@@ -1,9 +1,9 @@
-//! Faults of disks with a size, and what must work in spite of them.
+//! Disks that are full or damaged, and what must work in spite of them.
 
 use super::Claim;
 use crate::audit::progress::BOUND;
-use crate::chance::{pick, seconds};
-use crate::cluster::Cluster;
+use crate::chance::{one_in, pick, seconds};
+use crate::cluster::{Cluster, Margin, Trouble};
 use crate::model::Message;
 use crate::observer::message_id;
 use crate::workload::Device;
@@ -108,4 +108,36 @@ async fn delete(world: &World, cluster: &Cluster, files: &[(&'static Device, Mes
     })
     .await;
     bytes
+}
+
+/// Damages a chunk of a file, or a page of history, of which another server has a sound copy.
+/// `status` must name the server from when it has met the damage until that is repaired.
+pub(super) async fn damage(world: &World, cluster: &Cluster) -> Option<()> {
+    world.last(seconds(2.0, 6.0)).await;
+    let servers = cluster.servers();
+    let margin = cluster.margin.get();
+    if margin.copies < margin.lost_disks + 2
+        || servers.iter().any(|it| it.disk.borrow().is_damaged())
+    {
+        return None;
+    }
+    let server = pick(servers)?;
+    let of_file = one_in(2);
+    let (id, seq) = server.disk.borrow().damage(&mut rand::rng(), |id| id.is_shelf() == of_file)?;
+    cluster.margin.set(Margin { copies: margin.copies - 1, ..margin });
+    let kind = if of_file { "chunk" } else { "page" };
+    let text = format!("{} has a damaged {kind}, c{}#{seq}", server.machine.name, id.0);
+    note!("fault: {text}");
+    let mut trouble = None;
+    while world.is_active() {
+        if server.disk.borrow().has_known_damage() {
+            let notice = Duration::from_secs(NOTICE_S);
+            trouble
+                .get_or_insert_with(|| Trouble::new(cluster, vec![server], text.clone(), notice));
+        } else {
+            trouble = None;
+        }
+        sleep(Duration::from_millis(20)).await;
+    }
+    Some(())
 }

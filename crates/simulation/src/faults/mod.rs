@@ -70,6 +70,8 @@ choices! {
         LastByte,
         /// Other programs fill disks into their reserve, until users have deleted their files.
         CrowdedDisks,
+        /// A stored row cannot be read any more.
+        Damage,
     }
 }
 
@@ -91,7 +93,8 @@ impl Fault {
             | Self::InterruptedSnapshot
             | Self::SlowLeader
             | Self::LastByte
-            | Self::CrowdedDisks => 0,
+            | Self::CrowdedDisks
+            | Self::Damage => 0,
             _ => 2,
         }
     }
@@ -302,6 +305,7 @@ async fn inject(world: &'static World, cluster: &'static Cluster, fault: Fault) 
         Fault::InterruptedSnapshot => lines::interrupt_snapshot(world, cluster).await?,
         Fault::LastByte => disks::take_last_byte(world, cluster).await?,
         Fault::CrowdedDisks => disks::crowd(world, cluster).await?,
+        Fault::Damage => disks::damage(world, cluster).await?,
     }
     Some(())
 }

@@ -19,6 +19,7 @@ pub(super) fn plan(seed: u64, rng: &mut impl Rng) -> Option<Plan> {
         76..=79 => lasting_faults(rng),
         81..=83 => small_disk(rng),
         84..=88 => crowded_disks(rng),
+        92..=96 => damage(rng),
         _ => return None,
     })
 }
@@ -146,5 +147,18 @@ fn crowded_disks(rng: &mut impl Rng) -> Plan {
         // In the longer round, the deletions follow texts that wait for space.
         plan.rounds = vec![millis(rng, &[6_000, 12_000])];
     }
+    plan
+}
+
+fn damage(rng: &mut impl Rng) -> Plan {
+    let mut plan = calm(rng, 3);
+    plan.clusters[0].copies = one_of(rng, &[2, 3, 3]);
+    plan.clusters[0].snapshot_log_bytes = 16 << 10;
+    plan.rounds = vec![Duration::from_secs(15)];
+    plan.user_pause = Duration::from_millis(500);
+    plan.is_reckless = false;
+    plan.file_ops = Mix::new(rng, FileOp::ALL, 1.0, FileOp::weight);
+    plan.faults = Mix::new(rng, &[Fault::Kill, Fault::LoseDisk, Fault::Backup], 0.4, |_| 1)
+        .with(Fault::Damage, 16);
     plan
 }
