@@ -1,7 +1,7 @@
 //! Puts files into the log. One task submits the parts of all uploads in turn, a chunk at a time
 //! and at a limited rate, so a text never waits for more than a chunk of this server.
 
-use crate::handle::ServerHandle;
+use crate::handle::{ServerHandle, cluster_state};
 use crate::shares::Shares;
 use bytes::Bytes;
 use rustchat_chat::command::{Command, SessionRef};
@@ -21,6 +21,9 @@ const WAITING: usize = 64;
 const USER_WAITING: usize = WAITING / 2;
 /// How long a command may take. Its sender then learns how far the upload is, and continues there.
 const COMMIT_TIME: Duration = Duration::from_secs(3);
+/// How long chunks may take while the leader and the connections stay the same. They are then
+/// hardly ever lost, and on a slow line each repeat would delay all texts further.
+const CHUNKS_TIME: Duration = Duration::from_secs(20);
 /// A byte is in the log and in the history, until the log is purged.
 const COPIES_ON_DISK: u64 = 2;
 /// Nothing is known: ask again.
@@ -180,7 +183,13 @@ async fn submit_part(server: &ServerHandle, part: &Part, due_at: &mut Instant, r
     }
     let is_over = |state: &State| {
         let is_short = matches!(state.upload_outcome(upload), Some(Ok(stored)) if stored < offset);
-        (!is_short || server.cluster_state().term != cluster.term).then_some(())
+        (!is_short).then_some(())
     };
-    server.propose_until(&[], COMMIT_TIME, is_over).await;
+    let can_commit = cluster.leader.is_some() && cluster.live > cluster.voters / 2;
+    let limit = if can_commit { CHUNKS_TIME } else { COMMIT_TIME };
+    let mut status = server.node.status();
+    tokio::select! {
+        _ = server.propose_until(&[], limit, is_over) => {}
+        _ = status.wait_for(|now| cluster_state(now) != cluster) => {}
+    }
 }
