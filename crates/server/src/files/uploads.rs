@@ -5,7 +5,7 @@ use crate::handle::{ServerHandle, cluster_state};
 use crate::shares::Shares;
 use bytes::Bytes;
 use rustchat_chat::command::{Command, SessionRef};
-use rustchat_chat::files::{FileCommand, FileRefusal, StoredFile, Upload};
+use rustchat_chat::files::{FileCommand, FileRefusal, Upload};
 use rustchat_chat::ids::UserId;
 use rustchat_chat::limits::{FILE_CHUNK, FILE_PART, UPLOAD_PAUSE};
 use rustchat_chat::refusal::Refusal;
@@ -96,31 +96,37 @@ impl Uploads {
         self.server.state.read(|r| r.state.upload_outcome(upload))
     }
 
-    /// Cancels abandoned uploads whose space a new one needs. While they may still be in progress,
-    /// the new one must wait: they either become files or turn out to be abandoned.
+    /// Cancels abandoned uploads whose space a new one needs. It must wait while that is unknown.
     async fn make_way(&self, upload: &Upload, most_awaited: u64) -> Result<(), FileRefusal> {
         let now_ms = self.server.node.now_ms();
-        let is_idle = |file: &&StoredFile| {
-            Duration::from_millis(now_ms.saturating_sub(file.at_ms)) >= UPLOAD_PAUSE
-        };
-        let idle = self.server.state.read(|r| {
+        let mut idle = Vec::new();
+        let mut recent = Vec::new();
+        let is_hook = self.server.state.read(|r| {
             let state = &r.state;
             if state.uploaded(upload.by.device, upload.id).is_some() {
-                return Ok(Vec::new());
+                return None;
             }
-            let others = state.uploads_in_the_way(upload, most_awaited).unwrap_or_default();
-            if !others.iter().all(is_idle) {
-                // An alert must not wait. It is posted without its file.
-                let is_hook =
-                    state.device(upload.by.device).is_some_and(|known| known.row.hook().is_some());
-                return if is_hook { Ok(Vec::new()) } else { Err(NOT_NOW) };
+            for file in state.uploads_in_the_way(upload, most_awaited)? {
+                let device = file.device;
+                if Duration::from_millis(now_ms.saturating_sub(file.at_ms)) < UPLOAD_PAUSE {
+                    recent.push((device, file.upload, state.uploaded(device, file.upload)?));
+                } else if let Some(known) = state.device(device) {
+                    idle.push((SessionRef { device, epoch: known.row.epoch }, file.upload));
+                }
             }
-            let with_session = |file: &StoredFile| {
-                let epoch = state.device(file.device)?.row.epoch;
-                Some((SessionRef { device: file.device, epoch }, file.upload))
+            Some(state.device(upload.by.device)?.row.hook().is_some())
+        });
+        if !recent.is_empty() {
+            // A part may still arrive after its sender has gone.
+            let is_alive = |state: &State| {
+                recent.iter().any(|&(device, id, before)| {
+                    state.uploaded(device, id) > Some(before + FILE_PART)
+                })
             };
-            Ok(others.into_iter().filter_map(with_session).collect())
-        })?;
+            // An alert must not wait. It is posted without its file.
+            let stays = |state: &State| (is_hook == Some(true) || is_alive(state)).then_some(());
+            return self.server.propose_until(&[], COMMIT_TIME, stays).await.ok_or(NOT_NOW);
+        }
         let cancel = |&(by, upload)| Command::Files(FileCommand::Cancel { by, upload });
         let commands: Vec<_> = idle.iter().map(cancel).collect();
         let are_gone = |state: &State| {
