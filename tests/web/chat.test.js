@@ -249,7 +249,8 @@ test("a mention elsewhere notifies, until it is read or deleted", ONLY_CHROMIUM,
   await alice.goTo("alice");
   const shown = () =>
     alice.page.evaluate(async () => {
-      const all = await (await navigator.serviceWorker.ready).getNotifications();
+      const worker = await navigator.serviceWorker.ready;
+      const all = await navigator.locks.request("notifications", () => worker.getNotifications());
       return all.map(({ title, body }) => `${title}: ${body}`).sort();
     });
   const [, mention] = await cluster.send("bob", "#ops", ["no mention", "@alice the pager"]);

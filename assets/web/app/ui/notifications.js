@@ -12,6 +12,15 @@ import { excerpt } from "./text.js";
 /** Another tab or device may mark the message as read meanwhile. */
 const DELAY_MS = 500;
 
+/**
+ * Phones show only the notifications of a service worker. Chromium forgets one if it lists them
+ * while that is being shown, so the calls take turns.
+ * @param {(registration: ServiceWorkerRegistration) => Promise<void>} call
+ */
+async function inTurn(call) {
+  await navigator.locks.request("notifications", () => navigator.serviceWorker.ready.then(call));
+}
+
 export class Notifications {
   #chat;
   /** The latest message of each conversation whose notification is due. @type {Map<Conversation, Message>} */
@@ -84,22 +93,22 @@ export class Notifications {
       this.#chat.client.isLeader;
     if (!message || !mayShow || !conversation.isAlert(message.seq)) return;
     this.#shown.set(conversation, message);
-    // Phones show only the notifications of a service worker.
-    const registration = await navigator.serviceWorker.ready;
+    const title = this.#title(conversation, message);
     const options = {
       body: excerpt(message),
       tag: conversation.key,
       icon: "/icon.png",
       renotify: true,
     };
-    await registration.showNotification(this.#title(conversation, message), options);
+    await inTurn((registration) => registration.showNotification(title, options));
   }
 
   /** @param {Conversation} conversation */
   async #close(conversation) {
     this.#shown.delete(conversation);
-    const registration = await navigator.serviceWorker.ready;
-    for (const notification of await registration.getNotifications({ tag: conversation.key }))
-      notification.close();
+    await inTurn(async (registration) => {
+      for (const notification of await registration.getNotifications({ tag: conversation.key }))
+        notification.close();
+    });
   }
 }
