@@ -264,8 +264,9 @@ impl SnapshotReceiver {
         }
         receiving.next += 1;
         let failed = |e: StoreError| stop.stop_for_store(e).to_string();
-        self.unfinished = None;
+        // A lost connection may end this at any await. The page is then sent again.
         if page.number == 0 && !page.continues {
+            self.unfinished = None;
             store.begin_import(page.all).await.map_err(failed)?;
         }
         let (history, state): (Vec<_>, Vec<_>) =
@@ -275,6 +276,7 @@ impl SnapshotReceiver {
         }
         receiving.state.extend(state);
         if page.last {
+            self.unfinished = None;
             return receiving.finish(stop).map(Some);
         }
         self.unfinished = page.progress;

@@ -284,14 +284,17 @@ impl Server<'_> {
         let mut progress = resumed.unwrap_or(new);
         let mut after = progress.messages;
         let bytes = self.rng.random_range(500..10_000);
+        let mut confirmed = progress;
         for _ in 0..pages {
             let Some(page) = sender.export(after, LogIndex::MAX, bytes).await? else { break };
             after = Some(page.last);
             let rows = filter_page(&sender, slots, true, page.rows).await?;
             self.survive()?;
+            confirmed = progress;
             store.import(transfer::advance(&mut progress, &rows)?).await?;
         }
-        Ok(progress)
+        // The connection may end while the last page is written.
+        Ok(if self.rng.random() { progress } else { confirmed })
     }
 
     /// Copies the planned slots. The cluster goes on while the copies are on their way.
