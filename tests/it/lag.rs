@@ -51,7 +51,7 @@ fn a_server_that_is_behind_keeps_no_users_and_is_not_relied_on() {
     let status = cluster.status_json();
     let slow = &status["nodes"][2];
     assert!(slow["reasons"].as_array().unwrap().contains(&"lagging".into()), "{slow}");
-    assert!(slow["lag_seconds"].as_f64() >= Some(3.0), "{slow}");
+    assert!(slow["lag_seconds"].as_f64() >= Some(1.0), "{slow}");
     assert!(slow["lag_bytes"].as_u64() >= Some(1 << 20), "{slow}");
     assert_eq!(status["quorum"]["can_lose"], 0);
     let (code, checks) = get(cluster.admin(3), "/readyz").unwrap();

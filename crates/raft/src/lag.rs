@@ -35,6 +35,7 @@ pub(super) struct LagMeter {
     missing: VecDeque<Sample>,
     /// The last entry that was committed while this server heard nothing. Its age is unknown.
     missed_upto: LogIndex,
+    is_behind: bool,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -78,10 +79,13 @@ impl LagMeter {
         let heard = self.reports.keys().filter_map(|node_id| self.position_of(*node_id, now));
         let bytes = heard.filter(|other| other.applied > applied).map(|other| other.bytes_ahead);
         let (Some(bytes), Some(oldest)) = (bytes.max(), self.missing.front()) else {
+            self.is_behind = false;
             return Lag::default();
         };
         let time = now - oldest.known_since;
-        let standing = if time >= BEHIND_AFTER {
+        // The time falls a little with each applied entry. That must not call the clients back.
+        self.is_behind = time >= if self.is_behind { IN_FLIGHT } else { BEHIND_AFTER };
+        let standing = if self.is_behind {
             Standing::Behind
         } else if applied < self.missed_upto || (bytes >= MANY_BYTES && time >= IN_FLIGHT) {
             Standing::CatchingUp
@@ -135,6 +139,16 @@ mod tests {
             assert_eq!(lags[10], Lag { time: BEHIND_AFTER, bytes, standing: Standing::Behind });
             assert_eq!(follower.ping(8, bytes, 8), Lag::default());
         }
+    }
+
+    #[test]
+    fn a_server_stays_behind_until_it_has_nearly_caught_up() {
+        let mut follower = Follower::new();
+        for index in 0..=11 {
+            follower.ping(index, 0, 0);
+        }
+        assert_eq!(follower.ping(12, 0, 5).standing, Standing::Behind);
+        assert_eq!(follower.ping(13, 0, 11).standing, Standing::Current);
     }
 
     #[test]
