@@ -266,6 +266,13 @@ groups:
           summary: "{{ $labels.instance }} has diverged from the other servers"
           action: "rustchat verify shows what differs; drain it, then replace its data"
 
+      - alert: RustchatHistoryDamaged
+        expr: rustchat_history_damaged == 1
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has damaged history"
+          action: "rustchat status says if the repair needs anything; check its disk"
+
       - alert: RustchatEntryQuarantined
         expr: increase(rustchat_raft_poison_entries_total[1h]) > 0
         labels: { severity: warning }

@@ -439,6 +439,23 @@ tests:
         action: rustchat verify shows what differs; drain it, then replace its data
 - interval: 30s
   input_series:
+  - series: rustchat_history_damaged{job="rustchat",instance="n1"}
+    values: 0x10 1x10
+  alert_rule_test:
+  - eval_time: 4m
+    alertname: RustchatHistoryDamaged
+  - eval_time: 6m
+    alertname: RustchatHistoryDamaged
+    exp_alerts:
+    - exp_labels:
+        job: rustchat
+        instance: n1
+        severity: warning
+      exp_annotations:
+        summary: n1 has damaged history
+        action: rustchat status says if the repair needs anything; check its disk
+- interval: 30s
+  input_series:
   - series: rustchat_raft_poison_entry{job="rustchat",instance="n1"}
     values: 0x10 1x10
   alert_rule_test:

@@ -140,7 +140,9 @@ impl From<StoreError> for Failure {
     fn from(error: StoreError) -> Self {
         let kind = match &error {
             StoreError::Io(_) => Kind::Io,
-            StoreError::Corrupt(_) | StoreError::NewerFormat(_) => Kind::Data,
+            StoreError::Corrupt(_) | StoreError::Damaged(_) | StoreError::NewerFormat(_) => {
+                Kind::Data
+            }
             StoreError::NotOurs(_) => Kind::Config,
             StoreError::Unavailable(_) => Kind::Unavailable,
         };

@@ -91,6 +91,24 @@ fn a_damaged_log_does_not_vote_and_rejoins() {
     assert_eq!(bob.tail().wait_for(sent, Duration::from_secs(20)).len(), sent);
 }
 
+#[test]
+#[ignore = "slow: tests/all"]
+fn damaged_data_stays_until_the_others_have_a_leader() {
+    let mut cluster = Cluster::start(3);
+    cluster.healthy();
+    cluster.kill(2);
+    cluster.kill(3);
+    let data = cluster.node(2).data.clone();
+    std::fs::write(data.join("guard"), "garbage").unwrap();
+    cluster.node(2).start(&["--rejoin"]);
+    wait_until(DETECTION, "the server waits", || {
+        cluster.log(2).contains("rustchat recover").then_some(())
+    });
+    assert_eq!(std::fs::read(data.join("guard")).unwrap(), b"garbage");
+    cluster.up(3);
+    cluster.healthy();
+}
+
 /// Collects the paths of all files and directories below `dir`, relative to it.
 fn everything(dir: &Path, below: &Path, found: &mut Vec<PathBuf>) {
     for entry in std::fs::read_dir(dir.join(below)).unwrap().map(Result::unwrap) {

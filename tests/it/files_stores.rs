@@ -37,12 +37,12 @@ over_every_store! {
 const FIRST: ConversationId = ConversationId::of_shelf(1);
 
 /// A file of two chunks that one part carries.
-fn content(seed: u8) -> Bytes {
+pub(crate) fn content(seed: u8) -> Bytes {
     noise(seed, FILE_CHUNK as usize + 1000)
 }
 
 /// A cluster whose format has files, with rooms of alice.
-fn with_rooms(cluster: &Cluster, rooms: u32) -> History {
+pub(crate) fn with_rooms(cluster: &Cluster, rooms: u32) -> History {
     cluster.newest_format();
     History::fill(cluster, rooms, 1)
 }
@@ -52,7 +52,12 @@ fn session(cluster: &Cluster, history: &History, node_id: u32) -> Raw {
 }
 
 /// Sends a file into the room with this index.
-fn send(cluster: &Cluster, history: &mut History, room: usize, data: &Bytes) -> MessageId {
+pub(crate) fn send(
+    cluster: &Cluster,
+    history: &mut History,
+    room: usize,
+    data: &Bytes,
+) -> MessageId {
     let node_id = cluster.running()[0];
     let id = UploadId(rand::random());
     let room = history.rooms[room];
@@ -76,7 +81,7 @@ fn send(cluster: &Cluster, history: &mut History, room: usize, data: &Bytes) -> 
 }
 
 /// What a server answers about a message's file: its bytes, or none if it has no file.
-fn fetch(
+pub(crate) fn fetch(
     cluster: &Cluster,
     history: &History,
     node_id: u32,
@@ -94,7 +99,13 @@ fn fetch(
 }
 
 #[track_caller]
-fn assert_served(cluster: &Cluster, history: &History, node_id: u32, id: MessageId, data: &Bytes) {
+pub(crate) fn assert_served(
+    cluster: &Cluster,
+    history: &History,
+    node_id: u32,
+    id: MessageId,
+    data: &Bytes,
+) {
     let served = fetch(cluster, history, node_id, id).unwrap();
     assert!(served == data, "server {node_id} serves {} other bytes", served.len());
 }

@@ -28,6 +28,7 @@ mod cluster_identity;
 mod conversation;
 mod cut_off;
 mod damage;
+mod damaged_history;
 mod dash;
 mod delivery;
 mod demo;

@@ -182,7 +182,8 @@ impl Refusal {
         (
             Self::HistoryUnavailable,
             47,
-            "some messages are missing, because the servers that hold them are down: try again later",
+            "some messages are missing, because the servers that hold them are down or have \
+             damaged copies: try again later",
         ),
         (Self::MessageLost, 48, "the servers that held this message have lost it: send it again"),
     ];

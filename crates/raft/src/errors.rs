@@ -49,7 +49,7 @@ impl From<&StoreError> for StopReason {
         let text = error.to_string();
         match error {
             StoreError::Io(_) => Self::Disk(text),
-            StoreError::Corrupt(_) => Self::Corrupt(text),
+            StoreError::Corrupt(_) | StoreError::Damaged(_) => Self::Corrupt(text),
             StoreError::NewerFormat(_) => Self::NewerFormat(text),
             StoreError::NotOurs(_) => Self::NotOurs(text),
             StoreError::Unavailable(_) => Self::Unavailable(text),

@@ -41,6 +41,7 @@ pub(super) async fn send(
     let mesh = ctx.consensus.mesh_to(target).ok_or("not connected")?;
     let node_id = node_id_of(target);
     let on_error = |error| match error {
+        SourceError::Store(error @ StoreError::Damaged(_)) => error.to_string(),
         SourceError::Store(error) => ctx.stop.stop_for_store(error).to_string(),
         SourceError::NotNow(why) => why,
     };
@@ -87,7 +88,7 @@ async fn of_own_store(
     let pin = ctx.store.upkeep().pin().await;
     let (checkpoint, state) =
         data.into_rows().await.map_err(|error| SourceError::NotNow(error.to_string()))?;
-    if state.iter().any(|row| row.table == Table::Shards) {
+    if state.iter().any(|row| row.table == Table::Shards) || ctx.store.damage().get().is_some() {
         return Err(SourceError::NotNow("the server is still starting".into()));
     }
     let upto = checkpoint.applied.map_or(LogIndex::ZERO, |id| id.index);

@@ -12,7 +12,7 @@ use std::time::Duration;
 
 /// Reasons that a node may report about itself. Codes from newer versions are ignored; their
 /// meaning is in the node's `why` text.
-const SELF_REPORTED: [Reason; 18] = [
+const SELF_REPORTED: [Reason; 19] = [
     Reason::Diverged,
     Reason::PoisonEntry,
     Reason::ApplyBacklog,
@@ -21,6 +21,7 @@ const SELF_REPORTED: [Reason; 18] = [
     Reason::DiskLow,
     Reason::Draining,
     Reason::GatewayUnusable,
+    Reason::HistoryDamaged,
     Reason::Lagging,
     Reason::Learner,
     Reason::LogAhead,

@@ -36,6 +36,8 @@ pub enum Reason {
     StorageUnavailable,
     /// The node's data disk is full.
     DiskFull,
+    /// The node cannot read a part of its history.
+    HistoryDamaged,
     /// The node has the only live copy of a part of the history that should have more.
     LastCopy,
     /// A part of the history has fewer live copies than needed.
@@ -85,7 +87,7 @@ pub enum Reason {
 
 impl Reason {
     #[cfg(test)]
-    pub const ALL: [Self; 37] = [
+    pub const ALL: [Self; 38] = [
         Self::SplitView,
         Self::Diverged,
         Self::PoisonEntry,
@@ -101,6 +103,7 @@ impl Reason {
         Self::Stray,
         Self::StorageUnavailable,
         Self::DiskFull,
+        Self::HistoryDamaged,
         Self::LastCopy,
         Self::CopiesMissing,
         Self::DiskLow,
@@ -149,6 +152,7 @@ impl Reason {
             Self::Stray => "stray",
             Self::StorageUnavailable => "storage_unavailable",
             Self::DiskFull => "disk_full",
+            Self::HistoryDamaged => "history_damaged",
             Self::LastCopy => "last_copy",
             Self::CopiesMissing => "copies_missing",
             Self::DiskLow => "disk_low",
@@ -198,6 +202,7 @@ impl Reason {
             Self::Stray => "it is not a member: add it with `member add`, or stop it",
             Self::StorageUnavailable => "check its database; the server then continues by itself",
             Self::DiskFull => "free space on its data disk: new messages may have to wait",
+            Self::HistoryDamaged => "keep its data: its note says if the repair needs anything",
             Self::LastCopy => "it has the last live copy of some history: keep it running",
             Self::CopiesMissing => "stop no further server until the history has all its copies",
             Self::DiskLow => "its data disk is nearly full",

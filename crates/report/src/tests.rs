@@ -427,6 +427,7 @@ fn provoked(reason: Reason) -> Vec<NodeReport> {
         Reason::SplitView => vec![up(1, l), up(2, l), up(3, f)],
         Reason::Diverged => third(&|s| s.hash = Bytes::from_static(&[9])),
         Reason::PoisonEntry => reporting("poison_entry"),
+        Reason::HistoryDamaged => reporting("history_damaged"),
         Reason::NoQuorum => vec![up(2, f), down(1), down(3)],
         Reason::NoLeader => third(&|s| s.leader = None),
         Reason::VoterDown => vec![up(1, f), up(2, l), down(3)],

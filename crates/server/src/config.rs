@@ -3,10 +3,12 @@
 use crate::web::WebConfig;
 use rustchat_chat::ids::{ClusterId, NodeId};
 use rustchat_chat::limits;
+use rustchat_net::security::Security;
 use rustchat_net::tls::{Identity, PublicCertificate};
 use rustchat_raft::{Founders, NodeConfig, StartError, StopReason};
 use rustchat_store::{Store, StoreError};
 use rustchat_wire::code::GatewayKind;
+use rustchat_wire::message::ServerAddress;
 use std::io;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -81,6 +83,23 @@ pub struct ServerConfig {
 }
 
 impl ServerConfig {
+    /// The servers in `nodes.conf`.
+    pub(crate) fn addresses(&self) -> Vec<ServerAddress> {
+        let address = |node: &NodeConfig| ServerAddress {
+            seat: node.node_id.0,
+            host: node.host.clone(),
+            client: node.client,
+            peer: node.peer,
+        };
+        self.nodes.iter().map(address).collect()
+    }
+
+    /// How the servers prove their identity on their client ports.
+    pub(crate) fn security(&self) -> Security {
+        let key = self.keys.as_ref().map(|identity| identity.keys().fingerprint);
+        key.map_or(Security::PLAIN, |key| Security::of(Some(key)))
+    }
+
     /// The certificates that are shown to programs other than rustchat.
     pub(crate) fn public_certificates(&self) -> Vec<Arc<PublicCertificate>> {
         let for_browsers = self.web.iter().flat_map(|web| &web.certificate);
@@ -154,7 +173,9 @@ impl From<StoreError> for ServeError {
         let text = error.to_string();
         match error {
             StoreError::Io(_) => Self::Disk(text),
-            StoreError::Corrupt(_) | StoreError::NewerFormat(_) => Self::Data(text),
+            StoreError::Corrupt(_) | StoreError::Damaged(_) | StoreError::NewerFormat(_) => {
+                Self::Data(text)
+            }
             StoreError::NotOurs(_) => Self::Config(text),
             StoreError::Unavailable(_) => Self::Unavailable(text),
         }

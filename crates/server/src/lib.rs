@@ -9,6 +9,7 @@
 //! Node → replica → chat::apply → store, then hub → session::task
 //! presence: who is online and who is writing, beside the log
 //! shards: which part of the history this server holds; history: reads all of it
+//! repair: replaces damaged history with the copies of other servers
 //! admin: probes, metrics and admin commands over HTTP
 //! ```
 //!
@@ -50,6 +51,7 @@ mod propose;
 mod read_limit;
 mod read_markers;
 mod readiness;
+mod repair;
 mod replica;
 mod retention;
 mod run;

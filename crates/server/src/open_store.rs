@@ -3,15 +3,23 @@
 
 use super::audit;
 use super::config::{ServeError, ServerConfig, StoreSpec};
+use super::integrity::statuses_of_others;
+use super::liveness::{Liveness, alive_during};
 use crate::mongo::{self, DatabaseLocation};
 use rustchat_os::threads::spawn_blocking;
 use rustchat_report::shell;
 use rustchat_store::disk::Disk;
 use rustchat_store::embedded::{self, Embedded};
 use rustchat_store::{Store, StoreError};
+use rustchat_wire::message::Status;
 use std::io::ErrorKind;
 use std::path::Path;
 use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::watch;
+
+/// How often the other servers are asked for their leader.
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 pub(super) struct OpenedStore {
     pub store: Arc<dyn Store>,
@@ -20,11 +28,56 @@ pub(super) struct OpenedStore {
     pub fresh: bool,
 }
 
+enum Unopened {
+    /// `--rejoin` replaces such data.
+    Corrupt(String),
+    Other(ServeError),
+}
+
+impl From<ServeError> for Unopened {
+    fn from(error: ServeError) -> Self {
+        Self::Other(error)
+    }
+}
+
+impl From<StoreError> for Unopened {
+    fn from(error: StoreError) -> Self {
+        match error {
+            StoreError::Corrupt(why) => Self::Corrupt(why),
+            other => Self::Other(other.into()),
+        }
+    }
+}
+
+impl From<Unopened> for ServeError {
+    fn from(error: Unopened) -> Self {
+        match error {
+            Unopened::Corrupt(why) => Self::Data(why),
+            Unopened::Other(error) => error,
+        }
+    }
+}
+
 /// Opens the store. `again` means that this process had it open before.
 ///
 /// # Errors
 /// [`ServeError::Unavailable`] can be retried; other errors are permanent.
-pub(super) async fn open(config: &ServerConfig, again: bool) -> Result<OpenedStore, ServeError> {
+pub(super) async fn open(
+    config: &ServerConfig,
+    again: bool,
+    liveness: &watch::Sender<Liveness>,
+) -> Result<OpenedStore, ServeError> {
+    match try_open(config, again).await {
+        Err(Unopened::Corrupt(why)) if config.rejoin && !again => {
+            tracing::warn!(why, "the data is damaged");
+            wait_until_dispensable(config, liveness).await?;
+            Box::pin(open_replacement(config)).await
+        }
+        opened => Ok(opened?),
+    }
+}
+
+async fn try_open(config: &ServerConfig, again: bool) -> Result<OpenedStore, Unopened> {
     let rejoin = config.rejoin && !again;
     match &config.store {
         StoreSpec::Open(store) => {
@@ -36,7 +89,7 @@ pub(super) async fn open(config: &ServerConfig, again: bool) -> Result<OpenedSto
             let config = config.clone();
             // On a blocking thread, since it waits for the disk.
             let opened = spawn_blocking(move || {
-                if again { reopen_embedded(&config) } else { open_embedded(&config, rejoin) }
+                if again { Ok(reopen_embedded(&config)?) } else { open_embedded(&config, rejoin) }
             });
             let failed = |why| ServeError::Failed(format!("opening the store: {why}"));
             let (store, fresh) = opened.await.map_err(failed)??;
@@ -47,6 +100,45 @@ pub(super) async fn open(config: &ServerConfig, again: bool) -> Result<OpenedSto
             Ok(OpenedStore { store, fresh })
         }
     }
+}
+
+/// Waits until the other servers have a leader without this one. Until then it could not join, and
+/// its damaged data may have the only copy of acknowledged messages.
+///
+/// # Errors
+/// There is no other server.
+pub(super) async fn wait_until_dispensable(
+    config: &ServerConfig,
+    liveness: &watch::Sender<Liveness>,
+) -> Result<(), ServeError> {
+    const ALONE: &str = "the data is damaged, and nodes.conf names no other server to copy it \
+        from: restore a backup with `rustchat backup restore`";
+    const WAITING: &str = "the damaged data stays until the other servers have a leader: start \
+        them. If a majority is lost for good, run `rustchat recover` on a server with sound data";
+    let servers = config.addresses();
+    if servers.len() == 1 {
+        return Err(ServeError::Data(ALONE.to_owned()));
+    }
+    let has_leader = |other: &Status| {
+        other.leader_id().is_some_and(|leader| leader != config.node_id)
+            && 2 * other.live > other.voters
+    };
+    let wait = async {
+        while !statuses_of_others(&servers, config.node_id, config.security())
+            .await
+            .iter()
+            .any(has_leader)
+        {
+            if liveness.borrow().unavailable.is_none() {
+                tracing::warn!("{WAITING}");
+                liveness.send_modify(|liveness| liveness.unavailable = Some(WAITING.to_owned()));
+            }
+            tokio::time::sleep(POLL_INTERVAL).await;
+        }
+    };
+    alive_during(liveness, wait).await;
+    liveness.send_modify(|liveness| liveness.unavailable = None);
+    Ok(())
 }
 
 /// Moves rejected data aside and opens an empty store in its place.
@@ -63,7 +155,7 @@ pub(super) async fn open_replacement(config: &ServerConfig) -> Result<OpenedStor
         }
         StoreSpec::Mongo(url) => move_documents_aside(&database_location(config, url)).await?,
     }
-    open(config, false).await
+    Ok(try_open(config, false).await?)
 }
 
 pub(super) fn database_location(config: &ServerConfig, url: &str) -> DatabaseLocation {
@@ -75,8 +167,8 @@ pub(super) fn database_location(config: &ServerConfig, url: &str) -> DatabaseLoc
     }
 }
 
-/// With `rejoin`, moves damaged data aside. Data of another cluster than `nodes.conf` names is
-/// opened: the other servers know which of the two is right.
+/// With `rejoin`, data of another cluster than `nodes.conf` names is opened: the other servers know
+/// which of the two is right.
 async fn open_mongo(
     location: &DatabaseLocation,
     rejoin: bool,
@@ -90,11 +182,6 @@ async fn open_mongo(
     }
     let fresh = mongo::is_empty(location).await?;
     match mongo::open(location).await {
-        Err(StoreError::Corrupt(why)) => {
-            tracing::warn!(why, "the data is damaged");
-            move_documents_aside(location).await?;
-            Ok((mongo::open(location).await?, true))
-        }
         Err(StoreError::NotOurs(_)) if location.cluster.is_some() => {
             let any = DatabaseLocation { cluster: None, ..location.clone() };
             Ok((mongo::open(&any).await?, false))
@@ -113,16 +200,12 @@ async fn move_documents_aside(location: &DatabaseLocation) -> Result<(), StoreEr
 }
 
 /// Like [`open_mongo`], for the embedded store.
-fn open_embedded(config: &ServerConfig, rejoin: bool) -> Result<(Embedded, bool), ServeError> {
+fn open_embedded(config: &ServerConfig, rejoin: bool) -> Result<(Embedded, bool), Unopened> {
     let dir = &config.data;
     let open = |cluster| embedded::open_with(dir, config.node_id, cluster, config.log_file_bytes);
     let fresh = !dir.join("identity").exists();
     match open(config.cluster) {
-        Err(StoreError::Corrupt(why)) if rejoin => {
-            tracing::warn!(why, "the data is damaged");
-            move_aside(dir)?;
-            Ok((open(config.cluster).map_err(|why| explained(dir, why))?, true))
-        }
+        Err(StoreError::Corrupt(why)) => Err(Unopened::Corrupt(why)),
         Err(StoreError::NotOurs(_)) if rejoin && config.cluster.is_some() => {
             Ok((open(None).map_err(|why| explained(dir, why))?, false))
         }
@@ -137,7 +220,7 @@ fn reopen_embedded(config: &ServerConfig) -> Result<(Embedded, bool), ServeError
     if Disk::is_spent(dir) {
         return Err(full());
     }
-    match open_embedded(config, false) {
+    match open_embedded(config, false).map_err(ServeError::from) {
         Err(ServeError::Disk(_)) if Disk::is_spent(dir) => Err(full()),
         opened => opened,
     }

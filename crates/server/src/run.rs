@@ -20,7 +20,7 @@ use super::liveness::{self, Liveness};
 use super::login_limits::PendingLogins;
 use super::login_limits::passwords::HashQueue;
 use super::old_data::{self, OldData};
-use super::open_store::{OpenedStore, open, open_replacement};
+use super::open_store::{OpenedStore, open, open_replacement, wait_until_dispensable};
 use super::presence::{self, Presence};
 use super::read_limit::{self, ReadLimit};
 use super::read_markers::MarkerQueue;
@@ -35,19 +35,18 @@ use super::shards::{self, Shards};
 use super::state_reader::StateReader;
 use super::status::{self, MessageCounts, StatusReporter};
 use super::unavailable::Responder;
-use super::{certificate_renewal, gather, hooks, integrity, irc, retention, watchers, web};
+use super::{certificate_renewal, gather, hooks, integrity, irc, repair, retention, watchers, web};
 use parking_lot::Mutex;
 use rustchat_chat::ids::{LogIndex, NodeId};
 use rustchat_chat::limits;
 use rustchat_chat::state::FORMAT;
-use rustchat_net::security::Security;
 use rustchat_net::socket::TcpListener;
 use rustchat_net::tls::{self, Identity};
 use rustchat_os::task_thread::TaskThread;
 use rustchat_raft::{EventKind, Node, RaftConfig, StopReason};
 use rustchat_report::reason::Reason;
 use rustchat_store::{Store, StoreError};
-use rustchat_wire::message::{CERTIFIES, ServerAddress};
+use rustchat_wire::message::CERTIFIES;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
@@ -77,7 +76,10 @@ pub async fn run(
         ServeError::Failed(format!("cannot start the thread for consensus: {error}"))
     })?;
     // Cancellable: a database that another process holds, or that does not answer, is waited for.
-    let Some(opened) = stop.run_until_cancelled(open(&config, false)).await else { return Ok(()) };
+    let Some(opened) = stop.run_until_cancelled(Box::pin(open(&config, false, &liveness))).await
+    else {
+        return Ok(());
+    };
     let OpenedStore { store, fresh } = opened?;
     let Sockets { clients, admin, gateways } = match listeners(&config, &stop, &liveness).await {
         Ok(Some(listeners)) => listeners,
@@ -105,6 +107,7 @@ pub async fn run(
         pause: limits::REOPEN_MIN,
         fresh,
         refused: false,
+        is_corrupt: false,
     };
     let ended = Box::pin(supervisor.run(store)).await;
     if let Some(responder) = supervisor.responder.take() {
@@ -157,11 +160,9 @@ fn open_admin(
 ) -> impl Future<Output = ()> + use<> {
     let tasks = TaskTracker::new();
     if let Some(listener) = listener {
-        let own = addresses(config).into_iter().find(|server| server.node_id() == config.node_id);
+        let own = config.addresses().into_iter().find(|server| server.node_id() == config.node_id);
         let client = own.map(|own| own.for_clients()).unwrap_or_default();
-        let own = config.keys.as_ref().map(|identity| identity.keys().fingerprint);
-        let security = own.map_or(Security::PLAIN, |key| Security::of(Some(key)));
-        let state = admin::AdminState::new(now, liveness, client, security);
+        let state = admin::AdminState::new(now, liveness, client, config.security());
         if let Some(address) = config.admin_listen
             && let Some(local) = admin::bind_loopback(address)
         {
@@ -198,6 +199,8 @@ struct Supervisor {
     fresh: bool,
     /// The data is damaged, or the other servers rejected it before this server had seen a leader.
     refused: bool,
+    /// The log or the small state is damaged.
+    is_corrupt: bool,
 }
 
 impl Supervisor {
@@ -225,6 +228,13 @@ impl Supervisor {
                 Err(ServeError::Data(why)) if self.refused && self.config.rejoin && !self.fresh => {
                     tracing::warn!(why, "the data cannot be used");
                     drop(store);
+                    if self.is_corrupt {
+                        let wait = Box::pin(wait_until_dispensable(&self.config, &self.liveness));
+                        let Some(waited) = self.stop.run_until_cancelled(wait).await else {
+                            return Ok(());
+                        };
+                        waited?;
+                    }
                     let OpenedStore { store: new, fresh } = open_replacement(&self.config).await?;
                     store = new;
                     self.fresh = fresh;
@@ -265,7 +275,7 @@ impl Supervisor {
                 // it would not, so the time of the attempt counts as part of the pause.
                 next_attempt = Instant::now() + self.pause;
                 // Boxed, because it holds the whole opening of a database.
-                Box::pin(open(&self.config, true)).await
+                Box::pin(open(&self.config, true, &self.liveness)).await
             };
             let again = liveness::alive_during(&self.liveness, self.gateways.refuse_during(again));
             let Some(opened) = self.stop.run_until_cancelled(again).await else { return Ok(None) };
@@ -294,7 +304,8 @@ impl Supervisor {
         let name = self.config.cluster_name.clone();
         let loaded = Replica::load(Arc::clone(store), hub.clone(), name);
         let loaded = liveness::alive_during(&self.liveness, loaded).await;
-        self.refused = matches!(loaded, Err(StoreError::Corrupt(_)));
+        self.is_corrupt = matches!(loaded, Err(StoreError::Corrupt(_)));
+        self.refused = self.is_corrupt;
         let (mut replica, state) = loaded?;
         replica.set_first_commands(&self.config.first_commands);
         if let Some(cluster) = self.config.founding_id {
@@ -328,7 +339,7 @@ impl Supervisor {
             node_id: self.config.node_id,
             cluster_name: self.config.cluster_name.clone(),
             keys: self.config.keys.clone(),
-            configured_servers: addresses(&self.config),
+            configured_servers: self.config.addresses(),
         };
         let tasks = TaskTracker::new();
         tasks.spawn(replica::quarantine::run(server.clone(), poison_entries));
@@ -373,6 +384,7 @@ impl Supervisor {
             None => admin::ServerPhase::Starting,
         });
         self.draining = node.status().borrow().draining;
+        self.is_corrupt = matches!(&reason, Some(StopReason::Corrupt(_)));
         // A server that was removed from the cluster while it ran does not rejoin by itself.
         self.refused = matches!(&reason, Some(StopReason::Refused(_) | StopReason::Corrupt(_)))
             && node.status().borrow().elections.changes == 0;
@@ -563,6 +575,7 @@ impl Supervisor {
         tasks.spawn(watchers::marks(server.clone(), markers));
         tasks.spawn(retention::run(server.clone(), history.clone()));
         tasks.spawn(shards::run(Arc::clone(&shards), history.clone()));
+        tasks.spawn(repair::run(server.clone(), history.clone()));
         tasks.spawn(history::serve(server.clone(), history));
         tasks.spawn(gather::run(shards));
         tasks.spawn(presence::run(server.clone(), presence, hub));
@@ -647,14 +660,4 @@ fn tls<T>(
 ) -> Result<Option<T>, ServeError> {
     let made = keys.map(make).transpose();
     made.map_err(|error| ServeError::Failed(format!("TLS cannot be set up: {error}")))
-}
-
-fn addresses(config: &ServerConfig) -> Vec<ServerAddress> {
-    let address = |node: &rustchat_raft::NodeConfig| ServerAddress {
-        seat: node.node_id.0,
-        host: node.host.clone(),
-        client: node.client,
-        peer: node.peer,
-    };
-    config.nodes.iter().map(address).collect()
 }

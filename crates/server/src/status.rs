@@ -83,6 +83,7 @@ pub(super) fn current(reporter: &StatusReporter) -> Status {
             .with(reporter.gateways.finding())
             .with(failed_reload(reporter))
             .with(not_created(reporter, &node))
+            .with(super::repair::finding(&reporter.server))
             .with(reporter.server.state.integrity.reason());
     // Without a text: it is about other servers, and `status` shows it for those that it misses.
     readiness

@@ -147,9 +147,8 @@ impl FieldReader<'_> {
     /// The error for a field that is missing or has the wrong type.
     pub(super) fn bad(&self, field: &str) -> StoreError {
         let id = self.document.get("_id").map_or_else(|| "?".to_owned(), ToString::to_string);
-        StoreError::Corrupt(format!(
-            "document {id} of collection {} has no readable {field}; bring this server back with \
-             `rustchat serve --rejoin`",
+        StoreError::corrupt(format!(
+            "document {id} of collection {} has no readable {field}",
             self.collection
         ))
     }

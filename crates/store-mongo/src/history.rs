@@ -16,6 +16,7 @@ use rustchat_chat::link::LinkNumber;
 use rustchat_chat::message::{KIND_DELETION, KIND_EDIT, Run};
 use rustchat_chat::search::Pattern;
 use rustchat_chat::write::SentIndex;
+use rustchat_store::damage::{Damage, KnownDamage};
 use rustchat_store::record::{Row, Table};
 use rustchat_store::tables::{self, NewestMatches};
 use rustchat_store::{ChangePosition, HistoryPosition, HistoryStore, Lookup, Matches, StoreError};
@@ -41,7 +42,9 @@ impl HistoryStore for Mongo {
             Some(upto) if !seqs.is_empty() => {
                 let db = &self.flush.db;
                 let valid = self.flush.valid_range(upto);
-                retry_if_corrupt(|| history(db, valid, conversation, seqs, max_bytes)).await?
+                self.damage.check(
+                    retry_if_corrupt(|| history(db, valid, conversation, seqs, max_bytes)).await,
+                )?
             }
             _ => (Vec::new(), false),
         };
@@ -80,11 +83,14 @@ impl HistoryStore for Mongo {
             let db = &self.flush.db;
             let valid = self.flush.valid_range(upto);
             let seqs = SeqRange::new(from, flushed_to);
-            let (runs, first) = find(db, valid, conversation, seqs, filter, max_bytes).await?;
+            let (runs, first) =
+                self.damage.check(find(db, valid, conversation, seqs, filter, max_bytes).await)?;
             matches.add(runs);
             matches.begin_at(first);
-            at_ms =
-                time_of(db, conversation, SeqRange::new(first, flushed_to)).await?.unwrap_or(at_ms);
+            at_ms = self
+                .damage
+                .check(time_of(db, conversation, SeqRange::new(first, flushed_to)).await)?
+                .unwrap_or(at_ms);
         }
         Ok(matches.finish(at_ms))
     }
@@ -99,7 +105,7 @@ impl HistoryStore for Mongo {
         let (mut page, more) = match flushed {
             Some(upto) => {
                 let valid = self.flush.valid_range(upto);
-                exports(&self.flush.db, valid, link, from, max_bytes).await?
+                self.damage.check(exports(&self.flush.db, valid, link, from, max_bytes).await)?
             }
             None => (Vec::new(), false),
         };
@@ -122,7 +128,7 @@ impl HistoryStore for Mongo {
         match self.flush.state.flushed() {
             Some(upto) => {
                 let valid = self.flush.valid_range(upto);
-                sent_index(&self.flush.db, valid, device, group, number).await
+                self.damage.check(sent_index(&self.flush.db, valid, device, group, number).await)
             }
             None => Ok(None),
         }
@@ -130,15 +136,18 @@ impl HistoryStore for Mongo {
 
     async fn edits(&self, messages: &[MessageId]) -> Result<Vec<ChangePosition>, StoreError> {
         let Some(changes) = self.all_changes().await? else { return Ok(Vec::new()) };
-        let mut all = changes.of_kind(KIND_EDIT, messages, None).await?;
-        all.extend(changes.written(messages).await?);
+        let mut all = self.damage.check(changes.of_kind(KIND_EDIT, messages, None).await)?;
+        all.extend(self.damage.check(changes.written(messages).await)?);
         Ok(all)
     }
 
     async fn deletions(&self, messages: &[MessageId]) -> Result<Vec<ChangePosition>, StoreError> {
         let (flushed, mut all) = self.flush.state.deletions(messages);
         if let Some(flushed) = flushed {
-            all.extend(self.changes(flushed).of_kind(KIND_DELETION, messages, None).await?);
+            all.extend(
+                self.damage
+                    .check(self.changes(flushed).of_kind(KIND_DELETION, messages, None).await)?,
+            );
         }
         Ok(all)
     }
@@ -154,22 +163,32 @@ impl HistoryStore for Mongo {
             _ => (self.all_changes().await?, Vec::new()),
         };
         if let Some(changes) = changes {
-            all.extend(changes.look_up(&lookup).await?);
+            all.extend(self.damage.check(changes.look_up(&lookup).await)?);
         }
         Ok(all)
     }
 
     async fn outlines(&self, positions: &[HistoryPosition]) -> Result<Vec<Bytes>, StoreError> {
         let Some(changes) = self.all_changes().await? else { return Ok(Vec::new()) };
-        changes.outlines(positions).await
+        self.damage.check(changes.outlines(positions).await)
     }
 
     async fn exports_of(&self, entries: &[LogIndex]) -> Result<Vec<Row>, StoreError> {
         self.flush.state.persist().await?;
         match self.flush.state.flushed() {
-            Some(upto) => exports_of(&self.flush.db, self.flush.valid_range(upto), entries).await,
+            Some(upto) => self
+                .damage
+                .check(exports_of(&self.flush.db, self.flush.valid_range(upto), entries).await),
             None => Ok(Vec::new()),
         }
+    }
+
+    fn damage(&self) -> &KnownDamage {
+        &self.damage
+    }
+
+    async fn save_damage(&self) -> Result<(), StoreError> {
+        self.log.save_fields(doc! { "damage": self.damage.get().map(Damage::word) }).await
     }
 
     fn abandoned_write(&self) -> Option<Instant> {

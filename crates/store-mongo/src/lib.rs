@@ -69,6 +69,7 @@ use mongodb::bson::{Document, doc};
 use parking_lot::Mutex;
 use rustchat_chat::ids::LogIndex;
 use rustchat_chat::write::Write;
+use rustchat_store::damage::{Damage, KnownDamage};
 use rustchat_store::received::Received;
 use rustchat_store::record::LogId;
 use rustchat_store::{Identity, Lifecycle, Store, StoreError, Upkeep, tables};
@@ -159,6 +160,7 @@ impl Mongo {
             importing: Importing::default(),
             received: Received::default(),
             upkeep: Upkeep::default(),
+            damage: KnownDamage::new(node.get_str("damage").ok().map(Damage::of_word)),
             identity: Mutex::new(owner::identity(node)?),
             committed,
             renewal,

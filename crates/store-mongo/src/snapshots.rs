@@ -41,7 +41,8 @@ impl SnapshotStore for Mongo {
         self.flush.state.persist().await?;
         let Some(flushed) = self.flush.state.flushed() else { return Ok(None) };
         let valid = self.flush.valid_range(upto.min(flushed));
-        retry_if_corrupt(|| export(&self.flush.db, valid, after, max_bytes)).await
+        self.damage
+            .check(retry_if_corrupt(|| export(&self.flush.db, valid, after, max_bytes)).await)
     }
 
     async fn begin_import(&self, all: bool) -> Result<(), StoreError> {

@@ -9,6 +9,7 @@ use mongodb::bson::doc;
 use rustchat_chat::ids::LogIndex;
 use rustchat_chat::write::Write;
 use rustchat_store::changes::changes_in;
+use rustchat_store::damage::unless_damaged;
 use rustchat_store::deletions::carry_out;
 use rustchat_store::record::{Checkpoint, Row};
 use rustchat_store::{StateStore, StoreError};
@@ -49,7 +50,10 @@ impl StateStore for Mongo {
         match self.flush.state.hash_at(index) {
             Some(hash) => Ok(Some(hash)),
             None if self.flush.state.flushed() < Some(index) => Ok(None),
-            None => hash_at(&self.flush.db, self.flush.valid_range(index), index).await,
+            None => {
+                let hash = hash_at(&self.flush.db, self.flush.valid_range(index), index).await;
+                Ok(unless_damaged(hash.map_err(StoreError::in_history))?.flatten())
+            }
         }
     }
 }

@@ -4,6 +4,7 @@ use super::applied::Install;
 use super::flush::Flush;
 use super::log_queue::Log;
 use parking_lot::Mutex;
+use rustchat_store::damage::KnownDamage;
 use rustchat_store::received::Received;
 use rustchat_store::record::LogId;
 use rustchat_store::{Cleared, Identity, StoreError, Upkeep};
@@ -19,6 +20,7 @@ pub(crate) struct Mongo {
     pub(super) importing: Importing,
     pub(super) received: Received,
     pub(super) upkeep: Upkeep,
+    pub(super) damage: KnownDamage,
     pub(super) identity: Mutex<Identity>,
     /// Written with the next renewal of the lease.
     pub(super) committed: Arc<Mutex<Option<LogId>>>,

@@ -1,15 +1,15 @@
 //! Stores messages that were copied from other servers, and deletes those that retention has
 //! removed or that other servers hold now.
 
-use super::fields::{MESSAGES, WRITTEN, int};
+use super::fields::{EXPORTS, MESSAGES, WRITTEN, int, number};
 use super::flush::{Flush, messages_in};
 use super::store::Mongo;
-use super::{fence, messages};
+use super::{exports, fence, messages};
 use async_trait::async_trait;
 use mongodb::bson::doc;
-use rustchat_chat::ids::{Seq, SeqRange};
+use rustchat_chat::ids::{ConversationId, LogIndex, MessageId, Seq, SeqRange};
 use rustchat_store::record::Row;
-use rustchat_store::{Extent, Removal, StoreError, Upkeep, UpkeepStore};
+use rustchat_store::{Extent, Remains, Removal, StoreError, Upkeep, UpkeepStore};
 
 #[async_trait]
 impl UpkeepStore for Mongo {
@@ -23,6 +23,22 @@ impl UpkeepStore for Mongo {
 
     async fn remove(&self, removal: Removal) -> Result<(), StoreError> {
         self.flush.remove(&removal).await
+    }
+
+    async fn remains(
+        &self,
+        conversation: ConversationId,
+        upto: Seq,
+    ) -> Result<Remains, StoreError> {
+        self.flush.state.persist().await?;
+        let mut remains = Remains::default();
+        let filter = doc! { "_id": messages::keys(conversation, SeqRange::new(Seq::ZERO, upto)) };
+        for document in self.flush.db.find_until(MESSAGES, filter, "_id", |_| false).await?.0 {
+            let entry = number(&document, "entry").map(LogIndex);
+            let id = document.get_str("id").ok().and_then(MessageId::parse);
+            remains.messages.extend(entry.map(|entry| (entry, Vec::from_iter(id))));
+        }
+        Ok(remains)
     }
 }
 
@@ -40,7 +56,8 @@ impl Flush {
         // Written backwards: readers detect a row that lacks its first message, but not one that
         // lacks its last.
         documents.reverse();
-        self.put_messages(documents).await
+        self.put_messages(documents).await?;
+        fence::put(&self.db, &self.lease, EXPORTS, exports::documents_in(rows.iter())?).await
     }
 
     /// See [`UpkeepStore::remove`]. The messages are deleted last, because their exports

@@ -6,8 +6,12 @@
 mod draft;
 pub(crate) mod exports;
 mod known;
+mod postponed;
+
+pub use postponed::{carry_out_postponed, without_deleted};
 
 use super::changes::Change;
+use super::damage::or_postpone;
 use super::history_row::HistoryRow;
 use super::record::{Row, Table};
 use super::tables::unreadable;
@@ -156,18 +160,28 @@ pub async fn carry_out(
     if changes.is_empty() {
         return Ok((rows, Vec::new()));
     }
-    // An edit may arrive after the deletion of its message, from another device.
-    let earlier = KnownDeletions::before(store, changes).await?;
-    let mut draft = Draft::new(store, earlier);
-    draft.delete(changes, &rows).await?;
+    let cleared = or_postpone(store, cleared_by(store, changes, &rows).await).await?;
     let keyed = |one: Cleared| ((one.row.table, one.row.key.clone()), one);
-    let mut cleared: BTreeMap<_, _> = draft.finish().await?.into_iter().map(keyed).collect();
+    let mut cleared: BTreeMap<_, _> = cleared.into_iter().flatten().map(keyed).collect();
     for row in &mut rows {
         if let Some(one) = cleared.remove(&(row.table, row.key.clone())) {
             *row = one.row;
         }
     }
     Ok((rows, cleared.into_values().collect()))
+}
+
+/// The rows that change, among the `new` ones that have these changes and in the store.
+async fn cleared_by(
+    store: &dyn HistoryStore,
+    changes: &[Change],
+    new: &[Row],
+) -> Result<Vec<Cleared>, StoreError> {
+    // An edit may arrive after the deletion of its message, from another device.
+    let earlier = KnownDeletions::before(store, changes).await?;
+    let mut draft = Draft::new(store, earlier);
+    draft.delete(changes, new).await?;
+    draft.finish().await
 }
 
 /// Returns the earlier rows that change because of the deletions in a snapshot, or because

@@ -103,13 +103,17 @@ pub async fn last_edit(
     seqs.sort_unstable();
     for seq in seqs.into_iter().rev() {
         let edit = message_at(store, message.conversation, seq).await?;
-        // Skips deleted edits, and edits by other users, which version 0.1.0 did not refuse.
-        let applies = |edit: &Run| edit.sender == message.sender && subject(edit) == message.id(0);
-        if edit.as_ref().is_some_and(applies) {
+        if edit.as_ref().is_some_and(|edit| is_edit_of(edit, message)) {
             return Ok(edit);
         }
     }
     Ok(None)
+}
+
+/// False for deleted edits, and for edits by other users, which version 0.1.0 did not refuse.
+#[must_use]
+pub fn is_edit_of(edit: &Run, message: &Run) -> bool {
+    edit.sender == message.sender && subject(edit) == message.id(0)
 }
 
 /// The stored reactions to these messages with seqs in `range`, in order, each as a run of its
@@ -163,7 +167,7 @@ async fn stored_runs(
     seqs: SeqRange,
 ) -> Result<Vec<Run>, StoreError> {
     let mut page = store.history(conversation, seqs, limits::PAGE_BYTES).await?;
-    if store.abandoned_write().is_some() {
+    if store.abandoned_write().is_some() || store.damage().is_unreliable() {
         let values = page.iter_mut().map(|(_, value)| value).collect();
         clear_deleted(store, Slots::NONE, values).await?;
     }

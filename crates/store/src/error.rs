@@ -2,6 +2,8 @@
 
 use super::files;
 
+const REJOIN_ADVICE: &str = "; bring this server back with `rustchat serve --rejoin`";
+
 /// Store errors, grouped by what the caller must do.
 #[derive(Debug, thiserror::Error)]
 pub enum StoreError {
@@ -13,6 +15,12 @@ pub enum StoreError {
     /// (exit code 65) and is restored with `serve --rejoin`.
     #[error("{0}")]
     Corrupt(String),
+    /// A part of the history cannot be read. The node continues: see [`crate::damage`].
+    #[error(
+        "the history is damaged: {0}. A running server repairs it from the other servers: see \
+         `rustchat verify`, then `rustchat status`"
+    )]
+    Damaged(String),
     /// A newer program wrote the data (exit code 65). It is not damaged, so `--rejoin` leaves it.
     #[error("{0}")]
     NewerFormat(String),
@@ -25,6 +33,20 @@ pub enum StoreError {
 }
 
 impl StoreError {
+    /// [`StoreError::Corrupt`] with its advice.
+    pub fn corrupt(what: impl std::fmt::Display) -> Self {
+        Self::Corrupt(format!("{what}{REJOIN_ADVICE}"))
+    }
+
+    /// For an error that concerns only the history, which a node does not need to vote.
+    #[must_use]
+    pub fn in_history(self) -> Self {
+        match self {
+            Self::Corrupt(text) => Self::Damaged(text.replace(REJOIN_ADVICE, "")),
+            other => other,
+        }
+    }
+
     /// Whether upkeep that failed with this error has lost nothing, and may succeed later. If the
     /// store cannot take writes any more, the next commit or [`crate::Lifecycle::failed`] reports
     /// that.
@@ -36,7 +58,7 @@ impl StoreError {
                 matches!(error.kind(), TimedOut | StorageFull | QuotaExceeded | OutOfMemory)
                     || matches!(Errno::from_io_error(error), Some(Errno::MFILE | Errno::NFILE))
             }
-            other => matches!(other, Self::Unavailable(_)),
+            other => matches!(other, Self::Unavailable(_) | Self::Damaged(_)),
         }
     }
 }
@@ -47,6 +69,7 @@ impl Clone for StoreError {
         match self {
             Self::Io(error) => Self::Io(std::io::Error::new(error.kind(), error.to_string())),
             Self::Corrupt(text) => Self::Corrupt(text.clone()),
+            Self::Damaged(text) => Self::Damaged(text.clone()),
             Self::NewerFormat(text) => Self::NewerFormat(text.clone()),
             Self::NotOurs(text) => Self::NotOurs(text.clone()),
             Self::Unavailable(text) => Self::Unavailable(text.clone()),

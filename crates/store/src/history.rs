@@ -1,5 +1,6 @@
 //! The part of a store that messages and exports are read from.
 
+use super::damage::KnownDamage;
 use super::record::Row;
 use super::{StateStore, StoreError};
 use async_trait::async_trait;
@@ -125,6 +126,11 @@ pub trait HistoryStore: StateStore {
 
     /// The rows of `Exports` that the log entries with these indexes wrote.
     async fn exports_of(&self, entries: &[LogIndex]) -> Result<Vec<Row>, StoreError>;
+
+    fn damage(&self) -> &KnownDamage;
+
+    /// Stores [`HistoryStore::damage`]; durable on return. The caller holds the lock on old rows.
+    async fn save_damage(&self) -> Result<(), StoreError>;
 
     /// When a write was last given up. It may still arrive, and bring back rows that were removed
     /// since; see [`Recheck`](crate::Recheck). `None` if the backend has no such writes.

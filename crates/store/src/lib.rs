@@ -10,6 +10,7 @@ pub mod changes;
 pub mod check;
 #[cfg(any(test, feature = "testing"))]
 pub mod conformance;
+pub mod damage;
 pub mod deletions;
 pub mod disk;
 mod edits;
@@ -39,7 +40,7 @@ pub mod transfer;
 mod upkeep;
 
 pub use deletions::{clear_deleted, keeps_deleted_text};
-pub use edits::{last_edit, reactions, with_last_texts};
+pub use edits::{is_edit_of, last_edit, reactions, with_last_texts};
 pub use error::StoreError;
 pub use history::{ChangePosition, HistoryPosition, HistoryStore, Lookup, Matches};
 pub use identity::Identity;
@@ -51,7 +52,7 @@ pub use retention::{Removals, Sweeper};
 pub use rustchat_wire::record;
 pub use snapshots::{SnapshotPage, SnapshotStore};
 pub use state::StateStore;
-pub use upkeep::{Cleared, Extent, HistoryPin, Removal, Upkeep, UpkeepStore};
+pub use upkeep::{Cleared, Extent, HistoryPin, Remains, Removal, Upkeep, UpkeepStore};
 
 /// Brings all methods into scope, for a backend that is not behind `dyn Store`.
 pub mod prelude {

@@ -16,6 +16,7 @@ mod syncs;
 mod tests;
 mod upkeep;
 
+use super::damage::{Damage, KnownDamage};
 use super::received::Received;
 use super::record::{Row, Table};
 use super::tables::{Peek, Tables, Visit, visit_all};
@@ -37,11 +38,11 @@ use tokio::sync::Notify;
 /// A store in memory. Dropping it loses everything; see [`Memory::reopen`].
 pub struct Memory {
     inner: Mutex<Inner>,
-    /// Notified when a sync is queued or has run, when a read fails, and when the store becomes
-    /// unavailable.
+    /// Notified when a sync is queued or has run, and when the store becomes unavailable.
     changed: Arc<Notify>,
     received: Received,
     upkeep: Upkeep,
+    damage: KnownDamage,
 }
 
 type Rows = BTreeMap<Bytes, Bytes>;
@@ -65,7 +66,7 @@ struct Inner {
     rows_read: Cell<u64>,
     /// The keys of the damaged rows that queries have met.
     failed_reads: RefCell<BTreeSet<Bytes>>,
-    changed: Arc<Notify>,
+    saved_damage: Option<Damage>,
 }
 
 #[derive(Default)]
@@ -89,7 +90,6 @@ impl Memory {
     }
 
     fn with(identity: Identity, log: Log, state: State, space: Space) -> Self {
-        let changed = Arc::new(Notify::new());
         let mut inner = Inner {
             identity,
             log,
@@ -100,12 +100,13 @@ impl Memory {
             faults: Faults::default(),
             rows_read: Cell::new(0),
             failed_reads: RefCell::default(),
-            changed: Arc::clone(&changed),
+            saved_damage: None,
         };
         inner.recount_space();
         Self {
             inner: Mutex::new(inner),
-            changed,
+            changed: Arc::default(),
+            damage: KnownDamage::default(),
             received: Received::default(),
             upkeep: Upkeep::default(),
         }

@@ -1,6 +1,7 @@
 //! Finds what a snapshot deletes in the history and exports that its receiver has already.
 
 use super::changes::{Change, ChangeKind};
+use super::damage::or_postpone;
 use super::record::{Row, Table};
 use super::tables::unreadable;
 use super::{Cleared, HistoryStore, StoreError, deletions, format};
@@ -40,7 +41,8 @@ impl Received {
         format::check_rows(state)?;
         let Some(changes) = self.lock().take() else { return Ok(Vec::new()) };
         let removed = sequenced_and_cut(store, state).await?;
-        deletions::cleared_by_snapshot(store, &changes, &removed).await
+        let cleared = deletions::cleared_by_snapshot(store, &changes, &removed).await;
+        Ok(or_postpone(store, cleared).await?.unwrap_or_default())
     }
 }
 

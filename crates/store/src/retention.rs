@@ -1,10 +1,11 @@
 //! Removes the messages that retention has cut off. Each server does this in the background, so a
 //! store may still have some of them. Only the state says which messages exist.
 
+use super::damage::{readable_page, unless_damaged};
 use super::history_row::HistoryRow;
 use super::record::{Row, Table};
 use super::tables::unreadable;
-use super::{Cleared, Extent, Removal, StoreError, UpkeepStore, deletions, shards};
+use super::{Cleared, Extent, Remains, Removal, StoreError, UpkeepStore, deletions, shards};
 use rustchat_chat::ids::{ConversationId, LogIndex, MessageId, Seq, SeqRange};
 use rustchat_chat::message::{KIND_EDIT, Run};
 use rustchat_chat::state::{SAFEGUARDS_FORMAT, State};
@@ -21,6 +22,8 @@ const STEP_EXPORTED: u64 = 128;
 #[derive(Clone, Copy, Debug)]
 struct Cut {
     upto: Seq,
+    /// The conversation has no later message.
+    is_total: bool,
     /// Exports to other clusters may have the messages, too.
     is_exported: bool,
 }
@@ -39,11 +42,12 @@ impl Removals {
     pub fn of(state: &State) -> Self {
         let has_exports = state.links().any(|link| link.exported.position > 0);
         let cut = state.histories().filter(|(.., space)| space.removed_upto > Seq::ZERO);
-        let cuts = cut.map(|(id, _, space)| {
+        let cuts = cut.map(|(id, last, space)| {
             let members = || state.conversation(id).map(|direct| &direct.row.members);
             let is_local = id.is_shelf()
                 || members().is_some_and(|all| all.iter().all(|one| state.is_local(*one)));
-            (id, Cut { upto: space.removed_upto, is_exported: has_exports && !is_local })
+            let upto = space.removed_upto;
+            (id, Cut { upto, is_total: upto == last, is_exported: has_exports && !is_local })
         });
         let cuts: BTreeMap<_, _> = cuts.collect();
         Self {
@@ -136,7 +140,7 @@ impl Sweeper {
     }
 
     /// Removes the messages in `removals`, which must come from a state that is committed to the
-    /// store. Returns false if it stopped early because the history is pinned.
+    /// store. Returns false if some are left, because the history is pinned or damaged.
     ///
     /// # Errors
     /// The store failed.
@@ -154,6 +158,7 @@ impl Sweeper {
         self.swept.retain(|id, _| !adopted.contains(id));
         // Without this, a crash could leave a state that still has these messages.
         store.persist().await?;
+        let mut is_complete = true;
         for (id, cut) in &removals.cuts {
             while self.swept.get(id).is_none_or(|swept| *swept < cut.upto) {
                 store.reclaim_if_due().await?;
@@ -161,13 +166,15 @@ impl Sweeper {
                     let _removing = upkeep.remove().await?;
                     Some(self.step(store, *id, *cut).await)
                 };
-                let Some(swept) = background::step(step).await.transpose()? else {
-                    return Ok(false);
+                let Some(swept) = background::step(step).await else { return Ok(false) };
+                let Some(swept) = unless_damaged(swept)? else {
+                    is_complete = false;
+                    break;
                 };
                 self.swept.insert(*id, swept);
             }
         }
-        Ok(true)
+        Ok(is_complete)
     }
 
     /// Removes the next messages of a conversation. Returns the seq up to which it is swept.
@@ -187,7 +194,12 @@ impl Sweeper {
         let mut keys = Vec::new();
         let mut cleared = Vec::new();
         let mut exported = Vec::new();
-        for mut row in HistoryRow::decode_all(store.history(id, seqs, bytes).await?)? {
+        let mut page = readable_page(store, id, seqs, bytes).await;
+        if matches!(page, Err(StoreError::Damaged(_))) {
+            self.remove_unreadable(store, id, cut).await?;
+            page = readable_page(store, id, seqs, bytes).await;
+        }
+        for mut row in HistoryRow::decode_all(page?)? {
             let HistoryRow { index, first, last, .. } = row;
             swept = last.min(cut.upto);
             if cut.is_exported {
@@ -211,6 +223,29 @@ impl Sweeper {
         cleared.extend(deletions::cleared_exports(store, &exported).await?);
         store.remove(Removal { extent: Extent::Upto(id, whole), keys, cleared }).await?;
         Ok(swept)
+    }
+
+    /// No repair can replace rows that are cut off, since the other servers remove theirs.
+    async fn remove_unreadable(
+        &mut self,
+        store: &dyn UpkeepStore,
+        id: ConversationId,
+        cut: Cut,
+    ) -> Result<(), StoreError> {
+        let next = cut.upto.next();
+        let mut whole = cut.upto;
+        if !cut.is_total
+            && let Some((first, _)) = store.history(id, SeqRange::new(next, next), 1).await?.pop()
+        {
+            whole = first.previous();
+        }
+        let Remains { keys, mut messages } = store.remains(id, whole).await?;
+        self.last_entry = self.last_entry.max(messages.iter().map(|(index, _)| *index).max());
+        if !cut.is_exported {
+            messages.clear();
+        }
+        let cleared = deletions::cleared_exports(store, &messages).await?;
+        store.remove(Removal { extent: Extent::Upto(id, whole), keys, cleared }).await
     }
 }
 

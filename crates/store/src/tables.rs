@@ -1,10 +1,13 @@
 //! Queries for history, send index and exports over ordered tables, shared by all backends that
 //! have such tables.
 
+use super::damage::unless_damaged;
 use super::record::{Row, Table};
-use super::{Matches, SnapshotPage, StoreError};
+use super::{Matches, Remains, SnapshotPage, StoreError};
 use bytes::Bytes;
-use rustchat_chat::ids::{ConversationId, DeviceId, Group, LogIndex, Seq, SeqRange};
+use rustchat_chat::ids::{
+    ClusterId, ConversationId, DeviceId, Group, LogIndex, MessageId, Seq, SeqRange,
+};
 use rustchat_chat::link::LinkNumber;
 use rustchat_chat::message::Run;
 use rustchat_chat::write::{SentIndex, Write};
@@ -93,9 +96,7 @@ pub const fn is_small(table: Table) -> bool {
 /// Converts a decoding error: a row that cannot be decoded means a corrupt store.
 #[expect(clippy::needless_pass_by_value, reason = "used with map_err")]
 pub fn unreadable(error: WireError) -> StoreError {
-    StoreError::Corrupt(format!(
-        "the state on disk holds {error}; bring this server back with `rustchat serve --rejoin`"
-    ))
+    StoreError::corrupt(format!("the state on disk holds {error}"))
 }
 
 /// See [`crate::StateStore::load`].
@@ -245,7 +246,7 @@ pub(super) fn sent_index(
 pub(super) fn has_exports(tables: &dyn Tables) -> Result<bool, StoreError> {
     let first = stored::exports_key(0, 0);
     let last = stored::exports_key(u64::MAX, u64::MAX);
-    Ok(tables.last(Table::Exports, first, last)?.is_some())
+    Ok(unless_damaged(tables.last(Table::Exports, first, last))?.is_none_or(|row| row.is_some()))
 }
 
 /// See [`crate::HistoryStore::exports_of`].
@@ -322,6 +323,49 @@ pub(super) fn export(
         Ok(if bytes < max_bytes { ControlFlow::Continue(()) } else { ControlFlow::Break(()) })
     })?;
     Ok(last.map(|last| SnapshotPage { rows, last }))
+}
+
+/// See [`crate::UpkeepStore::remains`].
+pub(super) fn remains(
+    tables: &dyn Tables,
+    conversation: ConversationId,
+    upto: Seq,
+) -> Result<Remains, StoreError> {
+    const ALL: (Bound<Bytes>, Bound<Bytes>) = (Bound::Unbounded, Bound::Unbounded);
+    let mut remains = Remains::default();
+    // By the first seq of each row: its log index, if it is unreadable.
+    let mut entries = BTreeMap::new();
+    tables.scan(Table::HistoryIndex, ALL, &mut |key, value| {
+        let (index, id) = stored::parse_history_index_key(&key).map_err(unreadable)?;
+        let first = Seq(stored::parse_history_index_value(&value).map_err(unreadable)?);
+        if id == conversation && first <= upto {
+            let row_key = stored::history_key(id, first);
+            let row = tables.get(Table::History, &row_key).map_err(StoreError::in_history);
+            let is_unreadable = unless_damaged(row)?.is_none();
+            entries.insert(first, is_unreadable.then_some(index));
+            if is_unreadable {
+                remains.keys.extend([(Table::History, row_key), (Table::HistoryIndex, key)]);
+            }
+        }
+        Ok(ControlFlow::Continue(()))
+    })?;
+    tables.scan(Table::SentIndex, ALL, &mut |key, value| {
+        let sent = stored::decode_sent_index(&key, value).map_err(unreadable)?;
+        if sent.conversation == conversation
+            && sent.first_seq <= upto
+            && let Some((_, &Some(index))) = entries.range(..=sent.first_seq).next_back()
+        {
+            // These tables find an export without the origin.
+            let origin = ClusterId::default();
+            let id = |number| MessageId { origin, device: sent.device, group: sent.group, number };
+            remains
+                .messages
+                .push((index, (sent.first_number..=sent.last_number).map(id).collect()));
+            remains.keys.push((Table::SentIndex, key));
+        }
+        Ok(ControlFlow::Continue(()))
+    })?;
+    Ok(remains)
 }
 
 /// The table and key of the row that an entry of the history index refers to: a row of history or

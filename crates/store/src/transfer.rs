@@ -4,6 +4,7 @@
 //! never change, so they are sent once. Messages are sent again if one may have lost its text.
 
 use super::changes::{ChangeKind, changes_in_rows};
+use super::damage::unless_damaged;
 use super::record::{Row, Table};
 use super::tables::unreadable;
 use super::{Store, StoreError};
@@ -31,7 +32,8 @@ pub async fn resume(
     {
         return Ok(None);
     }
-    let is_outdated = has_cut_exports || has_deletions(store, earlier.upto, new.upto).await?;
+    let is_outdated = has_cut_exports
+        || unless_damaged(has_deletions(store, earlier.upto, new.upto).await)?.unwrap_or(true);
     let messages = if is_outdated { earlier.begin } else { earlier.messages };
     Ok(Some(SnapshotProgress { upto: new.upto, hash: new.hash, messages, ..earlier }))
 }

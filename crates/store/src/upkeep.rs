@@ -5,7 +5,7 @@ use super::record::{Row, Table};
 use super::{HistoryStore, StoreError};
 use async_trait::async_trait;
 use bytes::Bytes;
-use rustchat_chat::ids::{ConversationId, LogIndex, Seq, SeqRange};
+use rustchat_chat::ids::{ConversationId, LogIndex, MessageId, Seq, SeqRange};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -95,6 +95,15 @@ pub struct Removal {
     pub cleared: Vec<Cleared>,
 }
 
+/// What the indexes say about rows that cannot be read.
+#[derive(Debug, Default)]
+pub struct Remains {
+    /// The keys of the rows, and of those that refer to them.
+    pub keys: Vec<(Table, Bytes)>,
+    /// Their messages by log entry, for the search for exports.
+    pub messages: Vec<(LogIndex, Vec<MessageId>)>,
+}
+
 /// Changes the history of applied entries, for retention and sharding.
 #[async_trait]
 pub trait UpkeepStore: HistoryStore {
@@ -107,6 +116,18 @@ pub trait UpkeepStore: HistoryStore {
     /// Removes messages that retention has removed, or whose slots this server has released. The
     /// state that says so must be durable. Idempotent.
     async fn remove(&self, removal: Removal) -> Result<(), StoreError>;
+
+    /// Describes the unreadable rows of a conversation up to a seq, so that they can be removed. A
+    /// store that removes the whole [`Extent`] describes all its rows.
+    async fn remains(&self, conversation: ConversationId, upto: Seq)
+    -> Result<Remains, StoreError>;
+
+    /// Gets rid of damaged bytes that overwriting their rows would leave behind. These rows stay
+    /// unreadable. With `drops_files` all chunks become unreadable, too, which needs less space.
+    /// Fails with `StorageFull` if the disk has too little.
+    async fn salvage(&self, _drops_files: bool) -> Result<(), StoreError> {
+        Ok(())
+    }
 
     /// Frees the disk space of removed messages, unless the backend does so by itself. May take as
     /// long as reading the whole history. Returns false if the disk is too full or too slow.

@@ -57,6 +57,12 @@ impl Documents {
         self.runtime.block_on(async { collection.delete_many(filter).await }).unwrap();
     }
 
+    pub fn unset(&self, collection: &str, filter: Document, field: &str) {
+        let collection = self.database.collection::<Document>(collection);
+        let change = ::mongodb::bson::doc! { "$unset": { field: "" } };
+        self.runtime.block_on(async { collection.update_many(filter, change).await }).unwrap();
+    }
+
     pub fn drop_all(&self) {
         self.runtime.block_on(async { self.database.drop().await }).unwrap();
     }

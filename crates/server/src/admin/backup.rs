@@ -38,7 +38,9 @@ const fn code(error: &BackupError) -> StatusCode {
     match error {
         BackupError::NoQuorum
         | BackupError::NoHolder(_)
-        | BackupError::Store(StoreError::Unavailable(_)) => StatusCode::SERVICE_UNAVAILABLE,
+        | BackupError::Store(StoreError::Unavailable(_) | StoreError::Damaged(_)) => {
+            StatusCode::SERVICE_UNAVAILABLE
+        }
         BackupError::Refused(_) => StatusCode::CONFLICT,
         BackupError::Damaged(_) | BackupError::Io(_) | BackupError::Store(_) => {
             StatusCode::INTERNAL_SERVER_ERROR

@@ -135,6 +135,7 @@ fn record_status(s: &Status) {
     gauge!("rustchat_ready").set(flag(s.ready == Some(true)));
     let has = |reason: Reason| flag(s.reasons.iter().any(|code| code == reason.code()));
     gauge!("rustchat_state_diverged").set(has(Reason::Diverged));
+    gauge!("rustchat_history_damaged").set(has(Reason::HistoryDamaged));
     gauge!("rustchat_raft_poison_entry").set(has(Reason::PoisonEntry));
     gauge!("rustchat_draining").set(flag(s.draining));
     gauge!("rustchat_raft_has_leader").set(flag(s.leader.is_some()));
@@ -320,6 +321,7 @@ fn describe_gauges() {
         ("rustchat_gateway_problem", "Whether that gateway has a problem with this cause"),
         ("rustchat_ready", "Whether clients should be sent to this server"),
         ("rustchat_state_diverged", "Whether its data differs from that of the other servers"),
+        ("rustchat_history_damaged", "Whether a part of its history waits for a repair"),
         ("rustchat_raft_poison_entry", "Whether it has stopped at an entry that it cannot apply"),
         ("rustchat_raft_lag_seconds", "How long this server has lacked a committed entry"),
         ("rustchat_raft_lag_bytes", "Bytes of the log that this server lacks, at least"),

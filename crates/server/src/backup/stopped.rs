@@ -7,6 +7,7 @@ use crate::replica::Replica;
 use crate::state_reader::StateReader;
 use rustchat_chat::ids::LogIndex;
 use rustchat_chat::limits;
+use rustchat_chat::shards::Slots;
 use rustchat_os::clock::now_ms;
 use rustchat_raft::{Committed, Machine, recovery};
 use rustchat_store::record::{LogEntry, LogId};
@@ -36,7 +37,7 @@ pub async fn of_stopped(
         incomplete,
         without_files,
     };
-    let complete = !missing - incomplete;
+    let complete = if store.damage().is_unreliable() { Slots::NONE } else { !missing - incomplete };
     let history = History::Stored { store: Arc::clone(&store), complete, after: None };
     Source::new(&*store, &replica.checkpoint(), replica.state_rows(), history, &about)
 }

@@ -70,11 +70,8 @@ impl Holder {
     }
 
     /// Reads a page. The history must be pinned, and the range applied.
-    pub(super) async fn page(
-        &self,
-        range: ExportRange,
-        with_common: bool,
-    ) -> Result<ExportPage, StoreError> {
+    pub(super) async fn page(&self, range: ExportRange) -> Result<ExportPage, StoreError> {
+        let with_common = range.with_common;
         let held = self.held().await;
         let copying =
             || self.state.read(|r| r.state.shards().stored_by(self.node.raft_id())) & range.partial;
@@ -82,6 +79,7 @@ impl Holder {
         if before.is_empty() && !with_common {
             return Ok(ExportPage::default());
         }
+        self.store.damage().check_reliable()?;
         let page = self.store.export(range.after, range.upto, limits::SNAPSHOT_PAGE).await?;
         let (rows, last) = page.map(|page| (page.rows, page.last)).unzip();
         let mut rows = rows.unwrap_or_default();
@@ -89,7 +87,7 @@ impl Holder {
         clear_deleted(&*self.store, complete, history_values(&mut rows)).await?;
         let rows = filter_page(&*self.store, range.slots, with_common, rows).await?;
         let slots = before & (self.held().await | copying());
-        Ok(ExportPage { slots, rows, last, ..ExportPage::default() })
+        Ok(ExportPage { slots, rows, last, has_common: with_common, ..ExportPage::default() })
     }
 
     pub(super) async fn serve(self) {
@@ -128,7 +126,7 @@ impl Holder {
             let own = self.clone();
             let read = background::run("export", async move {
                 let _pin = pin;
-                own.page(range, false).await
+                own.page(range).await
             });
             match read.await.map_err(StoreError::Io).flatten() {
                 Ok(read) => page = read,

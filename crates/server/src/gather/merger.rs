@@ -38,6 +38,7 @@ pub(crate) trait Holders: Send + Sync {
         node_id: NodeId,
         slots: Slots,
         after: Option<ExportKey>,
+        with_common: bool,
     ) -> impl Future<Output = Option<ExportPage>> + Send;
 }
 
@@ -46,8 +47,14 @@ pub(crate) trait Holders: Send + Sync {
 struct Cursor {
     slots: Slots,
     after: Option<ExportKey>,
-    /// The cursor also reads the rows that every server has, from this server's store.
+    /// The cursor also reads the rows that every server has: here, unless they are damaged.
     with_common: bool,
+}
+
+impl Cursor {
+    fn is_empty(self) -> bool {
+        self.slots.is_empty() && !self.with_common
+    }
 }
 
 pub(crate) struct Merger<H> {
@@ -100,33 +107,38 @@ impl<H: Holders> Merger<H> {
 
     /// Reads a page of each of a cursor's slots. Returns the slots without a holder.
     async fn advance(&mut self, mut rest: Cursor) -> Result<Slots, StoreError> {
+        let mut damage = None;
         for _ in 0..ROUNDS {
             let slots = if rest.with_common { self.slots } else { rest.slots };
-            let own = self.holders.own_page(slots, rest.after, rest.with_common).await?;
-            self.add(&mut rest, own)
-                .ok_or_else(|| StoreError::Corrupt("a row of history has no index".into()))?;
+            match self.holders.own_page(slots, rest.after, rest.with_common).await {
+                Err(error @ StoreError::Damaged(_)) => damage = Some(error),
+                own => self
+                    .add(&mut rest, own?)
+                    .ok_or_else(|| StoreError::Corrupt("a row of history has no index".into()))?,
+            }
             let mut others = self.holders.others(rest.slots);
             others.sort_by_key(|node_id| self.failed.contains(node_id));
             for node_id in others {
-                if rest.slots.is_empty() {
+                if rest.is_empty() {
                     break;
                 }
-                let page = self.holders.page_of(node_id, rest.slots, rest.after).await;
+                let page =
+                    self.holders.page_of(node_id, rest.slots, rest.after, rest.with_common).await;
                 if page.and_then(|page| self.add(&mut rest, page)).is_none() {
                     self.failed.insert(node_id);
                 }
             }
-            if rest.slots.is_empty() {
-                break;
+            if rest.is_empty() {
+                return Ok(Slots::NONE);
             }
         }
-        Ok(rest.slots)
+        damage.map_or(Ok(rest.slots), Err)
     }
 
     /// Moves the slots that a page covers from `rest` to a new cursor. `None`: it is malformed.
     fn add(&mut self, rest: &mut Cursor, page: ExportPage) -> Option<()> {
         let next = Cursor { slots: page.slots & rest.slots, after: page.last, ..*rest };
-        if next.slots.is_empty() && !next.with_common {
+        if next.is_empty() {
             return Some(());
         }
         for (key, group) in transfer::by_key(&page.rows).ok()? {
@@ -169,7 +181,7 @@ mod tests {
             let (rows, last) = page.unwrap().map(|page| (page.rows, page.last)).unzip();
             let rows = filter_page(self.store, slots, cursor.with_common, rows.unwrap_or_default());
             let page =
-                ExportPage { applied: LogIndex::ZERO, slots, rows: rows.await.unwrap(), last };
+                ExportPage { slots, rows: rows.await.unwrap(), last, ..ExportPage::default() };
             ExportPage::decode(page.encode()).unwrap()
         }
     }
@@ -193,11 +205,12 @@ mod tests {
             NodeId(node_id): NodeId,
             slots: Slots,
             after: Option<ExportKey>,
+            with_common: bool,
         ) -> Option<ExportPage> {
             if node_id <= self.dying && self.calls.load(Ordering::Relaxed) > 3 {
                 return None;
             }
-            Some(self.read(node_id, Cursor { slots, after, with_common: false }).await)
+            Some(self.read(node_id, Cursor { slots, after, with_common }).await)
         }
     }
 

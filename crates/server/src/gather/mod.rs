@@ -14,7 +14,7 @@ mod snapshots;
 mod view;
 
 pub(super) use holder::Holder;
-pub(super) use merger::{GatherError, Merger};
+pub(super) use merger::{GatherError, Holders, Merger};
 pub(super) use view::{Pinned, View};
 
 use super::shards::Shards;

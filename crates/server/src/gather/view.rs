@@ -119,8 +119,14 @@ async fn ask(
 }
 
 impl Pinned {
-    const fn range(&self, slots: Slots, after: Option<ExportKey>) -> ExportRange {
-        ExportRange { slots, after, upto: self.upto, removed: self.removed, partial: self.partial }
+    const fn range(
+        &self,
+        slots: Slots,
+        after: Option<ExportKey>,
+        with_common: bool,
+    ) -> ExportRange {
+        let Self { upto, removed, partial, .. } = *self;
+        ExportRange { slots, after, upto, removed, partial, with_common }
     }
 }
 
@@ -128,7 +134,8 @@ impl Holders for Pinned {
     fn others(&self, slots: Slots) -> Vec<NodeId> {
         let shards = self.own.state.read(|r| r.state.shards().clone());
         let mut others = self.own.node.request_peers();
-        others.retain(|(_, id)| Some(*id) != self.except && shards.server(*id).is_some());
+        let has_history = |id| !shards.is_sharded() || shards.server(id).is_some();
+        others.retain(|(_, id)| Some(*id) != self.except && has_history(*id));
         others.sort_by_key(|(_, id)| Reverse((shards.held_by(*id) & slots).len()));
         others.into_iter().map(|(node_id, _)| node_id).collect()
     }
@@ -139,7 +146,7 @@ impl Holders for Pinned {
         after: Option<ExportKey>,
         with_common: bool,
     ) -> Result<ExportPage, StoreError> {
-        self.own.page(self.range(slots, after), with_common).await
+        self.own.page(self.range(slots, after, with_common)).await
     }
 
     async fn page_of(
@@ -147,9 +154,11 @@ impl Holders for Pinned {
         node_id: NodeId,
         slots: Slots,
         after: Option<ExportKey>,
+        with_common: bool,
     ) -> Option<ExportPage> {
-        let range = Some(self.range(slots, after));
+        let range = Some(self.range(slots, after, with_common));
         let request = ExportRequest { lease: self.lease, release: false, range };
-        ask(&self.own, node_id, request, PAGE_TIME).await
+        let page = ask(&self.own, node_id, request, PAGE_TIME).await?;
+        (page.has_common == with_common).then_some(page)
     }
 }

@@ -9,7 +9,8 @@ use rustchat_chat::message::Run;
 use rustchat_chat::shards::{Slots, ranges, slot_of};
 use rustchat_chat::state::SAFEGUARDS_FORMAT;
 use rustchat_chat::visibility::{Subject, Subjects, Visibility};
-use rustchat_store::{last_edit, reactions};
+use rustchat_store::damage::unless_damaged;
+use rustchat_store::{is_edit_of, last_edit, reactions};
 use rustchat_wire::client::cut;
 use rustchat_wire::peer::history::{Read, Span};
 use std::collections::BTreeMap;
@@ -71,7 +72,7 @@ impl History {
                 break;
             }
             let seqs = seqs.remove(&message.id(0)).unwrap_or_default();
-            let edit = last_edit(&*self.store, message, seqs).await?;
+            let edit = self.last_edit(message, seqs).await?;
             let bodies = edit.iter().chain([message]).flat_map(|run| &run.bodies);
             bytes += bodies.map(|body| body.data.len()).sum::<usize>();
             count += 1;
@@ -81,15 +82,35 @@ impl History {
         Ok(edits)
     }
 
+    async fn last_edit(
+        &self,
+        message: &Run,
+        mut seqs: Vec<Seq>,
+    ) -> Result<Option<Run>, HistoryError> {
+        if let Some(own) = unless_damaged(last_edit(&*self.store, message, seqs.clone()).await)? {
+            return Ok(own);
+        }
+        seqs.sort_unstable();
+        for seq in seqs.into_iter().rev() {
+            let edit = Box::pin(self.message(message.conversation, seq)).await?;
+            if edit.as_ref().is_some_and(|edit| is_edit_of(edit, message)) {
+                return Ok(edit);
+            }
+        }
+        Ok(None)
+    }
+
     /// The reactions to these messages within a span. Only the holders of their slots store them.
     /// Those of holders that do not answer are left out, so that the page can still be read.
     async fn reactions(&self, span: Span, ids: Vec<MessageId>) -> Result<Vec<Run>, HistoryError> {
         let Span { conversation, from, to, .. } = span;
         let slots: Slots =
             ranges(SeqRange::new(from, to)).map(|seqs| slot_of(conversation, seqs.from)).collect();
-        let mut missing = slots - self.holding().held;
-        let mut found =
-            reactions(&*self.store, conversation, SeqRange::new(from, to), &ids).await?;
+        let held = self.holding().held;
+        let own = reactions(&*self.store, conversation, SeqRange::new(from, to), &ids).await;
+        let own = unless_damaged(own)?;
+        let mut missing = if own.is_some() { slots - held } else { slots };
+        let mut found = own.unwrap_or_default();
         // Older servers would not answer.
         if missing.is_empty() || self.state.read(|r| r.state.meta().format) < SAFEGUARDS_FORMAT {
             return Ok(found);

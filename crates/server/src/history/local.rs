@@ -2,6 +2,8 @@
 
 use rustchat_chat::ids::SeqRange;
 use rustchat_chat::limits;
+use rustchat_store::damage::reliable_page;
+use rustchat_store::deletions::without_deleted;
 use rustchat_store::{Store, StoreError, reactions};
 use rustchat_wire::peer::history::{HistoryAnswer, Read};
 
@@ -17,17 +19,18 @@ pub(super) async fn read_store(
     match *read {
         Read::Page(span) => {
             let max_bytes = span.max_bytes.min(ANSWER_BYTES);
-            answer.values = store
-                .history(span.conversation, SeqRange::new(span.from, span.to), max_bytes)
-                .await?;
+            let seqs = SeqRange::new(span.from, span.to);
+            answer.values = reliable_page(store, span.conversation, seqs, max_bytes).await?;
         }
         Read::Find(span, ref probe) => {
             let seqs = SeqRange::new(span.from, span.to);
             let max_bytes = span.max_bytes.min(ANSWER_BYTES);
+            let is_unreliable = store.damage().is_unreliable();
             let found = store.find(span.conversation, seqs, probe, max_bytes).await?;
             answer.searched_from = found.from;
             answer.searched_at_ms = found.at_ms;
-            answer.matches = found.runs;
+            answer.matches =
+                if is_unreliable { without_deleted(store, found.runs).await? } else { found.runs };
         }
         Read::Reactions(span, ref messages) => {
             answer.matches =

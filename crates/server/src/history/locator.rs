@@ -4,6 +4,7 @@ use super::{History, HistoryError, Values, seq_in};
 use rustchat_chat::ids::{ConversationId, MessageId, Seq, SeqRange};
 use rustchat_chat::message::{Body, Run};
 use rustchat_store::Store;
+use rustchat_store::damage::reliable_page;
 use rustchat_wire::stored;
 use std::collections::BTreeMap;
 
@@ -40,7 +41,8 @@ impl Locator {
             && let Some(sent) = store.sent_index(id.device, id.group, id.number).await?
         {
             let seq = seq_in(sent, id);
-            self.add_values(store.history(sent.conversation, SeqRange::new(seq, seq), 1).await?)?;
+            let seqs = SeqRange::new(seq, seq);
+            self.add_values(reliable_page(store, sent.conversation, seqs, 1).await?)?;
         }
         Ok(self.get(id))
     }

@@ -1,6 +1,7 @@
 //! Reads the whole history: this server's slots from the local store, the others from their
-//! holders. Edits need no such reader, because every server stores all of them.
+//! holders, as well as rows that are damaged here. Every server stores all edits.
 
+mod copying;
 mod exports;
 mod holders;
 mod later_changes;
@@ -27,6 +28,7 @@ use rustchat_chat::message::Run;
 use rustchat_chat::shards::{Slot, Slots, range_of, ranges, slot_of};
 use rustchat_chat::write::SentIndex;
 use rustchat_raft::Node;
+use rustchat_store::damage::{Damage, unless_damaged};
 use rustchat_store::{Matches, Store, StoreError};
 use rustchat_wire::history_filter::HistoryFilter;
 use rustchat_wire::peer::history::{HistoryAnswer, HistoryRequest, Read, Span};
@@ -45,10 +47,20 @@ type Page = [(Seq, Bytes)];
 pub(crate) enum HistoryError {
     /// This server's own store has failed.
     #[error(transparent)]
-    Store(#[from] StoreError),
+    Store(StoreError),
     /// Try again later.
     #[error("no server that holds this part of the history answers: see `rustchat status`")]
     NoHolder,
+}
+
+impl From<StoreError> for HistoryError {
+    fn from(error: StoreError) -> Self {
+        match error {
+            // This server is no holder of what it cannot read.
+            StoreError::Damaged(_) => Self::NoHolder,
+            error => Self::Store(error),
+        }
+    }
 }
 
 impl From<WireError> for HistoryError {
@@ -104,6 +116,13 @@ impl History {
         self.state.read(|r| r.state.shards().is_sharded())
     }
 
+    /// Whether the cluster has no other server.
+    pub(crate) fn is_alone(&self) -> bool {
+        self.holders
+            .as_ref()
+            .is_none_or(|holders| holders.node.status().borrow().members.len() == 1)
+    }
+
     /// Like `HistoryStore::history`, but the page may end earlier: continue after its last seq. It
     /// has no gaps above the retention bound that this server's state has on return. Stand-ins
     /// replace messages of which all copies were lost; see [`is_lost`]. Not for readers: see
@@ -117,14 +136,26 @@ impl History {
     ) -> Result<Values, HistoryError> {
         let seqs = SeqRange::new(from, to);
         let holding = self.holding();
-        if holding.has_all(conversation, seqs) {
-            let values = self.store.history(conversation, seqs, max_bytes).await?;
-            if self.holding() == holding {
-                return Ok(values);
-            }
+        if holding.has_all(conversation, seqs)
+            && !self.store.damage().is_unreliable()
+            && let Some(values) =
+                unless_damaged(self.store.history(conversation, seqs, max_bytes).await)?
+            && self.holding() == holding
+            && !self.lacks_start(&values, conversation, from)
+        {
+            return Ok(values);
         }
         // Boxed, because it would enlarge every query of every session.
         Box::pin(self.sharded_page(Span { conversation, from, to, max_bytes })).await
+    }
+
+    /// A database does not notice that it has lost a document.
+    fn lacks_start(&self, page: &Page, id: ConversationId, from: Seq) -> bool {
+        page.first().is_none_or(|(first, _)| *first > from)
+            && self.holders.is_some()
+            && self
+                .state
+                .read(|r| from > r.state.removed_upto(id) && Some(from) <= r.state.last_seq(id))
     }
 
     /// The message at a seq, as a run of its own.
@@ -157,11 +188,13 @@ impl History {
         max_bytes: usize,
     ) -> Result<Matches, HistoryError> {
         let holding = self.holding();
-        if holding.has_all(conversation, seqs) {
-            let found = self.store.find(conversation, seqs, filter, max_bytes).await?;
-            if self.holding() == holding {
-                return Ok(found);
-            }
+        if holding.has_all(conversation, seqs)
+            && !self.store.damage().is_unreliable()
+            && let Some(found) =
+                unless_damaged(self.store.find(conversation, seqs, filter, max_bytes).await)?
+            && self.holding() == holding
+        {
+            return Ok(found);
         }
         let SeqRange { from, to } = seqs;
         let slot = slot_of(conversation, to);
@@ -223,11 +256,11 @@ impl History {
         number: u64,
     ) -> Result<Option<SentIndex>, HistoryError> {
         let holding = self.holding();
-        if (slots - (holding.held - holding.incomplete)).is_empty() {
-            let found = self.store.sent_index(device, group, number).await?;
-            if self.holding() == holding {
-                return Ok(found);
-            }
+        if (slots - (holding.held - holding.incomplete)).is_empty()
+            && let Some(found) = unless_damaged(self.store.sent_index(device, group, number).await)?
+            && self.holding() == holding
+        {
+            return Ok(found);
         }
         if let Some(found) = self.state.recent_sends.find(device, group, number) {
             return Ok(Some(found));
@@ -242,7 +275,7 @@ impl History {
         request: HistoryRequest,
     ) -> Result<Option<SentIndex>, HistoryError> {
         let HistoryAnswer { mut sent, held_slots: mut covered, .. } =
-            self.read_here(&request).await?;
+            if_held(self.read_here(&request).await)?.unwrap_or_default();
         let mut answers = self.holders()?.ask_all(&request);
         while sent.is_none() && !(slots - covered).is_empty() {
             if let Some(answer) = answers.next().await.ok_or(HistoryError::NoHolder)? {
@@ -292,6 +325,17 @@ impl History {
             if let Read::Page(span) = &request.read {
                 (answer.applied, answer.removed_upto) =
                     self.state.read(|r| (r.applied, r.state.removed_upto(span.conversation)));
+                let start = SeqRange::new(span.from, span.from);
+                let stored = self.store.checkpoint().applied.map(|id| id.index);
+                // Otherwise the state may name messages that the store does not have yet, or any more.
+                let is_in_step =
+                    stored == Some(request.applied) && answer.applied == request.applied;
+                if is_in_step
+                    && holding.has_all(span.conversation, start)
+                    && self.lacks_start(&answer.values, span.conversation, span.from)
+                {
+                    self.store.damage().note(Damage::Unreliable);
+                }
             }
             return Ok(HistoryAnswer { held_slots: holding.held, ..answer });
         }
@@ -307,7 +351,7 @@ impl History {
         accept: &(dyn Fn(HistoryAnswer) -> Option<T> + Sync),
     ) -> Result<T, HistoryError> {
         if self.holding().held.contains(slot)
-            && let Some(own) = accept(self.read_here(request).await?)
+            && let Some(own) = if_held(self.read_here(request).await)?.and_then(accept)
         {
             return Ok(own);
         }
@@ -327,26 +371,11 @@ impl History {
     }
 }
 
-/// Reads stored values within one range from another server that holds its slot. Messages that were
-/// cut off or lost are missing, so the result may be empty. A holder whose values fail `is_whole`
-/// is skipped.
-pub(crate) async fn copy_page(
-    history: &History,
-    conversation: ConversationId,
-    SeqRange { from, to }: SeqRange,
-    max_bytes: usize,
-    is_whole: &(dyn Fn(&Page) -> bool + Sync),
-) -> Result<Values, HistoryError> {
-    if from > to {
-        return Ok(Vec::new());
+fn if_held<T>(read: Result<T, HistoryError>) -> Result<Option<T>, HistoryError> {
+    match read {
+        Err(HistoryError::NoHolder) => Ok(None),
+        read => read.map(Some),
     }
-    let slot = slot_of(conversation, from);
-    let to = to.min(range_of(from).to);
-    let request = history.request(Read::Page(Span { conversation, from, to, max_bytes }));
-    let of_holder = |answer: HistoryAnswer| {
-        (answer.held_slots.contains(slot) && is_whole(&answer.values)).then_some(answer.values)
-    };
-    history.read_elsewhere(slot, &request, Urgency::Copy, &of_holder).await
 }
 
 /// The seq of a message that is among those of `sent`.

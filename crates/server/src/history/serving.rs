@@ -68,7 +68,7 @@ async fn handle(history: History, peer: PeerRequest, threads: Arc<Semaphore>) {
 async fn answer(history: &History, request: &HistoryRequest, peer: PeerRequest) {
     match history.read_here(request).await {
         Ok(answer) => peer.answer(answer.encode()),
-        Err(HistoryError::NoHolder) => tracing::debug!("too far behind to serve history"),
+        Err(HistoryError::NoHolder) => tracing::debug!("the history is behind or damaged"),
         Err(error) => tracing::error!(%error, "the store could not be read for another server"),
     }
 }

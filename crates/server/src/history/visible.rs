@@ -63,7 +63,8 @@ impl History {
         let ids = subject_ids(&runs);
         let mut locator = Locator::default();
         locator.add(runs);
-        let mut subjects = stored_subjects(&*self.store, locator, conversation, ids).await?;
+        let mut subjects =
+            stored_subjects(&*self.store, Some(self), locator, conversation, ids).await?;
         if self.is_sharded() && !visibility.reaches(Subject::Unknown) {
             for id in unknown(&subjects) {
                 let seq = self.seq_of(conversation, visibility.first_seq(), id).await?;
@@ -91,7 +92,8 @@ pub(crate) async fn push_subjects(
 ) -> Option<Subjects> {
     let ids = Some(subject_ids(runs)).filter(|ids| ids.len() <= PUSH_SUBJECTS)?;
     // Unlike these runs, the store has carried out the deletions of the same entry.
-    let mut subjects = stored_subjects(store, Locator::default(), conversation, ids).await.ok()?;
+    let mut subjects =
+        stored_subjects(store, None, Locator::default(), conversation, ids).await.ok()?;
     for id in unknown(&subjects) {
         let sent = recent.find(id.device, id.group, id.number);
         let sent = sent.filter(|sent| sent.conversation == conversation);
@@ -110,9 +112,11 @@ fn unknown(subjects: &Subjects) -> Vec<MessageId> {
 }
 
 /// What this server's store says about these messages, and about those that they change. It has all
-/// edits and deletions, even of messages that only other servers hold.
+/// edits and deletions, even of messages that only other servers hold. Damaged rows are read
+/// through `history`.
 async fn stored_subjects(
     store: &dyn Store,
+    history: Option<&History>,
     mut locator: Locator,
     conversation: ConversationId,
     mut ids: BTreeSet<MessageId>,
@@ -120,7 +124,14 @@ async fn stored_subjects(
     let mut subjects = Subjects::new();
     for _ in 0..LONGEST_CHAIN {
         for id in std::mem::take(&mut ids) {
-            let found = locator.find_here(store, id).await?;
+            let found = match (locator.find_here(store, id).await, history) {
+                // Waiting would block the later messages for good.
+                (Err(HistoryError::NoHolder), Some(history)) if history.is_alone() => None,
+                (Err(HistoryError::NoHolder), Some(history)) => {
+                    Box::pin(locator.find(history, id)).await?
+                }
+                (found, _) => found?,
+            };
             let found = found.filter(|found| found.conversation == conversation);
             let subject = found.map_or(Subject::Unknown, |it| Subject::of(it.seq, &it.body));
             if let Subject::ChangeOf(next) = subject {

@@ -116,6 +116,7 @@ async fn of_history(
     from: LogIndex,
     to: LogIndex,
 ) -> Result<Digests, StoreError> {
+    server.store.damage().check_reliable()?;
     let _pin = server.store.upkeep().pin().await;
     let removals = server.state.read(|r| Removals::of(&r.state));
     let own = Holder::of(server);
@@ -186,6 +187,9 @@ pub(crate) async fn answer(server: &ServerHandle, question: DigestRequest) -> io
             let hashed = server.stop.clone().run_until_cancelled_owned(hashed);
             let hashed = background::run("verify", hashed).await?;
             match hashed.ok_or_else(|| io::Error::other("it is stopping"))? {
+                Err(StoreError::Damaged(_)) => Err(io::Error::other(
+                    "its history is damaged: `rustchat status` shows the repair",
+                )),
                 Err(StoreError::Corrupt(why)) => {
                     tracing::error!(why, "the history is damaged");
                     Ok(Digests::default())

@@ -16,6 +16,8 @@ pub(super) const WRITES: &str = "applied writes";
 #[derive(Debug, Default)]
 pub(crate) struct Integrity {
     pub(super) findings: Mutex<Findings>,
+    /// Why the last attempt to repair the history has failed, and what to do.
+    pub repair_obstacle: Mutex<Option<String>>,
 }
 
 #[derive(Debug, Default)]

@@ -8,9 +8,11 @@ pub(super) mod findings;
 use super::handle::ServerHandle;
 use findings::{Check, WRITES};
 use futures::future::join_all;
+use rustchat_chat::ids::NodeId;
+use rustchat_net::security::Security;
 use rustchat_net::status::status;
 use rustchat_raft::EventKind;
-use rustchat_wire::message::ServerAddress;
+use rustchat_wire::message::{ServerAddress, Status};
 use std::time::Duration;
 use tokio::time::sleep;
 
@@ -64,4 +66,17 @@ async fn agrees(server: &ServerHandle, other: &ServerAddress) -> Option<bool> {
     }
     let own = server.store.hash_at(theirs.applied_index()).await.ok()??;
     Some(own[..] == theirs.hash[..])
+}
+
+/// The status of each of these servers that answers, except `own`.
+pub(super) async fn statuses_of_others(
+    servers: &[ServerAddress],
+    own: NodeId,
+    security: Security,
+) -> Vec<Status> {
+    let others = servers.iter().filter(|server| server.node_id() != own);
+    let addresses: Vec<_> = others.map(ServerAddress::for_clients).collect();
+    let asked: Vec<_> =
+        addresses.iter().map(|address| status(address, CHECK_TIMEOUT, security)).collect();
+    join_all(asked).await.into_iter().flatten().collect()
 }

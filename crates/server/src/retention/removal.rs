@@ -108,8 +108,8 @@ impl Remover<'_> {
         self.has_garbage = !self.server.store.reclaim().await?;
         let pause = if self.has_garbage {
             tracing::warn!(
-                "the disk is too full or too slow to rewrite the history without the removed \
-                 messages: free some space"
+                "the history cannot be rewritten without the removed messages yet: the disk is too \
+                 full or too slow, or a file is damaged. See `rustchat status`"
             );
             RETRY_INTERVAL
         } else {

@@ -19,6 +19,8 @@ pub(crate) enum ScrubError {
     DiskFull,
     #[error("a backup or a snapshot is reading the history: try again after it")]
     Pinned,
+    #[error("the history is damaged: try again after its repair, which `rustchat status` shows")]
+    Damaged,
     #[error("the log is not purged yet, since a server is behind or down: see `rustchat status`")]
     LogNeeded,
     #[error("{0}")]
@@ -70,7 +72,12 @@ pub(crate) async fn scrub(server: &ServerHandle) -> Result<(), ScrubError> {
     let mut sweeper = Sweeper::default();
     let end = Instant::now() + PURGE_TIME;
     while !sweeper.sweep(&*server.store, &removals).await.map_err(failed)? {
-        pause_before(end, ScrubError::Pinned).await?;
+        let is_damaged = server.store.damage().get().is_some();
+        pause_before(end, if is_damaged { ScrubError::Damaged } else { ScrubError::Pinned })
+            .await?;
+    }
+    if server.store.damage().is_unreliable() {
+        return Err(ScrubError::Damaged);
     }
     if !server.store.scrub().await.map_err(failed)? {
         return Err(ScrubError::DiskFull);

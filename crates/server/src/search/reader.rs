@@ -52,7 +52,8 @@ impl Reader {
         let Some(found) = self.unless_skipped(found)? else {
             return Ok(Matches { runs: Vec::new(), from: seqs.from, at_ms: u64::MAX });
         };
-        let runs = self.with_last_texts(found.runs, filter).await?;
+        let runs = self.with_last_texts(found.runs, filter).await.map_err(HistoryError::from);
+        let runs = self.unless_skipped(runs)?.unwrap_or_default();
         Ok(Matches { runs, ..found })
     }
 

@@ -3,25 +3,20 @@
 //! map records progress: both steps can be repeated.
 
 use super::{POLL_INTERVAL, Shards};
-use crate::history::{self, History};
-use bytes::Bytes;
+use crate::history::History;
 use rustchat_chat::command::Command;
-use rustchat_chat::ids::{ConversationId, Seq, SeqRange};
-use rustchat_chat::message::Run;
+use rustchat_chat::ids::{ConversationId, SeqRange};
 use rustchat_chat::shards::{ShardCommand, ShardMap, Slot, Slots, ranges, slot_of};
 use rustchat_chat::state::State;
 use rustchat_os::background;
 use rustchat_store::disk::DiskSpace;
-use rustchat_store::shards::{Adoption, Shed, shed};
+use rustchat_store::shards::{Shed, shed};
 use rustchat_store::{Recheck, StoreError};
-use rustchat_wire::stored;
 use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 use tokio::time::{Instant, sleep, sleep_until};
 
-/// Small, so that a page delays neither the disk nor the connection noticeably.
-const PAGE_BYTES: usize = 256 << 10;
 /// Fixed cost of a step for the rate limit, in addition to its messages, in bytes.
 const STEP_COST: u64 = 512;
 /// Dropping is this many times faster than copying, since it only reads the messages.
@@ -48,6 +43,7 @@ pub(super) async fn run(shards: &Shards, history: &History) -> StoreError {
         history,
         map: ShardMap::default(),
         dropped: Slots::NONE,
+        repaired_damage: 0,
         recheck: Recheck::default(),
         reclaim_at: None,
         due_at: Instant::now(),
@@ -74,6 +70,8 @@ struct Mover<'a> {
     map: ShardMap,
     /// Slots of which the store has nothing to drop under the current plan.
     dropped: Slots,
+    /// How often the store had met damage by the end of its last repair.
+    repaired_damage: u64,
     recheck: Recheck,
     reclaim_at: Option<Instant>,
     /// When the rate allows the next step.
@@ -87,6 +85,12 @@ impl Mover<'_> {
             self.dropped = Slots::NONE;
         }
         self.map = map;
+        // A repair copies whole pages, also outside the stored slots.
+        let damage = self.shards.server.store.damage();
+        if damage.get().is_none() && damage.count() != self.repaired_damage {
+            self.repaired_damage = damage.count();
+            self.dropped = Slots::NONE;
+        }
         let Some(&own) = self.map.server(self.shards.server.store.identity().raft_id) else {
             return Ok(());
         };
@@ -152,56 +156,16 @@ impl Mover<'_> {
                 if self.is_outdated() || !self.has_disk_space() {
                     return Ok(false);
                 }
-                let step = background::step(self.copy_page(id, SeqRange::new(from, to)));
+                let step = background::step(self.history.copy_page(id, SeqRange::new(from, to)));
                 let Some((next, bytes)) = step.await? else { return Ok(false) };
+                if next > from {
+                    self.shards.copied_bytes.fetch_add(bytes, Ordering::Relaxed);
+                }
                 from = next;
                 self.pace(bytes + STEP_COST).await;
             }
         }
         Ok(true)
-    }
-
-    /// Copies the first of these messages. Returns the next seq to copy and the bytes that were
-    /// read; `None` if no holder has them now.
-    async fn copy_page(
-        &self,
-        id: ConversationId,
-        seqs: SeqRange,
-    ) -> Result<Option<(Seq, u64)>, StoreError> {
-        let adoption = Adoption::begin(&*self.shards.server.store).await;
-        let end_of = |page: &[(Seq, Bytes)]| self.end_of(page, id, seqs);
-        let is_whole = |page: &[(Seq, Bytes)]| end_of(page).is_some();
-        let page = history::copy_page(self.history, id, seqs, PAGE_BYTES, &is_whole).await;
-        let Ok(page) = page else { return Ok(None) };
-        let Some(last) = end_of(&page) else { return Ok(None) };
-        let bytes = page.iter().map(|(_, value)| value.len() as u64).sum();
-        let removed_upto = self.shards.server.state.read(|r| r.state.removed_upto(id));
-        if !adoption.write(id, page, removed_upto).await? {
-            return Ok(Some((seqs.from, bytes)));
-        }
-        self.shards.copied_bytes.fetch_add(bytes, Ordering::Relaxed);
-        Ok(Some((last + 1, bytes)))
-    }
-
-    /// The last seq that a page covers. `None` if it lacks messages that exist: a damaged copy must
-    /// not replace a good one.
-    fn end_of(
-        &self,
-        page: &[(Seq, Bytes)],
-        id: ConversationId,
-        SeqRange { from, to }: SeqRange,
-    ) -> Option<Seq> {
-        let removed = self.shards.server.state.read(|r| r.state.removed_upto(id));
-        let is_incomplete = self.map.incomplete.contains(slot_of(id, from));
-        let may_lack = |seq: Seq| seq <= removed || is_incomplete;
-        let mut last = from - 1;
-        for (first, value) in page {
-            if *first > last + 1 && !may_lack(*first - 1) {
-                return None;
-            }
-            last = stored::decode_runs(value.clone()).ok()?.0.last().map(Run::last)?;
-        }
-        if last >= from { Some(last) } else { may_lack(to).then_some(to) }
     }
 
     /// Makes copies durable, and waits until the map has them or there is a new plan.

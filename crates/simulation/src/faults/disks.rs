@@ -9,6 +9,7 @@ use crate::observer::message_id;
 use crate::workload::Device;
 use crate::world::{World, until};
 use rustchat_client::{Body, ConversationId, Target};
+use rustchat_store::memory::Memory;
 use std::time::Duration;
 use tokio::time::{sleep, timeout};
 
@@ -110,7 +111,7 @@ async fn delete(world: &World, cluster: &Cluster, files: &[(&'static Device, Mes
     bytes
 }
 
-/// Damages a chunk of a file, or a page of history, of which another server has a sound copy.
+/// Damages a chunk, a page of history or an export, of which another server has a sound copy.
 /// `status` must name the server from when it has met the damage until that is repaired.
 pub(super) async fn damage(world: &World, cluster: &Cluster) -> Option<()> {
     world.last(seconds(2.0, 6.0)).await;
@@ -122,11 +123,9 @@ pub(super) async fn damage(world: &World, cluster: &Cluster) -> Option<()> {
         return None;
     }
     let server = pick(servers)?;
-    let of_file = one_in(2);
-    let (id, seq) = server.disk.borrow().damage(&mut rand::rng(), |id| id.is_shelf() == of_file)?;
+    let row = damage_a_row(&server.disk.borrow())?;
     cluster.margin.set(Margin { copies: margin.copies - 1, ..margin });
-    let kind = if of_file { "chunk" } else { "page" };
-    let text = format!("{} has a damaged {kind}, c{}#{seq}", server.machine.name, id.0);
+    let text = format!("{} has a damaged {row}", server.machine.name);
     note!("fault: {text}");
     let mut trouble = None;
     while world.is_active() {
@@ -140,4 +139,16 @@ pub(super) async fn damage(world: &World, cluster: &Cluster) -> Option<()> {
         sleep(Duration::from_millis(20)).await;
     }
     Some(())
+}
+
+fn damage_a_row(disk: &Memory) -> Option<String> {
+    if one_in(2)
+        && let Some((link, position)) = disk.damage_an_export(&mut rand::rng())
+    {
+        return Some(format!("export, {position} of link {link}"));
+    }
+    let of_file = one_in(2);
+    let (id, seq) = disk.damage_a_row(&mut rand::rng(), |id| id.is_shelf() == of_file)?;
+    let kind = if of_file { "chunk" } else { "page" };
+    Some(format!("{kind}, c{}#{seq}", id.0))
 }

@@ -19,7 +19,8 @@ pub(super) fn plan(seed: u64, rng: &mut impl Rng) -> Option<Plan> {
         76..=79 => lasting_faults(rng),
         81..=83 => small_disk(rng),
         84..=88 => crowded_disks(rng),
-        92..=96 => damage(rng),
+        92..=95 => damage(rng),
+        96 => damage_among_clusters(rng),
         _ => return None,
     })
 }
@@ -161,4 +162,11 @@ fn damage(rng: &mut impl Rng) -> Plan {
     plan.faults = Mix::new(rng, &[Fault::Kill, Fault::LoseDisk, Fault::Backup], 0.4, |_| 1)
         .with(Fault::Damage, 16);
     plan
+}
+
+fn damage_among_clusters(rng: &mut impl Rng) -> Plan {
+    let Plan { mut clusters, faults, rounds, is_reckless, .. } = damage(rng);
+    let linked = three_clusters(rng);
+    clusters.push(ClusterPlan::new(rng, &[1]));
+    Plan { clusters, faults, rounds, is_reckless, ..linked }
 }

@@ -66,7 +66,7 @@ async fn a_missing_chunk_is_damage_only_until_its_file_is_removed() {
     assert!(["room", "to", "from", "data"].iter().all(|field| !last.contains_key(field)));
 
     database.edit(MESSAGES, doc! { "conversation": id.to_string(), "seq": 1 }, None).await;
-    assert!(matches!(store.history(id, seqs(1, 2), 1).await, Err(StoreError::Corrupt(_))));
+    assert!(matches!(store.history(id, seqs(1, 2), 1).await, Err(StoreError::Damaged(_))));
     take(&store, sample.delete(1)).await.unwrap();
     store.load().await.unwrap();
     assert!(Sweeper::default().sweep(&store, &Removals::of(&sample.state)).await.unwrap());

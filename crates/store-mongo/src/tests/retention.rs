@@ -17,8 +17,8 @@ async fn a_missing_document_is_damage_only_above_the_cut() {
     store.persist().await.unwrap();
     store.flush.db.delete(MESSAGES, vec![doc! { "text": "a" }]).await.unwrap();
     let id = sample.conversation();
-    assert!(matches!(store.history(id, seqs(1, 3), 1).await, Err(StoreError::Corrupt(_))));
-    assert!(matches!(store.export(None, LogIndex(9), 1 << 20).await, Err(StoreError::Corrupt(_))));
+    assert!(matches!(store.history(id, seqs(1, 3), 1).await, Err(StoreError::Damaged(_))));
+    assert!(matches!(store.export(None, LogIndex(9), 1 << 20).await, Err(StoreError::Damaged(_))));
 
     take(&store, sample.cut(|_, _| 2)).await.unwrap();
     store.load().await.unwrap();

@@ -37,7 +37,7 @@ async fn tear(store: &Mongo) {
 async fn a_part_of_a_row_is_damage_in_a_held_slot() {
     let (store, sample) = filled(&Database::fresh(), Slots::ALL).await;
     tear(&store).await;
-    assert!(matches!(values(&store, &sample).await, Err(StoreError::Corrupt(_))));
+    assert!(matches!(values(&store, &sample).await, Err(StoreError::Damaged(_))));
 }
 
 #[tokio::test(flavor = "multi_thread")]

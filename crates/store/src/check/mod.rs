@@ -102,7 +102,9 @@ fn scan_history(
     let mut history = verify::History::new(state, report.held_slots());
     let mut after = None;
     let Some(applied) = report.checkpoint.applied else { return Ok(history) };
-    while let Some(SnapshotPage { rows, last }) = stopped.export(after, applied.index)? {
+    while let Some(SnapshotPage { rows, last }) =
+        stopped.export(after, applied.index).map_err(StoreError::in_history)?
+    {
         after = Some(last);
         for row in rows {
             match row.table {

@@ -6,6 +6,7 @@
 //! guard      what this node must not forget (guard.rs)
 //! log/       the Raft log (log_files.rs)
 //! state/     the applied state (state_tables.rs)
+//! state.new/ and state.old/ exist while damaged files are replaced (salvage/)
 //! ```
 
 use super::aside;

@@ -168,6 +168,11 @@ async fn has_all(dir: &Path, sample: &Sample, whole: &Contents, what: &str) -> b
     };
     match contents {
         Ok(contents) => assert_eq!(&contents, whole, "{what}"),
+        Err(StoreError::Damaged(_)) => {
+            assert!(store.damage().get().is_some(), "{what}");
+            store.salvage(false).await.unwrap_or_else(|error| panic!("{what}: {error}"));
+            return false;
+        }
         Err(error) => {
             // [`crate::Lifecycle::failed`] must report the damage too, not only the read that found
             // it.

@@ -5,6 +5,7 @@ use crate::StoreError;
 use crate::files::{self, with_path};
 use fjall::LsmError;
 use std::io::{self, ErrorKind};
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
@@ -46,17 +47,25 @@ pub(super) fn failed(error: fjall::Error) -> StoreError {
             "the state is used by another rustchat process: stop that one".to_owned(),
         ),
         fjall::Error::Poisoned => StoreError::Io(io::Error::other("an earlier write failed")),
-        other => StoreError::Corrupt(format!(
-            "the state cannot be read ({other}); bring this server back with \
-             `rustchat serve --rejoin`"
-        )),
+        other => StoreError::corrupt(format!("the state cannot be read ({other})")),
     }
 }
 
 pub(super) fn corrupt_state(what: &str) -> StoreError {
-    StoreError::Corrupt(format!(
-        "the state on disk {what}; bring this server back with `rustchat serve --rejoin`"
-    ))
+    StoreError::corrupt(format!("the state on disk {what}"))
+}
+
+/// Runs a function of `fjall`, which panics on some damaged files.
+pub(super) fn catching<T>(act: impl FnOnce() -> Result<T, StoreError>) -> Result<T, StoreError> {
+    catch_unwind(AssertUnwindSafe(act)).unwrap_or_else(|_| Err(corrupt_state("is damaged")))
+}
+
+/// After an error in its own threads, `fjall` only reports that there was one.
+pub(super) fn may_be_damage(error: &StoreError) -> bool {
+    match error {
+        StoreError::Io(error) => error.kind() == ErrorKind::Other,
+        other => matches!(other, StoreError::Corrupt(_)),
+    }
 }
 
 pub(super) fn closed() -> StoreError {

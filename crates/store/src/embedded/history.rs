@@ -1,6 +1,7 @@
 //! The history of the embedded store.
 
 use super::store::Embedded;
+use crate::damage::KnownDamage;
 use crate::record::Row;
 use crate::{
     ChangePosition, HistoryPosition, HistoryStore, Lookup, Matches, StoreError, change_index,
@@ -23,7 +24,7 @@ impl HistoryStore for Embedded {
     ) -> Result<Vec<(Seq, Bytes)>, StoreError> {
         self.blocking(move |inner| {
             let page = |t: &dyn tables::Tables| tables::history(t, conversation, seqs, max_bytes);
-            inner.state.query(page)
+            inner.state.query_history(page)
         })
         .await
     }
@@ -36,7 +37,9 @@ impl HistoryStore for Embedded {
         max_bytes: usize,
     ) -> Result<Matches, StoreError> {
         self.on_this_thread(|inner| {
-            inner.state.query(|tables| tables::find(tables, conversation, seqs, filter, max_bytes))
+            inner
+                .state
+                .query_history(|tables| tables::find(tables, conversation, seqs, filter, max_bytes))
         })
     }
 
@@ -47,7 +50,9 @@ impl HistoryStore for Embedded {
         max_bytes: usize,
     ) -> Result<Vec<(u64, Bytes)>, StoreError> {
         self.blocking(move |inner| {
-            inner.state.query(|t: &dyn tables::Tables| tables::exports(t, link, from, max_bytes))
+            inner
+                .state
+                .query_history(|t: &dyn tables::Tables| tables::exports(t, link, from, max_bytes))
         })
         .await
     }
@@ -59,32 +64,45 @@ impl HistoryStore for Embedded {
         number: u64,
     ) -> Result<Option<SentIndex>, StoreError> {
         self.blocking(move |inner| {
-            inner.state.query(|tables| tables::sent_index(tables, device, group, number))
+            inner.state.query_history(|tables| tables::sent_index(tables, device, group, number))
         })
         .await
     }
 
     async fn edits(&self, messages: &[MessageId]) -> Result<Vec<ChangePosition>, StoreError> {
         let ids = messages.to_vec();
-        self.blocking(move |inner| inner.state.query(|t| change_index::edits(t, &ids))).await
+        self.blocking(move |inner| inner.state.query_history(|t| change_index::edits(t, &ids)))
+            .await
     }
 
     async fn deletions(&self, messages: &[MessageId]) -> Result<Vec<ChangePosition>, StoreError> {
         let ids = messages.to_vec();
-        self.blocking(move |inner| inner.state.query(|t| change_index::deletions(t, &ids))).await
+        self.blocking(move |inner| inner.state.query_history(|t| change_index::deletions(t, &ids)))
+            .await
     }
 
     async fn look_up(&self, lookup: Lookup) -> Result<Vec<ChangePosition>, StoreError> {
-        self.blocking(move |inner| inner.state.query(|t| change_index::look_up(t, &lookup))).await
+        self.blocking(move |inner| inner.state.query_history(|t| change_index::look_up(t, &lookup)))
+            .await
     }
 
     async fn outlines(&self, positions: &[HistoryPosition]) -> Result<Vec<Bytes>, StoreError> {
         let all = positions.to_vec();
-        self.blocking(move |inner| inner.state.query(|t| change_index::outlines(t, &all))).await
+        self.blocking(move |inner| inner.state.query_history(|t| change_index::outlines(t, &all)))
+            .await
     }
 
     async fn exports_of(&self, entries: &[LogIndex]) -> Result<Vec<Row>, StoreError> {
         let entries = entries.to_vec();
-        self.blocking(move |inner| inner.state.query(|t| tables::exports_of(t, &entries))).await
+        self.blocking(move |inner| inner.state.query_history(|t| tables::exports_of(t, &entries)))
+            .await
+    }
+
+    fn damage(&self) -> &KnownDamage {
+        &self.inner.state.shared.damage
+    }
+
+    async fn save_damage(&self) -> Result<(), StoreError> {
+        self.blocking(|inner| inner.state.save_damage()).await
     }
 }

@@ -46,7 +46,7 @@ const REACTIONS_INDEXED: [u8; 2] = [0, 6];
 #[derive(Clone)]
 pub(super) struct History {
     pub(super) generation: u64,
-    runs: Keyspace,
+    pub(super) runs: Keyspace,
     pub(super) chunks: Keyspace,
     pub(super) index: Keyspace,
 }

@@ -5,6 +5,7 @@ use super::failure::failed;
 use super::history_tables::{History, copied, key_of, rows_in};
 use super::write_buffer::{WriteBuffer, number};
 use crate::StoreError;
+use crate::damage::check_value;
 use crate::record::{LogId, Table};
 use crate::tables::{Peek, Tables, Visit, is_small, visit_all};
 use bytes::Bytes;
@@ -26,6 +27,14 @@ pub(super) struct OpenTables {
 }
 
 impl OpenTables {
+    pub(super) fn histories(&self) -> impl Iterator<Item = &History> {
+        [&self.history].into_iter().chain(&self.import)
+    }
+
+    pub(super) fn keyspaces(&self) -> impl Iterator<Item = &Keyspace> {
+        self.histories().flat_map(History::keyspaces).chain([&self.state])
+    }
+
     /// The keyspace for a key of [`key_of`].
     pub(super) fn keyspace(&self, key: &[u8]) -> &Keyspace {
         match key.first().and_then(|table| Table::from_number(u32::from(*table))) {
@@ -80,6 +89,11 @@ fn merged(
     })
 }
 
+fn checked((key, value): (Bytes, Bytes)) -> Result<(Bytes, Bytes), StoreError> {
+    check_value(&value)?;
+    Ok((key, value))
+}
+
 impl Tables for BufferedTables<'_> {
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Bytes>, StoreError> {
         let table = number(table);
@@ -88,6 +102,7 @@ impl Tables for BufferedTables<'_> {
         }
         let key = key_of(table, key);
         let value = self.open.keyspace(&key).get(key).map_err(failed)?;
+        value.as_deref().map(check_value).transpose()?;
         Ok(value.map(|value| Bytes::copy_from_slice(&value)))
     }
 
@@ -101,7 +116,7 @@ impl Tables for BufferedTables<'_> {
         let fresh = self.buffer.range(table, (from.clone(), to.clone()));
         let rows = self.open.range(table, (from, to));
         let rows = rows.map(|row| row.into_inner().map(copied).map_err(failed));
-        visit_all(merged(fresh.into_iter(), rows), visit)
+        visit_all(merged(fresh.into_iter(), rows).map(|row| checked(row?)), visit)
     }
 
     fn last(
@@ -114,10 +129,11 @@ impl Tables for BufferedTables<'_> {
         let fresh = self.buffer.last(table, from.clone(), to.clone());
         let row = self.open.range(table, (Bound::Included(from), Bound::Included(to))).next_back();
         let row = row.map(|row| row.into_inner().map_err(failed)).transpose()?.map(copied);
-        Ok(match (fresh, row) {
+        let last = match (fresh, row) {
             (Some(fresh), Some(row)) if row.0 > fresh.0 => Some(row),
             (fresh, row) => fresh.or(row),
-        })
+        };
+        last.map(checked).transpose()
     }
 
     fn peek(
@@ -135,6 +151,7 @@ impl Tables for BufferedTables<'_> {
             let (key, value) = row.into_inner().map_err(failed)?;
             // The buffered row wins: a message in it may have been deleted since.
             if !key.get(1..).is_some_and(|key| fresh.contains_key(key)) {
+                check_value(&value)?;
                 visit(&value)?;
             }
         }

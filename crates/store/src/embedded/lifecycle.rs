@@ -24,7 +24,7 @@ impl Lifecycle for Embedded {
         self.blocking(move |inner| inner.save_identity(identity)).await
     }
 
-    /// Some damage is only found when an old message is read.
+    /// The log or the small state may become damaged while the store is open.
     async fn failed(&self) -> StoreError {
         let mut damage = self.inner.damage.subscribe();
         let text = damage.wait_for(Option::is_some).await.map(|text| text.clone());

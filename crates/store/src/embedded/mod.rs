@@ -11,6 +11,7 @@ mod aside;
 mod copy_aside;
 #[cfg(test)]
 mod damage;
+mod damage_file;
 mod dir;
 #[cfg(test)]
 mod every_file;
@@ -36,6 +37,7 @@ mod power_loss;
 mod reclaim;
 mod records;
 mod recover;
+mod salvage;
 mod scrub;
 mod snapshots;
 mod state;

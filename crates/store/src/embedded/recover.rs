@@ -9,6 +9,7 @@ use super::guard::{self, Guard};
 use super::guard_file::{LogPromises, SlotFile};
 use super::log_files::{Log, open_files};
 use super::records::{Records, Scan, id, pair};
+use super::salvage;
 use super::state_tables::StateTables;
 use super::store::{Embedded, Inner};
 use crate::disk::Gauge;
@@ -71,6 +72,7 @@ fn open_locked(
         guard::open(&dir.join(GUARD))?.ok_or_else(|| corrupt(dir, "the guard file is damaged"))?;
     same_directory(dir, &identity, &promises)?;
     let log = open_log(dir, &promises, chunk_bytes)?;
+    salvage::clean_up(&dir.join(STATE))?;
     let state = StateTables::open(&dir.join(STATE))?;
     let log = check_state(dir, log, &state)?;
     state.index_deletions()?;

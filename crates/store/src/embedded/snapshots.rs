@@ -2,7 +2,8 @@
 
 use super::failure::{corrupt_state, failed};
 use super::history_tables::{History, key_of};
-use super::state_tables::{CHECKPOINT, GENERATION, INSTALLED, StateTables, hash_key};
+use super::layered::OpenTables;
+use super::state_tables::{CHECKPOINT, GENERATION, INSTALLED, StateTables, drop_stale, hash_key};
 use super::store::Embedded;
 use super::write_buffer::number;
 use crate::record::{Checkpoint, Row};
@@ -24,7 +25,7 @@ impl SnapshotStore for Embedded {
         max_bytes: usize,
     ) -> Result<Option<SnapshotPage>, StoreError> {
         self.blocking(move |inner| {
-            inner.state.query(|tables| tables::export(tables, after, upto, max_bytes))
+            inner.state.query_history(|tables| tables::export(tables, after, upto, max_bytes))
         })
         .await
     }
@@ -55,7 +56,7 @@ impl SnapshotStore for Embedded {
 
 impl StateTables {
     fn begin_import(&self, all: bool) -> Result<(), StoreError> {
-        self.shared.with_mut(|open| {
+        let begin = |open: &mut OpenTables| {
             if let Some(unfinished) = open.import.take() {
                 unfinished.delete(&open.db)?;
             }
@@ -67,11 +68,12 @@ impl StateTables {
                 open.next_generation += 1;
             }
             Ok(())
-        })
+        };
+        self.shared.exclusively(|| self.shared.with_mut(begin))
     }
 
     fn import(&self, rows: &[Row]) -> Result<(), StoreError> {
-        self.shared.with(|open| {
+        self.shared.change(|open| {
             let history = open.import.as_ref().unwrap_or(&open.history);
             let mut batch = open.db.batch();
             for row in change_index::reactions_in_rows(rows)? {
@@ -96,8 +98,7 @@ impl StateTables {
     ) -> Result<(), StoreError> {
         let shared = &self.shared;
         shared.buffer.flush()?;
-        let changing = shared.changing.lock();
-        let old = shared.with_mut(|open| {
+        let install = |open: &mut OpenTables| {
             let history = open.import.clone().unwrap_or_else(|| open.history.clone());
             let mut batch = open.db.batch();
             let mut new_keys: BTreeSet<Vec<u8>> =
@@ -124,15 +125,19 @@ impl StateTables {
             batch.insert(&open.state, CHECKPOINT, encoded.as_ref());
             batch.durability(Some(PersistMode::SyncAll)).commit().map_err(failed)?;
             open.installed = checkpoint.applied;
-            let replaced = open.import.take().is_some();
-            Ok(replaced.then(|| std::mem::replace(&mut open.history, history)))
-        })?;
-        *shared.synced() = checkpoint.applied;
-        shared.buffer.replaced(checkpoint);
-        drop(changing);
-        let Some(old) = old else { return Ok(()) };
-        let _compacting = shared.compacting.lock();
-        shared.with(|open| old.delete(&open.db))
+            open.history = history;
+            *shared.synced() = checkpoint.applied;
+            shared.buffer.replaced(checkpoint.clone());
+            Ok(open.import.take().is_some())
+        };
+        let has_replaced = shared.exclusively(|| shared.with_mut(install))?;
+        if has_replaced {
+            let _compacting = shared.compacting.lock();
+            shared.with(|open| {
+                drop_stale(&open.db, |generation| generation < open.history.generation)
+            })?;
+        }
+        Ok(())
     }
 }
 

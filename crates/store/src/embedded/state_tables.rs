@@ -6,11 +6,12 @@
 //! without a sync. After a power loss one keyspace may have lost more than another; since the
 //! checkpoint is in `state`, the history keyspaces must reach at least as far as it says.
 
-use super::failure::{closed, corrupt_state, failed};
+use super::failure::{catching, closed, corrupt_state, failed};
 use super::history_tables::{History, MEMTABLE, copied, key_of};
 use super::layered::{BufferedTables, OpenTables};
 use super::write_buffer::{Layer, WriteBuffer, buffer_key, number};
-use super::{journal, layout};
+use super::{damage_file, journal, layout};
+use crate::damage::{KnownDamage, unless_damaged};
 use crate::record::{Checkpoint, LogId, Row, Table};
 use crate::tables::{self, Tables};
 use crate::{StoreError, files, format};
@@ -22,11 +23,10 @@ use rustchat_chat::limits::WRITE_BUFFER_SYNC;
 use rustchat_chat::state::{EDITS_FORMAT, SAFEGUARDS_FORMAT};
 use rustchat_os::priority;
 use rustchat_wire::stored;
-use std::io;
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Once};
 use std::thread::JoinHandle;
-use std::time::{Duration, Instant};
 
 /// Bytes of block cache for each processor. `fjall` divides them into four parts, each of which
 /// must hold the largest filter of a history that 0.1.0 has created: about 2 MiB.
@@ -38,8 +38,6 @@ pub(super) const JOURNAL: u64 = 64 << 20;
 /// loaded server's time. A single worker could deadlock: it sends to its own queue, which commits
 /// may fill.
 const WORKERS: usize = 3;
-/// Time limit for finding the cause of a failed write, because the server waits for it.
-const EXPLAIN_TIMEOUT: Duration = Duration::from_secs(5);
 /// Maximum number of open files.
 const FILES: usize = 128;
 
@@ -58,7 +56,7 @@ pub(crate) struct StateTables {
 
 pub(super) struct StateShared {
     /// `None` once closed.
-    open: RwLock<Option<OpenTables>>,
+    pub(super) open: RwLock<Option<OpenTables>>,
     pub(super) buffer: WriteBuffer,
     /// Held during every change of the tables.
     pub(super) changing: Mutex<()>,
@@ -67,17 +65,35 @@ pub(super) struct StateShared {
     /// The last entry applied at the last sync.
     synced: Mutex<Option<LogId>>,
     pub(super) dir: PathBuf,
+    pub(super) damage: KnownDamage,
+    /// Ends a salvage.
+    pub(super) is_closing: AtomicBool,
 }
 
-/// Deletes histories that are not in use; returns the highest generation found.
-fn drop_stale(db: &Database, used: u64) -> Result<u64, StoreError> {
-    let mut highest = used;
+/// Opens or creates the database, and its keyspace `state`.
+pub(super) fn open_database(dir: &Path) -> Result<(Database, Keyspace), StoreError> {
+    let cores = std::thread::available_parallelism().map_or(1, usize::from);
+    let db = Database::builder(dir)
+        .cache_size(CACHE_PER_CORE * cores.next_power_of_two() as u64)
+        .max_journaling_size(JOURNAL)
+        .worker_threads(WORKERS)
+        .max_cached_files(Some(FILES))
+        .open()
+        .map_err(failed)?;
+    let small = || KeyspaceCreateOptions::default().max_memtable_size(MEMTABLE);
+    let state = db.keyspace("state", small).map_err(failed)?;
+    Ok((db, state))
+}
+
+/// Deletes histories by their generation; returns the highest one found.
+pub(super) fn drop_stale(db: &Database, is_stale: impl Fn(u64) -> bool) -> Result<u64, StoreError> {
+    let mut highest = 0;
     for name in db.list_keyspace_names() {
         let Some((_, generation)) = name.split_once('-') else { continue };
         let generation =
             generation.parse().map_err(|_| corrupt_state("has an unknown keyspace"))?;
         highest = highest.max(generation);
-        if generation != used {
+        if is_stale(generation) {
             let stale = db.keyspace(&name, KeyspaceCreateOptions::default).map_err(failed)?;
             db.delete_keyspace(stale).map_err(failed)?;
         }
@@ -104,16 +120,7 @@ impl StateTables {
             return Err(corrupt_state(&format!("has an unexpected directory, {}", path.display())));
         }
         journal::cut_torn_tail(dir)?;
-        let cores = std::thread::available_parallelism().map_or(1, usize::from);
-        let db = Database::builder(dir)
-            .cache_size(CACHE_PER_CORE * cores.next_power_of_two() as u64)
-            .max_journaling_size(JOURNAL)
-            .worker_threads(WORKERS)
-            .max_cached_files(Some(FILES))
-            .open()
-            .map_err(failed)?;
-        let small = || KeyspaceCreateOptions::default().max_memtable_size(MEMTABLE);
-        let state = db.keyspace("state", small).map_err(failed)?;
+        let (db, state) = open_database(dir)?;
         format::check(format_of(&state)?)?;
         let generation = match state.get(GENERATION).map_err(failed)? {
             Some(bytes) => {
@@ -131,10 +138,13 @@ impl StateTables {
         let checkpoint = stored_checkpoint(&CHECKPOINT)?;
         let installed = stored_checkpoint(&INSTALLED)?.applied;
         let history = History::open(&db, generation)?;
-        if !history.reaches(&checkpoint, format_of(&state)? >= SAFEGUARDS_FORMAT)? {
+        let damage = KnownDamage::new(damage_file::read(dir));
+        let may_have_files = format_of(&state)? >= SAFEGUARDS_FORMAT;
+        let reaches = damage.check(catching(|| history.reaches(&checkpoint, may_have_files)));
+        if unless_damaged(reaches)? == Some(false) {
             return Err(corrupt_state("holds less history than was applied"));
         }
-        let next_generation = drop_stale(&db, generation)? + 1;
+        let next_generation = drop_stale(&db, |other| other != generation)? + 1;
         let open = OpenTables { db, state, history, import: None, installed, next_generation };
         let shared = Arc::new(StateShared {
             open: RwLock::new(Some(open)),
@@ -143,6 +153,8 @@ impl StateTables {
             compacting: Mutex::new(()),
             synced: Mutex::new(None),
             dir: dir.to_owned(),
+            damage,
+            is_closing: AtomicBool::new(false),
         });
         let writes = Arc::clone(&shared);
         let writer = std::thread::Builder::new().name("state".to_owned());
@@ -183,7 +195,7 @@ impl StateTables {
     pub(super) fn persist(&self) -> Result<(), StoreError> {
         let applied = self.checkpoint().applied;
         self.shared.buffer.flush()?;
-        self.shared.with(|open| open.db.persist(PersistMode::SyncAll).map_err(failed))?;
+        self.shared.change(|open| open.db.persist(PersistMode::SyncAll).map_err(failed))?;
         let mut synced = self.shared.synced();
         *synced = (*synced).max(applied);
         Ok(())
@@ -201,10 +213,9 @@ impl StateTables {
         if let Some(hash) = fresh {
             return Ok(found(&hash));
         }
-        self.shared.with(|open| {
-            let hash = open.history.index.get(hash_key(index)).map_err(failed)?;
-            Ok(hash.as_deref().and_then(found))
-        })
+        let read = |open: &OpenTables| open.history.index.get(hash_key(index)).map_err(failed);
+        let hash = self.shared.damage.check(catching(|| self.shared.with(read)));
+        Ok(unless_damaged(hash)?.flatten().as_deref().and_then(found))
     }
 
     /// Runs a query on the tables.
@@ -216,19 +227,34 @@ impl StateTables {
         self.shared.with(|open| question(&BufferedTables { open, buffer }))
     }
 
+    /// Runs a query on the history, and notes damage.
+    pub(super) fn query_history<T>(
+        &self,
+        question: impl FnOnce(&dyn Tables) -> Result<T, StoreError>,
+    ) -> Result<T, StoreError> {
+        self.shared.damage.check(catching(|| self.query(question)))
+    }
+
+    pub(super) fn save_damage(&self) -> Result<(), StoreError> {
+        // With the tables locked, because a salvage replaces the directory.
+        self.shared.with(|_| Ok(damage_file::write(&self.shared.dir, self.shared.damage.get())?))
+    }
+
     /// See [`History::index_deletions`], [`History::index_reactions`] and
     /// [`History::index_changes`].
     pub(super) fn index_deletions(&self) -> Result<(), StoreError> {
-        self.shared.with(|open| {
+        let indexed = self.shared.with(|open| {
             let format = format_of(&open.state)?;
             open.history.index_deletions(&open.db, format >= EDITS_FORMAT)?;
             open.history.index_reactions(&open.db, format >= EDITS_FORMAT)?;
             open.history.index_changes(&open.db, format >= SAFEGUARDS_FORMAT)
-        })
+        });
+        unless_damaged(self.shared.damage.check(indexed)).map(drop)
     }
 
     /// Makes everything durable and stops the threads.
     pub(super) fn close(&self) -> Result<(), StoreError> {
+        self.shared.is_closing.store(true, Ordering::Relaxed);
         let written = self.shared.buffer.flush();
         self.end();
         let _compacting = self.shared.compacting.lock();
@@ -282,51 +308,25 @@ impl StateShared {
         while let Some(layer) = self.buffer.next() {
             // Only now, because a new thread gets its name when it first runs.
             lowered.call_once(|| priority::lower_priority_of("fjall:worker"));
-            let write = std::panic::AssertUnwindSafe(|| {
+            let written = catching(|| {
                 self.write(&layer)?;
                 unsynced += layer.bytes;
                 if unsynced >= WRITE_BUFFER_SYNC {
                     unsynced = 0;
-                    self.with(|open| open.db.persist(PersistMode::SyncData).map_err(failed))?;
+                    self.change(|open| open.db.persist(PersistMode::SyncData).map_err(failed))?;
                 }
                 Ok(())
             });
-            // The storage crates panic on some damaged files.
-            let written = std::panic::catch_unwind(write)
-                .unwrap_or_else(|_| Err(corrupt_state("is damaged")));
-            self.buffer.written(written.map_err(|error| self.explain(error)));
-        }
-    }
-
-    /// Finds the cause of a failed write. After an error in its own threads `fjall` only reports
-    /// that there was one; if the cause is damage, reading all rows finds it.
-    #[expect(clippy::disallowed_methods, reason = "a simulation has no embedded store")]
-    fn explain(&self, error: StoreError) -> StoreError {
-        let StoreError::Io(error) = error else { return error };
-        if error.kind() != io::ErrorKind::Other {
-            return files::with_path("write to", &self.dir, error).into();
-        }
-        let until = Instant::now() + EXPLAIN_TIMEOUT;
-        let damage = self.with(|open| {
-            let keyspaces = [&open.state].into_iter().chain(open.history.keyspaces());
-            for row in keyspaces.flat_map(Keyspace::iter) {
-                row.into_inner().map_err(failed)?;
-                if Instant::now() > until {
-                    break;
-                }
-            }
-            Ok(())
-        });
-        match damage {
-            Err(damage @ StoreError::Corrupt(_)) => damage,
-            _ => files::with_path("write to", &self.dir, error).into(),
+            self.buffer.written(written.map_err(|error| match error {
+                StoreError::Io(error) => files::with_path("write to", &self.dir, error).into(),
+                other => other,
+            }));
         }
     }
 
     /// Writes a layer atomically.
     fn write(&self, layer: &Layer) -> Result<(), StoreError> {
-        let _changing = self.changing.lock();
-        self.with(|open| {
+        self.change(|open| {
             let mut batch = open.db.batch();
             for ((table, key), value) in &layer.rows {
                 let key = key_of(*table, key);

@@ -34,7 +34,7 @@ pub(super) struct Inner {
     pub(super) upkeep: Upkeep,
     /// Removals of chunks since their space was last reclaimed.
     pub(super) chunk_removals: AtomicU64,
-    /// Damage found while reading; [`crate::Lifecycle::failed`] reports it.
+    /// Damage outside the history; [`crate::Lifecycle::failed`] reports it.
     pub(super) damage: watch::Sender<Option<String>>,
 }
 

@@ -7,9 +7,10 @@ use super::store::Embedded;
 use super::write_buffer::number;
 use super::{reclaim, scrub};
 use crate::record::Row;
-use crate::{Extent, Lifecycle as _, Removal, StoreError, Upkeep, UpkeepStore};
+use crate::{Extent, Lifecycle as _, Remains, Removal, StoreError, Upkeep, UpkeepStore, tables};
 use async_trait::async_trait;
 use fjall::{OwnedWriteBatch, PersistMode};
+use rustchat_chat::ids::{ConversationId, Seq};
 use rustchat_os::background;
 use std::sync::atomic::Ordering;
 
@@ -31,6 +32,21 @@ impl UpkeepStore for Embedded {
         self.blocking(move |inner| inner.state.remove(&removal)).await
     }
 
+    async fn remains(
+        &self,
+        conversation: ConversationId,
+        upto: Seq,
+    ) -> Result<Remains, StoreError> {
+        self.blocking(move |inner| {
+            inner.state.query_history(|t| tables::remains(t, conversation, upto))
+        })
+        .await
+    }
+
+    async fn salvage(&self, drops_files: bool) -> Result<(), StoreError> {
+        self.in_background(move |inner| inner.state.shared.salvage(drops_files)).await
+    }
+
     async fn reclaim(&self) -> Result<bool, StoreError> {
         self.inner.chunk_removals.store(0, Ordering::Relaxed);
         let free = self.free_bytes();
@@ -39,8 +55,9 @@ impl UpkeepStore for Embedded {
 
     async fn reclaim_if_due(&self) -> Result<(), StoreError> {
         let removals = self.inner.chunk_removals.load(Ordering::Relaxed);
-        let chunks = self.inner.state.shared.with(|open| Ok(open.history.chunks.clone()))?;
-        if reclaim::is_due(&chunks, removals, self.free_bytes()) {
+        let free = self.free_bytes();
+        let shared = &self.inner.state.shared;
+        if shared.with(|open| Ok(reclaim::is_due(&open.history.chunks, removals, free)))? {
             self.reclaim().await?;
         }
         Ok(())
@@ -85,11 +102,11 @@ impl StateTables {
     /// that a power loss has left in only one keyspace.
     fn change_history(
         &self,
-        fill: impl FnOnce(&History, &mut OwnedWriteBatch),
+        fill: impl Fn(&History, &mut OwnedWriteBatch),
     ) -> Result<(), StoreError> {
         // The buffer may have one of the rows, or rows of earlier entries.
         self.shared.buffer.flush()?;
-        self.shared.with(|open| {
+        self.shared.change(|open| {
             let mut batch = open.db.batch();
             fill(&open.history, &mut batch);
             batch.durability(Some(PersistMode::SyncData)).commit().map_err(failed)
@@ -102,7 +119,7 @@ impl StateTables {
         let _compacting = shared.compacting.lock();
         let (state, history) =
             shared.with(|open| Ok((open.state.clone(), open.history.clone())))?;
-        match reclaim::compact(&state, &history, free) {
+        match shared.compact(|| reclaim::compact(&state, &history, free)) {
             Err(error) if error.is_temporary() => Ok(false),
             compacted => compacted,
         }
@@ -115,6 +132,6 @@ impl StateTables {
         let _compacting = shared.compacting.lock();
         let (db, state, history) =
             shared.with(|open| Ok((open.db.clone(), open.state.clone(), open.history.clone())))?;
-        scrub::state(&shared.dir, &db, &state, &history, free)
+        shared.compact(|| scrub::state(&shared.dir, &db, &state, &history, free))
     }
 }

@@ -2,20 +2,15 @@
 //! fails and never returns wrong bytes. The damage lasts until its row is overwritten or removed.
 
 use super::{Inner, Memory};
+use crate::damage::{LOST_VALUE, check_value};
 use crate::record::Table;
 use crate::{StoreError, tables};
 use bytes::Bytes;
 use rand::Rng;
 use rand::seq::IteratorRandom;
 use rustchat_chat::ids::{ConversationId, Seq, SeqRange};
+use rustchat_chat::link::LinkNumber;
 use rustchat_wire::stored;
-
-/// Takes the place of a damaged value.
-const DAMAGED: &[u8] = b"\xffdamaged row";
-
-pub(super) fn damaged() -> StoreError {
-    StoreError::Corrupt("a row of the history has a wrong checksum".into())
-}
 
 impl Inner {
     /// Returns a row, unless it is damaged.
@@ -23,18 +18,17 @@ impl Inner {
         &self,
         (key, value): (&Bytes, &Bytes),
     ) -> Result<(Bytes, Bytes), StoreError> {
-        if value == DAMAGED {
+        if value == LOST_VALUE {
             self.failed_reads.borrow_mut().insert(key.clone());
-            self.changed.notify_waiters();
-            return Err(damaged());
         }
+        check_value(value)?;
         Ok((key.clone(), value.clone()))
     }
 }
 
 impl Memory {
     /// Damages any row of the wanted histories. Returns its conversation and its first seq.
-    pub fn damage(
+    pub fn damage_a_row(
         &self,
         rng: &mut impl Rng,
         is_wanted: impl Fn(ConversationId) -> bool,
@@ -44,19 +38,31 @@ impl Memory {
         let rows =
             rows.filter_map(|(key, value)| Some((stored::parse_history_key(key).ok()?, value)));
         let (position, value) = rows.filter(|((id, _), _)| is_wanted(*id)).choose(rng)?;
-        *value = Bytes::from_static(DAMAGED);
+        *value = Bytes::from_static(LOST_VALUE);
         Some(position)
     }
 
+    /// Damages any row of the exports. Returns its link and its first position.
+    pub fn damage_an_export(&self, rng: &mut impl Rng) -> Option<(LinkNumber, u64)> {
+        let mut inner = self.lock();
+        let rows = inner.state.durably().data.tables.get_mut(&Table::Exports)?;
+        let (key, value) = rows.iter_mut().choose(rng)?;
+        *value = Bytes::from_static(LOST_VALUE);
+        stored::parse_exports_key(key).ok()
+    }
+
     pub fn is_damaged(&self) -> bool {
-        self.contains_bytes(DAMAGED)
+        self.contains_bytes(LOST_VALUE)
     }
 
     /// Whether a row is still damaged whose read has failed since the last restart.
     pub fn has_known_damage(&self) -> bool {
         let inner = self.lock();
-        let Some(rows) = inner.state.data.tables.get(&Table::History) else { return false };
-        inner.failed_reads.borrow().iter().any(|key| rows.get(key).is_some_and(|it| it == DAMAGED))
+        let tables = &inner.state.data.tables;
+        let is_lost = |key: &Bytes| {
+            tables.values().filter_map(|rows| rows.get(key)).any(|it| it == LOST_VALUE)
+        };
+        inner.failed_reads.borrow().iter().any(is_lost)
     }
 
     /// Reads history without making damage known. `None` if it meets any.

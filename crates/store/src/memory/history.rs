@@ -1,6 +1,7 @@
 //! The history of the store in memory.
 
 use super::Memory;
+use crate::damage::KnownDamage;
 use crate::record::Row;
 use crate::{
     ChangePosition, HistoryPosition, HistoryStore, Lookup, Matches, StoreError, change_index,
@@ -21,7 +22,7 @@ impl HistoryStore for Memory {
         seqs: SeqRange,
         max_bytes: usize,
     ) -> Result<Vec<(Seq, Bytes)>, StoreError> {
-        tables::history(&*self.lock(), conversation, seqs, max_bytes)
+        self.damage.check(tables::history(&*self.lock(), conversation, seqs, max_bytes))
     }
 
     async fn find(
@@ -31,7 +32,7 @@ impl HistoryStore for Memory {
         filter: &HistoryFilter,
         max_bytes: usize,
     ) -> Result<Matches, StoreError> {
-        tables::find(&*self.lock(), conversation, seqs, filter, max_bytes)
+        self.damage.check(tables::find(&*self.lock(), conversation, seqs, filter, max_bytes))
     }
 
     async fn exports(
@@ -40,7 +41,7 @@ impl HistoryStore for Memory {
         from: u64,
         max_bytes: usize,
     ) -> Result<Vec<(u64, Bytes)>, StoreError> {
-        tables::exports(&*self.lock(), link, from, max_bytes)
+        self.damage.check(tables::exports(&*self.lock(), link, from, max_bytes))
     }
 
     async fn sent_index(
@@ -49,26 +50,35 @@ impl HistoryStore for Memory {
         group: Group,
         number: u64,
     ) -> Result<Option<SentIndex>, StoreError> {
-        tables::sent_index(&*self.lock(), device, group, number)
+        self.damage.check(tables::sent_index(&*self.lock(), device, group, number))
     }
 
     async fn edits(&self, messages: &[MessageId]) -> Result<Vec<ChangePosition>, StoreError> {
-        change_index::edits(&*self.lock(), messages)
+        self.damage.check(change_index::edits(&*self.lock(), messages))
     }
 
     async fn deletions(&self, messages: &[MessageId]) -> Result<Vec<ChangePosition>, StoreError> {
-        change_index::deletions(&*self.lock(), messages)
+        self.damage.check(change_index::deletions(&*self.lock(), messages))
     }
 
     async fn look_up(&self, lookup: Lookup) -> Result<Vec<ChangePosition>, StoreError> {
-        change_index::look_up(&*self.lock(), &lookup)
+        self.damage.check(change_index::look_up(&*self.lock(), &lookup))
     }
 
     async fn outlines(&self, positions: &[HistoryPosition]) -> Result<Vec<Bytes>, StoreError> {
-        change_index::outlines(&*self.lock(), positions)
+        self.damage.check(change_index::outlines(&*self.lock(), positions))
     }
 
     async fn exports_of(&self, entries: &[LogIndex]) -> Result<Vec<Row>, StoreError> {
-        tables::exports_of(&*self.lock(), entries)
+        self.damage.check(tables::exports_of(&*self.lock(), entries))
+    }
+
+    fn damage(&self) -> &KnownDamage {
+        &self.damage
+    }
+
+    async fn save_damage(&self) -> Result<(), StoreError> {
+        self.sync_file().await?.saved_damage = self.damage.get();
+        Ok(())
     }
 }

@@ -1,7 +1,6 @@
 //! Identity and failures of the store in memory.
 
-use super::damage::damaged;
-use super::{Inner, Memory, unavailable};
+use super::{Memory, unavailable};
 use crate::disk::{Disk, DiskSpace};
 use crate::{Identity, Lifecycle, StateStore as _, StoreError};
 use async_trait::async_trait;
@@ -22,10 +21,8 @@ impl Lifecycle for Memory {
     }
 
     async fn failed(&self) -> StoreError {
-        // The embedded store, too, fails as a whole once a read has met damage.
-        let met_damage = |inner: &Inner| !inner.failed_reads.borrow().is_empty();
-        self.until(|inner| inner.faults.unavailable.is_some() || met_damage(inner)).await;
-        if met_damage(&self.lock()) { damaged() } else { unavailable() }
+        self.until(|inner| inner.faults.unavailable.is_some()).await;
+        unavailable()
     }
 
     fn disk(&self) -> Option<(Disk, DiskSpace)> {

@@ -1,6 +1,7 @@
 //! What the next process finds of the store in memory.
 
 use super::Memory;
+use crate::damage::KnownDamage;
 use crate::embedded::LogAndState;
 use rand::Rng;
 
@@ -44,6 +45,9 @@ impl Memory {
             }
         }
         log.synced(log.changes());
-        Self::with(inner.identity, log, state, inner.space.restarted())
+        let mut store = Self::with(inner.identity, log, state, inner.space.restarted());
+        store.damage = KnownDamage::new(inner.saved_damage);
+        store.lock().saved_damage = inner.saved_damage;
+        store
     }
 }

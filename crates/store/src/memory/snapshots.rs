@@ -16,7 +16,7 @@ impl SnapshotStore for Memory {
         upto: LogIndex,
         max_bytes: usize,
     ) -> Result<Option<SnapshotPage>, StoreError> {
-        tables::export(&*self.lock(), after, upto, max_bytes)
+        self.damage.check(tables::export(&*self.lock(), after, upto, max_bytes))
     }
 
     async fn begin_import(&self, all: bool) -> Result<(), StoreError> {

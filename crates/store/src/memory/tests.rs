@@ -147,11 +147,11 @@ async fn damage_fails_reads_until_its_row_is_replaced() {
     take(&store, sample.found()).await.unwrap();
     take(&store, sample.send(&["old"])).await.unwrap();
     let copy = store.export(None, LogIndex(u64::MAX), usize::MAX).await.unwrap().unwrap();
-    let (id, seq) = store.damage(&mut StdRng::seed_from_u64(1), |_| true).unwrap();
+    let (id, seq) = store.damage_a_row(&mut StdRng::seed_from_u64(1), |_| true).unwrap();
     let seqs = SeqRange::new(seq, seq);
     let store = store.reopen();
     assert!(store.inspect(id, seqs).is_none() && !store.has_known_damage());
-    assert!(matches!(store.history(id, seqs, 1).await, Err(StoreError::Corrupt(_))));
+    assert!(matches!(store.history(id, seqs, 1).await, Err(StoreError::Damaged(_))));
     assert!(store.has_known_damage());
     store.adopt(copy.rows).await.unwrap();
     assert!(!store.is_damaged() && !store.has_known_damage());

@@ -3,8 +3,9 @@
 use super::space::bytes_of;
 use super::{Memory, put};
 use crate::record::Row;
-use crate::{Removal, StateStore as _, StoreError, Upkeep, UpkeepStore};
+use crate::{Remains, Removal, StateStore as _, StoreError, Upkeep, UpkeepStore, tables};
 use async_trait::async_trait;
+use rustchat_chat::ids::{ConversationId, Seq};
 
 #[async_trait]
 impl UpkeepStore for Memory {
@@ -31,6 +32,14 @@ impl UpkeepStore for Memory {
         }
         inner.recount_space();
         Ok(())
+    }
+
+    async fn remains(
+        &self,
+        conversation: ConversationId,
+        upto: Seq,
+    ) -> Result<Remains, StoreError> {
+        self.damage.check(tables::remains(&*self.lock(), conversation, upto))
     }
 
     async fn scrub(&self) -> Result<bool, StoreError> {

@@ -1,5 +1,6 @@
 //! Stores history that was copied from another server or from a backup.
 
+use crate::damage::{or_postpone, unless_damaged};
 use crate::history_row::HistoryRow;
 use crate::{StoreError, UpkeepStore, deletions};
 use bytes::Bytes;
@@ -50,7 +51,8 @@ impl<'a> Adoption<'a> {
         }
         self.prefer_own(conversation, &mut rows).await?;
         let mut rows: Vec<HistoryRow> = rows.into_values().collect();
-        deletions::clear_copies(store, &mut rows, removed_upto).await?;
+        let cleared = deletions::clear_copies(store, &mut rows, removed_upto).await;
+        or_postpone(store, cleared).await?;
         store.adopt(rows.into_iter().flat_map(HistoryRow::encode).collect()).await?;
         upkeep.adopted().insert(conversation);
         Ok(true)
@@ -64,10 +66,18 @@ impl<'a> Adoption<'a> {
         rows: &mut BTreeMap<Seq, HistoryRow>,
     ) -> Result<(), StoreError> {
         let mut next = Seq::ZERO;
+        let mut max_bytes = PAGE_BYTES;
         let to = rows.last_key_value().map_or(Seq::ZERO, |(first, _)| *first);
         while let Some((&from, _)) = rows.range(next..).next() {
-            let page =
-                self.store.history(conversation, SeqRange::new(from, to), PAGE_BYTES).await?;
+            let page = self.store.history(conversation, SeqRange::new(from, to), max_bytes);
+            let Some(page) = unless_damaged(page.await)? else {
+                // Row by row from here on, so that only the damaged ones are replaced.
+                if max_bytes == 1 {
+                    next = from.next();
+                }
+                max_bytes = 1;
+                continue;
+            };
             let page = HistoryRow::decode_all(page)?;
             let Some(last) = page.last() else { break };
             next = last.last + 1;

@@ -47,6 +47,8 @@ pub struct ExportRange {
     pub removed: u64,
     /// Of these slots, a server that is still copying them returns the rows that it has.
     pub partial: Slots,
+    /// Also the exports, and the other rows that every server has.
+    pub with_common: bool,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -57,6 +59,8 @@ pub struct ExportPage {
     pub rows: Vec<Row>,
     /// How far the history was read; `None`: to its end.
     pub last: Option<ExportKey>,
+    /// Earlier versions ignore [`ExportRange::with_common`].
+    pub has_common: bool,
 }
 
 conversion!(struct ExportKey = pb::ExportPlace { index: _, conversation: _ });
@@ -67,6 +71,7 @@ conversion!(struct ExportRange = pb::ExportRange {
     upto: _,
     removed,
     partial: _,
+    with_common,
 });
 
 impl ExportRequest {
@@ -86,13 +91,15 @@ impl ExportPage {
             slots: self.slots.to_pb(),
             rows: rows_to_pb(self.rows),
             last: self.last.to_pb(),
+            has_common: self.has_common,
         })
     }
 
     pub fn decode(bytes: Bytes) -> Result<Self, WireError> {
-        let pb::ExportPage { applied, slots, rows, last } = convert::read(bytes)?;
+        let pb::ExportPage { applied, slots, rows, last, has_common } = convert::read(bytes)?;
         let slots = Slots::from_pb(slots)?;
         let rows = rows_from_pb(rows)?;
-        Ok(Self { applied: LogIndex(applied), slots, rows, last: Option::from_pb(last)? })
+        let last = Option::from_pb(last)?;
+        Ok(Self { applied: LogIndex(applied), slots, rows, last, has_common })
     }
 }
