@@ -114,7 +114,7 @@ pub(super) async fn wait_until_dispensable(
     const ALONE: &str = "the data is damaged, and nodes.conf names no other server to copy it \
         from: restore a backup with `rustchat backup restore`";
     const WAITING: &str = "the damaged data stays until the other servers have a leader: start \
-        them. If a majority is lost for good, run `rustchat recover` on a server with sound data";
+        them. If a majority is lost for good, see `rustchat recover --help`";
     let servers = config.addresses();
     if servers.len() == 1 {
         return Err(ServeError::Data(ALONE.to_owned()));

@@ -48,8 +48,8 @@ impl History {
         self.end_of(page, id, seqs, self.holding().has_all(id, seqs))
     }
 
-    /// The last seq that a page covers. `None` if its slot `is_complete`, and it lacks messages that
-    /// exist: a damaged copy must not replace a good one.
+    /// The last seq that a page covers. `None` if its slot `is_complete`, and it lacks messages
+    /// that exist: a damaged copy must not replace a good one.
     fn end_of(
         &self,
         page: &Page,

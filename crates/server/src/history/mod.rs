@@ -327,7 +327,7 @@ impl History {
                     self.state.read(|r| (r.applied, r.state.removed_upto(span.conversation)));
                 let start = SeqRange::new(span.from, span.from);
                 let stored = self.store.checkpoint().applied.map(|id| id.index);
-                // Otherwise the state may name messages that the store does not have yet, or any more.
+                // Otherwise the state may name messages that are not stored yet, or any more.
                 let is_in_step =
                     stored == Some(request.applied) && answer.applied == request.applied;
                 if is_in_step

@@ -1,5 +1,5 @@
 //! Copies the readable rows into a new database. A damaged block also hides its keys. But the index
-//! names every row of the history, and these rows determine the index, so each fills the other's gaps.
+//! names every row of the history, and these determine the index: each fills the other's gaps.
 
 use crate::damage::{Damage, LOST_VALUE, unless_damaged};
 use crate::disk::Disk;

@@ -1,3 +1,5 @@
+//! Flips bits in real files, and compares the repaired store with a sound one.
+
 use super::*;
 use crate::damage::{self, reliable_page};
 use crate::deletions::carry_out_postponed;
