@@ -21,7 +21,7 @@ const SAME_POOL: u64 = 1 << 20;
 #[error(
     "the disk of {location} is too full: {} are free, {} must stay free for a server's messages, \
      and this needs at least {}. Free space there, or use another disk",
-    size_in_words(.disk.free), size_in_words(kept(*.disk)), size_in_words(*.needed)
+    size_in_words(.disk.free), size_in_words(.disk.kept_from_copies()), size_in_words(*.needed)
 )]
 pub(super) struct NoSpace {
     location: String,
@@ -44,15 +44,9 @@ impl From<NoSpace> for Failure {
     }
 }
 
-/// More than the reserve, so that messages go on. Less than uploads leave, so that a backup without
-/// files fits on a disk that they have filled.
-fn kept(disk: Disk) -> u64 {
-    disk.reserve() + disk.reserve() / 2
-}
-
 fn check(disk: Disk, needed: u64, location: impl ToString) -> Result<(), NoSpace> {
     match disk.free.checked_sub(needed) {
-        Some(left) if left >= kept(disk) => Ok(()),
+        Some(left) if left >= disk.kept_from_copies() => Ok(()),
         _ => Err(NoSpace { location: location.to_string(), needed, disk }),
     }
 }

@@ -89,6 +89,7 @@ async fn try_open(config: &ServerConfig, again: bool) -> Result<OpenedStore, Uno
             let config = config.clone();
             // On a blocking thread, since it waits for the disk.
             let opened = spawn_blocking(move || {
+                embedded::release_spare(&config.data);
                 if again { Ok(reopen_embedded(&config)?) } else { open_embedded(&config, rejoin) }
             });
             let failed = |why| ServeError::Failed(format!("opening the store: {why}"));
@@ -202,7 +203,9 @@ async fn move_documents_aside(location: &DatabaseLocation) -> Result<(), StoreEr
 /// Like [`open_mongo`], for the embedded store.
 fn open_embedded(config: &ServerConfig, rejoin: bool) -> Result<(Embedded, bool), Unopened> {
     let dir = &config.data;
-    let open = |cluster| embedded::open_with(dir, config.node_id, cluster, config.log_file_bytes);
+    let open = |cluster| {
+        embedded::open_with(dir, config.node_id, cluster, config.log_file_bytes)?.with_spare()
+    };
     let fresh = !dir.join("identity").exists();
     match open(config.cluster) {
         Err(StoreError::Corrupt(why)) => Err(Unopened::Corrupt(why)),
@@ -217,7 +220,7 @@ fn open_embedded(config: &ServerConfig, rejoin: bool) -> Result<(Embedded, bool)
 fn reopen_embedded(config: &ServerConfig) -> Result<(Embedded, bool), ServeError> {
     let dir = &config.data;
     let full = || ServeError::Unavailable(format!("the disk of {} is full", dir.display()));
-    if Disk::is_spent(dir) {
+    if Disk::of(dir).is_some_and(|disk| disk.is_exhausted()) {
         return Err(full());
     }
     match open_embedded(config, false).map_err(ServeError::from) {

@@ -19,13 +19,23 @@ const PLENTY: u64 = 1 << 30;
 /// Intervals with plenty of free space and with little.
 const POLL_INTERVAL: (Duration, Duration) = (Duration::from_secs(10), Duration::from_secs(1));
 
-/// Runs until it is dropped. The space stays `None` if the database does not report its disk.
-pub(super) async fn measure(db: Arc<Db>, file_space: watch::Sender<Option<u64>>) {
+/// `None` if the database does not report its disk.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Space {
+    pub for_files: Option<u64>,
+    pub usable: Option<Disk>,
+}
+
+/// Runs until it is dropped.
+pub(super) async fn measure(db: Arc<Db>, space: watch::Sender<Space>) {
     loop {
         if let Some(stats) = stats(&db.database).await {
-            file_space.send_replace(file_space_in(&stats));
+            space.send_replace(Space {
+                for_files: file_space_in(&stats),
+                usable: usable_in(&stats),
+            });
         }
-        let is_tight = file_space.borrow().is_some_and(|bytes| bytes < PLENTY);
+        let is_tight = space.borrow().for_files.is_some_and(|bytes| bytes < PLENTY);
         sleep(if is_tight { POLL_INTERVAL.1 } else { POLL_INTERVAL.0 }).await;
     }
 }
@@ -52,10 +62,20 @@ async fn stats(database: &mongodb::Database) -> Option<Document> {
     timeout(STORE_ATTEMPT, ask).await.ok()?.ok()
 }
 
-fn disk_in(stats: &Document) -> Option<Disk> {
+fn whole_disk_in(stats: &Document) -> Option<Disk> {
     let total = number(stats, "fsTotalSize").filter(|total| *total > 0)?;
-    let free = total.saturating_sub(number(stats, "fsUsedSize")?).saturating_sub(MONGODB_NEEDS);
-    Some(Disk { free, total })
+    Some(Disk { free: total.saturating_sub(number(stats, "fsUsedSize")?), total })
+}
+
+fn disk_in(stats: &Document) -> Option<Disk> {
+    whole_disk_in(stats).map(|disk| Disk { free: disk.free.saturating_sub(MONGODB_NEEDS), ..disk })
+}
+
+/// Leaves MongoDB at most half of the free space, since the log must go on while it can write.
+fn usable_in(stats: &Document) -> Option<Disk> {
+    let disk = whole_disk_in(stats)?;
+    let free = disk.free - MONGODB_NEEDS.min(disk.free / 2);
+    Some(Disk { free: free.saturating_add(number(stats, "freeStorageSize").unwrap_or(0)), ..disk })
 }
 
 /// MongoDB keeps the space of removed documents for new ones. It counts as free, unless the disk

@@ -70,6 +70,7 @@ use parking_lot::Mutex;
 use rustchat_chat::ids::LogIndex;
 use rustchat_chat::write::Write;
 use rustchat_store::damage::{Damage, KnownDamage};
+use rustchat_store::disk::Disk;
 use rustchat_store::received::Received;
 use rustchat_store::record::LogId;
 use rustchat_store::{Identity, Lifecycle, Store, StoreError, Upkeep, tables};
@@ -150,7 +151,7 @@ impl Mongo {
         let flush = resume(db, lease, fatal).await?;
         tasks.spawn(writer.run());
         tasks.spawn(Arc::clone(&flush).run(closed.clone(), log.durable()));
-        let (measured, file_space) = watch::channel(None);
+        let (measured, space) = watch::channel(disk::Space::default());
         let measure = disk::measure(Arc::clone(&flush.db), measured);
         tasks.spawn(closed.clone().run_until_cancelled_owned(measure));
         guard.disarm();
@@ -164,7 +165,7 @@ impl Mongo {
             identity: Mutex::new(owner::identity(node)?),
             committed,
             renewal,
-            file_space,
+            space,
             closed,
             tasks,
         })
@@ -241,7 +242,11 @@ impl Lifecycle for Mongo {
     }
 
     fn file_space(&self) -> Option<u64> {
-        *self.file_space.borrow()
+        self.space.borrow().for_files
+    }
+
+    fn usable_disk(&self) -> Option<Disk> {
+        self.space.borrow().usable
     }
 
     fn owns_data(&self) -> bool {

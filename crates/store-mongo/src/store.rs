@@ -1,6 +1,7 @@
 //! The parts of an open database.
 
 use super::applied::Install;
+use super::disk::Space;
 use super::flush::Flush;
 use super::log_queue::Log;
 use parking_lot::Mutex;
@@ -25,7 +26,7 @@ pub(crate) struct Mongo {
     /// Written with the next renewal of the lease.
     pub(super) committed: Arc<Mutex<Option<LogId>>>,
     pub(super) renewal: Mutex<Option<JoinHandle<()>>>,
-    pub(super) file_space: watch::Receiver<Option<u64>>,
+    pub(super) space: watch::Receiver<Space>,
     pub(super) closed: CancellationToken,
     pub(super) tasks: TaskTracker,
 }

@@ -13,6 +13,10 @@ use std::time::Duration;
 const RESERVE: (u64, u64) = (64 << 20, 1 << 30);
 /// The reserve is at most this fraction (a quarter) of the disk, so that small disks stay usable.
 const SMALL: u64 = 4;
+/// The most bytes of the spare file: enough to rewrite a file of long values.
+const SPARE: u64 = 32 << 20;
+/// For a while, a new byte is in the log, in the tables' journal and in a table.
+pub const COPIES_ON_DISK: u64 = 3;
 /// With more free space than this many reserves, the disk is checked less often.
 const PLENTY: u64 = 4;
 /// Check intervals with plenty of free space and with little.
@@ -33,7 +37,7 @@ pub enum DiskSpace {
     Enough = 1,
     /// No new messages: the remaining space is reserved for what keeps the cluster running.
     Reserve = 2,
-    /// The reserve is nearly used up: only writes that cannot wait.
+    /// The reserve is nearly used up, or a server has no space for what it has missed.
     Spent = 3,
 }
 
@@ -57,7 +61,7 @@ impl Disk {
         Some(Self { free: stat.f_bavail * stat.f_frsize, total: stat.f_blocks * stat.f_frsize })
     }
 
-    /// Whether the disk that holds `path` has too little space to open a store on it.
+    /// Whether the disk that holds `path` has used up its reserve.
     #[must_use]
     pub fn is_spent(path: &Path) -> bool {
         Self::of(path).is_some_and(|disk| disk.space(DiskSpace::Spent) == DiskSpace::Spent)
@@ -73,6 +77,24 @@ impl Disk {
     #[must_use]
     pub fn file_space(&self) -> u64 {
         self.free.saturating_sub(2 * self.reserve())
+    }
+
+    /// Bytes that backups, snapshots and moves leave free. More than the reserve, so that messages
+    /// go on. Less than uploads leave, so that copies fit on a disk that those have filled.
+    #[must_use]
+    pub fn kept_from_copies(&self) -> u64 {
+        self.reserve() + self.reserve() / 2
+    }
+
+    /// Bytes that a server holds in a file. Too few to make room for new messages.
+    pub(crate) fn spare(&self) -> u64 {
+        (self.reserve() / 2).min(SPARE)
+    }
+
+    /// Whether too little is free to run a store.
+    #[must_use]
+    pub fn is_exhausted(&self) -> bool {
+        self.free < self.spare() / 8
     }
 
     /// The current level, given the previous one. Returning to a better level takes an eighth of

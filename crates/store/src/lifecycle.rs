@@ -38,6 +38,12 @@ pub trait Lifecycle: Send + Sync + 'static {
         false
     }
 
+    /// The space that the data can grow into, also on another machine; `None` if that is unknown.
+    /// Does not block.
+    fn usable_disk(&self) -> Option<Disk> {
+        self.disk().map(|(disk, _)| disk)
+    }
+
     /// The bytes that files may still take, as last measured; `None` if that is unknown. Does not
     /// block.
     fn file_space(&self) -> Option<u64> {

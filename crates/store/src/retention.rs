@@ -57,6 +57,22 @@ impl Removals {
         }
     }
 
+    /// Adds the removed files of the shelves among these rows. Returns whether any is new.
+    ///
+    /// # Errors
+    /// `Corrupt` if a row cannot be read.
+    pub fn add_shelves(&mut self, rows: &[Row]) -> Result<bool, StoreError> {
+        let mut state = State::default();
+        for row in rows.iter().filter(|row| row.table == Table::Shelves) {
+            state.load(stored::write_of(row).map_err(unreadable)?);
+        }
+        let mut is_new = false;
+        for (id, cut) in Self::of(&state).cuts {
+            is_new |= self.cuts.insert(id, cut).is_none_or(|known| known.upto < cut.upto);
+        }
+        Ok(is_new)
+    }
+
     /// A page of [`crate::SnapshotStore::export`] as it is after a sweep, except for its exports.
     ///
     /// # Errors
@@ -140,7 +156,8 @@ impl Sweeper {
     }
 
     /// Removes the messages in `removals`, which must come from a state that is committed to the
-    /// store. Returns false if some are left, because the history is pinned or damaged.
+    /// store; only files may go earlier. Returns false if some are left, because the history is
+    /// pinned or damaged.
     ///
     /// # Errors
     /// The store failed.

@@ -24,7 +24,8 @@ pub(super) async fn run(server: &ServerHandle) -> StoreError {
         sweeper: Sweeper::default(),
         recheck: Recheck::default(),
         removed: 0,
-        has_garbage: false,
+        // The last process may have removed rows without freeing their space.
+        has_garbage: server.store.file_space() == Some(0),
         reclaimed_at: Instant::now(),
         reclaim_at: Instant::now(),
     };

@@ -9,7 +9,6 @@ use rustchat_chat::ids::{ConversationId, SeqRange};
 use rustchat_chat::shards::{ShardCommand, ShardMap, Slot, Slots, ranges, slot_of};
 use rustchat_chat::state::State;
 use rustchat_os::background;
-use rustchat_store::disk::DiskSpace;
 use rustchat_store::shards::{Shed, shed};
 use rustchat_store::{Recheck, StoreError};
 use std::collections::BTreeMap;
@@ -224,7 +223,8 @@ impl Mover<'_> {
 
     /// Copies must not take the space that new messages need.
     fn has_disk_space(&self) -> bool {
-        self.shards.server.store.disk().is_none_or(|(_, space)| space == DiskSpace::Enough)
+        let disk = self.shards.server.store.usable_disk();
+        disk.is_none_or(|disk| disk.free >= disk.kept_from_copies())
     }
 
     /// Waits for as long as these bytes take at the rate, or until the rate is changed.

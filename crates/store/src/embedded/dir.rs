@@ -5,6 +5,7 @@
 //! lock       held by the process that uses the directory
 //! guard      what this node must not forget (guard.rs)
 //! log/       the Raft log (log_files.rs)
+//! spare      space for when the disk is full (spare.rs)
 //! state/     the applied state (state_tables.rs)
 //! state.new/ and state.old/ exist while damaged files are replaced (salvage/)
 //! ```
@@ -23,6 +24,7 @@ const IDENTITY: &str = "identity";
 const LOCK: &str = "lock";
 pub(super) const GUARD: &str = "guard";
 pub(super) const LOG: &str = "log";
+pub(super) const SPARE: &str = "spare";
 pub(super) const STATE: &str = "state";
 /// The first line of the identity file, which ends with the format of the directory.
 const TITLE: &str = "rustchat data directory, format ";
@@ -232,7 +234,7 @@ pub fn bytes_to_copy(dir: &Path) -> io::Result<u64> {
         let file = file?;
         if file.file_type()?.is_dir() {
             bytes += bytes_to_copy(&file.path())?;
-        } else if !has_fixed_files(dir) {
+        } else if !has_fixed_files(dir) && file.file_name() != SPARE {
             bytes += file.metadata()?.len();
         }
     }
@@ -253,7 +255,7 @@ pub(super) fn copy(
         let to = to.join(file.file_name());
         if file.file_type()?.is_dir() {
             copy(&from, &to, link)?;
-        } else if !fixed || link(&from, &to).is_err() {
+        } else if file.file_name() != SPARE && (!fixed || link(&from, &to).is_err()) {
             fs::copy(&from, &to)?;
         }
     }
@@ -271,6 +273,8 @@ pub fn move_aside(dir: &Path) -> Result<MovedAside, StoreError> {
     let identity = text.ok().and_then(|text| parse(&text));
     let to = aside::free_path(dir, aside::DAMAGED)?;
     fs::rename(dir, &to)?;
+    // There may be none.
+    drop(fs::remove_file(to.join(SPARE)));
     to.parent().map_or(Ok(()), files::sync)?;
     files::tighten(&to)?;
     drop(lock);

@@ -63,6 +63,7 @@ impl Inner {
     fn close(&self) -> Result<(), StoreError> {
         self.gauge.close();
         self.freeing.close();
+        drop(self.spare_keeper.lock().take());
         self.commit_syncs.close();
         let log = self.log.close();
         let state = self.state.close();

@@ -40,6 +40,7 @@ mod recover;
 mod salvage;
 mod scrub;
 mod snapshots;
+mod spare;
 mod state;
 mod state_tables;
 mod store;
@@ -52,6 +53,7 @@ pub use dir::{bytes_to_copy, holds_data, move_aside};
 pub use inspect::open_stopped;
 #[cfg(any(test, feature = "testing"))]
 pub(crate) use recover::LogAndState;
+pub use spare::release_spare;
 pub use store::Embedded;
 
 use super::StoreError;

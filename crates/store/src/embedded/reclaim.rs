@@ -15,25 +15,32 @@ pub(super) const SCRATCH: [u8; 2] = [0, 3];
 const FLUSH_TIME: Duration = Duration::from_secs(30);
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
-/// Compacts the keyspaces of a history. Returns false if `free` bytes do not suffice. Blocks.
+/// Compacts each keyspace of a history for which `free` bytes suffice, so that many messages do not
+/// keep files from being freed. Returns whether that was all of them. Blocks.
 pub(super) fn compact(state: &Keyspace, history: &History, free: u64) -> Result<bool, StoreError> {
-    let keyspaces = history.keyspaces();
-    let fits = |keyspace| fits(rewritten_bytes(keyspace), free);
-    if !keyspaces.into_iter().all(fits) {
+    let mut is_complete = true;
+    for keyspace in history.keyspaces() {
+        is_complete &= compact_keyspace(state, keyspace, free)?;
+    }
+    release(state).map(|()| is_complete)
+}
+
+fn compact_keyspace(state: &Keyspace, keyspace: &Keyspace, free: u64) -> Result<bool, StoreError> {
+    if !fits(rewritten_bytes(keyspace) + keyspace.tree.active_memtable().size(), free) {
         return Ok(false);
     }
-    keyspaces.into_iter().try_for_each(flush)?;
+    flush(keyspace)?;
     // Long values have files of their own. One pass finds those that are unused, the next one
     // drops them.
-    let again = keyspaces.into_iter().filter(|keyspace| keyspace.blob_file_count() > 0);
-    for keyspace in keyspaces.into_iter().chain(again) {
+    let passes = if keyspace.blob_file_count() > 0 { 2 } else { 1 };
+    for _ in 0..passes {
         release(state)?;
-        if !fits(keyspace) {
+        if !fits(rewritten_bytes(keyspace), free) {
             return Ok(false);
         }
         blocking_step(|| keyspace.major_compact()).map_err(failed)?;
     }
-    release(state).map(|()| true)
+    Ok(true)
 }
 
 /// The new files are written before the old ones are deleted, and must not fill the disk.

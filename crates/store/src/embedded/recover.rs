@@ -10,6 +10,7 @@ use super::guard_file::{LogPromises, SlotFile};
 use super::log_files::{Log, open_files};
 use super::records::{Records, Scan, id, pair};
 use super::salvage;
+use super::spare::Spare;
 use super::state_tables::StateTables;
 use super::store::{Embedded, Inner};
 use crate::disk::Gauge;
@@ -92,6 +93,8 @@ fn open_locked(
             damage: Default::default(),
             gauge: Gauge::start(dir)?,
             freeing: freeing::start(dir)?,
+            spare: Arc::new(Spare::of(dir)),
+            spare_keeper: Default::default(),
             received: Default::default(),
             upkeep: Default::default(),
             chunk_removals: Default::default(),

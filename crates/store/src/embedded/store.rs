@@ -2,6 +2,7 @@
 
 use super::dir;
 use super::log_files::Log;
+use super::spare::Spare;
 use super::state_tables::StateTables;
 use crate::disk::Gauge;
 use crate::poller::Poller;
@@ -30,6 +31,8 @@ pub(super) struct Inner {
     pub(super) lock: Mutex<Option<dir::Lock>>,
     pub(super) gauge: Gauge,
     pub(super) freeing: Poller,
+    pub(super) spare: Arc<Spare>,
+    pub(super) spare_keeper: Mutex<Option<Poller>>,
     pub(super) received: Received,
     pub(super) upkeep: Upkeep,
     /// Removals of chunks since their space was last reclaimed.
@@ -39,6 +42,15 @@ pub(super) struct Inner {
 }
 
 impl Embedded {
+    /// Holds some disk space from now on, for when other programs take all the rest.
+    ///
+    /// # Errors
+    /// Its thread cannot be started.
+    pub fn with_spare(self) -> Result<Self, StoreError> {
+        *self.inner.spare_keeper.lock() = Some(Arc::clone(&self.inner.spare).keep()?);
+        Ok(self)
+    }
+
     /// Runs a function that may wait for the disk on the blocking pool. Background work stays on
     /// its own thread, and so keeps its priority.
     pub(super) async fn blocking<T: Send + 'static>(

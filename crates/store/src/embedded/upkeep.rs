@@ -49,8 +49,7 @@ impl UpkeepStore for Embedded {
 
     async fn reclaim(&self) -> Result<bool, StoreError> {
         self.inner.chunk_removals.store(0, Ordering::Relaxed);
-        let free = self.free_bytes();
-        self.in_background(move |inner| inner.state.reclaim(free)).await
+        self.in_background(|inner| inner.spare.lend(|free| inner.state.reclaim(free))).await
     }
 
     async fn reclaim_if_due(&self) -> Result<(), StoreError> {

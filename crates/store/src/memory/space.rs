@@ -64,7 +64,7 @@ impl Space {
     /// some, like the embedded one.
     pub(super) fn flush(&mut self) -> Result<(), StoreError> {
         if self.awaits_space {
-            if self.level == DiskSpace::Spent {
+            if self.disk().is_exhausted() {
                 return Err(StoreError::Unavailable("the disk is full".into()));
             }
             self.awaits_space = false;

@@ -107,7 +107,7 @@ pub fn history_values(rows: &mut [Row]) -> Vec<&mut Bytes> {
 }
 
 /// The conversation of a row of the history or its indexes.
-pub(super) fn conversation_of(row: &Row) -> Option<ConversationId> {
+pub fn conversation_of(row: &Row) -> Option<ConversationId> {
     Some(match row.table {
         Table::History => stored::parse_history_key(&row.key).ok()?.0,
         Table::HistoryIndex => stored::parse_history_index_key(&row.key).ok()?.1,
