@@ -11,7 +11,6 @@ use super::type_config::{LogData, ProposalResponder};
 use bytes::Bytes;
 use rustchat_chat::ids::NodeId;
 use rustchat_chat::limits;
-use rustchat_store::disk::DiskSpace;
 use rustchat_wire::peer::MessageKind;
 use rustchat_wire::raft::{Batch, Forward, ForwardedItem, decode_forward_answer};
 use std::pin::pin;
@@ -167,10 +166,6 @@ pub(super) async fn run(
             return;
         }
         match consensus.leader() {
-            // Dropped, because the disks are full. The submitters retry.
-            Leader::ThisNode if conditions.disk_space() == DiskSpace::Spent => {
-                drop(queue.gather(first))
-            }
             Leader::ThisNode => {
                 let batch = queue.fill(first, &in_flight).await;
                 let Ok(permit) = Arc::clone(&in_flight).acquire_owned().await else { return };

@@ -1,7 +1,9 @@
 //! Decides when a snapshot is built, and how much of the log is purged after it.
 
+use super::conditions::Conditions;
 use super::consensus::{Consensus, Raft};
 use super::log_size::LogSize;
+use super::raft_id::node_id_of;
 use super::type_config::index_or_zero;
 use openraft::ServerState;
 use openraft::async_runtime::watch::WatchReceiver as _;
@@ -18,7 +20,11 @@ const BUILD_TIME: Duration = Duration::from_secs(120);
 const DISCARD_PAUSE: Duration = Duration::from_secs(60);
 
 /// Builds snapshots and purges the log for as long as the node runs.
-pub(super) async fn run(consensus: Arc<Consensus>, log_size: Arc<LogSize>) {
+pub(super) async fn run(
+    consensus: Arc<Consensus>,
+    conditions: Arc<Conditions>,
+    log_size: Arc<LogSize>,
+) {
     let mut discard_at = Instant::now();
     let mut purge = Purge::default();
     loop {
@@ -26,6 +32,13 @@ pub(super) async fn run(consensus: Arc<Consensus>, log_size: Arc<LogSize>) {
         let Some(raft) = consensus.raft() else { continue };
         purge.advance(&log_size, raft).await;
         let purged = index_or_zero(raft.metrics().borrow_watched().purged);
+        let refused = refused_entry(&consensus, &conditions, raft);
+        if let Some(index) = refused.filter(|index| *index > purge.target.max(purged)) {
+            // That follower then gets a snapshot.
+            if raft.trigger().snapshot().await.is_ok() && built(raft, index).await {
+                purge.target = index;
+            }
+        }
         if log_size.discard_upto() > purged && Instant::now() >= discard_at {
             discard_at = Instant::now() + DISCARD_PAUSE;
         } else if !log_size.due() {
@@ -38,11 +51,24 @@ pub(super) async fn run(consensus: Arc<Consensus>, log_size: Arc<LogSize>) {
             return;
         }
         if built(raft, applied.index).await {
-            purge.target =
-                purge.target.max(purge_upto(&consensus, &log_size, raft).unwrap_or_default());
+            purge.target = purge
+                .target
+                .max(purge_upto(&consensus, &conditions, &log_size, raft).unwrap_or_default());
             purge.advance(&log_size, raft).await;
         }
     }
+}
+
+/// On the leader, an applied entry at which a follower has stopped for lack of space.
+fn refused_entry(consensus: &Consensus, conditions: &Conditions, raft: &Raft) -> Option<LogIndex> {
+    let matched = raft.metrics().borrow_watched().replication.clone()?;
+    let waiting = matched.into_iter().filter(|(id, _)| conditions.waits_for_space(node_id_of(*id)));
+    let next = waiting.map(|(id, matched)| {
+        // A new leader may not have matched any entry.
+        let applied = conditions.position_of(node_id_of(id)).unwrap_or_default().applied;
+        index_or_zero(matched).max(applied) + 1
+    });
+    next.filter(|index| *index <= consensus.applied.index()).max()
 }
 
 /// A purge, which may have to wait for [`crate::Node::keep_log_after`].
@@ -76,8 +102,14 @@ async fn built(raft: &Raft, index: LogIndex) -> bool {
 }
 
 /// The last index to purge. Keeps half of `RaftConfig::snapshot_log_bytes` and, on the leader, what
-/// a connected follower still needs, unless it lacks more than the whole of that size.
-fn purge_upto(consensus: &Consensus, log_size: &LogSize, raft: &Raft) -> Option<LogIndex> {
+/// a connected follower still needs, unless it lacks more than the whole of that size or the
+/// space for it.
+fn purge_upto(
+    consensus: &Consensus,
+    conditions: &Conditions,
+    log_size: &LogSize,
+    raft: &Raft,
+) -> Option<LogIndex> {
     let metrics = raft.metrics();
     let metrics = metrics.borrow_watched();
     let tail = log_size.index_with_tail(log_size.tail()).unwrap_or_default();
@@ -85,9 +117,9 @@ fn purge_upto(consensus: &Consensus, log_size: &LogSize, raft: &Raft) -> Option<
     if let (ServerState::Leader, Some(matched)) = (metrics.state, &metrics.replication) {
         let live = consensus.live();
         let lost = log_size.index_with_tail(log_size.snapshot_lag()).unwrap_or_default();
-        for (_, matched) in matched.iter().filter(|(id, _)| live.contains(id)) {
+        for (id, matched) in matched.iter().filter(|(id, _)| live.contains(id)) {
             let matched = index_or_zero(*matched);
-            if matched >= lost {
+            if matched >= lost && !conditions.waits_for_space(node_id_of(*id)) {
                 upto = upto.min(matched);
             }
         }

@@ -3,6 +3,7 @@
 
 use super::clock::{Clock, ClockReading, TrustedTime};
 use super::consensus::Consensus;
+use super::intake::{Intake, Shortage};
 use super::lag::{Lag, LagMeter, REPORT_AGE};
 use super::log_size::LogSize;
 use super::raft_id::node_id_of;
@@ -10,9 +11,8 @@ use parking_lot::Mutex;
 use rustchat_chat::ids::NodeId;
 use rustchat_os::clock::{now_ms, steady};
 use rustchat_store::Lifecycle;
-use rustchat_store::disk::DiskSpace;
+use rustchat_store::disk::{Disk, DiskSpace};
 use rustchat_wire::peer::{PeerReport, Position, Standing};
-use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
@@ -22,9 +22,8 @@ use tokio::time::Instant;
 /// A server's clock is not read from an answer that takes longer than this.
 const MAX_ROUND_TRIP: Duration = Duration::from_secs(1);
 const MAX_AGE_MS: i64 = REPORT_AGE.as_millis() as i64;
-/// Bytes of batches per request that a follower accepts although its disk is full. Raft's own
-/// entries have no batches, so they always pass.
-pub(super) const FULL_DISK_BYTES: usize = 1024;
+/// The disk of a silent voter limits files for this long, which covers a restart.
+const FILE_SPACE_AGE_MS: i64 = 30_000;
 
 /// The last report of another server.
 #[derive(Clone, Copy, Debug, Default)]
@@ -44,6 +43,8 @@ pub(super) struct Conditions {
     reports: Mutex<BTreeMap<NodeId, LastReport>>,
     clock: Mutex<Clock>,
     lag: Mutex<LagMeter>,
+    intake: Intake,
+    started: Instant,
     /// The [`DiskSpace`] that a majority of the disks has, as a number.
     disk_space: AtomicU32,
     /// A copy, since a report is made while its connection is locked.
@@ -66,6 +67,8 @@ impl Conditions {
             reports: Mutex::default(),
             clock: Mutex::default(),
             lag: Mutex::default(),
+            intake: Intake::default(),
+            started: Instant::now(),
             disk_space: AtomicU32::default(),
             has_leader: AtomicBool::default(),
         }
@@ -73,7 +76,46 @@ impl Conditions {
 
     /// What may be written to this server's own disk.
     pub(super) fn own_disk_space(&self) -> DiskSpace {
+        if self.lacks_space() {
+            return DiskSpace::Spent;
+        }
         self.store.disk().map_or(DiskSpace::Enough, |(_, space)| space)
+    }
+
+    fn own_file_space(&self) -> Option<u64> {
+        if self.lacks_space() { Some(0) } else { self.store.file_space() }
+    }
+
+    /// See [`Intake::admit`].
+    pub(super) fn admit(&self, disk: Disk, bytes: u64, floor: u64) -> bool {
+        self.intake.admit(disk, bytes, floor, || self.is_needed())
+    }
+
+    /// Whether this server has no space for what it has missed.
+    pub(super) fn lacks_space(&self) -> bool {
+        self.intake.shortage().is_some()
+    }
+
+    /// Whether another server is behind for that reason.
+    pub(super) fn waits_for_space(&self, node_id: NodeId) -> bool {
+        self.disk_space_of(node_id) == DiskSpace::Spent
+            && self.position_of(node_id).is_some_and(|other| other.standing == Standing::Behind)
+    }
+
+    /// Whether nothing can be committed because of this server's disk. It then supports no leader,
+    /// since only without one do devices read without a login in the log.
+    pub(super) fn blocks_log(&self) -> bool {
+        self.intake.shortage() == Some(Shortage::NoSpace) && self.is_needed()
+    }
+
+    /// Whether too few other voters are up and have space. Not before they had time to report.
+    fn is_needed(&self) -> bool {
+        let voters = voters(&self.consensus);
+        let reports = voters.iter().filter_map(|node_id| self.report_within(*node_id, MAX_AGE_MS));
+        let able = reports.filter(|report| report.disk_space != DiskSpace::Spent).count();
+        able <= voters.len() / 2
+            && voters.contains(&self.consensus.config.node_id)
+            && self.started.elapsed() > REPORT_AGE
     }
 
     /// This server's report to another one.
@@ -92,7 +134,7 @@ impl Conditions {
         PeerReport {
             now_ms: now_ms().max(1),
             disk_space: self.own_disk_space() as u32,
-            file_space: self.store.file_space(),
+            file_space: self.own_file_space(),
             position: Some(position),
         }
     }
@@ -139,30 +181,28 @@ impl Conditions {
 
     /// What may be written to another server's disk. Without a recent report: everything.
     pub(super) fn disk_space_of(&self, node_id: NodeId) -> DiskSpace {
-        self.recent_report(node_id).disk_space
+        self.report_within(node_id, MAX_AGE_MS).unwrap_or_default().disk_space
     }
 
-    fn recent_report(&self, node_id: NodeId) -> LastReport {
-        let last = self.reports.lock().get(&node_id).copied().unwrap_or_default();
-        if steady_ms() - last.at <= MAX_AGE_MS { last } else { LastReport::default() }
+    fn report_within(&self, node_id: NodeId, age_ms: i64) -> Option<LastReport> {
+        self.reports.lock().get(&node_id).copied().filter(|last| steady_ms() - last.at <= age_ms)
     }
 
-    /// Bytes that a majority of the voters has left for files.
+    /// Bytes that every voter has left for files.
     pub(super) fn file_space(&self) -> u64 {
-        let level = |space: Option<u64>| Reverse(space.unwrap_or(u64::MAX));
-        let own = level(self.store.file_space());
-        let of_majority = self.of_majority(own, |report| level(report.file_space));
-        of_majority.map_or(u64::MAX, |Reverse(bytes)| bytes)
+        let voters = voters(&self.consensus).into_iter();
+        let others = voters.filter_map(|id| self.report_within(id, FILE_SPACE_AGE_MS)?.file_space);
+        others.chain(self.own_file_space()).min().unwrap_or(u64::MAX)
     }
 
     /// See [`majority`].
-    fn of_majority<T: Copy + Ord>(&self, own: T, of: impl Fn(LastReport) -> T) -> Option<T> {
+    fn disk_space_of_majority(&self) -> Option<DiskSpace> {
         let voters = voters(&self.consensus);
         let live: BTreeSet<NodeId> = self.consensus.live().into_iter().map(node_id_of).collect();
         let others = voters.intersection(&live);
         let others = others.filter(|node_id| **node_id != self.consensus.config.node_id);
-        let levels = others.map(|node_id| of(self.recent_report(*node_id)));
-        majority(levels.chain([own]).collect(), voters.len())
+        let levels = others.map(|node_id| self.disk_space_of(*node_id));
+        majority(levels.chain([self.own_disk_space()]).collect(), voters.len())
     }
 
     /// What may be written to the log, as last determined by `update_disk_space`.
@@ -172,8 +212,7 @@ impl Conditions {
 
     /// Determines what may be written to the log: what a majority of the voters has disk space for.
     pub(super) fn update_disk_space(&self) {
-        let disk_space = self.of_majority(self.own_disk_space(), |report| report.disk_space);
-        let disk_space = disk_space.unwrap_or_default();
+        let disk_space = self.disk_space_of_majority().unwrap_or_default();
         let before = self.disk_space.swap(disk_space as u32, Ordering::Relaxed);
         if DiskSpace::of_number(before) != disk_space {
             match disk_space {

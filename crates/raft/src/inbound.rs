@@ -11,9 +11,10 @@ use super::presence::PresenceInbox;
 use super::quorum_read::QuorumReader;
 use super::raft_id::node_id_of;
 use super::requests::RequestInbox;
+use super::snapshot_space::SnapshotSpace;
 use super::snapshot_transfer::SnapshotReceiver;
 use super::type_config::{self, plain_id, plain_vote};
-use super::{conditions, orders};
+use super::{intake, orders};
 use async_trait::async_trait;
 use bytes::Bytes;
 use openraft::raft::{
@@ -21,13 +22,13 @@ use openraft::raft::{
     VoteRequest,
 };
 use rustchat_chat::ids::NodeId;
-use rustchat_store::disk::DiskSpace;
+use rustchat_store::disk::COPIES_ON_DISK;
 use rustchat_wire::WireError;
 use rustchat_wire::code::{Cause, EventKind};
 use rustchat_wire::peer::{MessageKind, PeerReport};
 use rustchat_wire::raft::{
-    self, Append, AppendAnswer, AskVote, Entry, Forward, Order, Ordered, Payload, SnapshotDone,
-    SnapshotOffer, SnapshotRows, Transfer, TransferAnswer, VoteAnswer,
+    self, Append, AppendAnswer, AskVote, Forward, Order, Ordered, SnapshotDone, SnapshotOffer,
+    SnapshotRows, Transfer, TransferAnswer, VoteAnswer,
 };
 use std::sync::Arc;
 use std::time::Duration;
@@ -46,6 +47,7 @@ pub(super) struct Inbound {
     pub presence: PresenceInbox,
     pub requests: RequestInbox,
     pub receiver: Mutex<SnapshotReceiver>,
+    pub snapshot_space: Mutex<SnapshotSpace>,
     /// Notified when a request arrives before openraft runs.
     pub peer_waiting: Arc<Notify>,
 }
@@ -67,15 +69,6 @@ impl From<WireError> for NoReply {
 
 type Reply = Result<Bytes, NoReply>;
 
-/// Total size of the batches in `entries`.
-fn bytes(entries: &[Entry]) -> usize {
-    let commands = |entry: &Entry| match &entry.payload {
-        Payload::Batch(batch) => batch.len(),
-        Payload::Blank | Payload::Membership(_) => 0,
-    };
-    entries.iter().map(commands).sum()
-}
-
 impl Inbound {
     async fn raft(&self) -> Result<&Raft, NoReply> {
         if let Some(raft) = self.ctx.consensus.raft() {
@@ -86,11 +79,22 @@ impl Inbound {
         raft.ok().flatten().ok_or(NoReply::NotReady)
     }
 
+    fn has_space_for(&self, append: &Append) -> bool {
+        let conditions = &self.ctx.conditions;
+        let Some(disk) = self.ctx.store.usable_disk() else { return true };
+        let most = match conditions.lag().bytes {
+            0 => self.ctx.log_size.snapshot_lag(),
+            reported => reported,
+        };
+        match intake::backlog(append, most) {
+            0 => !conditions.blocks_log(),
+            bytes => conditions.admit(disk, bytes * COPIES_ON_DISK, intake::floor(disk)),
+        }
+    }
+
     async fn append(&self, payload: Bytes) -> Reply {
         let append = Append::decode(payload)?;
-        if self.ctx.conditions.own_disk_space() == DiskSpace::Spent
-            && bytes(&append.entries) > conditions::FULL_DISK_BYTES
-        {
+        if !self.has_space_for(&append) {
             return Err(NoReply::NotReady);
         }
         let arrived = Instant::now();
@@ -120,6 +124,9 @@ impl Inbound {
 
     async fn vote(&self, from: NodeId, kind: MessageKind, payload: Bytes) -> Reply {
         let ask = AskVote::decode(payload)?;
+        if self.ctx.conditions.blocks_log() {
+            return Err(NoReply::NotReady);
+        }
         let raft = self.raft().await?;
         if ask.transfer {
             self.ctx.consensus.elections.record_transfer(ask.vote.term.saturating_sub(1));
@@ -214,16 +221,32 @@ impl Inbound {
         Ok(self.receiver.lock().await.offered(from, offer, &checkpoint).encode())
     }
 
+    /// The error is for the sender, who tries again.
+    async fn find_space(&self, page: &mut SnapshotRows) -> Result<(), String> {
+        let store = self.ctx.store.as_ref();
+        let failed = |error| self.ctx.stop.stop_for_store(error).to_string();
+        let mut space = self.snapshot_space.lock().await;
+        if space.admit(store, &self.ctx.conditions, page).map_err(failed)? {
+            return Ok(());
+        }
+        space.make_room(store, &mut *self.receiver.lock().await).await.map_err(failed)?;
+        Err("its disk is too full: free space there, or delete files".to_owned())
+    }
+
     async fn rows(&self, from: NodeId, payload: Bytes) -> Reply {
-        let rows = SnapshotRows::decode(payload)?;
+        let mut rows = SnapshotRows::decode(payload)?;
         let raft = self.raft().await?;
         let store = self.ctx.store.as_ref();
         let stop = &self.ctx.stop;
-        let page = self.receiver.lock().await.page(store, stop, from, rows).await;
+        let page = match self.find_space(&mut rows).await {
+            Ok(()) => self.receiver.lock().await.page(store, stop, from, rows).await,
+            Err(why) => Err(why),
+        };
         let done = match page {
             Ok(None) => SnapshotDone::default(),
             Err(error) => SnapshotDone { vote: None, error: Some(error) },
             Ok(Some((vote, snapshot))) => {
+                *self.snapshot_space.lock().await = SnapshotSpace::default();
                 let done = raft.install_full_snapshot(vote, snapshot).await;
                 let done = done.map_err(|_| NoReply::Stopped)?;
                 SnapshotDone { vote: Some(plain_vote(&done.vote)), error: None }

@@ -257,7 +257,14 @@ impl RaftNetworkV2<TypeConfig> for Peer {
         cancel: impl Future<Output = ReplicationClosed> + Send + 'static,
         _: RPCOption,
     ) -> Result<SnapshotResponse<TypeConfig>, StreamingError<TypeConfig>> {
-        let send = snapshot_transfer::send(&self.ctx, self.target, vote, snapshot.snapshot);
+        let send = async {
+            let sent =
+                snapshot_transfer::send(&self.ctx, self.target, vote, snapshot.snapshot).await;
+            if sent.is_err() && self.ctx.conditions.waits_for_space(self.node_id) {
+                tokio::time::sleep(super::intake::RETRY_INTERVAL).await;
+            }
+            sent
+        };
         tokio::select! {
             sent = send => sent.map(SnapshotResponse::new).map_err(|why| {
                 // No warning while the server is down, because the transfer is retried constantly.

@@ -126,6 +126,7 @@ impl Node {
             presence: presence.clone(),
             requests: requests.clone(),
             receiver: Default::default(),
+            snapshot_space: Default::default(),
             peer_waiting: Arc::clone(&contacted),
         });
         let mesh_token = token.child_token();
@@ -158,7 +159,11 @@ impl Node {
         inner.spawn(membership_task.run());
         inner.spawn(status::run(Arc::clone(&inner.ctx), status_sender));
         inner.spawn(liveness::run(Arc::clone(consensus), beat_sender));
-        inner.spawn(compaction::run(Arc::clone(consensus), Arc::clone(log_size)));
+        inner.spawn(compaction::run(
+            Arc::clone(consensus),
+            Arc::clone(&inner.ctx.conditions),
+            Arc::clone(log_size),
+        ));
         inner.spawn(leader_transfer::transfer_when_full(Arc::clone(&inner.ctx)));
         inner.spawn(lifecycle::watch_raft(Arc::clone(consensus), stop.clone()));
         inner.spawn(lifecycle::watch_store(Arc::clone(store), stop.clone()));
@@ -207,7 +212,7 @@ impl Node {
         self.inner.ctx.conditions.disk_space()
     }
 
-    /// Bytes that a majority's disks have left for files.
+    /// Bytes that every voter's disk has left for files.
     #[must_use]
     pub fn file_space(&self) -> u64 {
         self.inner.ctx.conditions.file_space()

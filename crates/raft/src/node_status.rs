@@ -81,6 +81,8 @@ pub struct NodeStatus {
     pub stopped: Option<String>,
     /// What may be written, given the free disk space of a majority of the servers.
     pub disk_space: DiskSpace,
+    /// This server has no space for what it has missed.
+    pub lacks_space: bool,
     /// Seconds by which this machine's clock is ahead of the cluster's time, if that is too much.
     /// Negative if it is behind.
     pub clock_off_s: Option<i64>,

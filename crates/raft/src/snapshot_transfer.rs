@@ -14,6 +14,7 @@ use super::type_config::{self, RaftVote, plain_vote};
 use bytes::Bytes;
 use rustchat_chat::ids::{LogIndex, NodeId};
 use rustchat_chat::limits;
+use rustchat_store::disk::DiskSpace;
 use rustchat_store::{Store, StoreError};
 use rustchat_wire::peer::MessageKind;
 use rustchat_wire::raft::{
@@ -56,6 +57,9 @@ pub(super) async fn send(
     let accept = SnapshotAccept::decode(accept).map_err(|e| e.to_string())?;
     let mut pages =
         SnapshotPages::new(&*ctx.store, &accept, history, state).await.map_err(on_error)?;
+    if ctx.conditions.disk_space_of(node_id) == DiskSpace::Spent {
+        pages.begin_with_shelves();
+    }
     tracing::info!(
         seat = node_id.0,
         upto = offer.last.index.0,
@@ -127,6 +131,8 @@ pub(super) struct SnapshotPages {
     /// `None` once all of it is sent.
     history: Option<Box<dyn HistoryPages>>,
     state: std::vec::IntoIter<Row>,
+    /// Rows of the state that precede the history.
+    shelves: std::vec::IntoIter<Row>,
     ended: bool,
 }
 
@@ -158,8 +164,17 @@ impl SnapshotPages {
             progress: history.progress(),
             history: Some(history),
             state: state.into_iter(),
+            shelves: Default::default(),
             ended: false,
         })
+    }
+
+    /// See [`super::snapshot_space`].
+    fn begin_with_shelves(&mut self) {
+        let (shelves, rest): (Vec<_>, Vec<_>) =
+            self.state.by_ref().partition(|row| row.table == Table::Shelves);
+        self.shelves = shelves.into_iter();
+        self.state = rest.into_iter();
     }
 
     /// The next page; `None` after the last.
@@ -186,6 +201,9 @@ impl SnapshotPages {
     }
 
     async fn rows(&mut self) -> Result<Vec<Row>, SourceError> {
+        if self.shelves.len() > 0 {
+            return Ok(take_page(&mut self.shelves));
+        }
         if let Some(history) = &mut self.history {
             if let Some(rows) = history.next().await? {
                 self.progress = history.progress();
@@ -193,15 +211,19 @@ impl SnapshotPages {
             }
             self.history = None;
         }
-        let mut rows = Vec::new();
-        let mut bytes = 0;
-        while bytes < limits::SNAPSHOT_PAGE {
-            let Some(row) = self.state.next() else { break };
-            bytes += row.key.len() + row.value.len();
-            rows.push(row);
-        }
-        Ok(rows)
+        Ok(take_page(&mut self.state))
     }
+}
+
+fn take_page(state: &mut impl Iterator<Item = Row>) -> Vec<Row> {
+    let mut rows = Vec::new();
+    let mut bytes = 0;
+    while bytes < limits::SNAPSHOT_PAGE {
+        let Some(row) = state.next() else { break };
+        bytes += row.key.len() + row.value.len();
+        rows.push(row);
+    }
+    rows
 }
 
 /// The receiving side. There is at most one transfer at a time, the newest.
@@ -243,6 +265,12 @@ impl SnapshotReceiver {
             session,
             unfinished: self.unfinished,
         }
+    }
+
+    /// Makes the next transfer send all history again.
+    pub(super) fn start_over(&mut self) {
+        self.current = None;
+        self.unfinished = None;
     }
 
     /// Handles a page. History goes into the store, still invisible. The last page returns the

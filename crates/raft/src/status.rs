@@ -122,6 +122,7 @@ pub(super) fn current(ctx: &NodeContext) -> NodeStatus {
     status.announced_addresses = ctx.consensus.announced_addresses();
     status.draining = ctx.consensus.elections.draining();
     status.log_bytes = ctx.log_size.since_snapshot();
+    status.lacks_space = ctx.conditions.lacks_space();
     status.disk_space = ctx.conditions.disk_space();
     let time = ctx.conditions.time();
     status.clock_off_s = time.off.map(|ms| ms / 1000);

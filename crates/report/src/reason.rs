@@ -201,11 +201,13 @@ impl Reason {
             Self::GenerationMismatch => "it missed a recovery: start it with --rejoin",
             Self::Stray => "it is not a member: add it with `member add`, or stop it",
             Self::StorageUnavailable => "check its database; the server then continues by itself",
-            Self::DiskFull => "free space on its data disk: new messages may have to wait",
+            Self::DiskFull => {
+                "free space on its data disk, or delete files: messages may have to wait"
+            }
             Self::HistoryDamaged => "keep its data: its note says if the repair needs anything",
             Self::LastCopy => "it has the last live copy of some history: keep it running",
             Self::CopiesMissing => "stop no further server until the history has all its copies",
-            Self::DiskLow => "its data disk is nearly full",
+            Self::DiskLow => "its data disk is nearly full: free space, or delete files",
             Self::SlowDisk => "its data disk syncs slowly: move leadership off it",
             Self::PartialPartition => {
                 "it cannot reach a server that you can reach: check the network"

@@ -41,7 +41,11 @@ impl Readiness {
     ) -> Self {
         let mut found = blockers(node, stops);
         let mut ready = found.is_empty();
-        if let Some((disk, space)) = disk {
+        if node.lacks_space {
+            ready = false;
+            let text = "the disk has no space for what this server has missed";
+            found.push((Reason::DiskFull, text.to_owned()));
+        } else if let Some((disk, space)) = disk {
             let percent = disk.free * 100 / disk.total.max(1);
             let free = format!("{percent} % of the data disk is free");
             if space != DiskSpace::Enough {
@@ -52,6 +56,8 @@ impl Readiness {
                     "only {free} MiB of the data disk are free, {reserved} MiB are reserved"
                 );
                 found.push((Reason::DiskFull, text));
+            } else if disk.file_space() == 0 {
+                found.push((Reason::DiskLow, format!("{free}, so all servers refuse files")));
             } else if percent < LOW_PERCENT && disk.free < LOW_BYTES {
                 found.push((Reason::DiskLow, free));
             }
@@ -201,6 +207,13 @@ mod tests {
                 500,
                 Reason::LogAhead,
                 true,
+            ),
+            (
+                NodeStatus { lacks_space: true, ..healthy.clone() },
+                fast,
+                500,
+                Reason::DiskFull,
+                false,
             ),
             (healthy.clone(), fast, 9, Reason::DiskFull, false),
             (healthy.clone(), fast, 149, Reason::DiskLow, true),

@@ -10,6 +10,7 @@ use rustchat_chat::ids::UserId;
 use rustchat_chat::limits::{FILE_CHUNK, FILE_PART, UPLOAD_PAUSE};
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::state::State;
+use rustchat_store::disk::COPIES_ON_DISK;
 use rustchat_wire::log;
 use std::time::Duration;
 use tokio::sync::{mpsc, oneshot};
@@ -24,8 +25,6 @@ const COMMIT_TIME: Duration = Duration::from_secs(3);
 /// How long chunks may take while the leader and the connections stay the same. They are then
 /// hardly ever lost, and on a slow line each repeat would delay all texts further.
 const CHUNKS_TIME: Duration = Duration::from_secs(20);
-/// A byte is in the log and in the history, until the log is purged.
-const COPIES_ON_DISK: u64 = 2;
 /// Nothing is known: ask again.
 const NOT_NOW: FileRefusal = FileRefusal::Other(Refusal::Overloaded);
 
@@ -138,11 +137,8 @@ impl Uploads {
     async fn begin(&self, upload: Upload) -> Result<u64, FileRefusal> {
         // The upload may have got further on another server.
         self.server.node.read_barrier().await.map_err(|_| NOT_NOW)?;
-        let most_awaited = self
-            .server
-            .node
-            .file_space()
-            .checked_sub(upload.info.size.saturating_mul(COPIES_ON_DISK));
+        let space = self.server.node.file_space() / COPIES_ON_DISK;
+        let most_awaited = space.checked_sub(upload.info.size);
         if let Some(most_awaited) = most_awaited {
             self.make_way(&upload, most_awaited).await?;
         }

@@ -1,0 +1,76 @@
+//! Keeps a snapshot from taking its receiver's reserve, and makes room for it.
+//!
+//! A receiver without space gets the shelves before the history. So it can drop the chunks of
+//! deleted files, although it has not applied their deletion.
+
+use super::conditions::Conditions;
+use super::intake;
+use super::snapshot_transfer::SnapshotReceiver;
+use rustchat_store::{Removals, Store, StoreError, Sweeper, shards};
+use rustchat_wire::raft::SnapshotRows;
+use rustchat_wire::record::{Row, Table};
+
+/// An imported byte is in the journal and in a table.
+const COPIES_ON_DISK: u64 = 2;
+
+/// Lasts for all attempts to send a snapshot.
+#[derive(Default)]
+pub(super) struct SnapshotSpace {
+    /// The highest [`intake::floor`] so far, so that each page does not lower it.
+    floor: u64,
+    deleted: Removals,
+    /// The store may have chunks of these files.
+    is_sweep_due: bool,
+    /// The imported history will replace the earlier one.
+    replaces: bool,
+}
+
+impl SnapshotSpace {
+    /// Takes the chunks of deleted files out of a page. Returns whether the rest fits.
+    pub(super) fn admit(
+        &mut self,
+        store: &dyn Store,
+        conditions: &Conditions,
+        page: &mut SnapshotRows,
+    ) -> Result<bool, StoreError> {
+        if !page.continues {
+            self.replaces = page.all;
+        }
+        self.is_sweep_due |= self.deleted.add_shelves(&page.rows)?;
+        page.rows = self.deleted.swept(std::mem::take(&mut page.rows))?;
+        let Some(disk) = store.usable_disk() else { return Ok(true) };
+        self.floor = self.floor.max(intake::floor(disk));
+        if !page.last && page.rows.iter().all(|row| row.table == Table::Shelves) {
+            return Ok(true);
+        }
+        // Messages must still fit once the files that did not are deleted.
+        let floor = if page.rows.iter().any(is_chunk) { self.floor } else { self.floor / 4 * 3 };
+        let bytes: usize = page.rows.iter().map(|row| row.key.len() + row.value.len()).sum();
+        Ok(conditions.admit(disk, bytes as u64 * COPIES_ON_DISK, floor))
+    }
+
+    /// Frees the space of deleted files for the next attempt.
+    pub(super) async fn make_room(
+        &mut self,
+        store: &dyn Store,
+        receiver: &mut SnapshotReceiver,
+    ) -> Result<(), StoreError> {
+        if !self.is_sweep_due {
+            return Ok(());
+        }
+        // No sweep reaches such a history before it is installed.
+        if self.replaces {
+            receiver.start_over();
+            store.begin_import(false).await?;
+        }
+        if Sweeper::default().sweep(store, &self.deleted).await? {
+            store.reclaim().await?;
+            self.is_sweep_due = false;
+        }
+        Ok(())
+    }
+}
+
+fn is_chunk(row: &Row) -> bool {
+    shards::conversation_of(row).is_some_and(|id| id.is_shelf())
+}
