@@ -1,7 +1,7 @@
 //! Full disks: new messages wait on the clients' devices, everything else continues, and the
 //! cluster recovers once there is space. Uses small file systems inside mount namespaces.
 
-use crate::harness::{Cluster, inside, wait_until};
+use crate::harness::{Cluster, Person, ends, inside, noise, wait_until};
 use rustchat_store::disk::Disk;
 use std::path::Path;
 use std::time::Duration;
@@ -19,6 +19,21 @@ pub fn mount(data: &Path, mib: u32) {
 fn resize(data: &Path, bytes: u64) {
     // The present options name the owner by an ID that a user namespace does not have.
     inside::sh(&format!("mount --options-mode ignore -o remount,size={bytes} {}", data.display()));
+}
+
+fn free(data: &Path) -> u64 {
+    Disk::of(data).unwrap().free
+}
+
+/// Lets another program take all but this many bytes.
+fn leave(data: &Path, bytes: u64) {
+    let taken = free(data) - bytes;
+    // The server may have written meanwhile.
+    inside::sh(&format!("head -c {taken} /dev/zero >> {}/other || true", data.display()));
+}
+
+fn delete(person: &Person, id: &str) {
+    ends(&person.run(&["--send", "alice", "--delete", id, "--within", "30s"], &[]), 0);
 }
 
 fn is_full(cluster: &Cluster) -> bool {
@@ -94,6 +109,7 @@ fn a_write_that_finds_no_space_ends_no_server() {
         let sending = alice.start_sending("bob", &lines);
         sending.wait_for(1, SOON);
         cluster.signal(1, "STOP");
+        std::fs::write(data.join("spare"), "").unwrap();
         let disk = Disk::of(&data).unwrap();
         resize(&data, disk.total - disk.free);
         cluster.signal(1, "CONT");
@@ -144,4 +160,77 @@ fn a_leader_with_a_full_disk_leaves_it_to_one_with_room() {
         cluster.rustchat(&["leader", "transfer", &to]).status.success().then_some(())
     });
     cluster.same_state();
+}
+
+#[test]
+#[ignore = "needs namespaces: tests/all"]
+fn without_a_free_byte_a_server_starts_and_deleting_heals_it() {
+    if !inside::is() {
+        return inside::run_again(
+            "full_disk::without_a_free_byte_a_server_starts_and_deleting_heals_it",
+        );
+    }
+    inside::sh("mount --make-rprivate / && ip link set lo up");
+    let mut cluster = Cluster::of(1);
+    let data = cluster.node(1).data.clone();
+    mount(&data, 200);
+    cluster.up(1);
+    cluster.newest_format();
+    let alice = cluster.person("alice");
+    let kept = alice.send_file("alice", "kept", &noise(1000)).id;
+    let large = alice.send_file("alice", "large", &noise(12 << 20)).id;
+    cluster.kill(1);
+    // The reserve is now about 16 MiB, and the spare file has half of that.
+    let spare = std::fs::File::options().write(true).open(data.join("spare")).unwrap();
+    spare.set_len(8 << 20).unwrap();
+    resize(&data, 64 << 20);
+    leave(&data, 0);
+    cluster.up(1);
+    cluster.leader();
+    assert!(alice.fetch_file(&kept) == noise(1000));
+
+    leave(&data, 0);
+    wait_until(SOON, "the server gives up more space", || (free(&data) > 0).then_some(()));
+    ends(&alice.run(&["--send", "alice", "--within", "3s"], &["waits before the deletion"]), 75);
+    delete(&alice, &large);
+    wait_until(LONG, "the server has space again", || (!is_full(&cluster)).then_some(()));
+    alice.send("alice", &["texts pass"]);
+}
+
+#[test]
+#[ignore = "needs namespaces: tests/all"]
+fn deleting_an_old_file_makes_room_for_one_that_a_server_has_missed() {
+    if !inside::is() {
+        return inside::run_again(
+            "full_disk::deleting_an_old_file_makes_room_for_one_that_a_server_has_missed",
+        );
+    }
+    inside::sh("mount --make-rprivate / && ip link set lo up");
+    let mut cluster = Cluster::of(3);
+    let data = cluster.node(3).data.clone();
+    mount(&data, 200);
+    cluster.start_all();
+    cluster.newest_format();
+    let alice = cluster.person("alice");
+    let old = alice.send_file("alice", "old", &noise(12 << 20)).id;
+    cluster.same_state();
+    cluster.kill(3);
+    let missed = alice.send_file("alice", "missed", &noise(5 << 20)).id;
+    leave(&data, 8 << 20);
+    cluster.up(3);
+    wait_until(LONG, "server 3 refuses the log and a snapshot", || {
+        [1, 2].into_iter().find(|id| cluster.log(*id).contains("its disk is too full"))
+    });
+
+    // The majority needs it now, but even its reserve is too small.
+    let follower = 3 - cluster.leader_among(&[1, 2]).node_id;
+    cluster.kill(follower);
+    wait_until(LONG, "no server leads", || cluster.status_json()["leader"].is_null().then_some(()));
+    assert!(alice.fetch_file(&missed) == noise(5 << 20));
+    cluster.up(follower);
+
+    delete(&alice, &old);
+    let applied = |id| cluster.status_of(id).map(|status| status.applied);
+    wait_until(LONG, "server 3 catches up", || (applied(3)? == applied(1)?).then_some(()));
+    cluster.done(&["verify"]);
 }

@@ -2,6 +2,7 @@
 
 use parking_lot::Mutex;
 use rustchat_chat::ids::DeviceId;
+use rustchat_chat::message::{Body, KIND_DELETION};
 use rustchat_wire::message::ServerMsg;
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -15,8 +16,14 @@ const DEVICES: usize = 4096;
 const RETRY_AFTER_MS: u32 = 1_000;
 /// Delay before a device sends again, in milliseconds.
 const RESEND_AFTER_MS: u32 = 2_000;
-const TEXT: &str = "the servers' disks are nearly full: an administrator must free space. New \
-                    messages wait on this device until then; older ones can be read";
+const TEXT: &str = "the servers' disks are nearly full: delete messages with files, or ask an \
+                    administrator to free space. New messages wait on this device until then; \
+                    older ones can be read";
+
+/// Deletions pass although the disks are full.
+pub(crate) fn has_deletion(bodies: &[Body]) -> bool {
+    bodies.iter().any(|body| body.kind == KIND_DELETION && body.is_change())
+}
 
 /// The devices that were told the reason, and when.
 #[derive(Debug, Default)]

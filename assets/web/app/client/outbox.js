@@ -1,14 +1,19 @@
 // The rules of the outbox, without I/O. A message gets the device's next number before it is first
 // sent, and keeps it until it has an outcome. Servers accept each number once.
 
-import { hex } from "../protocol/bytes.js";
-import { Code, Refusal } from "../protocol/codes.js";
+import { hex, toUtf8 } from "../protocol/bytes.js";
+import { Code, Kind, Refusal } from "../protocol/codes.js";
 
 /** @import { Outcome } from "../generated.js" */
 /** @import { Device, Unsent } from "./storage.js" */
 /** @typedef {{device: Device, outbox: Unsent[]}} Outbox */
 /** @typedef {Unsent & {number: bigint}} Numbered */
 /** @typedef {{entry: Numbered, outcome: Outcome, seq: bigint}} Committed */
+
+/** Messages in flight. Even the longest ones stay within the server's window. */
+const WINDOW = 32;
+/** Half of that window, which leaves room for the IDs of files. */
+const WIDEST = { messages: 2048, bytes: 512 * 1024 };
 
 /**
  * A message that is sent only if the user asks for it again.
@@ -30,6 +35,18 @@ export const held = (entry, failure) => ({
 export function inFlight({ outbox }) {
   const numbered = outbox.filter((entry) => entry.number !== undefined && !entry.isAccepted);
   return /** @type {Numbered[]} */ (numbered).sort((a, b) => Number(a.number - b.number));
+}
+
+/**
+ * The messages to send now. They reach to the last deletion: servers with full disks accept
+ * nothing until they see one.
+ * @param {Outbox} stored
+ */
+export function sendWindow(stored) {
+  const all = inFlight(stored).slice(0, WIDEST.messages);
+  const wide = all.slice(0, all.findLastIndex(({ kind }) => kind === Kind.DELETION) + 1);
+  const bytes = wide.reduce((sum, { text }) => sum + toUtf8(text).length, 0);
+  return wide.length > WINDOW && bytes <= WIDEST.bytes ? wide : all.slice(0, WINDOW);
 }
 
 /**

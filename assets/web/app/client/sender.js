@@ -3,7 +3,7 @@
 import { concat, hex, toUtf8 } from "../protocol/bytes.js";
 import { Code, Kind, disconnected, hasCode } from "../protocol/codes.js";
 import { textWithFile } from "../text/file-line.js";
-import { assignNumbers, confirmed, held, inFlight, isUndecided, settle } from "./outbox.js";
+import { assignNumbers, confirmed, held, isUndecided, sendWindow, settle } from "./outbox.js";
 import * as storage from "./storage.js";
 
 /** @import { Ack, Outcome, Run } from "../generated.js" */
@@ -12,8 +12,6 @@ import * as storage from "./storage.js";
 /** @import { Committed, Outbox } from "./outbox.js" */
 /** @import { Device, Unsent } from "./storage.js" */
 
-/** Messages in flight. Even the longest ones stay within the server's window. */
-const WINDOW = 32;
 /** Messages without an outcome are sent again after this time. */
 const RESEND_MS = 4000;
 /** Pause after a temporary refusal. */
@@ -117,7 +115,7 @@ export class Sender {
 
   /** @param {Outbox} stored */
   #send(stored) {
-    const window = inFlight(stored).slice(0, WINDOW);
+    const window = sendWindow(stored);
     for (const { number, to, kind, text, refersTo, file } of window) {
       if (number <= this.#sentNumber) continue;
       this.#sentNumber = number;

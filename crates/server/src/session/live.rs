@@ -27,6 +27,8 @@ const STORE_RETRY: Duration = Duration::from_millis(20);
 const HOLDER_RETRY: Duration = Duration::from_millis(500);
 /// Retry delay for a check of changes that no majority has confirmed.
 const CHECK_RETRY: Duration = Duration::from_millis(500);
+/// Retry delay for messages that wait for disk space.
+const SPACE_RETRY: Duration = Duration::from_millis(500);
 /// Higher message numbers are rejected: no device can have counted that far.
 const LAST_NUMBER: u64 = 1 << 62;
 
@@ -391,6 +393,18 @@ impl Session {
             Err(_) => return self.close_with("this server cannot read its store now"),
         }
         self.pump(now);
+    }
+
+    /// Holds back the messages from this number on, because the disks are full. Returns false if a
+    /// deletion is among them: send numbers have no gaps, so it takes the earlier ones along.
+    pub(super) fn hold_for_space(&mut self, number: u64, now: Instant) -> bool {
+        let Phase::Live(live) = &mut self.phase else { return true };
+        if live.sends.has_deletion_from(number) {
+            return false;
+        }
+        live.sends.resubmit_from(number);
+        live.paused_until = Some(now + SPACE_RETRY);
+        true
     }
 
     /// Submits sends that are due, and acknowledges those with an outcome.

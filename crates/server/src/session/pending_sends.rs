@@ -3,6 +3,7 @@
 //! again is safe, because apply detects repeats. Sans-IO.
 
 use super::futile::{Change, void};
+use crate::disk_full::has_deletion;
 use rustchat_chat::command::Send;
 use rustchat_chat::event::Outcome;
 use rustchat_chat::ids::{DeviceId, LogIndex};
@@ -296,6 +297,10 @@ impl PendingSends {
     /// now.
     pub(super) fn resubmit_from(&mut self, number: u64) {
         self.pending.range_mut(number..).for_each(|(_, p)| p.submitted = false);
+    }
+
+    pub(super) fn has_deletion_from(&self, number: u64) -> bool {
+        self.pending.range(number..).rev().any(|(_, p)| has_deletion(&p.send.bodies))
     }
 
     /// Drops pending messages from this number on. The client sends them again.

@@ -7,7 +7,7 @@ pub(crate) use driver::Driver;
 
 use super::services::SessionServices;
 use super::{Entrance, Output, PeerKind, Session};
-use crate::disk_full::DiskFullNotices;
+use crate::disk_full::{DiskFullNotices, has_deletion};
 use crate::history::History;
 use crate::hub::SessionEvents;
 use crate::listener::{Connection, Permits};
@@ -285,13 +285,7 @@ impl<R: AsyncRead + Unpin, W: AsyncWrite + Unpin> SessionTask<R, W> {
             ClientFrame::Added(request) => self.session.on_request(request, self.heard),
             ClientFrame::Released { message, with_changes } => {
                 self.driver.with_changes = with_changes;
-                match self.capacity_refusal(&message) {
-                    Some(answer) => {
-                        self.closing |= matches!(answer, ServerMsg::GoAway { .. });
-                        self.push(&answer);
-                    }
-                    None => self.session.on_frame(message, self.heard),
-                }
+                self.on_message(message);
             }
         }
         self.act();
@@ -300,22 +294,39 @@ impl<R: AsyncRead + Unpin, W: AsyncWrite + Unpin> SessionTask<R, W> {
         Ok(!self.closing)
     }
 
-    /// The answer to messages that do not fit, on disk or in memory.
-    fn capacity_refusal(&self, message: &ClientMsg) -> Option<ServerMsg> {
-        let ClientMsg::Send { runs, .. } = message else { return None };
-        if !runs.is_empty()
-            && let Some(device) = self.driver.device
-            && self.chat.sessions.server.node.disk_space() != DiskSpace::Enough
-        {
-            return Some(self.chat.disk_full.answer(device, Instant::now()));
+    /// Passes a message to the session, and tells the client if it does not fit.
+    fn on_message(&mut self, message: ClientMsg) {
+        let ClientMsg::Send { runs, .. } = &message else {
+            return self.session.on_frame(message, self.heard);
+        };
+        let is_disk_full = self.chat.sessions.server.node.disk_space() != DiskSpace::Enough;
+        if is_disk_full && runs.iter().any(|run| has_deletion(&run.bodies)) {
+            return self.session.on_frame(message, self.heard);
         }
+        let is_memory_full = self.is_memory_full();
+        if is_disk_full
+            && !runs.is_empty()
+            && let Some(device) = self.driver.device
+        {
+            let answer = self.chat.disk_full.answer(device, self.heard);
+            self.closing |= matches!(answer, ServerMsg::GoAway { .. });
+            self.push(&answer);
+        } else if is_memory_full {
+            self.push(&ServerMsg::Busy { retry_after_ms: BUSY_RETRY_AFTER_MS });
+        }
+        // The session keeps what waits for the disks, since a deletion may follow.
+        if !is_memory_full && !self.closing {
+            self.session.on_frame(message, self.heard);
+        }
+    }
+
+    fn is_memory_full(&self) -> bool {
         // A user can have more than their share only if all users together have.
         let all = self.chat.pending_bytes.load(Ordering::Relaxed);
         let is_over = |own: &Share| own.of_user() > limits::USER_PENDING_BYTES;
-        let full = all > limits::PENDING_BYTES
+        all > limits::PENDING_BYTES
             || (all > limits::USER_PENDING_BYTES
-                && self.driver.pending_bytes.as_ref().is_some_and(is_over));
-        full.then_some(ServerMsg::Busy { retry_after_ms: BUSY_RETRY_AFTER_MS })
+                && self.driver.pending_bytes.as_ref().is_some_and(is_over))
     }
 
     fn count_pending_bytes(&mut self) {

@@ -159,12 +159,13 @@ impl Driver {
         }
         let messages = match command {
             Command::Send(_) if busy => return true,
-            // The session accepted it before the disks filled up; the client sends it again.
-            Command::Send(_) if self.sessions.server.node.disk_space() != DiskSpace::Enough => {
-                session.on_submit_failed(command, SubmitError::Busy, Instant::now());
-                return true;
+            Command::Send(send) => {
+                let is_full = self.sessions.server.node.disk_space() != DiskSpace::Enough;
+                if is_full && session.hold_for_space(send.first_number, Instant::now()) {
+                    return true;
+                }
+                send.bodies.len()
             }
-            Command::Send(send) => send.bodies.len(),
             _ => 1,
         };
         match self.sessions.server.node.submit(log::encode_command(command), messages) {
