@@ -2,6 +2,7 @@
 //! cluster recovers once there is space. Uses small file systems inside mount namespaces.
 
 use crate::harness::{Cluster, Person, ends, inside, noise, wait_until};
+use crate::irc::{self, socket::Irc};
 use rustchat_store::disk::Disk;
 use std::path::Path;
 use std::time::Duration;
@@ -216,6 +217,7 @@ fn deleting_an_old_file_makes_room_for_one_that_a_server_has_missed() {
     cluster.same_state();
     cluster.kill(3);
     let missed = alice.send_file("alice", "missed", &noise(5 << 20)).id;
+    std::fs::write(data.join("spare"), "").unwrap();
     leave(&data, 8 << 20);
     cluster.up(3);
     wait_until(LONG, "server 3 refuses the log and a snapshot", || {
@@ -233,4 +235,28 @@ fn deleting_an_old_file_makes_room_for_one_that_a_server_has_missed() {
     let applied = |id| cluster.status_of(id).map(|status| status.applied);
     wait_until(LONG, "server 3 catches up", || (applied(3)? == applied(1)?).then_some(()));
     cluster.done(&["verify"]);
+}
+
+#[test]
+#[ignore = "needs namespaces: tests/all"]
+fn irc_redacts_behind_a_waiting_text() {
+    if !inside::is() {
+        return inside::run_again("full_disk::irc_redacts_behind_a_waiting_text");
+    }
+    inside::sh("mount --make-rprivate / && ip link set lo up");
+    let mut cluster = Cluster::of(1);
+    let data = cluster.node(1).data.clone();
+    mount(&data, 64);
+    irc::up(&mut cluster, 1);
+    cluster.newest_format();
+    let caps = "echo-message message-tags draft/message-redaction";
+    let mut bob = Irc::register(irc::address(&cluster, 1), "bob", caps);
+    bob.ask("JOIN #ops", " 366 ");
+    let id = irc::socket::tag(&bob.ask("PRIVMSG #ops :hunter2", ":hunter2"), "msgid");
+    leave(&data, 2 << 20);
+    wait_until(SOON, "messages are refused", || {
+        cluster.log(1).contains("new messages are refused").then_some(())
+    });
+    bob.ask("PRIVMSG #ops :oops", "Your messages wait here");
+    bob.ask(&format!("REDACT #ops {id}"), &format!(" REDACT #ops {id}"));
 }

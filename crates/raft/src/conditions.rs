@@ -88,7 +88,13 @@ impl Conditions {
 
     /// See [`Intake::admit`].
     pub(super) fn admit(&self, disk: Disk, bytes: u64, floor: u64) -> bool {
-        self.intake.admit(disk, bytes, floor, || self.is_needed())
+        self.intake.admit(
+            disk,
+            bytes,
+            floor,
+            || self.is_needed(),
+            |missing| self.store.draw_spare(missing),
+        )
     }
 
     /// Whether this server has no space for what it has missed.

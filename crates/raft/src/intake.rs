@@ -20,7 +20,7 @@ const REFUSAL_AGE: Duration = Duration::from_secs(15);
 pub(super) enum Shortage {
     /// It would take the reserve, and the others have a majority without this server.
     KeepsReserve,
-    /// Even the reserve is too small.
+    /// Even the reserve and the spare space are too small.
     NoSpace,
 }
 
@@ -37,12 +37,13 @@ impl Intake {
         bytes: u64,
         floor: u64,
         is_needed: impl FnOnce() -> bool,
+        draw_spare: impl FnOnce(u64) -> bool,
     ) -> bool {
-        let leaves = |floor| bytes <= disk.free.saturating_sub(floor);
-        let shortage = if leaves(floor) {
+        let shortage = if bytes + floor <= disk.free {
             None
         } else if is_needed() {
-            (!leaves(floor / 4)).then_some(Shortage::NoSpace)
+            let missing = (bytes + floor / 4).saturating_sub(disk.free);
+            (missing > 0 && !draw_spare(missing)).then_some(Shortage::NoSpace)
         } else {
             Some(Shortage::KeepsReserve)
         };
@@ -82,17 +83,24 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn only_a_needed_server_takes_its_reserve_for_a_backlog() {
         let intake = Intake::default();
-        // In MiB. The reserve is 64.
+        // In MiB. The reserve is 64, and 4 are spare.
         for (free, bytes, is_needed, shortage) in [
             (500, 404, false, None),
             (500, 405, false, Some(Shortage::KeepsReserve)),
             (500, 476, true, None),
             (8, 2, false, None),
             (8, 3, false, Some(Shortage::KeepsReserve)),
-            (8, 7, true, Some(Shortage::NoSpace)),
+            (8, 10, true, None),
+            (8, 11, true, Some(Shortage::NoSpace)),
         ] {
             let disk = Disk { free: free << 20, total: 1000 << 20 };
-            let is_admitted = intake.admit(disk, bytes << 20, floor(disk), || is_needed);
+            let is_admitted = intake.admit(
+                disk,
+                bytes << 20,
+                floor(disk),
+                || is_needed,
+                |bytes| bytes <= 4 << 20,
+            );
             assert_eq!(intake.shortage(), shortage, "{bytes} of {free}");
             assert_eq!(is_admitted, shortage.is_none());
         }

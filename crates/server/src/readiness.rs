@@ -17,6 +17,7 @@ const SLOW_P99: Duration = Duration::from_millis(250);
 /// A disk is nearly full with less than this percentage free, and less than this many bytes.
 const LOW_PERCENT: u64 = 15;
 const LOW_BYTES: u64 = 10 << 30;
+const FREE: &str = "free space there, or delete files";
 
 /// Whether a server is ready, and why not.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -43,8 +44,8 @@ impl Readiness {
         let mut ready = found.is_empty();
         if node.lacks_space {
             ready = false;
-            let text = "the disk has no space for what this server has missed";
-            found.push((Reason::DiskFull, text.to_owned()));
+            let text = format!("the disk has no space for what this server has missed: {FREE}");
+            found.push((Reason::DiskFull, text));
         } else if let Some((disk, space)) = disk {
             let percent = disk.free * 100 / disk.total.max(1);
             let free = format!("{percent} % of the data disk is free");
@@ -53,11 +54,15 @@ impl Readiness {
                 let free = disk.free >> 20;
                 let reserved = disk.reserve() >> 20;
                 let text = format!(
-                    "only {free} MiB of the data disk are free, {reserved} MiB are reserved"
+                    "only {free} MiB of the data disk are free, {reserved} MiB are reserved: \
+                     {FREE}"
                 );
                 found.push((Reason::DiskFull, text));
             } else if disk.file_space() == 0 {
-                found.push((Reason::DiskLow, format!("{free}, so all servers refuse files")));
+                found.push((
+                    Reason::DiskLow,
+                    format!("{free}, so all servers refuse files: {FREE}"),
+                ));
             } else if percent < LOW_PERCENT && disk.free < LOW_BYTES {
                 found.push((Reason::DiskLow, free));
             }

@@ -38,6 +38,12 @@ pub trait Lifecycle: Send + Sync + 'static {
         false
     }
 
+    /// Frees this much of the space that the store holds for a full disk. Returns false, and frees
+    /// nothing, if it holds less.
+    fn draw_spare(&self, _bytes: u64) -> bool {
+        false
+    }
+
     /// The space that the data can grow into, also on another machine; `None` if that is unknown.
     /// Does not block.
     fn usable_disk(&self) -> Option<Disk> {

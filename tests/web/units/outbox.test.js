@@ -7,7 +7,7 @@ import assert from "node:assert/strict";
 import { beforeEach, test } from "node:test";
 import { setImmediate } from "node:timers/promises";
 import { Client } from "../../../assets/web/app/client/client.js";
-import { resume } from "../../../assets/web/app/client/outbox.js";
+import { resume, sendWindow } from "../../../assets/web/app/client/outbox.js";
 import { Renewed, Session } from "../../../assets/web/app/client/session.js";
 import * as storage from "../../../assets/web/app/client/storage.js";
 import { toUtf8 } from "../../../assets/web/app/protocol/bytes.js";
@@ -187,4 +187,18 @@ test("after a restore, messages that the cluster does not know wait for their us
   };
   assert.deepEqual(restore(5n), { isIntact: true, outbox: [5n, "held", "held"] });
   assert.deepEqual(restore(3n), { isIntact: false, outbox: ["held", "held", "held"] });
+});
+
+test("a deletion is sent although many texts before it have no outcome", () => {
+  const sentOf = (text, lastKind) => {
+    const outbox = Array.from({ length: 100 }, (_, at) => ({
+      number: BigInt(at + 1),
+      kind: at === 99 ? lastKind : Kind.TEXT,
+      text,
+    }));
+    return sendWindow({ outbox }).length;
+  };
+  assert.equal(sentOf("short", Kind.TEXT), 32);
+  assert.equal(sentOf("short", Kind.DELETION), 100);
+  assert.equal(sentOf("x".repeat(16_000), Kind.DELETION), 32, "within the server's window");
 });

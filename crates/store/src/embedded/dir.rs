@@ -24,7 +24,8 @@ const IDENTITY: &str = "identity";
 const LOCK: &str = "lock";
 pub(super) const GUARD: &str = "guard";
 pub(super) const LOG: &str = "log";
-pub(super) const SPARE: &str = "spare";
+/// The file that holds disk space, and no data.
+pub const SPARE: &str = "spare";
 pub(super) const STATE: &str = "state";
 /// The first line of the identity file, which ends with the format of the directory.
 const TITLE: &str = "rustchat data directory, format ";

@@ -16,7 +16,8 @@ use crate::{HistoryPosition, StoreError, change_index, changes, tables};
 use bytes::Bytes;
 use fjall::config::PartitioningPolicy;
 use fjall::{
-    Database, Guard, Keyspace, KeyspaceCreateOptions, KvSeparationOptions, OwnedWriteBatch,
+    AbstractTree as _, Database, Guard, Keyspace, KeyspaceCreateOptions, KvSeparationOptions,
+    OwnedWriteBatch,
 };
 use rustchat_chat::ids::{ConversationId, LogIndex, Seq};
 use rustchat_wire::stored;
@@ -247,8 +248,23 @@ impl History {
 
     pub(super) fn delete(self, db: &Database) -> Result<(), StoreError> {
         let keyspaces = [self.runs, self.index, self.chunks];
-        keyspaces.into_iter().try_for_each(|keyspace| db.delete_keyspace(keyspace).map_err(failed))
+        keyspaces.into_iter().try_for_each(|keyspace| delete_keyspace(db, keyspace))
     }
+}
+
+/// Also closes its files: `fjall` would keep them in its cache, and with them their disk space.
+pub(super) fn delete_keyspace(db: &Database, keyspace: Keyspace) -> Result<(), StoreError> {
+    let tree = &keyspace.tree;
+    if let Some(open) = &tree.tree_config().descriptor_table {
+        let version = tree.current_version();
+        for table in version.iter_tables() {
+            open.remove_for_table(&(tree.id(), table.id()).into());
+        }
+        for file in version.blob_files.iter() {
+            open.remove_for_blob_file(&(tree.id(), file.id()).into());
+        }
+    }
+    db.delete_keyspace(keyspace).map_err(failed)
 }
 
 /// The rows with these keys of one table, in their order. Chunks lie amid the keys of messages.
@@ -306,6 +322,24 @@ mod tests {
             let read = bytes_read() - before;
             assert!((1..32 << 10).contains(&read), "{read} bytes for one row");
         }
+    }
+
+    #[cfg(target_os = "linux")]
+    #[test]
+    fn a_deleted_history_keeps_no_file_open() {
+        let dir = tempfile::tempdir().unwrap();
+        let db = Database::builder(dir.path()).max_cached_files(Some(128)).open().unwrap();
+        let history = History::open(&db, 0).unwrap();
+        let blobs = history.chunks.path().join("blobs");
+        let is_open = || {
+            let files = std::fs::read_dir("/proc/self/fd").unwrap().flatten();
+            files.flat_map(|file| file.path().read_link()).any(|path| path.starts_with(&blobs))
+        };
+        history.chunks.insert([1], vec![7; 70_000]).unwrap();
+        super::super::reclaim::flush(&history.chunks).unwrap();
+        assert!(history.chunks.get([1]).unwrap().is_some() && is_open());
+        history.delete(&db).unwrap();
+        assert!(!is_open());
     }
 
     #[test]

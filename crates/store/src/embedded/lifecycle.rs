@@ -39,6 +39,10 @@ impl Lifecycle for Embedded {
         Some((gauge.disk(), gauge.space())).filter(|(disk, _)| disk.total > 0)
     }
 
+    fn draw_spare(&self, bytes: u64) -> bool {
+        self.inner.spare.draw(bytes)
+    }
+
     fn ran_out_of_space(&self) -> bool {
         self.inner.gauge.was_spent() || Disk::is_spent(&self.inner.dir)
     }

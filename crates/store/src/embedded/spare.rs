@@ -78,17 +78,24 @@ impl Spare {
         disk.is_exhausted()
     }
 
+    /// See [`crate::Lifecycle::draw_spare`].
+    pub(super) fn draw(&self, bytes: u64) -> bool {
+        let Some(_resizing) = self.resizing.try_lock() else { return false };
+        let Some((file, size)) = open(&self.dir) else { return false };
+        size.checked_sub(bytes).is_some_and(|left| file.set_len(left).is_ok())
+    }
+
     /// Runs work that needs space to free more. It gets the disk's free bytes, which include the
-    /// spare ones if only the reserve is left.
-    pub(super) fn lend<T>(&self, work: impl FnOnce(u64) -> T) -> T {
+    /// spare ones if only the reserve is left. `None` if the disk stays exhausted.
+    pub(super) fn lend<T>(&self, work: impl FnOnce(u64) -> T) -> Option<T> {
         let disk = || Disk::of(&self.dir).filter(|disk| disk.total > 0);
         let free = || disk().map_or(u64::MAX, |disk| disk.free);
         if disk().is_none_or(|disk| disk.free >= disk.reserve()) {
-            return work(free());
+            return Some(work(free()));
         }
         let _resizing = self.resizing.lock();
         let lent = open(&self.dir).filter(|(file, _)| file.set_len(0).is_ok());
-        let done = work(free());
+        let done = disk().filter(|disk| !disk.is_exhausted()).map(|disk| work(disk.free));
         if let Some((file, bytes)) = lent {
             // Not the last bytes: a write could fail before the next measurement.
             allocate(&file, bytes.min(free() / 8 * 7));

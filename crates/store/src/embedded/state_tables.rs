@@ -7,7 +7,7 @@
 //! checkpoint is in `state`, the history keyspaces must reach at least as far as it says.
 
 use super::failure::{catching, closed, corrupt_state, failed};
-use super::history_tables::{History, MEMTABLE, copied, key_of};
+use super::history_tables::{History, MEMTABLE, copied, delete_keyspace, key_of};
 use super::layered::{BufferedTables, OpenTables};
 use super::write_buffer::{Layer, WriteBuffer, buffer_key, number};
 use super::{damage_file, journal, layout};
@@ -95,7 +95,7 @@ pub(super) fn drop_stale(db: &Database, is_stale: impl Fn(u64) -> bool) -> Resul
         highest = highest.max(generation);
         if is_stale(generation) {
             let stale = db.keyspace(&name, KeyspaceCreateOptions::default).map_err(failed)?;
-            db.delete_keyspace(stale).map_err(failed)?;
+            delete_keyspace(db, stale)?;
         }
     }
     Ok(highest)

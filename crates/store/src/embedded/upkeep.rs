@@ -49,7 +49,10 @@ impl UpkeepStore for Embedded {
 
     async fn reclaim(&self) -> Result<bool, StoreError> {
         self.inner.chunk_removals.store(0, Ordering::Relaxed);
-        self.in_background(|inner| inner.spare.lend(|free| inner.state.reclaim(free))).await
+        self.in_background(|inner| {
+            inner.spare.lend(|free| inner.state.reclaim(free)).unwrap_or(Ok(false))
+        })
+        .await
     }
 
     async fn reclaim_if_due(&self) -> Result<(), StoreError> {

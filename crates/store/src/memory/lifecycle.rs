@@ -30,6 +30,10 @@ impl Lifecycle for Memory {
         Some((space.disk(), space.level))
     }
 
+    fn draw_spare(&self, bytes: u64) -> bool {
+        self.lock().space.draw_spare(bytes)
+    }
+
     fn ran_out_of_space(&self) -> bool {
         self.lock().space.ran_out
     }

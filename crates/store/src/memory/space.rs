@@ -15,6 +15,8 @@ pub(super) struct Space {
     size: Option<u64>,
     /// Bytes of other programs.
     foreign: u64,
+    /// Like the spare file of the embedded store, but given up only on request.
+    spare: u64,
     /// Bytes of the log, the tables and an unfinished snapshot.
     stored: u64,
     /// As in the embedded store, a committed row is also in a journal for a while.
@@ -29,12 +31,15 @@ pub(super) struct Space {
 impl Space {
     pub(super) fn disk(&self) -> Disk {
         let total = self.size.unwrap_or(DISK_BYTES);
-        Disk { free: total.saturating_sub(self.foreign + self.stored + self.journal), total }
+        Disk {
+            free: total.saturating_sub(self.foreign + self.spare + self.stored + self.journal),
+            total,
+        }
     }
 
     /// The same disk, for the next process.
     pub(super) fn restarted(&self) -> Self {
-        Self { size: self.size, foreign: self.foreign, ..Self::default() }
+        Self { size: self.size, foreign: self.foreign, spare: self.spare, ..Self::default() }
     }
 
     fn update_level(&mut self) {
@@ -54,6 +59,13 @@ impl Space {
         self.journal += journal;
         self.update_level();
         Ok(())
+    }
+
+    pub(super) fn draw_spare(&mut self, bytes: u64) -> bool {
+        let Some(left) = self.spare.checked_sub(bytes) else { return false };
+        self.spare = left;
+        self.update_level();
+        true
     }
 
     pub(super) const fn close(&mut self) {
@@ -103,6 +115,7 @@ impl Memory {
     pub fn set_size(&self, bytes: u64) {
         let mut inner = self.lock();
         inner.space.size = Some(bytes);
+        inner.space.spare = inner.space.disk().spare();
         inner.recount_space();
     }
 

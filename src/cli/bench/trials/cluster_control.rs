@@ -8,6 +8,7 @@ use rustchat_bench::trials::{ClusterControl, DiskUse};
 use rustchat_chat::ids::NodeId;
 use rustchat_server::admin::api::cluster::{OrderKind, OrderRequest};
 use rustchat_server::admin::api::{Empty, RETENTION, Request};
+use rustchat_store::embedded::SPARE;
 use serde_json::json;
 use std::fs::Metadata;
 use std::os::unix::fs::MetadataExt;
@@ -104,6 +105,7 @@ fn files(dir: &Path) -> std::io::Result<Vec<(PathBuf, Metadata)>> {
         let entry = entry?;
         match entry.metadata() {
             Ok(data) if data.is_dir() => all.extend(files(&entry.path())?),
+            Ok(_) if entry.file_name() == SPARE => {}
             Ok(data) => all.push((entry.path(), data)),
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => {}
             Err(error) => return Err(error),
