@@ -230,6 +230,12 @@ fn deleting_an_old_file_makes_room_for_one_that_a_server_has_missed() {
     wait_until(LONG, "no server leads", || cluster.status_json()["leader"].is_null().then_some(()));
     assert!(alice.fetch_file(&missed) == noise(5 << 20));
     cluster.up(follower);
+    // This one does not know where the log of server 3 ends.
+    wait_until(LONG, "the other server leads", || {
+        let is_leader = cluster.leader_among(&[1, 2]).node_id == follower;
+        let transfer = || cluster.rustchat(&["leader", "transfer", &follower.to_string()]);
+        (is_leader || transfer().status.success()).then_some(())
+    });
 
     delete(&alice, &old);
     let applied = |id| cluster.status_of(id).map(|status| status.applied);

@@ -79,6 +79,21 @@ impl Inbound {
         raft.ok().flatten().ok_or(NoReply::NotReady)
     }
 
+    /// Drops the new entries of a request if the disk has no space for them, and returns whether it
+    /// did. The rest is handled, since a new leader must find where this log ends.
+    fn cut_to_space(&self, append: &mut Append) -> bool {
+        if append.entries.is_empty() {
+            return false;
+        }
+        let bounds = self.ctx.store.bounds();
+        let end = bounds.last.or(bounds.purged).map(|id| id.index);
+        if append.prev.map(|id| id.index) > end || self.has_space_for(append) {
+            return false;
+        }
+        append.entries.retain(|entry| Some(entry.id.index) <= end);
+        true
+    }
+
     fn has_space_for(&self, append: &Append) -> bool {
         let conditions = &self.ctx.conditions;
         let Some(disk) = self.ctx.store.usable_disk() else { return true };
@@ -86,17 +101,17 @@ impl Inbound {
             0 => self.ctx.log_size.snapshot_lag(),
             reported => reported,
         };
-        match intake::backlog(append, most) {
-            0 => !conditions.blocks_log(),
-            bytes => conditions.admit(disk, bytes * COPIES_ON_DISK, intake::floor(disk)),
-        }
+        let bytes = intake::backlog(append, most) * COPIES_ON_DISK;
+        bytes == 0 || conditions.admit(disk, bytes, intake::floor(disk))
     }
 
     async fn append(&self, payload: Bytes) -> Reply {
-        let append = Append::decode(payload)?;
-        if !self.has_space_for(&append) {
+        let mut append = Append::decode(payload)?;
+        if append.entries.is_empty() && self.ctx.conditions.blocks_log() {
             return Err(NoReply::NotReady);
         }
+        let is_cut = self.cut_to_space(&mut append);
+        let last = append.entries.last().map(|entry| entry.id);
         let arrived = Instant::now();
         let raft = self.raft().await?;
         let answer = raft
@@ -109,6 +124,10 @@ impl Inbound {
             .await
             .map_err(|_| NoReply::Stopped)?;
         let answer = match answer {
+            // After an answer without progress, the leader would send the entries again at once.
+            AppendEntriesResponse::Success if is_cut => {
+                AppendAnswer::Partial(Some(last.ok_or(NoReply::NotReady)?))
+            }
             AppendEntriesResponse::Success => AppendAnswer::Success,
             AppendEntriesResponse::PartialSuccess(id) => {
                 AppendAnswer::Partial(id.as_ref().map(plain_id))

@@ -16,7 +16,7 @@ const COPIES_ON_DISK: u64 = 2;
 /// Lasts for all attempts to send a snapshot.
 #[derive(Default)]
 pub(super) struct SnapshotSpace {
-    /// The highest [`intake::floor`] so far, so that each page does not lower it.
+    /// The [`intake::floor`] at the first page, so that each page does not lower it.
     floor: u64,
     deleted: Removals,
     /// The store may have chunks of these files.
@@ -39,14 +39,22 @@ impl SnapshotSpace {
         self.is_sweep_due |= self.deleted.add_shelves(&page.rows)?;
         page.rows = self.deleted.swept(std::mem::take(&mut page.rows))?;
         let Some(disk) = store.usable_disk() else { return Ok(true) };
-        self.floor = self.floor.max(intake::floor(disk));
+        // It rises only once the reserve is back: until then, freed space is for the snapshot.
+        if self.floor == 0 || disk.free >= disk.kept_from_copies() {
+            self.floor = self.floor.max(intake::floor(disk));
+        }
         if !page.last && page.rows.iter().all(|row| row.table == Table::Shelves) {
             return Ok(true);
         }
-        // Messages must still fit once the files that did not are deleted.
-        let floor = if page.rows.iter().any(is_chunk) { self.floor } else { self.floor / 4 * 3 };
         let bytes: usize = page.rows.iter().map(|row| row.key.len() + row.value.len()).sum();
-        Ok(conditions.admit(disk, bytes as u64 * COPIES_ON_DISK, floor))
+        let bytes = bytes as u64 * COPIES_ON_DISK;
+        if !page.rows.iter().any(is_chunk) {
+            // Messages must still fit once the files that did not are deleted.
+            return Ok(conditions.admit(disk, bytes, self.floor / 4 * 3));
+        }
+        // Even a server that the majority needs keeps this part of the floor.
+        let working = disk.working_space();
+        Ok(conditions.admit(disk, bytes + working, self.floor.saturating_sub(working)))
     }
 
     /// Frees the space of deleted files for the next attempt.

@@ -91,10 +91,16 @@ impl Disk {
         (self.reserve() / 2).min(SPARE)
     }
 
+    /// Bytes that a store needs to free the space of deleted files.
+    #[must_use]
+    pub fn working_space(&self) -> u64 {
+        self.spare() / 4
+    }
+
     /// Whether too little is free to run a store.
     #[must_use]
     pub fn is_exhausted(&self) -> bool {
-        self.free < self.spare() / 8
+        self.free < self.working_space() / 2
     }
 
     /// The current level, given the previous one. Returning to a better level takes an eighth of
