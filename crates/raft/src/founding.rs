@@ -19,6 +19,9 @@ const POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// How long the first leader waits for servers that were started with it. One that comes later must
 /// know the format that the others chose.
 const FOUNDERS_WAIT: Duration = Duration::from_secs(3);
+/// A leader drops proposals while it doubts its majority, so they are repeated after this time. A
+/// repeat changes nothing.
+const REPEAT_AFTER: Duration = Duration::from_secs(1);
 
 /// The items that found a cluster.
 #[derive(Debug)]
@@ -33,7 +36,7 @@ impl Founding {
         Self { first: machine.founding_item(), formats, further: machine.first_items() }
     }
 
-    /// Proposes the items once this node leads a cluster without an ID. Ends when the ID is known.
+    /// Proposes the items while this node leads a cluster without an ID. Ends when the ID is known.
     pub(super) async fn run(
         self,
         consensus: Arc<Consensus>,
@@ -42,7 +45,7 @@ impl Founding {
         submit: Proposals,
     ) {
         let started = Instant::now();
-        let mut proposed_in = None;
+        let mut due_at = started;
         loop {
             // Read before the identity: a leader that has applied an entry of its own term has
             // applied all earlier ones, so a cluster that exists is never founded again.
@@ -52,14 +55,14 @@ impl Founding {
             }
             let is_current = term == store.vote().map(|vote| vote.term);
             let is_due =
-                consensus.leader() == Leader::ThisNode && is_current && proposed_in != term;
+                consensus.leader() == Leader::ThisNode && is_current && Instant::now() >= due_at;
             if is_due
                 && let Some(common) = CommonFormat::of(&consensus)
                 && (knows_all_members(&consensus, common) || started.elapsed() >= FOUNDERS_WAIT)
                 // If the queue is full, the items are proposed again in the next round.
                 && self.items(common.format).all(|item| submit.submit(item, 1).is_ok())
             {
-                proposed_in = term;
+                due_at = Instant::now() + REPEAT_AFTER;
             }
             tokio::time::sleep(POLL_INTERVAL).await;
         }

@@ -183,11 +183,15 @@ impl Cluster {
     }
 
     pub(super) async fn start_as(&mut self, config: RaftConfig) {
+        let machine = TestMachine::load(Arc::clone(self.store(config.node_id))).await;
+        self.start_machine(config, machine);
+    }
+
+    pub(super) fn start_machine(&mut self, config: RaftConfig, machine: TestMachine) {
         let node_id = config.node_id;
         let store = Arc::clone(&self.stores[&node_id]);
-        let machine = Box::new(TestMachine::load(Arc::clone(&store)).await);
         let token = CancellationToken::new();
-        let node = Node::start(config, store, machine, token.clone()).unwrap();
+        let node = Node::start(config, store, Box::new(machine), token.clone()).unwrap();
         self.nodes.insert(node_id, (node, token));
     }
 

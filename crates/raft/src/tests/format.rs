@@ -1,6 +1,7 @@
 //! The format of the state, while servers of different versions run.
 
 use super::cluster::{Backend, Cluster};
+use super::state_machine::TestMachine;
 use crate::config::RaftConfig;
 use rustchat_chat::ids::NodeId;
 
@@ -34,6 +35,15 @@ async fn the_format_rises_once_the_last_server_knows_the_next_one() {
     let is_raised = || [1, 2, 3].map(NodeId).iter().all(|node_id| cluster.format(*node_id) == 2);
     cluster.wait("the format is not raised", is_raised).await;
     cluster.agree().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_lost_proposal_to_found_the_cluster_is_repeated_in_the_same_term() {
+    let mut cluster = Cluster::new(Backend::Memory, 1);
+    let mut machine = TestMachine::load(cluster.store(NodeId(1)).clone()).await;
+    machine.misses_founding = true;
+    cluster.start_machine(RaftConfig { format: 1, ..cluster.config(NodeId(1), false) }, machine);
+    cluster.wait("the cluster is not founded", || cluster.format(NodeId(1)) == 1).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

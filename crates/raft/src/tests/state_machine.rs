@@ -22,13 +22,22 @@ pub(super) struct TestMachine {
     last_seq: Seq,
     checkpoint: Checkpoint,
     cluster: ClusterId,
+    /// Set: the first founding item has no effect, as if its proposal was lost.
+    pub(super) misses_founding: bool,
 }
 
 impl TestMachine {
     pub(super) async fn load(store: Arc<dyn Store>) -> Self {
         let cluster = ClusterId(rand::random());
         let checkpoint = Checkpoint::default();
-        let mut machine = Self { store, meta: None, last_seq: Seq::ZERO, checkpoint, cluster };
+        let mut machine = Self {
+            store,
+            meta: None,
+            last_seq: Seq::ZERO,
+            checkpoint,
+            cluster,
+            misses_founding: false,
+        };
         machine.reload().await.unwrap();
         machine
     }
@@ -49,6 +58,9 @@ impl TestMachine {
         let mut writes = Vec::new();
         for item in &entry.items {
             if let Some(id) = item.strip_prefix(FOUND) {
+                if std::mem::take(&mut self.misses_founding) {
+                    continue;
+                }
                 let cluster = ClusterId(id.try_into().unwrap());
                 let meta = Meta { cluster, generation: 1, format: 1, ..Meta::default() };
                 self.meta.get_or_insert(meta);
