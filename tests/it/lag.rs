@@ -36,8 +36,8 @@ fn a_server_that_is_behind_keeps_no_users_and_is_not_relied_on() {
 
     // An upload through server 3 would slow down with it.
     wait_until(LEADER, "server 2 is next", || (placed(&cluster, 1, 1) == 3).then_some(()));
-    // The file needs minutes on this line.
-    cluster.paths().way(1, 3, Flow::Slow(Duration::from_millis(500)));
+    // The file needs over a minute on this line, but each frame arrives in time.
+    cluster.paths().way(1, 3, Flow::Slow(Duration::from_millis(200)));
     alice.send_file("bob", "dump", &noise(6 << 20));
     alice.send("bob", &["the database is down"]);
     for reader in &readers {

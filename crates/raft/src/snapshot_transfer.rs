@@ -231,7 +231,7 @@ fn take_page(state: &mut impl Iterator<Item = Row>) -> Vec<Row> {
 pub(super) struct SnapshotReceiver {
     sessions: u64,
     current: Option<IncomingSnapshot>,
-    /// The history that the store has imported since its checkpoint was at `applied`.
+    /// The history that the store has imported. It counts while the checkpoint is at `applied`.
     unfinished: Option<SnapshotProgress>,
     applied: Option<LogIndex>,
 }
@@ -309,6 +309,8 @@ impl SnapshotReceiver {
             return receiving.finish(stop).map(Some);
         }
         self.unfinished = page.progress;
+        // After a restart, the node applies the end of its own log while the first pages arrive.
+        self.applied = store.checkpoint().applied.map(|id| id.index);
         self.current = Some(receiving);
         Ok(None)
     }
