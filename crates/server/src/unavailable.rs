@@ -10,6 +10,7 @@ use rustchat_chat::limits;
 use rustchat_chat::refusal::Refusal;
 use rustchat_net::connection::{ConnError, frames};
 use rustchat_net::socket::TcpStream;
+use rustchat_os::clock::now_ms;
 use rustchat_raft::NodeEvent;
 use rustchat_report::reason::Reason;
 use rustchat_wire as wire;
@@ -38,6 +39,7 @@ impl LastKnown {
     /// The status, with a page of the events after an ID if one is given.
     pub(crate) fn status(&self, events_after: Option<u64>) -> Status {
         let mut status = self.status.borrow().clone();
+        status.now_ms = now_ms();
         if let Some(after) = events_after {
             let node_id = status.node_id();
             status.events = (self.events)(after).iter().map(|one| event(node_id, one)).collect();
@@ -285,6 +287,14 @@ mod tests {
         assert!(away(&on_hello(&guest, &status)));
         assert!(away(&answer(&ClientMsg::Mark(Vec::new()), &status)));
         assert!(matches!(ask(Purpose::Link), ServerMsg::Refused { .. }));
+    }
+
+    #[test]
+    fn the_last_status_has_the_present_time() {
+        let before = now_ms();
+        let status = watch::channel(status(None)).1;
+        let known = LastKnown { status, events: Arc::new(|_| Vec::new()) };
+        assert!(known.status(None).now_ms >= before);
     }
 
     #[test]
