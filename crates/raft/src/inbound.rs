@@ -97,12 +97,14 @@ impl Inbound {
     fn has_space_for(&self, append: &Append) -> bool {
         let conditions = &self.ctx.conditions;
         let Some(disk) = self.ctx.store.usable_disk() else { return true };
-        let most = match conditions.lag().bytes {
-            0 => self.ctx.log_size.snapshot_lag(),
-            reported => reported,
-        };
-        let bytes = intake::backlog(append, most) * COPIES_ON_DISK;
-        bytes == 0 || conditions.admit(disk, bytes, intake::floor(disk))
+        let reported = conditions.lag().bytes;
+        let most = if reported > 0 { reported } else { self.ctx.log_size.snapshot_lag() };
+        let bytes = intake::backlog(append, most);
+        // These have not taken all their space yet.
+        let unapplied = self.ctx.log_size.bytes_after(self.ctx.consensus.applied.index());
+        // A new leader does not say yet how much is committed, so the reports count, too.
+        let needed = reported.max(unapplied + bytes) * COPIES_ON_DISK;
+        bytes == 0 || conditions.admit(disk, needed, intake::floor(disk))
     }
 
     async fn append(&self, payload: Bytes) -> Reply {
