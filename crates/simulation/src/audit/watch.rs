@@ -5,6 +5,7 @@ use super::health::{PAST_EVENTS, status};
 use super::progress::healthy_majority;
 use crate::chance::{around, pick};
 use crate::cluster::{Cluster, Margin, Server, Trouble};
+use crate::faults::Fault;
 use crate::machines;
 use crate::model::Message;
 use crate::world::World;
@@ -12,7 +13,7 @@ use rustchat_chat::ids::{ConversationId, NodeId, Seq};
 use rustchat_chat::shards::Slots;
 use rustchat_report::judge::Judgement;
 use rustchat_report::{NodeReport, shards};
-use rustchat_store::{Lifecycle, LogStore};
+use rustchat_store::{HistoryStore, Lifecycle, LogStore};
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 use tokio::time::sleep;
@@ -34,10 +35,17 @@ fn names(rows: &[NodeReport], judgement: &Judgement, server: &Server) -> bool {
     row.is_some_and(|row| !judgement.of_node[&row].is_empty())
 }
 
-/// Servers that cannot serve are named.
+/// Servers that cannot serve are named, and none reports damage without a cause.
 pub(crate) async fn troubles(world: &'static World, cluster: &'static Cluster) {
     loop {
         drop(world.turn(around(Duration::from_secs(2))).await);
+        for server in cluster.servers() {
+            ensure!(
+                server.disk.borrow().damage().count() == 0 || world.plan.faults.has(Fault::Damage),
+                "{} takes its sound history for damaged",
+                server.machine.name
+            );
+        }
         let begin = machines::now();
         if cluster.troubles_since(begin).is_empty() {
             continue;
