@@ -534,7 +534,10 @@ impl Driver {
     /// Closes the connection, releases the device and reports the reason.
     async fn end(mut self, why: ClientError) {
         self.shared.release_files(&mut self.session);
-        if let Err(error) = self.last_marks() {
+        // The outputs behind a failed one rely on it: the password follows the check of the key.
+        if why == ClientError::Closed
+            && let Err(error) = self.last_marks()
+        {
             tracing::warn!(event = "client.end", %error, "cannot send the read markers");
         }
         if let Some(conn) = self.link.conn() {

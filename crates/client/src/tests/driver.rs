@@ -2,6 +2,7 @@
 
 use super::frames::{ALICE, BOB, DIRECT, ack, committed, conversation, of_bob, push, welcome};
 use super::login::TOKEN;
+use crate::security::Pins;
 use crate::{
     Account, Client, ClientConfig, ClientError, ClientEvent, Connection, Finding, SearchError,
     SearchQuery, status,
@@ -43,6 +44,7 @@ struct Server {
     /// Nothing is answered any more, although connections stay open.
     dead: AtomicBool,
     connections: AtomicU64,
+    logins: AtomicU64,
     /// Bytes that were written to clients.
     written: AtomicU64,
 }
@@ -61,6 +63,7 @@ impl Server {
             leader: Mutex::new(None),
             dead: AtomicBool::new(false),
             connections: AtomicU64::new(0),
+            logins: AtomicU64::new(0),
             written: AtomicU64::new(0),
         });
         let this = Arc::clone(&server);
@@ -107,6 +110,7 @@ impl Server {
                 vec![ServerMsg::Welcome(welcome())]
             }
             ClientMsg::Token { .. } | ClientMsg::Login(_) | ClientMsg::Register(_) => {
+                self.logins.fetch_add(1, Ordering::SeqCst);
                 let user = UserId { number: 1, ..BOB };
                 vec![ServerMsg::Authenticated { user, name: "alice".into(), token: TOKEN }]
             }
@@ -206,6 +210,24 @@ async fn a_message_goes_out_and_comes_back_with_its_outcome() {
     let refused = client.send(Target::User(bob.user), too_long).await;
     assert!(matches!(refused, Err(ClientError::Refused(_))));
     timeout(SOON, client.close()).await.unwrap();
+}
+
+#[tokio::test]
+async fn a_server_without_the_known_key_gets_no_password_and_is_not_remembered() {
+    let server = Server::start().await;
+    let state = tempfile::tempdir().unwrap();
+    let mut pins = Pins::load(Some(state.path())).unwrap();
+    pins.add(welcome().cluster, "west", [9; 32].into()).unwrap();
+    let state_dir = Some(state.path().to_owned());
+    let config = ClientConfig { state_dir, device: None, ..server.config() };
+    let (_client, mut events) = Client::start(config).unwrap();
+    // It is reported after the server has read everything, and has closed the connection.
+    until(&mut events, "the refusal", |event| {
+        matches!(event, ClientEvent::Connection(Connection::Failed(ClientError::NoKey { .. })))
+    })
+    .await;
+    assert_eq!(server.logins.load(Ordering::SeqCst), 0);
+    assert!(!state.path().join("alice/known.json").exists());
 }
 
 #[tokio::test]
