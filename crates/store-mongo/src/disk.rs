@@ -26,6 +26,15 @@ pub(super) struct Space {
     pub usable: Option<Disk>,
 }
 
+impl Space {
+    /// Counts written bytes until the next measurement. A snapshot can fill a disk before that.
+    pub(super) const fn take(&mut self, bytes: u64) {
+        if let Some(disk) = &mut self.usable {
+            disk.free = disk.free.saturating_sub(bytes);
+        }
+    }
+}
+
 /// Runs until it is dropped.
 pub(super) async fn measure(db: Arc<Db>, space: watch::Sender<Space>) {
     loop {

@@ -151,8 +151,8 @@ impl Mongo {
         let flush = resume(db, lease, fatal).await?;
         tasks.spawn(writer.run());
         tasks.spawn(Arc::clone(&flush).run(closed.clone(), log.durable()));
-        let (measured, space) = watch::channel(disk::Space::default());
-        let measure = disk::measure(Arc::clone(&flush.db), measured);
+        let space = watch::Sender::new(disk::Space::default());
+        let measure = disk::measure(Arc::clone(&flush.db), space.clone());
         tasks.spawn(closed.clone().run_until_cancelled_owned(measure));
         guard.disarm();
         Ok(Self {

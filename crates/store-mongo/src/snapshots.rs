@@ -52,6 +52,8 @@ impl SnapshotStore for Mongo {
 
     async fn import(&self, rows: Vec<Row>) -> Result<(), StoreError> {
         self.received.add(&changes_in_rows(&rows)?);
+        let bytes = rows.iter().map(|row| row.value.len() as u64).sum();
+        self.space.send_modify(|space| space.take(bytes));
         self.flush.import(&self.importing, &rows).await
     }
 

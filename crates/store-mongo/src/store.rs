@@ -26,7 +26,7 @@ pub(crate) struct Mongo {
     /// Written with the next renewal of the lease.
     pub(super) committed: Arc<Mutex<Option<LogId>>>,
     pub(super) renewal: Mutex<Option<JoinHandle<()>>>,
-    pub(super) space: watch::Receiver<Space>,
+    pub(super) space: watch::Sender<Space>,
     pub(super) closed: CancellationToken,
     pub(super) tasks: TaskTracker,
 }
