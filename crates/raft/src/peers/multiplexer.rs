@@ -72,6 +72,8 @@ pub(super) struct Multiplexer<P> {
     pong: Option<u64>,
     heard: Instant,
     round_trip: Option<Duration>,
+    /// Bytes of payload that were sent since the last ping, and between the last two.
+    sent: [usize; 2],
 }
 
 struct Outgoing<P> {
@@ -140,6 +142,7 @@ impl<P> Multiplexer<P> {
             pong: None,
             heard: now,
             round_trip: None,
+            sent: [0; 2],
         }
     }
 
@@ -206,9 +209,11 @@ impl<P> Multiplexer<P> {
         self.round_trip.is_some_and(|time| time > PEER_SLOW_ROUND_TRIP)
     }
 
-    /// The bytes that a heartbeat may have to wait for: fewer on a slow connection.
+    /// The bytes that a heartbeat may have to wait for: fewer on a slow connection. A narrow line
+    /// is quick while it is idle, so it must also have just carried two large fragments in time.
     pub(super) fn fragment(&self) -> usize {
-        if self.is_slow() { PEER_SMALL_FRAGMENT } else { PEER_FRAGMENT }
+        let is_wide = self.sent.iter().any(|bytes| *bytes >= 2 * PEER_FRAGMENT);
+        if is_wide && !self.is_slow() { PEER_FRAGMENT } else { PEER_SMALL_FRAGMENT }
     }
 
     fn next(&self, now: Instant) -> Option<NextFrame> {
@@ -258,6 +263,7 @@ impl<P> Multiplexer<P> {
             }
             NextFrame::Ping => {
                 self.ping += 1;
+                self.sent = [0, self.sent[0]];
                 self.pinged = self.pinged.or(Some((self.ping, now)));
                 self.next_ping = now + PEER_PING;
                 PeerFrame { call: self.ping, ..empty }
@@ -267,6 +273,7 @@ impl<P> Multiplexer<P> {
                 self.out[lane as usize].cut(lane, answer, fragment)?
             }
         };
+        self.sent[0] += frame.payload.len();
         let owes = |lane: &Lane| self.inn[*lane as usize].owed > 0;
         if let Some(lane) = pays.or_else(|| Lane::ALL.into_iter().find(owes)) {
             frame.credit = self.inn[lane as usize].grant().map(|bytes| Credit { lane, bytes });

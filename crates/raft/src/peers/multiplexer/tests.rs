@@ -167,8 +167,8 @@ fn everything_arrives_once_whole_and_in_order_however_it_is_interleaved() {
 #[test]
 fn urgent_messages_overtake_long_ones() {
     let (mut link, now) = link();
-    link.ask(MessageKind::SnapshotRows, 1, body(4 * PEER_FRAGMENT, 1), ());
-    link.ask(MessageKind::Append, 2, body(2 * PEER_FRAGMENT, 2), ());
+    link.ask(MessageKind::SnapshotRows, 1, body(4 * PEER_SMALL_FRAGMENT, 1), ());
+    link.ask(MessageKind::Append, 2, body(2 * PEER_SMALL_FRAGMENT, 2), ());
     let mut sent = Vec::new();
     sent.push(link.poll_frame(now).unwrap().call);
     link.ask(MessageKind::Heartbeat, 3, Bytes::new(), ());
@@ -187,10 +187,30 @@ fn a_slow_connection_gets_small_fragments_as_far_as_the_credit_allows() {
         let (mut link, now) = link();
         let now = now + 2 * PEER_SLOW_ROUND_TRIP;
         link.on_ping(1, true, now);
+        link.sent = [MESSAGE_PEER; 2];
         link.ask(MessageKind::Append, 1, body(length, 0), ());
         let lengths: Vec<_> =
             std::iter::from_fn(|| link.poll_frame(now)).map(|frame| frame.payload.len()).collect();
         assert_eq!(lengths, vec![expected; length / expected]);
+    }
+}
+
+#[test]
+fn fragments_are_large_only_while_the_line_carries_much() {
+    for (pause, expected) in
+        [(PEER_PING / 100, PEER_FRAGMENT), (PEER_PING / 4, PEER_SMALL_FRAGMENT)]
+    {
+        let (mut link, mut now) = link();
+        link.ask(MessageKind::Append, 1, body(3 * PEER_FRAGMENT, 0), ());
+        while let Some(frame) = link.poll_frame(now) {
+            assert!(frame.payload.len() <= PEER_SMALL_FRAGMENT);
+            now += pause;
+        }
+        assert_eq!(link.fragment(), expected);
+        for pings in 1..=2 {
+            link.poll_frame(now + pings * PEER_PING).unwrap();
+        }
+        assert_eq!(link.fragment(), PEER_SMALL_FRAGMENT, "after a pause");
     }
 }
 
@@ -242,7 +262,7 @@ fn a_long_message_never_waits_for_the_last_of_its_credit() {
 #[test]
 fn only_unstarted_messages_are_dropped() {
     let (mut link, now) = link();
-    link.ask(MessageKind::Append, 1, body(PEER_FRAGMENT + 1, 1), ());
+    link.ask(MessageKind::Append, 1, body(PEER_SMALL_FRAGMENT + 1, 1), ());
     link.ask(MessageKind::Append, 2, body(10, 2), ());
     link.ask(MessageKind::Append, 3, body(10, 3), ());
     assert!(link.poll_frame(now).is_some_and(|frame| frame.more));
