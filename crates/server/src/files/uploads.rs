@@ -1,5 +1,5 @@
 //! Puts files into the log. One task submits the parts of all uploads in turn, a chunk at a time
-//! and no faster than the rate and the lines allow, so that texts hardly wait for them.
+//! and at a limited rate, so a text never waits for more than a chunk of this server.
 
 use crate::handle::{ServerHandle, cluster_state};
 use crate::shares::Shares;
@@ -25,9 +25,10 @@ const COMMIT_TIME: Duration = Duration::from_secs(3);
 /// How long chunks may take while the leader and the connections stay the same. They are then
 /// hardly ever lost, and on a slow line each repeat would delay all texts further.
 const CHUNKS_TIME: Duration = Duration::from_secs(20);
-/// Chunks are in flight together only as far as they are committed in this time, since texts wait
-/// behind them.
-const WINDOW_TIME: Duration = Duration::from_secs(2);
+/// Texts and logins wait behind chunks. If those took longer than this, the lines are left to the
+/// others for twice that time, up to `LONGEST_REST`.
+const CONGESTED: Duration = Duration::from_secs(2);
+const LONGEST_REST: Duration = Duration::from_secs(15);
 /// Nothing is known: ask again.
 const NOT_NOW: FileRefusal = FileRefusal::Other(Refusal::Overloaded);
 
@@ -158,46 +159,28 @@ impl Uploads {
     }
 }
 
-/// How fast this server submits chunks.
-struct Pace {
-    /// In bytes per second.
-    rate: u64,
-    due_at: Instant,
-    /// Chunks that may be in flight.
-    window: usize,
-}
-
 async fn submit_parts(server: &ServerHandle, mut queue: mpsc::Receiver<Part>, rate: u64) {
-    let mut pace = Pace { rate, due_at: Instant::now(), window: 1 };
-    while let Some(Part { upload, mut offset, mut data, done }) = queue.recv().await {
-        // The lines may have changed during a pause.
-        if pace.due_at.elapsed() > WINDOW_TIME {
-            pace.window = 1;
-        }
-        let stored = || server.state.read(|r| r.state.upload_outcome(&upload));
-        while !data.is_empty() && stored() == Some(Ok(offset)) && !done.is_closed() {
-            let chunks = data.split_to(data.len().min(pace.window * FILE_CHUNK as usize));
-            submit_chunks(server, &upload, offset, &chunks, &mut pace).await;
-            offset += chunks.len() as u64;
+    let mut due_at = Instant::now();
+    while let Some(part) = queue.recv().await {
+        let is_next = server.state.read(|r| r.state.upload_outcome(&part.upload));
+        if is_next == Some(Ok(part.offset)) && !part.done.is_closed() {
+            due_at = due_at.max(Instant::now());
+            submit_part(server, &part, &mut due_at, rate).await;
         }
         // Its session may have ended.
-        done.send(()).unwrap_or_default();
+        part.done.send(()).unwrap_or_default();
     }
 }
 
 /// Returns once the chunks are applied, or may be lost.
-async fn submit_chunks(
-    server: &ServerHandle,
-    upload: &Upload,
-    mut offset: u64,
-    data: &Bytes,
-    pace: &mut Pace,
-) {
+async fn submit_part(server: &ServerHandle, part: &Part, due_at: &mut Instant, rate: u64) {
+    let Part { upload, data, .. } = part;
+    sleep_until(*due_at).await;
     let cluster = server.cluster_state();
-    pace.due_at = pace.due_at.max(Instant::now());
+    let mut offset = part.offset;
     for chunk in data.chunks(FILE_CHUNK as usize) {
-        sleep_until(pace.due_at).await;
-        pace.due_at += Duration::from_secs_f64(chunk.len() as f64 / pace.rate.max(1) as f64);
+        sleep_until(*due_at).await;
+        *due_at += Duration::from_secs_f64(chunk.len() as f64 / rate.max(1) as f64);
         let data = data.slice_ref(chunk);
         let command = FileCommand::Chunk { by: upload.by, upload: upload.id, offset, data };
         if server.node.submit(log::encode_command(&Command::Files(command)), 1).is_err() {
@@ -205,7 +188,6 @@ async fn submit_chunks(
         }
         offset += chunk.len() as u64;
     }
-    let submitted_at = Instant::now();
     let is_over = |state: &State| {
         let is_short = matches!(state.upload_outcome(upload), Some(Ok(stored)) if stored < offset);
         (!is_short).then_some(())
@@ -213,11 +195,13 @@ async fn submit_chunks(
     let can_commit = cluster.leader.is_some() && cluster.live > cluster.voters / 2;
     let limit = if can_commit { CHUNKS_TIME } else { COMMIT_TIME };
     let mut status = server.node.status();
-    let is_applied = tokio::select! {
-        over = server.propose_until(&[], limit, is_over) => over.is_some(),
-        _ = status.wait_for(|now| cluster_state(now) != cluster) => false,
+    let submitted_at = Instant::now();
+    let over = tokio::select! {
+        over = server.propose_until(&[], limit, is_over) => over,
+        _ = status.wait_for(|now| cluster_state(now) != cluster) => None,
     };
-    let bytes = data.len() as f64 * WINDOW_TIME.div_duration_f64(submitted_at.elapsed());
-    let chunks = (bytes as u64).clamp(FILE_CHUNK, FILE_PART) / FILE_CHUNK;
-    pace.window = if is_applied { chunks as usize } else { 1 };
+    let waited = submitted_at.elapsed();
+    if over.is_some() && waited > CONGESTED {
+        *due_at = (*due_at).max(Instant::now() + (2 * waited).min(LONGEST_REST));
+    }
 }
