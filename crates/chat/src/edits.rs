@@ -48,8 +48,10 @@ impl State {
             return Err(Refusal::NoEditsThere);
         }
         if message.group == Group::MAX && self.is_copy(id) {
-            // A copy assigns such IDs to third clusters' messages that were not relayed.
-            return Err(Refusal::ThirdCluster);
+            // Notes have such IDs, and third clusters' messages that were not relayed. No upgrade
+            // would let a guest edit or delete those.
+            let is_final = body.kind != KIND_REACTION && self.meta.format >= DELETIONS_FORMAT;
+            return Err(if is_final { Refusal::NotAuthor } else { Refusal::ThirdCluster });
         }
         let is_moderator =
             || self.rooms.get(&id).is_some_and(|room| room.role(from.user) >= RoomRole::Moderator);

@@ -565,6 +565,19 @@ fn a_copy_knows_where_the_owner_has_a_message_of_a_third_cluster() {
 }
 
 #[test]
+fn a_guest_who_deletes_a_note_is_not_told_to_upgrade() {
+    let mut world = sharing(2);
+    world.settle();
+    let guest = world.clusters[1].user(1);
+    assert_eq!(world.clusters[1].set_role(1, guest, Member), Ok(()));
+    world.settle();
+    let east = &mut world.clusters[1];
+    let device = east.state.note_device(east.room().row.id);
+    let note = MessageId { origin: guest.cluster, device, group: Group::MAX, number: 1 };
+    assert_eq!(post(east, Body::deletion(note)), Some(Refusal::NotAuthor));
+}
+
+#[test]
 fn guest_messages_cannot_be_changed_while_an_old_third_cluster_is_in_the_room() {
     let mut world = sharing(3);
     world.settle();
