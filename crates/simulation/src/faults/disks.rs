@@ -116,13 +116,20 @@ async fn delete(world: &World, cluster: &Cluster, files: &[(&'static Device, Mes
 pub(super) async fn damage(world: &World, cluster: &Cluster) -> Option<()> {
     world.last(seconds(2.0, 6.0)).await;
     let servers = cluster.servers();
+    let server = pick(servers.iter().copied())?;
+    // Until then, its newest rows have fewer copies than the margin says.
+    while servers.iter().any(|other| other.applied() < server.applied()) {
+        if !world.is_active() {
+            return None;
+        }
+        sleep(Duration::from_millis(20)).await;
+    }
     let margin = cluster.margin.get();
     if margin.copies < margin.lost_disks + 2
         || servers.iter().any(|it| it.disk.borrow().is_damaged())
     {
         return None;
     }
-    let server = pick(servers)?;
     let row = damage_a_row(&server.disk.borrow())?;
     cluster.margin.set(Margin { copies: margin.copies - 1, ..margin });
     let text = format!("{} has a damaged {row}", server.machine.name);
