@@ -75,6 +75,8 @@ fn a_new_leader_continues_a_snapshot_and_a_deletion_meanwhile_holds(stores: Stor
     cluster.kill(3);
     let secret = alice.send("bob", &["hunter2"]).remove(0);
     alice.send_file("bob", "dump", &noise(PAGES as usize * SNAPSHOT_PAGE));
+    // Raft puts off a purge while it still tries to send the entries.
+    wait_until(SOON, "the log is purged", || cluster.logged(1, "sending a snapshot failed").pop());
 
     cluster.paths().way(1, 3, Flow::Slow(Duration::from_millis(20)));
     cluster.up(3);
