@@ -95,7 +95,7 @@ pub struct Removal {
     pub cleared: Vec<Cleared>,
 }
 
-/// What the indexes say about rows that cannot be read.
+/// The keys and message IDs of unreadable rows, taken from the indexes.
 #[derive(Debug, Default)]
 pub struct Remains {
     /// The keys of the rows, and of those that refer to them.
