@@ -23,6 +23,13 @@ const MOST_FILES = 8;
 const FILE_LINE_BYTES = 2 * LIMITS.fileNameBytes;
 const touch = matchMedia("(pointer: coarse)");
 
+/** @param {DataTransfer | null} clipboard */
+function pastedFiles(clipboard) {
+  // Spreadsheets and word processors add a picture of the text that is copied.
+  const isText = ["text/plain", "text/html"].every((type) => clipboard?.types.includes(type));
+  return isText ? [] : [...(clipboard?.files ?? [])];
+}
+
 export class Composer {
   onSent = () => {};
   onSelectLast = () => {};
@@ -212,14 +219,26 @@ export class Composer {
     event.preventDefault();
   }
 
+  /** @param {string} text Goes in at the caret. */
+  insert(text) {
+    const { input } = this;
+    input.focus();
+    input.setRangeText(text, input.selectionStart, input.selectionEnd, "end");
+    input.dispatchEvent(new Event("input"));
+  }
+
+  /** @param {DataTransfer | null} clipboard Pasted while the focus was elsewhere. */
+  paste(clipboard) {
+    const files = pastedFiles(clipboard);
+    if (files.length > 0) this.attach(files);
+    else this.insert(clipboard?.getData("text/plain") ?? "");
+  }
+
   /** @param {ClipboardEvent} event */
   #onPaste(event) {
-    const files = [...(event.clipboardData?.files ?? [])];
-    // Spreadsheets and word processors add a picture of the text that is copied.
-    const types = event.clipboardData?.types ?? [];
-    if (files.length === 0 || (types.includes("text/plain") && types.includes("text/html"))) return;
+    if (pastedFiles(event.clipboardData).length === 0) return;
     event.preventDefault();
-    this.attach(files);
+    this.paste(event.clipboardData);
   }
 
   #submit() {
