@@ -1,9 +1,11 @@
 //! Finds words in texts: any part of a word, in any script, without regard to case, accents and
-//! typographic variants. A phrase is also found across the marks of emphasis and code.
+//! typographic variants. A phrase is also found across colour codes, and the marks of emphasis and
+//! code.
 
 mod fold;
 mod unicode;
 
+use crate::text::colours;
 use fold::{fold, fold_char};
 use memchr::memmem::Finder;
 use std::ops::Range;
@@ -54,8 +56,8 @@ impl Pattern {
         self.words.iter().map(|word| word.given.as_str())
     }
 
-    /// A part that each matching text in ASCII has, apart from its case: the longest run of letters
-    /// and digits in the words. It is not ASCII if no such text matches.
+    /// A part that each matching text in ASCII without colour codes has, apart from its case: the
+    /// longest run of letters and digits in the words. It is not ASCII if no such text matches.
     #[must_use]
     pub fn required_part(&self) -> Option<&str> {
         let words = self.words.iter().map(|word| word.folded.as_str());
@@ -72,8 +74,8 @@ impl Pattern {
         }
         scratch.clear();
         match std::str::from_utf8(text) {
-            Ok(text) => fold(text, scratch),
-            Err(_) => fold(&String::from_utf8_lossy(text), scratch),
+            Ok(text) => fold(&colours::strip(text), scratch),
+            Err(_) => fold(&colours::strip(&String::from_utf8_lossy(text)), scratch),
         }
         self.words.iter().all(|word| word.find(scratch.as_bytes()).is_some())
     }
@@ -84,8 +86,12 @@ impl Pattern {
         let mut folded = String::new();
         // The end offset of each character, in the folded text and in the original one.
         let mut ends = Vec::new();
+        let mut codes = colours::find(text).peekable();
         for (at, c) in text.char_indices() {
-            fold_char(c, &mut folded);
+            codes.next_if(|code| code.end <= at);
+            if codes.peek().is_none_or(|code| at < code.start) {
+                fold_char(c, &mut folded);
+            }
             ends.push((folded.len(), at + c.len_utf8()));
         }
         let found = self.words.iter().filter_map(|word| word.find(folded.as_bytes()));
@@ -199,6 +205,8 @@ mod tests {
             ("мой", "МОИ\u{306}"),
             ("disk is full", "the **disk** is full"),
             ("max_size is 5", "`max_size` is _5_"),
+            ("host=db1", "\x1b[3mhost\x1b[0m\x1b[2m=\x1b[0mdb1"),
+            ("timeout", "\x1b[01;31m\x1b[Ktime\x1b[m\x1b[Kout"),
             ("**disk**", "the **disk** is full"),
             ("これは重要", "これは**重要**です"),
         ] {
@@ -210,6 +218,7 @@ mod tests {
             ("ハ", "パ"),
             ("障害", "the database is down"),
             ("a", ""),
+            ("31m", "\x1b[31mred"),
             ("国", "中"),
             ("privet", "привет"),
             ("pop", "рор"),
@@ -257,6 +266,7 @@ mod tests {
         assert_eq!(found(&["s"], "ße").as_deref(), Some("ß"));
         assert_eq!(found(&["cafe"], "e\u{301}cafe\u{301}!").as_deref(), Some("cafe\u{301}"));
         assert_eq!(found(&["ガ"], "カカ\u{3099}カ").as_deref(), Some("カ\u{3099}"));
+        assert_eq!(found(&["ab"], "\x1b[1ma\x1b[m\x1b[Kb").as_deref(), Some("a\x1b[m\x1b[Kb"));
         let phrase = found(&["disk is full"], "*Łódź*: the **disk** is `full` now");
         assert_eq!(phrase.as_deref(), Some("disk** is `full"));
     }

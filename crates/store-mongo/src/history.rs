@@ -370,13 +370,13 @@ async fn find(
 }
 
 /// Lets the database leave out texts without a part of the words. Texts with letters beyond ASCII
-/// are all returned, because the database does not fold them as [`Pattern`] does.
+/// or escapes are all returned, because the database does not fold them as [`Pattern`] does.
 fn text_filter(pattern: &Pattern) -> Document {
     const BEYOND_ASCII: &str = r"[^\x00-\x7f]";
     match pattern.required_part() {
         None => doc! { "$exists": true },
         Some(word) if word.is_ascii() => {
-            doc! { "$regex": format!("{word}|{BEYOND_ASCII}"), "$options": "i" }
+            doc! { "$regex": format!("{word}|\\x1b|{BEYOND_ASCII}"), "$options": "i" }
         }
         Some(_) => doc! { "$regex": BEYOND_ASCII },
     }
