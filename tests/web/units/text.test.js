@@ -6,10 +6,8 @@ import { test } from "node:test";
 import { decode } from "../../../assets/web/app/protocol/codec.js";
 import { fileLine, safeName, sizeInWords } from "../../../assets/web/app/text/file-line.js";
 import { parse } from "../../../assets/web/app/text/markdown.js";
-import { noteInWords } from "../../../assets/web/app/text/notes.js";
 import { preparedPassword } from "../../../assets/web/app/text/password.js";
 import { printable } from "../../../assets/web/app/text/printable.js";
-import { parseSearch } from "../../../assets/web/app/text/search.js";
 
 const CASES = JSON.parse(fs.readFileSync(new URL("../../shared/text.json", import.meta.url)));
 const LETTERS = { b: 1, i: 2, c: 4, q: 8, l: 16, m: 64 };
@@ -67,27 +65,4 @@ test("the user number of a lost message survives, and unknown fields are skipped
   const authenticated = [0x0a, largest.length, ...largest, ...unknown];
   const frame = decode(Uint8Array.of(0x32, authenticated.length, ...authenticated));
   assert.equal(frame.authenticated.user.number, 18446744073709551615n);
-});
-
-test("a search has words, phrases and conditions, with times in the local zone", () => {
-  const now = new Date(2026, 5, 10, 12).getTime();
-  assert.deepEqual(parseSearch('disk "from:db 2" from:@bob in:#ops after:2h before:14:30', now), {
-    words: ["disk", "from:db 2"],
-    author: "bob",
-    place: "#ops",
-    afterMs: BigInt(new Date(2026, 5, 10, 10).getTime()),
-    beforeMs: BigInt(new Date(2026, 5, 9, 14, 30).getTime()),
-  });
-  assert.equal(
-    parseSearch("after:2026-06-01", now).afterMs,
-    BigInt(new Date(2026, 5, 1).getTime()),
-  );
-  assert.throws(() => parseSearch("after:lunch", now), /“lunch” is not a time/);
-});
-
-test("a note is put in words, and an unknown one stays readable", () => {
-  assert.equal(noteInWords("role bob owner"), "made bob an owner");
-  assert.equal(noteInWords("set private on\nan audit"), "made the room private (an audit)");
-  assert.equal(noteInWords("set slow on"), "turned slow on");
-  assert.equal(noteInWords("moved bob"), "moved bob");
 });

@@ -2,6 +2,7 @@
 
 import { messageKey, userKey } from "../protocol/bytes.js";
 import { Kind, Notify, Role } from "../protocol/codes.js";
+import { isNews } from "./unread.js";
 
 /** @import { Conversation as Info, Details, RoomInfo, UserId } from "../generated.js" */
 /** @import { Listed } from "../client/storage.js" */
@@ -93,6 +94,14 @@ export class Conversation {
     return this.#known.size + this.#others.count + Number(this.details?.unreadMark?.count ?? 0n);
   }
 
+  /** The seq of the first unread text, or an earlier one while that is not known. */
+  get unreadFrom() {
+    if (this.details?.unreadMark?.count) return this.details.unreadMark.first;
+    if (this.unread === 0) return undefined;
+    if (this.#others.count > 0) return this.read < this.firstSeq ? this.firstSeq : this.read + 1n;
+    return [...this.#known.keys()].reduce((first, seq) => (seq < first ? seq : first));
+  }
+
   get mentions() {
     if (this.isInvitation) return 1;
     return (
@@ -165,12 +174,7 @@ export class Conversation {
       const deleted = messageKey(message.refersTo);
       for (const [known, key] of this.#known) if (key === deleted) this.#known.delete(known);
     }
-    const isNews =
-      !message.isChange &&
-      !message.isDeleted &&
-      message.kind !== Kind.NOTE &&
-      message.senderKey !== me;
-    if (!isNews || seq <= this.read || this.#known.has(seq)) return;
+    if (!isNews(message, me) || seq <= this.read || this.#known.has(seq)) return;
     const isCounted = seq <= this.#countedTo;
     if (isCounted) this.#others.count = Math.max(this.#others.count - 1, 0);
     this.#known.set(seq, message.key);

@@ -1,9 +1,10 @@
 // Changes of a room in words. proto/types.proto lists the notes.
+// Cases: tests/shared/notes.json.
 
 /** @type {Record<string, string | undefined>} */
 const SETTINGS = {
   "mention-all on": "allowed every member to use @all",
-  "mention-all off": "limited @all to moderators",
+  "mention-all off": "limited @all to moderators, if there are more than 20 members",
   "private on": "made the room private",
   "private off": "made the room public",
   "moderated on": "allowed only moderators to write",
@@ -17,37 +18,89 @@ const SETTINGS = {
   "deleted on": "deleted the room",
 };
 
-/** @param {string} line */
-function action(line) {
+/** A line has at most this many sentences, the newest. */
+const MOST_SENTENCES = 6;
+
+/**
+ * The words around the people whom it is about. `plural` follows several of them.
+ * @typedef {{before: string, names: Set<string>, after: string, plural: string}} Sentence
+ */
+
+/**
+ * @param {string} by
+ * @param {string} text
+ * @returns {Sentence}
+ */
+function sentenceOf(by, text) {
+  const [line, ...reason] = text.split("\n");
   const [word, ...others] = line.split(" ");
   const [name, value] = others;
   const rest = others.join(" ");
+  const why = reason.length > 0 ? ` (${reason.join("\n")})` : "";
+  /** @type {(action: string, who?: string, after?: string, plural?: string) => Sentence} */
+  const did = (action, who, after = "", plural = after) => ({
+    before: action && `${by} ${action}`,
+    names: new Set(who === undefined ? [] : [who.replace(/^\*@/, "everybody in ")]),
+    after: after + why,
+    plural: plural + why,
+  });
   switch (word) {
     case "created":
-      return "created the room";
+      return did("created the room");
+    case "joined":
+    case "left":
+      return did("", by, ` ${word}`);
+    case "invited":
+    case "removed":
+    case "banned":
+    case "unbanned":
+      return did(`${word} `, rest);
     case "role":
-      return `made ${name} ${value === "owner" ? "an" : "a"} ${value}`;
+      if (!["member", "moderator", "owner"].includes(value)) break;
+      return did("made ", name, ` ${value === "owner" ? "an" : "a"} ${value}`, ` ${value}s`);
     case "voice":
-      return value === "on" ? `gave voice to ${name}` : `took voice from ${name}`;
+      return did(value === "on" ? "gave voice to " : "took voice from ", name);
     case "topic":
-      return rest ? `set the topic: ${rest}` : "removed the topic";
+      return did(rest ? `set the topic: ${rest}` : "removed the topic");
     case "renamed":
-      return `renamed the room to #${rest}`;
+      return did(`renamed the room to #${rest}`);
     case "set":
-      return SETTINGS[rest] ?? `turned ${name} ${value}`;
+      return did(SETTINGS[rest] ?? `turned ${name} ${value}`);
     case "pinned":
     case "unpinned":
-      return `${word} a message`;
-    default:
-      return line;
+      return did(`${word} a message`);
   }
+  return did("changed the room");
+}
+
+/** @param {Sentence} sentence */
+function inWords({ before, names, after, plural }) {
+  const [first = "", second] = names;
+  if (names.size < 2) return before + first + after;
+  return `${before}${first} and ${names.size === 2 ? second : `${names.size - 1} others`}${plural}`;
 }
 
 /**
- * What follows the name of the note's sender.
- * @param {string} note
+ * The line for consecutive notes. People who did the same share a sentence, unless that would
+ * reorder what happened to one of them.
+ * @param {{by: string, text: string}[]} notes
  */
-export function noteInWords(note) {
-  const [line, reason] = note.split("\n");
-  return reason ? `${action(line)} (${reason})` : action(line);
+export function notesInWords(notes) {
+  /** The newest first. @type {Sentence[]} */
+  const sentences = [];
+  for (const { by, text } of notes) {
+    const next = sentenceOf(by || "an administrator", text);
+    const [name] = next.names;
+    /** @param {Sentence} one */
+    const isAlike = (one) => one.before === next.before && one.after === next.after;
+    const last = sentences.find((one) => !name || one.names.has(name) || isAlike(one));
+    if (!last || !isAlike(last)) sentences.unshift(next);
+    else if (name) last.names.add(name);
+  }
+  const shown = sentences.slice(0, MOST_SENTENCES).map(inWords);
+  if (sentences.length > MOST_SENTENCES) shown.push("…");
+  return shown.reverse().join(" · ");
 }
+
+/** The words that follow the name of the note's sender. @param {string} text */
+export const noteInWords = (text) => inWords(sentenceOf("", text)).trimStart();
