@@ -7,10 +7,11 @@ import assert from "node:assert/strict";
 import { beforeEach, test } from "node:test";
 import { setImmediate } from "node:timers/promises";
 import { Client } from "../../../assets/web/app/client/client.js";
+import { storeContent } from "../../../assets/web/app/client/contents.js";
 import { resume, sendWindow } from "../../../assets/web/app/client/outbox.js";
 import { Renewed, Session } from "../../../assets/web/app/client/session.js";
 import * as storage from "../../../assets/web/app/client/storage.js";
-import { toUtf8 } from "../../../assets/web/app/protocol/bytes.js";
+import { toUtf8, userKey } from "../../../assets/web/app/protocol/bytes.js";
 import { Kind } from "../../../assets/web/app/protocol/codes.js";
 import { LIMITS } from "../generated.js";
 import { FakeCluster, ID, LINKED_ROOM, ROOM } from "../support/fake-cluster.js";
@@ -18,17 +19,15 @@ import { forSeeds } from "../support/seeds.js";
 import { numbered } from "../support/wait.js";
 
 const CLUSTER = { id: ID, generation: 1n };
-const DEVICE = { id: ID, nextNumber: 1n, token: ID, account: { name: "alice" }, cluster: CLUSTER };
+const ACCOUNT = { user: { cluster: ID, number: 1n }, name: "alice" };
+const ALICE = userKey(ACCOUNT.user);
+const DEVICE = { id: ID, nextNumber: 1n, token: ID, account: ACCOUNT, cluster: CLUSTER };
 const STEP_MS = 25;
 const FAULTY_STEPS = 1000;
 
-function entryOf({ text, conversation = ROOM, content }) {
-  const file = content && {
-    id: toUtf8(text.padEnd(ID.length)),
-    info: { name: "log", size: BigInt(content.length) },
-    content: new Blob([content]),
-    isUploaded: false,
-  };
+async function entryOf({ text, conversation = ROOM, content }) {
+  const file =
+    content && (await storeContent({ name: "log", size: BigInt(content.length) }, toUtf8(content)));
   return { kind: Kind.TEXT, to: { conversation }, text, file };
 }
 
@@ -37,6 +36,7 @@ class Simulation {
   hasFaults = true;
   /** The messages of which the user was told that they are stored. */
   written = [];
+  writes = Promise.resolve();
   cluster = new FakeCluster(() => this.#fault(30));
   #client = new Client(() => this.#session?.sender?.pump());
   #session;
@@ -60,7 +60,8 @@ class Simulation {
       conversation: this.#random(4) === 0 ? LINKED_ROOM : ROOM,
       content: this.#random(8) === 0 ? text.padEnd(LIMITS.fileChunk + 100, text) : undefined,
     }));
-    this.#client.write(messages.map(entryOf)).then(
+    const write = async () => this.#client.write(ALICE, await Promise.all(messages.map(entryOf)));
+    this.writes = this.writes.then(write).then(
       () => this.written.push(...messages),
       () => {},
     );
@@ -125,6 +126,7 @@ test("messages arrive once and in order through crashes, failed writes and lost 
         await simulation.step();
       }
       simulation.hasFaults = false;
+      await simulation.writes;
       for (let round = 0; (await simulation.retry()) > 0; round++) {
         assert(round < 100, "the outbox does not become empty");
         for (let step = 0; step < 100; step++) await simulation.step();
@@ -151,21 +153,23 @@ test("messages arrive once and in order through crashes, failed writes and lost 
   }));
 
 test("a text is a draft or in the outbox, whichever write fails", async () => {
-  const entries = numbered("part", 2).map((text) => entryOf({ text }));
-  const stored = async () => [await storage.loadDraft("ops"), (await storage.loadOutbox()).length];
-  await storage.saveDraft("ops", { text: "typed" });
+  const entries = numbered("part", 2).map((text) => ({ text }));
+  const send = () => storage.addToOutbox(ALICE, entries, { remove: ["ops"] });
+  const stored = async () => [await storage.countDrafts(), (await storage.loadOutbox()).length];
+  await storage.changeDrafts(ALICE, { put: [["ops", { text: "typed" }]] });
   for (const failing of [1, 2, 3]) {
     let writes = 0;
     disk.fails = () => ++writes === failing;
-    await assert.rejects(storage.addToOutbox(entries, "ops"), /storage has failed/);
-    assert.deepEqual(await stored(), [{ text: "typed" }, 0]);
+    await assert.rejects(send(), /storage has failed/);
+    assert.deepEqual(await stored(), [1, 0]);
   }
-  await storage.addToOutbox(entries, "ops");
-  assert.deepEqual(await stored(), [undefined, 2]);
+  await send();
+  await assert.rejects(send(), storage.DraftChanged);
+  assert.deepEqual(await stored(), [0, 2]);
 });
 
 test("a message that has a number cannot be discarded", async () => {
-  await storage.addToOutbox([{ text: "sent", number: 1n }, { text: "waiting" }]);
+  await storage.addToOutbox(ALICE, [{ text: "sent", number: 1n }, { text: "waiting" }]);
   const client = new Client(() => {});
   for (const entry of await storage.loadOutbox()) await client.resolveUnsent(entry, "discard");
   const texts = (await storage.loadOutbox()).map(({ text }) => text);

@@ -4,6 +4,8 @@
 
 import { RELEASE } from "../generated.js";
 import { Code, Refusal, disconnected, hasCode } from "../protocol/codes.js";
+import { sweepContents } from "./contents.js";
+import { storageEvents } from "./database.js";
 import { Driver } from "./driver.js";
 import * as storage from "./storage.js";
 import { backoffMs, pause } from "./time.js";
@@ -59,9 +61,11 @@ export class Client {
     document.addEventListener("visibilitychange", () => this.#onWake());
     document.addEventListener("resume", () => this.#onWake());
     addEventListener("online", () => this.#onWake());
-    storage.storageEvents.addEventListener("lost", () => this.isLeader && this.#lead());
+    storageEvents.addEventListener("lost", () => this.isLeader && this.#lead());
     this.#post({ type: "hello" });
     this.#lead();
+    // If this fails, the next visit removes them.
+    sweepContents().catch(() => {});
   }
 
   /** @param {Credentials} credentials */
@@ -78,11 +82,12 @@ export class Client {
 
   /**
    * Resolves once the messages are on disk. They are then sent exactly once.
+   * @param {string} user
    * @param {storage.Unsent[]} entries
-   * @param {string} [draft]
+   * @param {storage.DraftChange} [drafts]
    */
-  async write(entries, draft) {
-    await storage.addToOutbox(entries, draft);
+  async write(user, entries, drafts) {
+    await storage.addToOutbox(user, entries, drafts);
     this.#onWritten();
   }
 

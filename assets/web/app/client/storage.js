@@ -1,8 +1,15 @@
 // What the browser keeps: the device, its unsent messages, drafts and addresses, but no history.
 // The device's ID and its send numbers share a database, so they can only be lost together.
+// Drafts and unsent messages belong to the stored device's account.
 
-/** @import { FileInfo, MessageId, UserId } from "../generated.js" */
+import { userKey } from "../protocol/bytes.js";
+import { checkContent, clearContents, filesOf, releaseContents } from "./contents.js";
+import { transact } from "./database.js";
+
+/** @import { MessageId, UserId } from "../generated.js" */
 /** @import { Bytes } from "../protocol/bytes.js" */
+/** @import { Stores } from "./database.js" */
+/** @typedef {import("./contents.js").Attachment} Attachment */
 
 /**
  * @typedef {object} Device
@@ -22,117 +29,36 @@
  * @property {number} kind
  * @property {string} text
  * @property {MessageId} [refersTo]
- * @property {{id: Bytes, info: FileInfo, content: Blob, isUploaded: boolean}} [file]
+ * @property {Attachment} [file]
  * @property {bigint} [number] Stored before it is first sent.
  * @property {boolean} [isAccepted] The cluster that owns its room has not ordered it yet.
  * @property {string} [failure] It is sent again only if the user asks for that.
  */
 /** @typedef {{mode: "reply" | "edit", id: MessageId, label: string, before: string}} Subject */
-/** @typedef {{text: string, subject?: Subject}} Draft */
+/** @typedef {{text: string, subject?: Subject, files?: Attachment[]}} Draft */
+/** @typedef {{put?: [string, Draft][], remove?: string[]}} DraftChange */
 /** @typedef {{key: string, title: string, id?: bigint, other?: UserId}} Listed */
 /** @typedef {{device: Device, urls: string[], conversations: Listed[]}} Values */
 /** @typedef {{device: Device | undefined, outbox: Unsent[]}} Stored */
 
-const STORES = ["values", "outbox", "drafts"];
 const OUTBOX_ENTRIES = 1000;
 
-/** Sends "lost" when the browser has closed the database, as it does before it deletes one. */
-export const storageEvents = new EventTarget();
-
-/** @type {Promise<IDBDatabase> | undefined} */
-let database;
-
-/**
- * An open transaction of a frozen tab would block all other tabs.
- * @type {Set<IDBTransaction>}
- */
-const uncommitted = new Set();
-/** @type {Promise<unknown> | undefined} */
-let resumed;
-
-document.addEventListener("freeze", () => {
-  resumed = new Promise((resolve) => document.addEventListener("resume", resolve, { once: true }));
-  uncommitted.forEach(abort);
-});
-
-/** @param {IDBTransaction} transaction */
-function abort(transaction) {
-  try {
-    transaction.abort();
-  } catch {
-    // It has ended already.
+export class DraftChanged extends Error {
+  constructor() {
+    super("another tab has sent or changed this draft");
   }
 }
 
 /**
- * @template T
- * @param {IDBRequest<T>} request
- * @returns {Promise<T>}
+ * A tab may not have heard yet that its user has left.
+ * @param {Stores} stores
+ * @param {string} user
  */
-const result = (request) =>
-  new Promise((resolve, reject) => {
-    request.onsuccess = () => resolve(request.result);
-    request.onerror = () => reject(request.error);
-  });
-
-async function open() {
-  const request = indexedDB.open("rustchat", 1);
-  request.onupgradeneeded = () => {
-    request.result.createObjectStore("values");
-    request.result.createObjectStore("outbox", { keyPath: "key", autoIncrement: true });
-    request.result.createObjectStore("drafts");
-  };
-  const opened = await result(request);
-  opened.onclose = opened.onversionchange = () => {
-    opened.close();
-    database = undefined;
-    storageEvents.dispatchEvent(new Event("lost"));
-  };
-  return opened;
-}
-
-/**
- * Resolves once the transaction is committed. `work` may await nothing but its requests, and make
- * further ones after that only in the mode "strict".
- * @template T
- * @param {"readonly" | "relaxed" | "strict"} mode With "strict", the commit is synced.
- * @param {(transaction: IDBTransaction) => T | Promise<T>} work
- */
-async function transact(mode, work) {
-  try {
-    const opened = await (database ??= open());
-    await resumed;
-    const transaction =
-      mode === "readonly"
-        ? opened.transaction(STORES)
-        : opened.transaction(STORES, "readwrite", { durability: mode });
-    const committed = new Promise((resolve, reject) => {
-      transaction.oncomplete = resolve;
-      transaction.onabort = () => reject(transaction.error ?? new Error("it was aborted"));
-    });
-    const workOrAbort = async () => {
-      uncommitted.add(transaction);
-      try {
-        const value = work(transaction);
-        // From here on, the transaction ends without this tab.
-        if (mode === "strict") await value;
-        transaction.commit();
-        return value;
-      } catch (error) {
-        abort(transaction);
-        throw error;
-      } finally {
-        uncommitted.delete(transaction);
-      }
-    };
-    const [value] = await Promise.all([workOrAbort(), committed]);
-    return value;
-  } catch (error) {
-    if (!(error instanceof DOMException)) throw error;
-    // After a phone has slept, only a new connection to the database works.
-    database = undefined;
-    throw new Error(`the browser's storage has failed (${error.name})`, { cause: error });
-  }
+async function checkOwner({ values }, user) {
+  /** @type {Device | undefined} */
+  const device = await values.get("device");
+  if (!device?.account || userKey(device.account.user) !== user)
+    throw new Error("this browser does not have your account any more: log in again");
 }
 
 /**
@@ -140,19 +66,17 @@ async function transact(mode, work) {
  * @param {K} key
  * @returns {Promise<Values[K] | undefined>}
  */
-export const load = (key) => transact("readonly", (t) => result(t.objectStore("values").get(key)));
+export const load = (key) => transact("readonly", ({ values }) => values.get(key));
 
 /**
  * @template {Exclude<keyof Values, "device">} K
  * @param {K} key
  * @param {Values[K]} value
  */
-export const save = (key, value) =>
-  transact("relaxed", (t) => t.objectStore("values").put(value, key));
+export const save = (key, value) => transact("relaxed", ({ values }) => values.put(value, key));
 
 /** @returns {Promise<Unsent[]>} */
-export const loadOutbox = () =>
-  transact("readonly", (t) => result(t.objectStore("outbox").getAll()));
+export const loadOutbox = () => transact("readonly", ({ outbox }) => outbox.getAll());
 
 /**
  * Changes device and outbox together. `edit` replaces the objects that it changes.
@@ -160,56 +84,95 @@ export const loadOutbox = () =>
  * @param {(stored: Stored) => T} edit
  */
 export const change = (edit) =>
-  transact("strict", async (transaction) => {
-    const values = transaction.objectStore("values");
-    const entries = transaction.objectStore("outbox");
+  transact("strict", async (stores) => {
     /** @type {[Device | undefined, Unsent[]]} */
     const [device, outbox] = await Promise.all([
-      result(values.get("device")),
-      result(entries.getAll()),
+      stores.values.get("device"),
+      stores.outbox.getAll(),
     ]);
     const stored = { device, outbox };
     const value = edit(stored);
-    if (stored.device !== device) values.put(stored.device, "device");
+    if (stored.device !== device) stores.values.put(stored.device, "device");
     const before = new Set(outbox);
     const kept = new Set(stored.outbox.map((entry) => entry.key));
-    for (const { key } of outbox) if (key && !kept.has(key)) entries.delete(key);
-    for (const entry of stored.outbox) if (!before.has(entry)) entries.put(entry);
+    const removed = outbox.filter(({ key }) => !kept.has(key));
+    for (const { key } of removed) if (key) stores.outbox.delete(key);
+    for (const entry of stored.outbox) if (!before.has(entry)) stores.outbox.put(entry);
+    await releaseContents(stores, filesOf(removed));
     return value;
   });
 
 /**
- * Adds messages, and in the same step removes the draft that they were.
+ * Adds messages, and in the same step removes the drafts that they were, which must still exist.
+ * @param {string} user
  * @param {Unsent[]} entries
- * @param {string} [draft]
+ * @param {DraftChange} [drafts]
  */
-export const addToOutbox = (entries, draft) =>
-  transact("strict", async (transaction) => {
-    const outbox = transaction.objectStore("outbox");
-    /** @type {Device | undefined} */
-    const device = await result(transaction.objectStore("values").get("device"));
-    if (!device?.account) throw new Error("the browser has deleted this page's data: log in again");
-    if ((await result(outbox.count())) + entries.length > OUTBOX_ENTRIES) {
+export const addToOutbox = (user, entries, drafts = {}) =>
+  transact("strict", async (stores) => {
+    const [count] = await Promise.all([stores.outbox.count(), checkOwner(stores, user)]);
+    if (count + entries.length > OUTBOX_ENTRIES) {
       throw new Error(`${OUTBOX_ENTRIES} messages are unsent already: wait, or discard some`);
     }
-    for (const entry of entries) outbox.add(entry);
-    if (draft) transaction.objectStore("drafts").delete(draft);
+    for (const key of drafts.remove ?? []) {
+      if ((await stores.drafts.count(key)) === 0) throw new DraftChanged();
+    }
+    for (const file of filesOf(entries)) await checkContent(stores, file);
+    for (const entry of entries) stores.outbox.add(entry);
+    await applyToDrafts(stores, drafts);
   });
+
+/**
+ * @param {Stores} stores
+ * @param {DraftChange} change
+ */
+async function applyToDrafts(stores, { put = [], remove = [] }) {
+  const replaced = [...remove, ...put.map(([key]) => key)].map(stores.drafts.get);
+  for (const key of remove) stores.drafts.delete(key);
+  for (const [key, draft] of put) stores.drafts.put(draft, key);
+  await releaseContents(stores, filesOf(await Promise.all(replaced)));
+}
+
+/**
+ * @param {string} user
+ * @param {DraftChange} change
+ */
+export const changeDrafts = (user, change) =>
+  transact("relaxed", async (stores) => {
+    await Promise.all([checkOwner(stores, user), applyToDrafts(stores, change)]);
+  });
+
+/**
+ * The drafts in this closed range of keys, each after its key.
+ * @param {string} user
+ * @param {string} from
+ * @returns {Promise<[string, Draft][]>}
+ */
+export const loadDrafts = (user, from, to = from) =>
+  transact("readonly", async (stores) => {
+    const range = IDBKeyRange.bound(from, to);
+    const [keys, drafts] = await Promise.all([
+      stores.drafts.keys(range),
+      stores.drafts.getAll(range),
+      checkOwner(stores, user),
+    ]);
+    return keys.map((key, index) => [String(key), drafts[index]]);
+  });
+
+export const countDrafts = () => transact("readonly", ({ drafts }) => drafts.count());
 
 /**
  * @param {string} place
  * @returns {Promise<Draft | undefined>}
  */
-export const loadDraft = (place) =>
-  transact("readonly", (t) => result(t.objectStore("drafts").get(place)));
+export const loadDraft = (place) => transact("readonly", ({ drafts }) => drafts.get(place));
 
 /**
  * @param {string} place
  * @param {Draft} draft
  */
 export const saveDraft = (place, draft) =>
-  transact("relaxed", (transaction) => {
-    const drafts = transaction.objectStore("drafts");
+  transact("relaxed", ({ drafts }) => {
     if (draft.text || draft.subject) drafts.put(draft, place);
     else drafts.delete(place);
   });
@@ -219,10 +182,11 @@ export const saveDraft = (place, draft) =>
  * @param {Device} [device] Takes the place of the stored one.
  */
 export const forgetUser = (device) =>
-  transact("strict", (transaction) => {
-    transaction.objectStore("outbox").clear();
-    transaction.objectStore("drafts").clear();
-    transaction.objectStore("values").delete("conversations");
-    if (device) transaction.objectStore("values").put(device, "device");
-    else transaction.objectStore("values").delete("device");
+  transact("strict", (stores) => {
+    stores.outbox.clear();
+    stores.drafts.clear();
+    clearContents(stores);
+    stores.values.delete("conversations");
+    if (device) stores.values.put(device, "device");
+    else stores.values.delete("device");
   });

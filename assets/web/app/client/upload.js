@@ -2,6 +2,7 @@
 
 import { LIMITS } from "../generated.js";
 import { Code, hasCode } from "../protocol/codes.js";
+import { readContent } from "./contents.js";
 import * as storage from "./storage.js";
 import { pause } from "./time.js";
 
@@ -20,13 +21,14 @@ const RETRY_MS = 500;
  */
 export async function upload({ key, to, file }, ask, onProgress) {
   if (!file) return;
-  const { id, info, content } = file;
+  const { id, info } = file;
+  const size = Number(info.size);
   let offset = 0;
   // A request without bytes asks how far the upload is.
   let length = 0;
-  while (offset < content.size) {
+  while (offset < size) {
     if (!(await storage.loadOutbox()).some((entry) => entry.key === key)) return;
-    const data = new Uint8Array(await content.slice(offset, offset + length).arrayBuffer());
+    const data = await readContent(file, offset, length);
     const began = performance.now();
     try {
       const { uploaded } = await ask({ upload: { ...to, id, info, offset: BigInt(offset), data } });
@@ -39,6 +41,6 @@ export async function upload({ key, to, file }, ask, onProgress) {
     }
     const isQuick = performance.now() - began < QUICK_PART_MS;
     length = isQuick ? Math.min(length + LIMITS.fileChunk, LIMITS.filePart) : LIMITS.fileChunk;
-    onProgress(offset / content.size);
+    onProgress(offset / size);
   }
 }

@@ -1,7 +1,8 @@
 // Prepares a file for the outbox, and fetches the file of a message.
 
 import { LIMITS } from "../generated.js";
-import { hex, randomId, sha256 } from "../protocol/bytes.js";
+import { storeContent } from "../client/contents.js";
+import { hex, sha256 } from "../protocol/bytes.js";
 import { safeName, sizeInWords } from "../text/file-line.js";
 import { loadImage } from "./images.js";
 import { removePosition } from "./position.js";
@@ -22,9 +23,8 @@ function checkSize(name, size) {
 }
 
 /**
- * Copies the file, which may change or vanish before it is sent.
+ * Stores a copy of the file, which may change or vanish before it is sent.
  * @param {File} file
- * @returns {Promise<import("../client/storage.js").Unsent["file"]>}
  */
 export async function prepare(file) {
   const name = safeName(file.name);
@@ -38,7 +38,7 @@ export async function prepare(file) {
   const size = { width: image?.naturalWidth ?? 0, height: image?.naturalHeight ?? 0 };
   if (image) URL.revokeObjectURL(image.src);
   const info = { name, size: BigInt(bytes.length), sha256: await sha256(bytes), ...size };
-  return { id: randomId(), info, content: new Blob([bytes]), isUploaded: false };
+  return storeContent(info, bytes);
 }
 
 /**

@@ -88,16 +88,20 @@ export class Chat {
   /**
    * @param {Conversation} conversation
    * @param {Pick<Unsent, "kind" | "text" | "refersTo" | "file">[]} bodies
-   * @param {string} [draft] The key of the draft that they were.
+   * @param {storage.DraftChange} [drafts] Removes the draft that they were.
    */
-  async write(conversation, bodies, draft) {
+  async write(conversation, bodies, drafts) {
+    const { model } = this;
+    if (model?.conversations.get(conversation.key) !== conversation)
+      throw new Error("you have left this conversation, or were logged out");
     // A server would end each session in which such a message is sent.
     const hasChange = bodies.some(({ kind }) => kind !== Kind.TEXT);
-    if (hasChange && !this.model?.acceptsChanges) throw new Refusal(Code.NO_EDITS_YET);
+    if (hasChange && !model.acceptsChanges) throw new Refusal(Code.NO_EDITS_YET);
     const { key: place, title, target: to } = conversation;
     return this.client.write(
+      model.me,
       bodies.map((body) => ({ ...body, place, title, to })),
-      draft,
+      drafts,
     );
   }
 
