@@ -5,7 +5,7 @@ use super::event_words::EventLine;
 use super::format::time;
 use super::markdown::{self, escaped};
 use super::message_object::{FileObject, MessageObject, note_of, text_of};
-use super::note_text::sentence;
+use super::note_text::Sentence;
 use rustchat_chat::ids::MessageId;
 use rustchat_chat::markup;
 use rustchat_chat::message::{
@@ -188,7 +188,8 @@ impl Transcript {
         if body.kind == KIND_NOTE {
             let note = Note::of(body);
             let is_topic = matches!(note, Some(Note::Topic(_)));
-            let sentence = sentence(author, note, &of);
+            let sentence =
+                Sentence::new(author, note.as_ref(), Note::reason(body), &of).to_string();
             // Only a topic has code and links. A quote may end in the middle of one.
             return match is_topic {
                 true => self.line(run.at_ms, "", &sentence),
