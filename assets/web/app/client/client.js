@@ -3,6 +3,7 @@
 // a hidden one, which the browser may freeze at any time.
 
 import { RELEASE } from "../generated.js";
+import { randomId } from "../protocol/bytes.js";
 import { Code, Refusal, disconnected, hasCode } from "../protocol/codes.js";
 import { sweepContents } from "./contents.js";
 import { storageEvents } from "./database.js";
@@ -87,7 +88,12 @@ export class Client {
    * @param {storage.DraftChange} [drafts]
    */
   async write(user, entries, drafts) {
-    await storage.addToOutbox(user, entries, drafts);
+    // The drafts of two tabs may share a file, but an upload serves one message.
+    const unsent = entries.map(({ file, ...entry }) => ({
+      ...entry,
+      file: file && { ...file, id: randomId() },
+    }));
+    await storage.addToOutbox(user, unsent, drafts);
     this.#onWritten();
   }
 

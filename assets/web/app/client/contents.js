@@ -10,13 +10,14 @@ import { transact } from "./database.js";
 /** @import { Stores } from "./database.js" */
 /**
  * @typedef {object} Attachment
- * @property {Bytes} id
+ * @property {Bytes} id That of its upload.
  * @property {FileInfo} info
  * @property {boolean} isUploaded
  * @property {number} [storedAtMs]
+ * @property {string} [contentId]
  * @property {Blob} [content] Version 0.3.0 stored this instead of parts.
  */
-/** @typedef {[storedAtMs: number, id: string, index: number]} PartKey */
+/** @typedef {[storedAtMs: number, contentId: string, index: number]} PartKey */
 
 /** Part of the stored format. */
 const PART_BYTES = 1 << 20;
@@ -24,7 +25,7 @@ const PART_BYTES = 1 << 20;
 const UNNAMED_MS = 60 * 60_000;
 
 /** @type {(file: Attachment, index: number) => PartKey} */
-const keyOf = ({ storedAtMs = 0, id }, index) => [storedAtMs, hex(id), index];
+const keyOf = ({ storedAtMs = 0, contentId = "" }, index) => [storedAtMs, contentId, index];
 
 /** @param {Attachment} file */
 const partsOf = (file) => IDBKeyRange.bound(keyOf(file, 0), keyOf(file, Infinity));
@@ -42,7 +43,8 @@ const missing = ({ info }) =>
  * @returns {Promise<Attachment>}
  */
 export async function storeContent(info, bytes) {
-  const file = { id: randomId(), info, isUploaded: false, storedAtMs: Date.now() };
+  const id = randomId();
+  const file = { id, info, isUploaded: false, storedAtMs: Date.now(), contentId: hex(id) };
   try {
     for (let index = 0; index * PART_BYTES < bytes.length; index++) {
       // A view would be stored with all of its buffer.
@@ -87,7 +89,7 @@ export async function checkContent({ values }, file) {
 /** @param {Stores} stores */
 async function namedIds({ outbox, drafts }) {
   const records = (await Promise.all([outbox.getAll(), drafts.getAll()])).flat();
-  return new Set(filesOf(records).map(({ id }) => hex(id)));
+  return new Set(filesOf(records).map(({ contentId }) => contentId));
 }
 
 /** @param {({file?: Attachment, files?: Attachment[]} | undefined)[]} records */
@@ -101,7 +103,7 @@ export const filesOf = (records) => records.flatMap((one) => one?.file ?? one?.f
 export async function releaseContents(stores, files) {
   if (files.length === 0) return;
   const named = await namedIds(stores);
-  for (const file of files) if (!named.has(hex(file.id))) stores.values.delete(partsOf(file));
+  for (const file of files) if (!named.has(file.contentId)) stores.values.delete(partsOf(file));
 }
 
 /** Removes files that never reached a draft, as when their tab was closed first. */
@@ -110,8 +112,8 @@ export const sweepContents = () =>
     const named = await namedIds(stores);
     const old = await stores.values.keys(partsBefore(Date.now() - UNNAMED_MS));
     for (const key of /** @type {PartKey[]} */ (old)) {
-      const [, id] = key;
-      if (!named.has(id)) stores.values.delete(key);
+      const [, contentId] = key;
+      if (!named.has(contentId)) stores.values.delete(key);
     }
   });
 
