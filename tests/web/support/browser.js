@@ -13,6 +13,7 @@ export const IS_FIREFOX = process.env.RUSTCHAT_TEST_BROWSER === "firefox";
 export const ONLY_CHROMIUM = { skip: IS_FIREFOX && "needs Chromium's debugging protocol" };
 export const DESKTOP = { width: 1440, height: 900 };
 export const PHONE = { width: 360, height: 740, hasTouch: !IS_FIREFOX, isMobile: !IS_FIREFOX };
+const ACTIONS = { "+": "react", r: "reply", y: "copy", p: "pin", e: "edit", d: "delete" };
 
 function executable() {
   const names = IS_FIREFOX
@@ -76,6 +77,8 @@ export async function profile(t, options) {
 export class Tab {
   /** Uncaught errors, which fail the test. */
   errors = [];
+  /** How often the page has asked before it was left. The answer is always to leave. */
+  questions = 0;
 
   static async open(t, context, url, { viewport, before } = {}) {
     const tab = new Tab();
@@ -87,6 +90,11 @@ export class Tab {
       if (/ wss?:\/\/|^Content-Security-Policy.*injection sink/.test(error.message)) return;
       tab.errors.push(error);
       t.diagnostic(`uncaught in the page: ${error.stack}`);
+    });
+    tab.page.on("dialog", (dialog) => {
+      tab.questions++;
+      // Firefox may have answered by itself.
+      dialog.accept().catch(() => {});
     });
     t.after(() => assert.deepEqual(tab.errors, []));
     if (viewport) await tab.page.setViewport(viewport);
@@ -176,8 +184,19 @@ export class Tab {
   /** Fills the input, and waits until the page has stored it. */
   async writeDraft(text) {
     await this.fill("message", text);
-    const key = new URL(this.page.url()).hash.split("=")[1];
-    await becomes(async () => (await this.call("client/storage.js", "loadDraft", key))?.text, text);
+    await becomes(async () => (await this.storedDrafts()).includes(text), true);
+  }
+
+  /** Their texts. This uses none of the page's modules, which differ between releases. */
+  storedDrafts() {
+    return this.page.evaluate(async () => {
+      const result = (request) =>
+        new Promise((resolve) => (request.onsuccess = () => resolve(request.result)));
+      const database = await result(indexedDB.open("rustchat"));
+      const drafts = await result(database.transaction("drafts").objectStore("drafts").getAll());
+      database.close();
+      return drafts.map(({ text }) => text);
+    });
   }
 
   /** Pastes or drops a file, as the browser reports that. */
@@ -206,18 +225,18 @@ export class Tab {
     await becomes(() => this.text("main h1"), new RegExp(`^${name}`));
   }
 
-  /** Selects the last message with this text, and presses a key on it. */
-  async act(text, key) {
-    const row = await this.page.waitForFunction(
-      (text) =>
-        [...document.querySelectorAll(".message")].findLast((row) =>
-          row.querySelector(".text")?.textContent.includes(text),
-        ),
-      {},
-      text,
-    );
-    await row.focus();
-    await this.keys(key);
+  /** Presses a button of the last message with this text, by its key in ACTIONS. */
+  act(text, key) {
+    const press = (text, name) => {
+      const row = [...document.querySelectorAll(".message")].findLast((row) =>
+        row.querySelector(".text")?.textContent.includes(text),
+      );
+      if (!row) throw new Error(`no message has "${text}"`);
+      row.focus();
+      row.dispatchEvent(new Event("pointerenter"));
+      row.querySelector(`.actions [name=${name}]`).click();
+    };
+    return eventually(() => this.page.evaluate(press, text, ACTIONS[key]));
   }
 
   // Not by $$eval, which takes milliseconds for each element.
