@@ -148,10 +148,9 @@ pub fn point_in_time(text: &str, now_ms: u64, zone: &TimeZone) -> Option<u64> {
     } else if let Ok(local) = text.parse::<DateTime>() {
         local.to_zoned(zone.clone()).ok()?.timestamp()
     } else {
-        if !text.contains(':') {
-            return None;
-        }
-        let time = text.parse::<Time>().ok()?;
+        let (hour, rest) = text.split_once(':')?;
+        let zero = if hour.len() == 1 { "0" } else { "" };
+        let time = format!("{zero}{hour}:{rest}").parse::<Time>().ok()?;
         let now = Timestamp::from_millisecond(i64::try_from(now_ms).ok()?).ok()?;
         let today = now.to_zoned(zone.clone()).date().to_datetime(time);
         let at = today.to_zoned(zone.clone()).ok()?.timestamp();

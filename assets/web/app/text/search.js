@@ -1,56 +1,70 @@
-// Reads what is typed into the search, with the words and conditions of `rustchat search`.
+// Reads what is typed into the search, as `rustchat search` does. Cases: tests/shared/search.json.
 
-/** @type {Record<string, number>} */
-const UNIT_MS = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000, w: 604_800_000 };
+import { toUtf8 } from "../protocol/bytes.js";
+import { pointInTime } from "./time.js";
 
-/**
- * @param {string} text A time before now such as `2h`, the last `14:30`, or a date.
- * @param {number} nowMs
- */
-function parseTime(text, nowMs) {
-  const ago = /^(\d{1,6})([smhdw])$/.exec(text);
-  if (ago) return nowMs - Number(ago[1]) * UNIT_MS[ago[2]];
-  const clock = /^([01]?\d|2[0-3]):([0-5]\d)$/.exec(text);
-  if (clock) {
-    const date = new Date(nowMs);
-    const today = date.setHours(Number(clock[1]), Number(clock[2]), 0, 0);
-    return today > nowMs ? date.setDate(date.getDate() - 1) : today;
+const MOST_WORDS = 16;
+const MOST_BYTES = 4096;
+/** A phrase, whose last quote may be missing, or a word. */
+const PART = /["“”„＂]([^"“”„＂]*)["“”„＂]?|\P{White_Space}+/gu;
+const CONDITION = /^(from|in|after|before)[:：](.*)/i;
+/** Accents and invisible characters, which searches ignore. Servers know those of more scripts. */
+const NOTHING = /^[\u0300-\u0362\p{Default_Ignorable_Code_Point}]+$/u;
+
+/** @type {(key: string, value: string) => string} */
+function nameOf(key, value) {
+  const name = value.replace(/^@+/, "");
+  if (name) return name;
+  const room = key === "in" ? "a room such as #ops, or " : "";
+  throw new Error(`${key}: wants ${room}a name such as bob`);
+}
+
+/** @type {(key: string, value: string, nowMs: number) => bigint} */
+function timeOf(key, value, nowMs) {
+  const ms = pointInTime(value, nowMs);
+  if (ms >= 0) return BigInt(Math.max(ms, 1));
+  throw new Error(`${key}: wants a date such as 2026-12-01, or 2h`);
+}
+
+/** @param {string[]} words */
+function checkWords(words) {
+  if (words.length > MOST_WORDS || toUtf8(words.join("")).length > MOST_BYTES) {
+    throw new Error("the search has too many words, or too long ones");
   }
-  // Without a time, a date would be read as UTC.
-  return /^\d{4}-/.test(text) ? Date.parse(text.includes("T") ? text : `${text}T00:00`) : NaN;
+  const nothing = words.find((word) => NOTHING.test(word));
+  if (nothing) throw new Error(`no text can contain ${nothing}`);
 }
 
 /**
- * @param {string} text
- * @param {number} nowMs
- */
-function timeOf(text, nowMs) {
-  const ms = parseTime(text, nowMs);
-  if (Number.isNaN(ms)) {
-    throw new Error(`“${text}” is not a time: write it like 2h, 14:30 or 2026-12-24`);
-  }
-  return BigInt(Math.max(ms, 1));
-}
-
-/**
+ * Throws an error that says what to type instead.
  * @param {string} typed
  * @param {number} nowMs
  */
 export function parseSearch(typed, nowMs) {
-  const search = {
-    words: /** @type {string[]} */ ([]),
-    author: "",
-    place: "",
-    afterMs: 0n,
-    beforeMs: 0n,
-  };
-  for (const [word, phrase] of typed.matchAll(/"([^"]*)"?|\S+/g)) {
-    const [, condition, value] = /^(from|in|after|before):(.+)$/.exec(word) ?? [];
-    if (condition === "from") search.author = value.replace(/^@/, "");
-    else if (condition === "in") search.place = value.replace(/^@/, "");
-    else if (condition === "after") search.afterMs = timeOf(value, nowMs);
-    else if (condition === "before") search.beforeMs = timeOf(value, nowMs);
-    else if (phrase !== "") search.words.push(phrase ?? word);
+  /** @type {string[]} */
+  const words = [];
+  const search = { words, author: "", place: "", afterMs: 0n, beforeMs: 0n };
+  const keys = new Set();
+  for (const [part, word = part] of typed.matchAll(PART)) {
+    const [, condition, value = ""] = CONDITION.exec(part) ?? [];
+    if (!condition) {
+      if (/\P{White_Space}/u.test(word)) words.push(word);
+      continue;
+    }
+    const key = condition.toLowerCase();
+    if (key === "from") search.author = nameOf(key, value);
+    else if (key === "in") search.place = nameOf(key, value);
+    else if (key === "after") search.afterMs = timeOf(key, value, nowMs);
+    else search.beforeMs = timeOf(key, value, nowMs);
+    if (keys.has(key)) throw new Error(`${key}: can be given only once`);
+    keys.add(key);
   }
+  if (words.length === 0 && keys.size === 0) {
+    throw new Error("type what to look for, such as: disk full from:bob in:#ops after:2h");
+  }
+  if (search.beforeMs > 0n && search.afterMs >= search.beforeMs) {
+    throw new Error("after: must be earlier than before:");
+  }
+  checkWords(words);
   return search;
 }

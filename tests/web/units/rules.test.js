@@ -1,0 +1,97 @@
+// Names, notes, searches and what is read. The terminal client is checked against the same cases.
+
+import assert from "node:assert/strict";
+import fs from "node:fs";
+import { test } from "node:test";
+import { Conversation } from "../../../assets/web/app/model/conversation.js";
+import { Message } from "../../../assets/web/app/model/message.js";
+import { firstUnread, isSeen } from "../../../assets/web/app/model/unread.js";
+import { userKey } from "../../../assets/web/app/protocol/bytes.js";
+import { Kind } from "../../../assets/web/app/protocol/codes.js";
+import { fold, isExact, isPrefix, rank } from "../../../assets/web/app/text/names.js";
+import { noteInWords, notesInWords } from "../../../assets/web/app/text/notes.js";
+import { parseSearch } from "../../../assets/web/app/text/search.js";
+
+process.env.TZ = "Europe/Berlin";
+const NOW_MS = Date.parse("2026-12-24T13:00+01:00");
+const ZEROS = new Uint8Array(16);
+const [ALICE, BOB] = [1n, 2n].map((number) => ({ cluster: ZEROS, number }));
+const KINDS = { ...Kind, OWN: Kind.TEXT, UNKNOWN: 99 };
+
+function matches(names) {
+  const found = rank(...names);
+  if (found === 0) return null;
+  if (isExact(found)) return "exact";
+  return isPrefix(found) ? "prefix" : "other";
+}
+
+function order([search, all]) {
+  return all
+    .map((one) => one.split(" "))
+    .map(([name, ...full]) => ({ name, rank: rank(search, name, full.join(" ")) }))
+    .filter(({ rank }) => rank > 0)
+    .sort((a, b) => b.rank - a.rank)
+    .map(({ name }) => name);
+}
+
+/** The words of a search with the conditions that it sets, or its error. */
+function search(typed) {
+  const time = (ms) => (ms ? new Date(Number(ms)).toISOString() : "");
+  try {
+    const { afterMs, beforeMs, ...others } = parseSearch(typed, NOW_MS);
+    const all = Object.entries({ ...others, after: time(afterMs), before: time(beforeMs) });
+    return Object.fromEntries(all.filter(([, value]) => value !== ""));
+  } catch (error) {
+    return error.message;
+  }
+}
+
+/** An entry is a kind, and the seq that it refers to. */
+function unread({ entries, read, mentions }) {
+  const me = userKey(ALICE);
+  const conversation = new Conversation({ key: "room-1", title: "#ops", id: 1n });
+  conversation.details = { mentions: mentions.map(BigInt) };
+  conversation.markRead(BigInt(read));
+  const messages = [];
+  for (const [word, about] of entries.map((entry) => entry.split(" "))) {
+    const target = messages[about - 1];
+    const seq = BigInt(messages.length + 1);
+    const bodies = [{ kind: KINDS[word.toUpperCase()], data: ZEROS, refersTo: target?.id }];
+    const run = { origin: ZEROS, device: ZEROS, group: 0, firstSeq: seq, firstNumber: seq, bodies };
+    const message = new Message({ ...run, sender: word === "own" ? ALICE : BOB }, 0);
+    target?.apply(message, true);
+    messages.push(message);
+    conversation.onMessage(message, me);
+  }
+  const first = firstUnread(messages, conversation.read + 1n, me)?.seq;
+  assert.equal(conversation.unreadFrom, first, entries.join());
+  return {
+    unread: conversation.unread,
+    mentions: conversation.mentions,
+    first: first ? Number(first) : null,
+  };
+}
+
+const RULES = {
+  names: { folded: fold, matches, order },
+  notes: {
+    notes: (text) => `ann ${noteInWords(text)}`,
+    runs: (notes) => notesInWords(notes.map(([by, text]) => ({ by, text }))),
+  },
+  search: {
+    searches: search,
+    times: (time) => search(`after:${time}`).after ?? null,
+    longWords: ([letter, count]) => typeof search(letter.repeat(count)) === "object",
+  },
+  read: { unread, seen: isSeen },
+};
+
+for (const [file, rules] of Object.entries(RULES)) {
+  const all = JSON.parse(fs.readFileSync(new URL(`../../shared/${file}.json`, import.meta.url)));
+  for (const [key, cases] of Object.entries(all)) {
+    test(`the shared cases of ${file}: ${key}`, () => {
+      const found = cases.map(([input]) => [input, rules[key](input)]);
+      assert.deepEqual(found, cases);
+    });
+  }
+}
