@@ -2,6 +2,7 @@
 //! of sent texts.
 
 use super::cells;
+use rustchat_chat::text::colours;
 use rustchat_chat::text::printable;
 use std::borrow::Cow;
 use std::ops::Range;
@@ -248,7 +249,7 @@ impl Editor {
     /// tabs are dropped.
     pub(crate) fn insert_text(&mut self, text: &str) {
         self.remember(Change::Other);
-        let text = text.replace("\r\n", "\n").replace('\r', "\n");
+        let text = colours::strip(text).replace("\r\n", "\n").replace('\r', "\n");
         let text: String =
             text.chars().filter(|c| !c.is_control() || matches!(c, '\n' | '\t')).collect();
         self.splice(self.cursor..self.cursor, &text);

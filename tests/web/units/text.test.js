@@ -7,7 +7,7 @@ import { decode } from "../../../assets/web/app/protocol/codec.js";
 import { fileLine, safeName, sizeInWords } from "../../../assets/web/app/text/file-line.js";
 import { parse } from "../../../assets/web/app/text/markdown.js";
 import { preparedPassword } from "../../../assets/web/app/text/password.js";
-import { printable } from "../../../assets/web/app/text/printable.js";
+import { printable, withoutColours } from "../../../assets/web/app/text/printable.js";
 
 const CASES = JSON.parse(fs.readFileSync(new URL("../../shared/text.json", import.meta.url)));
 const LETTERS = { b: 1, i: 2, c: 4, q: 8, l: 16, m: 64 };
@@ -30,6 +30,7 @@ function shown(lines) {
 const RULES = {
   markdown: (text) => shown(parse(text, "alice")),
   printable,
+  colours: withoutColours,
   passwords: preparedPassword,
   sizes: sizeInWords,
   fileNames: safeName,

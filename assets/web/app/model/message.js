@@ -2,6 +2,7 @@
 
 import { fromUtf8, hex, messageKey, userKey } from "../protocol/bytes.js";
 import { Kind } from "../protocol/codes.js";
+import { withoutColours } from "../text/printable.js";
 
 /** @import { MessageId, Run, UserId } from "../generated.js" */
 
@@ -52,7 +53,7 @@ export class Message {
 
   /** @returns {string} */
   get text() {
-    return (this.lastEdit ?? this).written;
+    return withoutColours((this.lastEdit ?? this).written);
   }
 
   /** The same reactions of any number of people together, in the order of the first of each. */

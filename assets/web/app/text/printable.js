@@ -11,6 +11,14 @@ const INVISIBLE =
 const BARE_JOINER =
   /(?<![\u0300-\u{10ffff}])[\u200c\u200d]|[\u200c\u200d](?![\u0300-\u{10ffff}])|[\u200c\u200d](?=[\p{Mn}\p{Cf}])/gu;
 const PILED_MARKS = new RegExp(`([\\p{Mn}\\p{Me}]{${LIMITS.marks}})[\\p{Mn}\\p{Me}]+`, "gu");
+/** Soft hyphens, direction marks, and a phone number as address books copy it. */
+const HARMLESS =
+  /([\u00ad\u061c\u200e\u200f]|[\u202a\u202d][\d\p{Zs}\p{Pd}+()./]+\u202c|[\u2066\u2068][\d\p{Zs}\p{Pd}+()./]+\u2069)/u;
+// eslint-disable-next-line no-control-regex -- the codes begin with an escape
+const COLOUR = /\x1b(?:\[[\d:;]*(?:m\x0f?|K)|\(B)/g;
+
+/** @param {string} text */
+export const withoutColours = (text) => text.replace(COLOUR, "");
 
 /** @param {string} text */
 export const printable = (text) =>
@@ -19,3 +27,13 @@ export const printable = (text) =>
     .replace(BARE_JOINER, "\ufffd")
     .replace(INVISIBLE, "\ufffd")
     .replace(PILED_MARKS, "$1");
+
+/**
+ * Keeps the invisible characters that sentences need. In code, links and names they would deceive.
+ * @param {string} text
+ */
+export const printableProse = (text) =>
+  text
+    .split(HARMLESS)
+    .map((piece, at) => (at % 2 ? piece : printable(piece)))
+    .join("");

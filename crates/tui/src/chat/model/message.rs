@@ -3,6 +3,7 @@
 use rustchat_chat::ids::{MessageId, Seq, UserId};
 use rustchat_chat::message::{Body, KIND_DELETION, KIND_EDIT, KIND_REACTION};
 use rustchat_chat::note::Note;
+use rustchat_chat::text::colours;
 use rustchat_client::LocalId;
 
 /// A committed message.
@@ -140,11 +141,11 @@ impl Change {
     /// `None` if the body is a message.
     #[must_use]
     pub(crate) fn of(body: &Body) -> Option<Self> {
-        let text = || String::from_utf8_lossy(&body.data).into();
+        let text = || String::from_utf8_lossy(&body.data);
         body.is_change().then(|| match body.kind {
-            KIND_EDIT => Self::Edit(text()),
+            KIND_EDIT => Self::Edit(colours::strip(&text()).into()),
             KIND_DELETION => Self::Deletion,
-            KIND_REACTION => Self::Reaction(text()),
+            KIND_REACTION => Self::Reaction(text().into()),
             _ => Self::Nothing,
         })
     }

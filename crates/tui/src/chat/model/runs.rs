@@ -10,6 +10,7 @@ use rustchat_chat::mentions::Mentions;
 use rustchat_chat::message::{Body, KIND_DELETION, KIND_NOTE, KIND_TEXT, Run};
 use rustchat_chat::name::UserName;
 use rustchat_chat::note::Note;
+use rustchat_chat::text::colours;
 use rustchat_chat::write::RoomRole;
 
 /// Adds a run of messages to its conversation.
@@ -68,7 +69,7 @@ pub(crate) fn messages_of(model: &mut Model, key: ChatKey, run: &Run) -> Vec<(Se
 /// The text of a message, or a placeholder for a kind that this version does not know.
 pub(crate) fn body_text(body: &Body) -> Box<str> {
     if body.kind == KIND_TEXT {
-        String::from_utf8_lossy(&body.data).into()
+        colours::strip(&String::from_utf8_lossy(&body.data)).into()
     } else if let Some(words) = body.in_words() {
         words.into()
     } else {

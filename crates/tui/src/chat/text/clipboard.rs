@@ -3,12 +3,13 @@
 use crate::terminal::through_tmux;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use rustchat_chat::text::colours;
 
 /// Removes control characters, which could take effect where the text is pasted. Tabs and line
 /// breaks stay, except trailing line breaks, which would make a shell run the line.
 #[must_use]
 pub(crate) fn clean(text: &str) -> String {
-    let text = text.replace("\r\n", "\n").replace('\r', "\n");
+    let text = colours::strip(text).replace("\r\n", "\n").replace('\r', "\n");
     let visible = text.trim_end_matches('\n').chars();
     visible.filter(|c| !c.is_control() || matches!(c, '\n' | '\t')).collect()
 }

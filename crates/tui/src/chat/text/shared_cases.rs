@@ -59,6 +59,11 @@ fn text_becomes_printable() {
 }
 
 #[test]
+fn only_colour_codes_are_left_out() {
+    check("colours", |line: String| json!(text::colours::strip(&line)));
+}
+
+#[test]
 fn passwords_are_normalized() {
     check("passwords", |given: String| json!(password::prepared(&given)));
 }
