@@ -6,6 +6,7 @@ pub mod emoji;
 pub(super) mod lines;
 pub(super) mod long;
 pub(super) mod markdown;
+pub(super) mod names;
 pub(super) mod notes;
 pub(super) mod paths;
 #[cfg(test)]
