@@ -86,7 +86,7 @@ async fn last_text(
     let Some(mut message) = message.filter(is_text) else { return Ok(None) };
     let edit = last_edit(store, &message, seqs).await?;
     if let (Some(edit), Some(body)) = (edit, message.bodies.first_mut()) {
-        body.data = edit.bodies.into_iter().next().map(|body| body.data).unwrap_or_default();
+        edit.bodies.iter().for_each(|edit| body.apply_edit(edit));
     }
     Ok(Some(message))
 }

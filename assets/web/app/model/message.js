@@ -3,6 +3,7 @@
 import { fromUtf8, hex, messageKey, userKey } from "../protocol/bytes.js";
 import { Kind } from "../protocol/codes.js";
 import { withoutColours } from "../text/printable.js";
+import { editedText } from "../text/file-line.js";
 
 /** @import { MessageId, Run, UserId } from "../generated.js" */
 
@@ -53,7 +54,8 @@ export class Message {
 
   /** @returns {string} */
   get text() {
-    return withoutColours((this.lastEdit ?? this).written);
+    const edit = this.lastEdit;
+    return withoutColours(edit ? editedText(this.written, edit.written) : this.written);
   }
 
   /** The same reactions of any number of people together, in the order of the first of each. */

@@ -20,7 +20,21 @@ export function sizeInWords(size) {
  * @param {{name: string, size: bigint}} info
  */
 export function textWithFile(caption, { name, size }) {
-  const line = `[file: ${name}, ${sizeInWords(size)}]`;
+  return endingWith(caption, `[file: ${name}, ${sizeInWords(size)}]`);
+}
+
+/**
+ * An edit replaces only the caption of a file, whether or not it repeats the file's line.
+ * @param {string} original
+ * @param {string} edit
+ */
+export function editedText(original, edit) {
+  const line = original.slice(original.lastIndexOf("\n") + 1);
+  return LINE.test(line) ? endingWith(edit, line) : edit;
+}
+
+/** @param {string} caption @param {string} line */
+function endingWith(caption, line) {
   if (caption.split("\n").at(-1) === line) return caption;
   return caption ? `${caption}\n${line}` : line;
 }

@@ -5,6 +5,7 @@ use crate::limits;
 use crate::message::{Body, KIND_TEXT};
 use crate::text::printable;
 use crate::units::size_in_words;
+use std::borrow::Cow;
 
 /// Kind of the body that sends a complete upload: its [`UploadId`], then a caption. It is stored as
 /// a text. Chunks have this kind, too. The number spells `file`, since programs may use small ones
@@ -50,16 +51,27 @@ impl FileInfo {
     #[must_use]
     pub fn text_with(&self, caption: &str) -> String {
         let line = format!("{LINE_START}{}, {}]", self.name, size_in_words(self.size));
-        match caption.rsplit('\n').next() {
-            Some(last) if last == line => caption.to_owned(),
-            _ if caption.is_empty() => line,
-            _ => format!("{caption}\n{line}"),
-        }
+        ending_with(caption, &line).into_owned()
     }
 }
 
-/// The text of a message that names a file. Anybody can type such a text, and an edit can remove
-/// the line: only the server knows whether a message has a file.
+fn ending_with<'a>(caption: &'a str, line: &'a str) -> Cow<'a, str> {
+    match caption.rsplit('\n').next() {
+        Some(last) if last == line => caption.into(),
+        _ if caption.is_empty() => line.into(),
+        _ => format!("{caption}\n{line}").into(),
+    }
+}
+
+/// The text of a message after an edit. An edit replaces only the caption of a file, whether or not
+/// it repeats the line that names the file.
+#[must_use]
+pub fn edited_text<'a>(original: &'a str, edit: &'a str) -> Cow<'a, str> {
+    FileLine::of(original).map_or(Cow::Borrowed(edit), |file| ending_with(edit, file.line))
+}
+
+/// The text of a message that names a file. Anybody can type such a text: only the server knows
+/// whether a message has a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct FileLine<'a> {
@@ -85,6 +97,14 @@ impl<'a> FileLine<'a> {
 }
 
 impl Body {
+    /// Gives this text the content that it has after an edit. The line that names a file stays.
+    pub fn apply_edit(&mut self, edit: &Self) {
+        self.data = match (std::str::from_utf8(&self.data), std::str::from_utf8(&edit.data)) {
+            (Ok(original), Ok(edit)) => edited_text(original, edit).into_owned().into(),
+            _ => edit.data.clone(),
+        };
+    }
+
     /// The body that sends a complete upload, with a text from [`FileInfo::text_with`].
     #[must_use]
     #[doc(hidden)]

@@ -12,7 +12,7 @@ mod posts;
 mod shelves;
 mod uploads;
 
-pub use description::{FileInfo, FileLine, KIND_FILE, UploadId, safe_name};
+pub use description::{FileInfo, FileLine, KIND_FILE, UploadId, edited_text, safe_name};
 pub(crate) use shelves::Shelves;
 pub use shelves::{Shelf, StoredFile};
 
@@ -110,6 +110,14 @@ impl fmt::Display for FileRefusal {
             Self::Invalid => f.write_str(
                 "a file is not empty, and its name has 1 to 255 bytes without slashes and control \
                  characters",
+            ),
+            // A client refuses such a file without knowing its cluster's limit.
+            Self::TooLarge { limit: limits::LARGEST_FILE } => write!(
+                f,
+                "no cluster takes a file of more than {}, and the default limit is {}: compress or \
+                 split it",
+                size_in_words(limits::LARGEST_FILE),
+                size_in_words(limits::FILE_BYTES)
             ),
             Self::TooLarge { limit } => write!(
                 f,

@@ -132,7 +132,9 @@ fn last_text(answer: Result<Vec<Run>, ClientError>) -> Result<Option<Run>, Clien
     Ok(runs.first().and_then(|run| {
         let mut message = run.part(0, 1);
         let body = message.bodies.first_mut().filter(|body| body.kind == KIND_TEXT)?;
-        body.data = edit.unwrap_or(body).data.clone();
+        if let Some(edit) = edit {
+            body.apply_edit(edit);
+        }
         Some(message)
     }))
 }

@@ -56,8 +56,11 @@ fn last_texts(runs: &[Run]) -> Vec<Run> {
     for run in runs {
         for (seq, body) in run.messages().filter(|(_, body)| body.kind == KIND_TEXT) {
             let Some(alone) = cut(run.clone(), seq, seq) else { continue };
-            let data = edits.get(&(alone.id(0), run.sender)).unwrap_or(&body).data.clone();
-            texts.push(Run { bodies: vec![Body { data, ..body.clone() }], ..alone });
+            let mut body = body.clone();
+            if let Some(edit) = edits.get(&(alone.id(0), run.sender)) {
+                body.apply_edit(edit);
+            }
+            texts.push(Run { bodies: vec![body], ..alone });
         }
     }
     texts.sort_by_key(|run| Reverse((run.at_ms, run.conversation, run.first())));
