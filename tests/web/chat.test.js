@@ -80,7 +80,7 @@ test("unread counts, mentions, direct messages, presence and search", async (t) 
   await alice.keys("Enter");
   await becomes(() => alice.text("dialog [role=status]"), "11 messages found.");
   await alice.page.click(".results li:last-child button");
-  await becomes(() => alice.text(".message:focus .text"), "line 17");
+  await becomes(() => alice.text(".message.found .text"), "line 17");
 
   const carol = await Tab.join(t, cluster, "carol", { url: cluster.url(3) });
   await carol.goTo("alice");

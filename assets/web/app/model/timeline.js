@@ -14,6 +14,7 @@ import { messagesOf } from "./message.js";
  * Its messages are followed by their later changes.
  * @typedef {{from: bigint, to: bigint, messages: Message[]}} Page
  */
+/** @typedef {"older" | "newer"} Side */
 
 const PAGE = 50n;
 const MOST_MESSAGES = 150;
@@ -41,6 +42,8 @@ export class Timeline {
   /** The range that replaces the present one next. @type {{from: bigint, to?: bigint} | "end" | undefined} */
   #wanted = "end";
   #isWaiting = false;
+  /** @type {{side: Side, seq: bigint} | undefined} */
+  #skipping;
 
   /**
    * @param {Conversation} conversation
@@ -67,6 +70,7 @@ export class Timeline {
 
   /** @param {bigint} [seq] The newest messages if it is missing. */
   show(seq) {
+    this.#skipping = undefined;
     const isThere = seq === undefined ? this.#isFollowing : this.from <= seq && seq <= this.to;
     if (isThere && this.isLoaded && !this.isMoving) return;
     this.#wanted = seq === undefined ? "end" : { from: seq - PAGE / 5n };
@@ -79,6 +83,36 @@ export class Timeline {
     this.#isWaiting = false;
     this.#wanted ??= this.#isFollowing && this.isPinned ? "end" : { from: this.from, to: this.to };
     this.#advance();
+  }
+
+  /**
+   * The nearest message at the other end that would make way for one more page.
+   * @param {Side} side
+   */
+  displacedBy(side) {
+    const kept = MOST_MESSAGES - Number(PAGE);
+    return this.messages.at(side === "older" ? kept : -kept - 1);
+  }
+
+  /**
+   * Reads on until there is something other than notes.
+   * @param {Side} side
+   */
+  skipNotes(side) {
+    this.#skipping = { side, seq: side === "older" ? this.from : this.to };
+    this.#advance();
+  }
+
+  #skipFurther() {
+    if (!this.#skipping) return;
+    const { side, seq: edge } = this.#skipping;
+    const isOlder = side === "older";
+    const isFound = this.messages.some(
+      ({ seq, kind }) => kind !== Kind.NOTE && (isOlder ? seq < edge : seq > edge),
+    );
+    if (isFound || !(isOlder ? this.hasOlder : this.hasNewer)) this.#skipping = undefined;
+    else if (isOlder) this.loadOlder();
+    else this.loadNewer();
   }
 
   loadOlder() {
@@ -185,7 +219,7 @@ export class Timeline {
     for (const message of page.messages) this.#add(message, message.seq <= page.to);
   }
 
-  /** @param {"older" | "newer"} side */
+  /** @param {Side} side */
   #trim(side) {
     this.messages = this.messages.filter(({ seq }) => seq >= this.#conversation.firstSeq);
     const { firstSeq } = this.#conversation;
@@ -211,6 +245,7 @@ export class Timeline {
     const wanted = this.#wanted;
     if (!wanted) {
       if (isBehind) this.loadNewer();
+      this.#skipFurther();
       return;
     }
     // A server that is behind may have nothing of the range yet.

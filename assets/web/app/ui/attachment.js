@@ -11,14 +11,17 @@ import { h } from "./dom.js";
 import { button, foreign, icon } from "./widgets.js";
 
 /** @import { FileInfo, MessageId } from "../generated.js" */
-/** @import { Client, Reader } from "../client/client.js" */
+/** @import { Reader } from "../client/client.js" */
+/** @import { Chat } from "../model/chat.js" */
 /** @import { Bytes } from "../protocol/bytes.js" */
 
 /** Larger images are fetched only on request. */
 const INLINE_BYTES = 10 << 20;
 
 export class Attachment {
-  #client;
+  /** False while it is unknown whether a picture will need room. */
+  hasItsHeight = false;
+  #chat;
   #message;
   #name = h("span", { class: "name" });
   #state = h("small");
@@ -29,11 +32,10 @@ export class Attachment {
     signal: this.#removed.signal,
     onDelay: (why) => {
       this.#state.textContent = `${printable(explain(why))} Trying again…`;
+      this.#settle();
     },
   };
-  #observer = new IntersectionObserver(
-    (entries) => entries.some((entry) => entry.isIntersecting) && this.#run("show"),
-  );
+  #isRequested = false;
   /** @type {Bytes | undefined} */
   #imageBytes;
   #isBusy = false;
@@ -41,12 +43,12 @@ export class Attachment {
   #isSaving = false;
 
   /**
-   * @param {Client} client
+   * @param {Chat} chat
    * @param {MessageId} message
    * @param {{name: string, size: string}} line
    */
-  constructor(client, message, line) {
-    this.#client = client;
+  constructor(chat, message, line) {
+    this.#chat = chat;
     this.#message = message;
     this.#name.append(foreign(line.name));
     this.#state.textContent = line.size;
@@ -59,22 +61,31 @@ export class Attachment {
       this.#state,
     );
     this.element = h("div", { class: "attachment" }, this.#card);
-    this.#observer.observe(this.element);
+  }
+
+  onInView() {
+    if (!this.#isRequested) void this.#run("show");
+  }
+
+  #settle() {
+    this.hasItsHeight = true;
+    this.#chat.onChange();
   }
 
   dispose() {
-    this.#observer.disconnect();
     this.#removed.abort();
     for (const { src } of this.element.querySelectorAll("img")) URL.revokeObjectURL(src);
   }
 
   /** @param {"show" | "save"} purpose */
   async #run(purpose) {
-    this.#observer.disconnect();
+    this.#isRequested = true;
     if (this.#isBusy || this.#isSaving) return;
     this.#isSaving = purpose === "save";
     try {
-      const info = await describe(this.#client, this.#message, this.#reader);
+      const info = await describe(this.#chat.client, this.#message, this.#reader).finally(() =>
+        this.#settle(),
+      );
       if (!info) {
         this.#card.disabled = true;
         throw new Error("the servers do not have this file");
@@ -99,7 +110,7 @@ export class Attachment {
     this.#isBusy = true;
     try {
       return await download(
-        this.#client,
+        this.#chat.client,
         { message: this.#message, info },
         this.#reader,
         onProgress,
@@ -111,27 +122,38 @@ export class Attachment {
 
   /** @param {FileInfo} info */
   async #showImage(info) {
-    const bytes = await this.#download(info);
-    const image = await loadImage(bytes);
-    if (!image) return;
-    this.#imageBytes = bytes;
-    image.alt = printable(info.name);
-    const click = () => {
-      const large = h("img", { src: image.src, alt: image.alt });
-      const { close } = openDialog(
-        image.alt,
-        [large, button("Save", () => save(info.name, bytes))],
-        "viewer",
-      );
-      this.#removed.signal.addEventListener("abort", close);
-    };
-    this.element.prepend(
-      h(
-        "button",
-        { type: "button", class: "picture", name: "picture", title: "Enlarge", click },
-        image,
-      ),
-    );
-    if (this.#removed.signal.aborted) this.dispose();
+    // The frame has its final size at once, so that no message moves when the picture arrives.
+    const frame = h("button", {
+      type: "button",
+      class: "picture",
+      name: "picture",
+      title: "Enlarge",
+      disabled: true,
+    });
+    frame.style.setProperty("--width", String(info.width));
+    frame.style.setProperty("--height", String(info.height || 1));
+    this.element.prepend(frame);
+    try {
+      const bytes = await this.#download(info);
+      const image = await loadImage(bytes);
+      if (!image) return;
+      this.#imageBytes = bytes;
+      image.alt = printable(info.name);
+      frame.append(image);
+      frame.disabled = false;
+      frame.addEventListener("click", () => this.#enlarge(image, () => save(info.name, bytes)));
+    } finally {
+      if (frame.disabled) frame.remove();
+      if (this.#removed.signal.aborted) this.dispose();
+    }
+  }
+
+  /**
+   * @param {HTMLImageElement} image
+   * @param {() => void} onSave
+   */
+  #enlarge({ src, alt }, onSave) {
+    const { close } = openDialog(alt, [h("img", { src, alt }), button("Save", onSave)], "viewer");
+    this.#removed.signal.addEventListener("abort", close);
   }
 }

@@ -6,7 +6,7 @@ import { Composer } from "./composer.js";
 import { showPins } from "./dialogs/pins.js";
 import { showRoom } from "./dialogs/room.js";
 import { showSearch } from "./dialogs/search.js";
-import { h, spoken, update } from "./dom.js";
+import { h, isComposing, spoken, update } from "./dom.js";
 import { attempt } from "./notices.js";
 import { excerpt } from "./text.js";
 import { TimelineView } from "./timeline-view.js";
@@ -40,7 +40,7 @@ export class ConversationView {
       conversation,
       compose: composer.compose.bind(composer),
     }));
-    composer.onSent = () => timeline.showEnd();
+    composer.onSent = () => timeline.position.showEnd();
     composer.onSelectLast = () => timeline.selectLast();
     const parts = [
       this.#header,
@@ -51,10 +51,18 @@ export class ConversationView {
       composer.element,
     ];
     this.element = h("div", { class: "conversation" }, ...parts);
-    timeline.element.addEventListener(
-      "keydown",
-      (event) => event.key === "Escape" && composer.input.focus(),
-    );
+    this.element.addEventListener("keydown", (event) => this.#onKey(event));
+  }
+
+  /** @param {KeyboardEvent} event */
+  #onKey(event) {
+    const { input } = this.composer;
+    if (event.key === "Escape") input.focus();
+    const pages = { PageUp: -1, PageDown: 1 }[event.key];
+    const isInLongText = event.target === input && input.scrollHeight > input.clientHeight + 1;
+    if (!pages || event.ctrlKey || isComposing(event) || isInLongText) return;
+    event.preventDefault();
+    this.timeline.scrollBy(pages);
   }
 
   /** @param {Model} model */
@@ -99,42 +107,46 @@ export class ConversationView {
     const elsewhere = [...model.conversations.values()].some(
       (one) => one !== conversation && one.alerts > 0,
     );
-    update(this.#header, [title, about, room?.private, room?.members, pins, elsewhere], () => {
-      const back = iconButton("back", "All conversations", () => this.#navigation.close());
-      back.classList.toggle("has-news", elsewhere);
-      const search = () => showSearch(chat, this.#navigation);
-      return [
-        back,
-        other && avatar(title, isOnline),
-        h(
-          "div",
-          { class: "title" },
+    update(
+      this.#header,
+      [title, about, isOnline, room?.private, room?.members, pins, elsewhere],
+      () => {
+        const back = iconButton("back", "All conversations", () => this.#navigation.close());
+        back.classList.toggle("has-news", elsewhere);
+        const search = () => showSearch(chat, this.#navigation);
+        return [
+          back,
+          other && avatar(title, isOnline),
           h(
-            "h1",
-            {},
-            foreign(title),
-            room?.private && icon("lock"),
-            room?.private && spoken("private"),
+            "div",
+            { class: "title" },
+            h(
+              "h1",
+              {},
+              foreign(title),
+              room?.private && icon("lock"),
+              room?.private && spoken("private"),
+            ),
+            about !== "" && h("p", { title: about }, foreign(about)),
           ),
-          about !== "" && h("p", { title: about }, foreign(about)),
-        ),
-        pins > 0 &&
-          iconButton(
-            "pin",
-            "Pinned messages",
-            () => showPins(chat, conversation, this.#navigation),
-            String(pins),
-          ),
-        room &&
-          iconButton(
-            "people",
-            "Members and settings",
-            () => showRoom(chat, conversation, this.#navigation),
-            room.members.toLocaleString(),
-          ),
-        iconButton("search", "Search", search),
-      ];
-    });
+          pins > 0 &&
+            iconButton(
+              "pin",
+              "Pinned messages",
+              () => showPins(chat, conversation, this.#navigation),
+              String(pins),
+            ),
+          room &&
+            iconButton(
+              "people",
+              "Members and settings",
+              () => showRoom(chat, conversation, this.#navigation),
+              room.members.toLocaleString(),
+            ),
+          iconButton("search", "Search", search),
+        ];
+      },
+    );
   }
 
   /** @param {Model} model */
@@ -145,7 +157,7 @@ export class ConversationView {
     const text =
       message &&
       `${model.nameOf(conversation, message.senderKey, message.senderName)}: ${excerpt(message)}`;
-    const click = () => message && this.timeline.jumpTo(message.seq);
+    const click = () => message && this.timeline.position.goTo({ seq: message.seq });
     update(this.#pin, [text, pin?.seq], () => [
       text &&
         h("button", { type: "button", click }, icon("pin"), spoken("Pinned: "), foreign(text)),

@@ -3,6 +3,13 @@
 /** @typedef {Node | string | false | undefined} Child */
 /** @typedef {Record<string, string | number | boolean | undefined | (() => unknown)>} Attributes */
 
+export const touch = matchMedia("(pointer: coarse)");
+export const IS_APPLE = /Mac|iP/.test(navigator.userAgent);
+
+/** The topmost is the last. */
+export const openDialogs = () =>
+  [...document.querySelectorAll("dialog")].filter(({ open }) => open);
+
 /**
  * @template {keyof HTMLElementTagNameMap} K
  * @param {K} tag
@@ -43,7 +50,7 @@ const drawn = new WeakMap();
 /**
  * Fills an element only if what it shows has changed, so that selections and focus stay.
  * @param {HTMLElement} element
- * @param {unknown[]} state
+ * @param {unknown[]} state Every changing value that the children show, or their listeners keep.
  * @param {() => Child[]} children
  */
 export function update(element, state, children) {

@@ -4,8 +4,10 @@ import { messageKey } from "../protocol/bytes.js";
 import { Kind } from "../protocol/codes.js";
 import { confirm } from "./dialogs/dialog.js";
 import { chooseReaction } from "./dialogs/reactions.js";
+import { IS_APPLE } from "./dom.js";
 import { attempt } from "./notices.js";
 import { excerpt } from "./text.js";
+import { restFocus } from "./typing.js";
 
 /** @import { Chat } from "../model/chat.js" */
 /** @import { Conversation } from "../model/conversation.js" */
@@ -19,6 +21,24 @@ import { excerpt } from "./text.js";
  * @property {(seq: bigint) => void} jumpTo
  */
 /** @typedef {{icon: Icon, label: string, key: string, run: () => void}} Action */
+
+/** Held with an action's key. On a Mac, Option with a letter writes a sign. */
+export const ACTION_MODIFIER = IS_APPLE ? "Control" : "Alt";
+
+/**
+ * Ends the selection and runs the action with this key. Returns whether there is one.
+ * @param {Context} context
+ * @param {Message} message
+ * @param {string} key
+ */
+export function runAction(context, message, key) {
+  const action = actionsFor(context, message).find((one) => one.key === key);
+  if (!action) return false;
+  if (document.activeElement instanceof HTMLElement) document.activeElement.blur();
+  restFocus();
+  action.run();
+  return true;
+}
 
 /**
  * @param {Conversation} conversation

@@ -6,10 +6,10 @@ import { noteInWords } from "../text/notes.js";
 import { printable } from "../text/printable.js";
 import { Attachment } from "./attachment.js";
 import { h, spoken, update } from "./dom.js";
-import { actionsFor, isPinned } from "./message-actions.js";
+import { ACTION_MODIFIER, actionsFor, isPinned, runAction } from "./message-actions.js";
 import { attempt } from "./notices.js";
 import { excerpt, richText } from "./text.js";
-import { avatar, foreign, icon, iconButton, time } from "./widgets.js";
+import { avatar, foreign, icon, iconButton, time, zoneOffset } from "./widgets.js";
 
 /** @import { Message } from "../model/message.js" */
 /** @import { Model } from "../model/model.js" */
@@ -23,7 +23,7 @@ export class MessageRow {
   #content = h("div", { class: "content" });
   #toolbar = h("div", { class: "actions", role: "group", "aria-label": "Actions" });
   /** @type {Attachment | undefined} */
-  #attachment;
+  attachment;
 
   /**
    * @param {Context} context
@@ -41,11 +41,6 @@ export class MessageRow {
     // Most rows never need their buttons.
     for (const name of ["pointerenter", "focusin"])
       this.element.addEventListener(name, () => this.#drawToolbar());
-  }
-
-  dispose() {
-    this.#attachment?.dispose();
-    this.#attachment = undefined;
   }
 
   /**
@@ -68,7 +63,12 @@ export class MessageRow {
       "mentions",
       !message.isDeleted && Boolean(conversation.details?.mentions.includes(message.seq)),
     );
-    const state = [name, message.kind, quote, pinned, isSeen, ...message.changes.keys()];
+    const person = model.people.byKey.get(message.senderKey);
+    const changes = [...message.changes].map(
+      ([key, { senderKey }]) => key + model.nameOf(conversation, senderKey),
+    );
+    const people = [name, person?.fullName, person?.bot, model.myName];
+    const state = [people, message.kind, quote, pinned, isSeen, zoneOffset(message.atMs), changes];
     update(this.#content, state, () => {
       if (message.kind === Kind.NOTE) {
         return [
@@ -81,7 +81,6 @@ export class MessageRow {
           ),
         ];
       }
-      const person = model.people.byKey.get(message.senderKey);
       const tags = [person?.bot && "bot", pinned && "pinned"].map(
         (tag) => tag && h("span", { class: "tag" }, tag),
       );
@@ -109,14 +108,8 @@ export class MessageRow {
       actions.map(({ label }) => label),
       () =>
         actions.map(({ icon, label, key }) => {
-          const run = () => {
-            // A dialog returns the focus, and this button is hidden by then.
-            this.element.focus({ preventScroll: true });
-            actionsFor(this.#context, this.message)
-              .find((action) => action.key === key)
-              ?.run();
-          };
-          return iconButton(icon, `${label} (${key})`, run);
+          const run = () => runAction(this.#context, this.message, key);
+          return iconButton(icon, `${label} (${ACTION_MODIFIER} ${key.toUpperCase()})`, run);
         }),
     );
   }
@@ -152,12 +145,13 @@ export class MessageRow {
   #body(model, name) {
     const { message } = this;
     if (message.kind !== Kind.TEXT) {
-      this.dispose();
+      this.attachment?.dispose();
+      this.attachment = undefined;
       return [h("p", { class: "faint" }, message.isDeleted ? "(deleted)" : "(not a text)")];
     }
     // An edit may have removed the line, but not the file.
     const file = fileLine(message.text) ?? fileLine(message.written);
-    if (file) this.#attachment ??= new Attachment(this.#context.chat.client, message.id, file);
+    if (file) this.attachment ??= new Attachment(this.#context.chat, message.id, file);
     const caption = fileLine(message.text)?.caption ?? message.text;
     const isAction = caption.startsWith(ACTION);
     const blocks = caption
@@ -168,7 +162,7 @@ export class MessageRow {
       (text.querySelector("p:last-child") ?? text).append(
         h("small", { class: "faint" }, " (edited)"),
       );
-    return [text, this.#attachment?.element, this.#reactions(model)];
+    return [text, this.attachment?.element, this.#reactions(model)];
   }
 
   /** @param {Model} model */

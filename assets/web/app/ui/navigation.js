@@ -1,44 +1,78 @@
-// Keeps the open conversation in the address, so that a reload stays there and Back returns to the
-// list on a phone.
+// Keeps the open conversation in the address, and each visit in the browser's history, so that a
+// reload stays there, and Back and Forward return to where the user was.
 
 /** @import { Chat } from "../model/chat.js" */
+/** @import { Place } from "./reading-position.js" */
 
 const PARAMETER = "open";
+/** Browsers keep no more entries. */
+const MOST_PLACES = 100;
 
 /** The part after the `#` never reaches a server. */
 export const fragment = () => new URLSearchParams(location.hash.slice(1));
 
 export class Navigation {
-  /** The message to show in the conversation that is opened next. @type {bigint | undefined} */
-  seq;
+  onMove = () => {};
+  /** @type {() => Place | undefined} */
+  placeNow = () => undefined;
   #chat;
+  /** The ID of the history's entry that is shown. */
+  #entry = 0;
+  /**
+   * Not in the entries themselves, which cannot be changed once Back has left them.
+   * @type {Map<number, Place | undefined>}
+   */
+  #places = new Map();
 
   /** @param {Chat} chat */
   constructor(chat) {
     this.#chat = chat;
-    addEventListener("popstate", () => this.#follow());
-    this.#follow();
+    addEventListener("popstate", () => this.#move());
+    this.#readAddress();
   }
 
   /**
-   * @param {string} key
-   * @param {bigint} [seq]
+   * @param {string} key Empty for the list.
+   * @param {bigint} [seq] The message to show.
    */
   open(key, seq) {
-    this.seq = seq;
-    const url = `#${PARAMETER}=${key}`;
-    if (this.#chat.openKey) history.replaceState(history.state, "", url);
-    else history.pushState({ isAboveList: true }, "", url);
-    this.#follow();
+    const { openKey } = this.#chat;
+    if (key === openKey && !seq) return;
+    history.pushState({ isAboveList: !openKey }, "", key ? `#${PARAMETER}=${key}` : "/");
+    this.#move(seq);
   }
 
+  /** @param {string} key Takes the place of the list, so that Back leaves the page. */
+  beginAt(key) {
+    history.replaceState(null, "", `#${PARAMETER}=${key}`);
+    this.#readAddress();
+  }
+
+  /** Goes to the list. */
   close() {
-    if (history.state?.isAboveList) return history.back();
-    history.replaceState(null, "", "/");
-    this.#follow();
+    if (history.state?.isAboveList) history.back();
+    else this.open("");
   }
 
-  #follow() {
+  /** Returns, once, the place to show in the open conversation. */
+  takePlace() {
+    const place = this.#places.get(this.#entry);
+    this.#places.delete(this.#entry);
+    return place;
+  }
+
+  /** @param {bigint} [seq] */
+  #move(seq) {
+    const [oldest] = this.#places.set(this.#entry, this.placeNow()).keys();
+    if (this.#places.size > MOST_PLACES) this.#places.delete(oldest);
+    this.#readAddress();
+    if (seq) this.#places.set(this.#entry, { seq });
+    this.onMove();
+  }
+
+  #readAddress() {
+    this.#entry = history.state?.entry ?? Math.random();
+    history.replaceState({ ...history.state, entry: this.#entry }, "");
     this.#chat.show(fragment().get(PARAMETER) ?? "");
   }
 }

@@ -3,8 +3,12 @@
 
 import { h } from "./dom.js";
 
+/** @typedef {{row: HTMLElement, offset: number}} Anchor */
+
 /** Within this distance the reader counts as being at the end. */
 const END_PX = 24;
+/** Positions are rounded, and a row ends with some padding. */
+const SLACK_PX = 4;
 
 /**
  * The first row loses its heading when older ones come, so its top does not stay.
@@ -19,9 +23,12 @@ export class Scroller {
     { class: "scroller", role: "region", "aria-label": "Messages", tabindex: 0 },
     this.rows,
   );
-  isAtEnd = true;
-  /** @type {{row: HTMLElement, offset: number} | undefined} */
-  #anchor;
+  #followsEnd = true;
+  /** The end is followed only until this row is so near to the top. @type {Anchor | undefined} */
+  #limit;
+  #isAtLimit = false;
+  /** The rows in view, by their lower edges. Any of them may go. @type {Anchor[]} */
+  #anchors = [];
   #lastTop = 0;
 
   /** @param {() => void} onMove */
@@ -36,6 +43,14 @@ export class Scroller {
     });
     observer.observe(this.rows);
     observer.observe(this.element);
+  }
+
+  get isAtEnd() {
+    return this.#followsEnd && !this.#isAtLimit;
+  }
+
+  get hasLimit() {
+    return this.#limit !== undefined;
   }
 
   get pixelsAbove() {
@@ -57,36 +72,55 @@ export class Scroller {
     );
   }
 
-  /** Takes note of the reader's scrolling. Call this before rows change. */
-  follow() {
-    // When rows shrink, the browser moves the position by itself.
-    if (this.element.scrollTop === this.#lastTop || (this.isAtEnd && this.pixelsBelow < 1)) return;
-    this.isAtEnd = this.pixelsBelow < END_PX;
-    this.hold();
+  /** @param {HTMLElement} row */
+  isScrolledThrough(row) {
+    return bottomOf(row) <= this.element.scrollTop + this.element.clientHeight + SLACK_PX;
   }
 
-  /** Makes the present position the one to keep. */
-  hold() {
-    const row = this.visibleRows.at(0);
-    this.#anchor = row && { row, offset: bottomOf(row) - this.element.scrollTop };
-    this.#lastTop = this.element.scrollTop;
+  /** Takes note of the reader's scrolling. Call this before rows change. */
+  follow() {
+    const moved = this.element.scrollTop - this.#lastTop;
+    // When rows shrink, the browser moves the position by itself.
+    if (moved === 0 || (this.#followsEnd && moved < 0 && this.pixelsBelow < 1)) return;
+    this.stay();
+    this.#followsEnd = this.pixelsBelow < END_PX;
+  }
+
+  /** Keeps the rows that are in view, also at the end. */
+  stay() {
+    this.#followsEnd = false;
+    this.#limit = undefined;
+    this.#isAtLimit = false;
+    this.#remember();
+  }
+
+  /** @param {Anchor} [limit] Holds until the reader scrolls. */
+  followEnd(limit) {
+    this.#followsEnd = true;
+    this.#limit = limit;
+    this.restore();
   }
 
   /** Call this after rows have changed. */
   restore() {
-    const anchor = this.#anchor;
-    let top = this.element.scrollTop;
-    if (this.isAtEnd) top += this.pixelsBelow;
-    else if (anchor?.row.isConnected) top = bottomOf(anchor.row) - anchor.offset;
+    if (this.#limit && !this.#limit.row.isConnected) {
+      this.#followsEnd = this.isAtEnd;
+      this.#limit = undefined;
+    }
+    const { scrollTop } = this.element;
+    const end = scrollTop + this.pixelsBelow;
+    const limit = this.#limit ? Math.max(this.#limit.row.offsetTop - this.#limit.offset, 0) : end;
+    const anchor = this.#anchors.find(({ row }) => row.isConnected);
+    this.#isAtLimit = limit <= end - END_PX;
+    let top = anchor ? bottomOf(anchor.row) - anchor.offset : scrollTop;
+    if (this.#followsEnd) top = this.#isAtLimit ? limit : end;
     // Any assignment ends the momentum of a swipe.
-    if (Math.abs(top - this.element.scrollTop) >= 1) this.element.scrollTop = top;
-    this.hold();
+    if (Math.abs(top - scrollTop) >= 1) this.element.scrollTop = top;
+    this.#remember();
   }
 
-  /** @param {HTMLElement} row */
-  reveal(row) {
-    this.element.scrollTop = row.offsetTop - this.element.clientHeight / 3;
-    this.isAtEnd = this.pixelsBelow < END_PX;
-    this.hold();
+  #remember() {
+    const top = (this.#lastTop = this.element.scrollTop);
+    this.#anchors = this.visibleRows.map((row) => ({ row, offset: bottomOf(row) - top }));
   }
 }

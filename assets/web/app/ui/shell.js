@@ -1,10 +1,14 @@
 // The screen of a user who is logged in: the list, the open conversation, and the keys for both.
 
+import { watchAttention } from "./attention.js";
 import { ConversationView } from "./conversation-view.js";
+import { closeDialogs } from "./dialogs/dialog.js";
 import { showSearch } from "./dialogs/search.js";
 import { showSwitcher } from "./dialogs/switcher.js";
-import { arrange, h, update } from "./dom.js";
+import { arrange, h, openDialogs, update } from "./dom.js";
+import { warn } from "./notices.js";
 import { Sidebar, inOrder } from "./sidebar.js";
+import { restFocus, routeTyping } from "./typing.js";
 import { button } from "./widgets.js";
 
 /** @import { Chat } from "../model/chat.js" */
@@ -13,7 +17,6 @@ import { button } from "./widgets.js";
 
 /** Here list and conversation are side by side. styles/layout.css has the same width. */
 const wide = matchMedia("(min-width: 720px)");
-const touch = matchMedia("(pointer: coarse)");
 
 export class Shell {
   #chat;
@@ -24,6 +27,7 @@ export class Shell {
   #empty;
   /** @type {ConversationView | undefined} */
   #view;
+  #hasBegun = false;
 
   /**
    * @param {Chat} chat
@@ -41,21 +45,59 @@ export class Shell {
     document.addEventListener("keydown", (event) => this.#onKey(event));
     document.addEventListener("dragover", (event) => this.#onDrag(event));
     document.addEventListener("drop", (event) => this.#onDrag(event));
-    wide.addEventListener("change", () => chat.onChange());
+    navigation.placeNow = () => this.#view?.timeline.position.place;
+    // At once, since the next key may come before the next frame.
+    navigation.onMove = () => {
+      if (!chat.model || !this.element.isConnected) return;
+      closeDialogs();
+      this.draw(chat.model);
+    };
+    watchAttention(() => chat.onChange());
+    routeTyping({
+      isShown: () => this.element.isConnected,
+      input: () => this.#composer?.input,
+      find: () => showSwitcher(chat, navigation, "", true),
+      paste: (clipboard) => this.#uncoverComposer()?.paste(clipboard),
+    });
+  }
+
+  get #composer() {
+    const composer = this.#view?.composer;
+    return composer?.element.hidden ? undefined : composer;
+  }
+
+  /** A file must not be attached out of sight. */
+  #uncoverComposer() {
+    if (this.#composer) closeDialogs();
+    else warn("Nothing was attached. First open a conversation in which you can write.");
+    return this.#composer;
+  }
+
+  /**
+   * A wide page without a conversation in its address begins in the latest one. Opening reads it,
+   * so one that waits for the user is left for them to choose, unless it is their only one.
+   * @param {Model} model
+   */
+  #begin(model) {
+    this.#hasBegun = true;
+    if (this.#chat.openKey || !wide.matches || openDialogs().length > 0) return;
+    const all = [...model.conversations.values()].sort((a, b) => b.lastAtMs - a.lastAtMs);
+    // The unread messages of a direct conversation are counted only once they are pushed.
+    const first = all.find(({ isRoom, alerts, read, lastSeq }) =>
+      isRoom ? alerts === 0 || all.length === 1 : read >= lastSeq,
+    );
+    if (first) this.#navigation.beginAt(first.key);
   }
 
   /** @param {Model} model */
   draw(model) {
     const chat = this.#chat;
-    if (!chat.openKey && wide.matches && chat.status.server) {
-      const [latest] = [...model.conversations.values()].sort((a, b) => b.lastAtMs - a.lastAtMs);
-      if (latest) this.#navigation.open(latest.key);
-    }
+    if (!this.#hasBegun && chat.status.server) this.#begin(model);
     const conversation = chat.open;
     const isOther =
       this.#view?.conversation !== conversation || (this.#view && !this.#view.timeline.isCurrent);
     if (isOther) {
-      this.clear();
+      this.#removeView();
       this.#view = conversation && new ConversationView(chat, conversation, this.#navigation);
     }
     const view = this.#view;
@@ -67,16 +109,20 @@ export class Shell {
       h("p", {}, "Join a room, make a new one, or write to somebody."),
     ]);
     arrange(this.#main, [view?.element ?? this.#empty]);
-    if (view && this.#navigation.seq) view.timeline.jumpTo(this.#navigation.seq);
-    this.#navigation.seq = undefined;
+    const place = this.#navigation.takePlace();
+    if (place) view?.timeline.position.goTo(place);
     view?.draw(model);
     this.#sidebar.draw(model);
-    // On a phone, the keyboard would cover what the user came to read.
-    if (isOther && !touch.matches) view?.composer.input.focus();
+    if (isOther && !this.#main.contains(document.activeElement)) restFocus();
   }
 
-  /** Removes the open conversation from the page. */
+  /** Call this when the user is logged out. */
   clear() {
+    this.#hasBegun = false;
+    this.#removeView();
+  }
+
+  #removeView() {
     this.#view?.timeline.dispose();
     this.#view?.element.remove();
     this.#view = undefined;
@@ -85,7 +131,7 @@ export class Shell {
   /** @param {KeyboardEvent} event */
   #onKey(event) {
     const { model } = this.#chat;
-    if (!model || document.querySelector("dialog[open]")) return;
+    if (!model || openDialogs().length > 0) return;
     const command = event.ctrlKey || event.metaKey ? event.key.toLowerCase() : "";
     const step = event.altKey ? { ArrowUp: -1, ArrowDown: 1 }[event.key] : undefined;
     if (command === "k") showSwitcher(this.#chat, this.#navigation);
@@ -116,8 +162,6 @@ export class Shell {
   #onDrag(event) {
     if (!event.dataTransfer?.types.includes("Files")) return;
     event.preventDefault();
-    const composer = this.#view?.composer;
-    if (!composer || composer.element.hidden) event.dataTransfer.dropEffect = "none";
-    else if (event.type === "drop") composer.attach([...event.dataTransfer.files]);
+    if (event.type === "drop") this.#uncoverComposer()?.attach([...event.dataTransfer.files]);
   }
 }

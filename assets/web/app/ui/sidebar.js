@@ -4,7 +4,7 @@ import { userKey } from "../protocol/bytes.js";
 import { Notify } from "../protocol/codes.js";
 import { showAccount } from "./dialogs/account.js";
 import { showSwitcher } from "./dialogs/switcher.js";
-import { arrange, h, spoken, update } from "./dom.js";
+import { IS_APPLE, arrange, h, spoken, update } from "./dom.js";
 import { statusLine } from "./status.js";
 import { avatar, button, counted, foreign, icon } from "./widgets.js";
 
@@ -52,7 +52,7 @@ export class Sidebar {
       name: "account",
       click: () => showAccount(chat),
     });
-    const shortcut = h("kbd", {}, /Mac|iP/.test(navigator.userAgent) ? "⌘ K" : "Ctrl K");
+    const shortcut = h("kbd", {}, IS_APPLE ? "⌘ K" : "Ctrl K");
     const click = () => showSwitcher(chat, navigation);
     const find = h(
       "button",

@@ -1,54 +1,78 @@
-// The messages of one conversation. It asks for more as the reader scrolls, and marks what they
-// have seen as read.
+// The messages of one conversation, and the selection of one of them by keyboard.
 
+import { firstUnread } from "../model/unread.js";
 import { hex } from "../protocol/bytes.js";
 import { Kind } from "../protocol/codes.js";
 import { arrange, h, update } from "./dom.js";
-import { actionsFor } from "./message-actions.js";
+import { ACTION_MODIFIER, runAction } from "./message-actions.js";
 import { MessageRow } from "./message-row.js";
-import { Scroller } from "./scroller.js";
+import { NoteFold } from "./note-fold.js";
+import { ReadingPosition } from "./reading-position.js";
+import { restFocus } from "./typing.js";
 import { drawUnsent } from "./unsent-row.js";
-import { foreign, iconButton } from "./widgets.js";
+import { button, foreign, iconButton, timeInWords } from "./widgets.js";
 
 /** @import { Message } from "../model/message.js" */
 /** @import { Model } from "../model/model.js" */
 /** @import { Context } from "./message-actions.js" */
 
-/** More is requested when the reader is this close to an end. */
-const NEAR_PX = 400;
 /** Messages of one sender within this time share a heading. */
 const GROUP_MS = 5 * 60_000;
 /** Of a long outbox only the last entries are shown here. */
 const MOST_UNSENT = 50;
-const DAY = new Intl.DateTimeFormat(undefined, { dateStyle: "full" });
+/** A page of scrolling keeps some lines of the last one. */
+const PAGE_SHARE = 0.85;
 
 /** @param {Message} message */
 const dayOf = ({ atMs }) => new Date(atMs).toDateString();
 
+/**
+ * Each message alone, except that consecutive notes of one day are together.
+ * @param {Message[]} messages
+ */
+function inRuns(messages) {
+  /** @type {Message[][]} */
+  const runs = [];
+  for (const message of messages) {
+    const run = runs.at(-1);
+    const continues = message.kind === Kind.NOTE && run?.[0].kind === Kind.NOTE;
+    if (continues && dayOf(run[0]) === dayOf(message)) run.push(message);
+    else runs.push([message]);
+  }
+  return runs;
+}
+
 export class TimelineView {
   #context;
   #timeline;
-  #scroller = new Scroller(() => this.#onMove());
+  #scroller;
   #top = h("div", { class: "edge" });
   #bottom = h("div", { class: "edge" });
-  #toEnd = iconButton("down", "Go to the newest messages", () => this.showEnd());
-  /** @type {Map<string, MessageRow>} */
+  #toEnd = h("div");
+  #count = h("span");
+  /** In the order of the screen. @type {Map<string, MessageRow | NoteFold>} */
   #rows = new Map();
   /** Dividers and unsent messages. @type {Map<string, HTMLElement>} */
   #others = new Map();
-  /** The line for new messages is above the first one from this seq on. @type {bigint | undefined} */
-  #firstUnread;
-  /** Where to scroll once it is loaded. @type {{seq: bigint, isSelected: boolean} | undefined} */
-  #target;
-  #hasBegun = false;
+  /** The keys of notes whose run is unfolded. @type {Set<string>} */
+  #unfolded = new Set();
 
   /** @param {Omit<Context, "jumpTo">} context */
   constructor(context) {
-    this.#context = { ...context, jumpTo: (/** @type {bigint} */ seq) => this.jumpTo(seq) };
-    this.#timeline = context.chat.timelineOf(context.conversation);
-    this.#toEnd.classList.add("to-end");
+    const { chat, conversation } = context;
+    this.#timeline = chat.timelineOf(conversation);
+    /** @type {ReadingPosition} */
+    this.position = new ReadingPosition(chat, conversation, {
+      rows: () => [...this.#rows.values()],
+      onMove: () => this.#drawToEnd(),
+    });
+    this.#scroller = this.position.scroller;
+    this.#context = {
+      ...context,
+      jumpTo: (/** @type {bigint} */ seq) => this.position.goTo({ seq }),
+    };
     this.element = h("div", { class: "timeline" }, this.#scroller.element, this.#toEnd);
-    this.#scroller.element.addEventListener("keydown", (event) => this.#onKey(event));
+    this.element.addEventListener("keydown", (event) => this.#onKey(event));
   }
 
   get isCurrent() {
@@ -56,37 +80,23 @@ export class TimelineView {
   }
 
   dispose() {
-    for (const row of this.#rows.values()) row.dispose();
+    for (const row of this.#rows.values()) row.attachment?.dispose();
     this.#timeline.isPinned = true;
-  }
-
-  /**
-   * @param {bigint} seq
-   * @param {boolean} [isSelected]
-   */
-  jumpTo(seq, isSelected = true) {
-    this.#hasBegun = true;
-    this.#target = { seq, isSelected };
-    this.#timeline.show(seq);
-    this.#context.chat.onChange();
-  }
-
-  showEnd() {
-    this.#target = undefined;
-    this.#scroller.isAtEnd = true;
-    this.#timeline.isPinned = true;
-    this.#timeline.show();
-    this.#context.chat.onChange();
   }
 
   selectLast() {
-    this.#select(this.#selectable.at(-1));
+    this.#select(this.#scroller.visibleRows.at(-1));
+  }
+
+  /** @param {number} pages */
+  scrollBy(pages) {
+    const { element } = this.#scroller;
+    element.scrollBy(0, pages * PAGE_SHARE * element.clientHeight);
   }
 
   /** @param {Model} model */
   draw(model) {
-    if (!this.#hasBegun && this.#context.chat.status.server) this.#begin();
-    this.#scroller.follow();
+    this.position.beforeDraw();
     const rows = this.#rows;
     const others = this.#others;
     this.#rows = new Map();
@@ -101,73 +111,55 @@ export class TimelineView {
       ...this.#messageElements(model, rows, other),
       ...this.#unsentElements(model, other),
     ];
-    for (const [key, row] of rows) if (!this.#rows.has(key)) row.dispose();
-    this.#drawEdges();
+    for (const [key, row] of rows) if (!this.#rows.has(key)) row.attachment?.dispose();
     arrange(this.#scroller.rows, [this.#top, ...elements, this.#bottom]);
-    this.#scroller.restore();
-    this.#reachTarget();
-    this.#onMove();
-  }
-
-  /** Opens at the first unread message. */
-  #begin() {
-    const { conversation } = this.#context;
-    this.#hasBegun = true;
-    const hasUnread = conversation.unread > 0 && conversation.read < conversation.lastSeq;
-    this.#firstUnread =
-      conversation.details?.unreadMark?.first ?? (hasUnread ? conversation.read + 1n : undefined);
-    if (this.#firstUnread) this.jumpTo(this.#firstUnread, false);
-    else this.#timeline.show();
-    if (!conversation.details?.unreadMark) return;
-    // If this fails, the mark stays until the next time.
-    this.#context.chat
-      .setAttribute({ unreadMark: { conversation: conversation.id } })
-      .catch(() => {});
+    this.#drawEdges();
+    this.position.afterDraw(model);
   }
 
   /**
    * @param {Model} model
-   * @param {Map<string, MessageRow>} rows
+   * @param {Map<string, MessageRow | NoteFold>} rows Those of the last drawing.
    * @param {(key: string, make: () => HTMLElement) => HTMLElement} other
    */
   #messageElements(model, rows, other) {
-    const { messages } = this.#timeline;
-    const { conversation } = this.#context;
-    if (
-      document.hidden &&
-      conversation.unread > 0 &&
-      (this.#firstUnread ?? 0n) <= conversation.read
-    ) {
-      this.#firstUnread = conversation.read + 1n;
-    }
-    const isUnread = (/** @type {Message} */ { seq, kind, senderKey }) =>
-      this.#firstUnread !== undefined &&
-      seq >= this.#firstUnread &&
-      kind === Kind.TEXT &&
-      senderKey !== model.me;
-    const firstUnread =
-      this.#firstUnread && this.#firstUnread >= this.#timeline.from
-        ? messages.find(isUnread)
-        : undefined;
-    return messages.flatMap((message, index) => {
-      const before = messages[index - 1];
-      const day = dayOf(message);
+    const { messages, from, hasOlder } = this.#timeline;
+    const { newFrom } = this.position;
+    const isNewAbove = hasOlder && newFrom !== undefined && newFrom < from;
+    const firstNew = isNewAbove ? undefined : firstUnread(messages, newFrom, model.me);
+    return inRuns(messages).flatMap((run, index, runs) => {
+      const [first] = run;
+      const before = runs[index - 1]?.[0];
       const elements = [];
-      if (!before || dayOf(before) !== day) {
-        const text = Number.isNaN(new Date(message.atMs).getTime()) ? "" : DAY.format(message.atMs);
-        elements.push(other(`${day} ${message.seq}`, () => h("h2", { class: "divider" }, text)));
+      if (!before || dayOf(before) !== dayOf(first)) {
+        const day = timeInWords(first.atMs, "day");
+        elements.push(other(`${day} ${first.seq}`, () => h("h2", { class: "divider" }, day)));
       }
-      if (message === firstUnread)
+      if (first === firstNew)
         elements.push(other("new", () => h("h2", { class: "divider new" }, "New")));
-      const isSameSender = before?.senderKey === message.senderKey && before.kind !== Kind.NOTE;
-      const row = rows.get(message.key) ?? new MessageRow(this.#context, message);
-      row.draw(
-        model,
-        message,
-        elements.length === 0 && isSameSender && message.atMs - before.atMs < GROUP_MS,
-      );
-      this.#rows.set(message.key, row);
-      return [...elements, row.element];
+      if (run.length > 1) {
+        const key = `fold ${first.key}`;
+        const known = rows.get(key);
+        const fold =
+          known instanceof NoteFold
+            ? known
+            : new NoteFold(this.#unfolded, (row) => this.position.keep(row));
+        fold.draw(model, this.#context.conversation, run);
+        this.#rows.set(key, fold);
+        elements.push(fold.element);
+        if (!fold.isUnfolded) return elements;
+      }
+      const isSameSender = before?.senderKey === first.senderKey && before.kind !== Kind.NOTE;
+      const continues =
+        elements.length === 0 && isSameSender && first.atMs - before.atMs < GROUP_MS;
+      for (const message of run) {
+        const known = rows.get(message.key);
+        const row = known instanceof MessageRow ? known : new MessageRow(this.#context, message);
+        row.draw(model, message, continues);
+        this.#rows.set(message.key, row);
+        elements.push(row.element);
+      }
+      return elements;
     });
   }
 
@@ -207,47 +199,39 @@ export class TimelineView {
       : `This is the beginning of ${conversation.isRoom ? "" : "your conversation with "}${conversation.title}.`;
     const top = !isLoaded || hasOlder ? waiting : beginning;
     const bottom = hasNewer || (isLoaded && !hasOlder && problem) ? waiting : "";
-    update(this.#top, [top], () => [foreign(top)]);
-    update(this.#bottom, [bottom], () => [bottom !== "" && foreign(bottom)]);
+    this.#drawEdge("older", top);
+    this.#drawEdge("newer", bottom);
   }
 
-  #reachTarget() {
-    const target = this.#target;
-    if (!target || this.#timeline.isMoving) return;
-    this.#target = undefined;
-    const row = [...this.#rows.values()].find(({ message }) => message.seq >= target.seq)?.element;
-    if (!row) return;
-    this.#scroller.reveal(row);
-    if (target.isSelected) row.focus({ preventScroll: true });
+  /**
+   * @param {import("../model/timeline.js").Side} side
+   * @param {string} text
+   */
+  #drawEdge(side, text) {
+    const isOffered = this.position.stalled[side] && !this.#timeline.problem;
+    const load = () => this.#timeline.skipNotes(side);
+    update(side === "older" ? this.#top : this.#bottom, [text, isOffered], () => [
+      isOffered
+        ? button(`Show ${side} messages`, load, { class: "link-button" })
+        : text !== "" && foreign(text),
+    ]);
   }
 
-  #onMove() {
-    const { chat, conversation } = this.#context;
-    const timeline = this.#timeline;
-    const scroller = this.#scroller;
-    if (
-      !this.isCurrent ||
-      !timeline.isLoaded ||
-      timeline.isMoving ||
-      this.#target ||
-      !this.element.offsetParent
-    )
-      return;
-    if (timeline.hasNewer && scroller.isAtEnd) {
-      scroller.isAtEnd = false;
-      scroller.hold();
-    }
-    timeline.isPinned = scroller.isAtEnd;
-    this.#toEnd.classList.toggle("shown", timeline.hasNewer || scroller.pixelsBelow > NEAR_PX);
-    if (timeline.hasOlder && scroller.pixelsAbove < NEAR_PX) timeline.loadOlder();
-    else if (timeline.hasNewer && scroller.pixelsBelow < NEAR_PX) timeline.loadNewer();
-    if (document.hidden || !document.hasFocus()) return;
-    const lastInView = scroller.visibleRows.at(-1)?.dataset.seq;
-    chat.markRead(conversation, scroller.isAtEnd ? timeline.to : BigInt(lastInView ?? 0));
-  }
-
-  get #selectable() {
-    return [...this.#rows.values()].map(({ element }) => element);
+  #drawToEnd() {
+    const { position } = this;
+    const { isPastUnread, isFarFromEnd } = position;
+    const unread = this.#scroller.isAtEnd && !isPastUnread ? 0 : this.#context.conversation.unread;
+    const isShown = unread > 0 || isFarFromEnd;
+    update(this.#toEnd, [isShown, isPastUnread], () => {
+      const go = isPastUnread
+        ? iconButton("down", "Go to the first unread message", () => position.showUnread())
+        : iconButton("down", "Go to the newest messages", () => position.showEnd());
+      go.classList.add("to-end", isPastUnread ? "up" : "down");
+      go.append(this.#count);
+      return [isShown && go];
+    });
+    this.#count.hidden = unread === 0;
+    update(this.#count, [unread], () => [`${unread.toLocaleString()} new`]);
   }
 
   /** @param {HTMLElement | undefined} row */
@@ -258,18 +242,35 @@ export class TimelineView {
 
   /** @param {KeyboardEvent} event */
   #onKey(event) {
-    if (event.ctrlKey || event.metaKey || event.altKey) return;
-    const row = [...this.#rows.values()].find(({ element }) =>
-      element.contains(document.activeElement),
-    );
-    const step = { ArrowUp: -1, ArrowDown: 1 }[event.key];
-    const action =
-      row && actionsFor(this.#context, row.message).find(({ key }) => key === event.key);
-    if (!step && !action) return;
+    const rows = [...this.#rows.values()];
+    const at = rows.findIndex(({ element }) => element.contains(document.activeElement));
+    const row = rows[at];
+    const held = ["Control", "Alt", "Meta"].filter((name) => event.getModifierState(name)).join();
+    if (
+      held === ACTION_MODIFIER &&
+      row &&
+      runAction(this.#context, row.message, event.key.toLowerCase())
+    )
+      event.preventDefault();
+    if (held || event.shiftKey) return;
+    const down = { ArrowUp: -1, ArrowDown: 1 }[event.key];
+    const right = { ArrowLeft: -1, ArrowRight: 1 }[event.key];
+    if (right && row) focusButton(row.element, right);
+    else if (!down) return;
+    else if (!row) this.selectLast();
+    else if (at + down === rows.length && !this.#timeline.hasNewer) restFocus();
+    else this.#select(rows[at + down]?.element);
     event.preventDefault();
-    const all = this.#selectable;
-    if (step)
-      this.#select(row ? all[all.indexOf(row.element) + step] : this.#scroller.visibleRows.at(-1));
-    action?.run();
   }
+}
+
+/**
+ * Moves around the actions of a row.
+ * @param {HTMLElement} row
+ * @param {number} step
+ */
+function focusButton(row, step) {
+  const buttons = [...(row.querySelector(".actions") ?? row).querySelectorAll("button")];
+  const at = buttons.findIndex((one) => one === document.activeElement);
+  buttons.at(Math.max(at + step, -1) % buttons.length)?.focus();
 }

@@ -108,22 +108,40 @@ export const verbatimInput = (attributes) =>
     ...attributes,
   });
 
-const CLOCK = new Intl.DateTimeFormat(undefined, { hour: "2-digit", minute: "2-digit" });
-const DATE_AND_CLOCK = new Intl.DateTimeFormat(undefined, {
-  dateStyle: "medium",
-  timeStyle: "short",
-});
-const EXACT = new Intl.DateTimeFormat(undefined, { dateStyle: "full", timeStyle: "long" });
+/** @satisfies {Record<string, Intl.DateTimeFormatOptions>} */
+const TIME_STYLES = {
+  clock: { hour: "2-digit", minute: "2-digit" },
+  date: { dateStyle: "medium", timeStyle: "short" },
+  day: { dateStyle: "full" },
+  exact: { dateStyle: "full", timeStyle: "long" },
+};
+/** A format keeps the zone in which it was made. @type {Map<string, Intl.DateTimeFormat>} */
+const formats = new Map();
+
+/** Changes with the device's time zone. @param {number} ms */
+export const zoneOffset = (ms) => new Date(ms).getTimezoneOffset();
+
+/**
+ * Empty for a time that is out of range.
+ * @param {number} ms
+ * @param {keyof typeof TIME_STYLES} style
+ */
+export function timeInWords(ms, style) {
+  if (Number.isNaN(zoneOffset(ms))) return "";
+  const key = `${style} ${zoneOffset(ms)} ${zoneOffset(Date.now())}`;
+  const format = formats.get(key) ?? new Intl.DateTimeFormat(undefined, TIME_STYLES[style]);
+  formats.set(key, format);
+  return format.format(ms);
+}
 
 /**
  * @param {number} ms
  * @param {"clock" | "date"} style
  */
 export function time(ms, style) {
-  const date = new Date(ms);
-  if (Number.isNaN(date.getTime())) return undefined;
-  const text = (style === "clock" ? CLOCK : DATE_AND_CLOCK).format(date);
-  return h("time", { datetime: date.toISOString(), title: EXACT.format(date) }, text);
+  const text = timeInWords(ms, style);
+  if (!text) return undefined;
+  return h("time", { datetime: new Date(ms).toISOString(), title: timeInWords(ms, "exact") }, text);
 }
 
 /**

@@ -4,6 +4,7 @@ import { isReachable } from "../../client/servers.js";
 import * as storage from "../../client/storage.js";
 import { preparedPassword } from "../../text/password.js";
 import { h } from "../dom.js";
+import { ACTION_MODIFIER } from "../message-actions.js";
 import { attempt } from "../notices.js";
 import { button, counted, field } from "../widgets.js";
 import { listDevices } from "./devices.js";
@@ -16,7 +17,8 @@ const KEYS = [
   ["Ctrl Shift F", "search"],
   ["Alt ↑ ↓", "previous or next conversation; with Shift an unread one"],
   ["Shift Enter", "new line"],
-  ["↑", "select a message; then r replies, + reacts, e edits, d deletes, p pins, y copies"],
+  ["↑", "select a message; then ← → and Enter choose an action"],
+  [`${ACTION_MODIFIER} R`, "reply to it; likewise + reacts, E edits, D deletes, P pins, Y copies"],
   ["Esc", "back to the input"],
 ];
 
@@ -68,11 +70,13 @@ function changePassword(chat) {
   const others = h("label", { class: "check" }, keep, "Keep my other devices logged in");
   openForm(
     "Change the password",
+    [
+      field("Present password", old),
+      field("New password", fresh),
+      others,
+      submit("Change password"),
+    ],
     change,
-    field("Present password", old),
-    field("New password", fresh),
-    others,
-    submit("Change password"),
   );
 }
 
@@ -104,9 +108,10 @@ export function showAccount(chat) {
     autocomplete: "off",
   });
   const save = async () => {
-    await chat.setAttribute({ fullName: fullName.value.trim() });
-    await chat.setAttribute({ away: away.value.trim() });
-    dialog.close();
+    // Another device may have changed a value since it was shown.
+    if (fullName.value !== fullName.defaultValue)
+      await chat.setAttribute({ fullName: fullName.value.trim() });
+    if (away.value !== away.defaultValue) await chat.setAttribute({ away: away.value.trim() });
   };
   const devices = h("ul", { class: "entries" });
   const servers = h("ul", { class: "entries" });
@@ -117,7 +122,7 @@ export function showAccount(chat) {
   );
   const dialog = openDialog(model.myName, [
     form(
-      () => dialog.attempt(save),
+      () => dialog.finish(save),
       field("Full name", fullName),
       field("Away message", away),
       submit("Save"),

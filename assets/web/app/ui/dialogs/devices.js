@@ -3,7 +3,7 @@
 import { hex } from "../../protocol/bytes.js";
 import { fill, h } from "../dom.js";
 import { button, field, foreign, time } from "../widgets.js";
-import { confirm, form, openDialog, submit } from "./dialog.js";
+import { confirm, openForm, submit } from "./dialog.js";
 
 /** @import { DeviceInfo } from "../../generated.js" */
 /** @import { Chat } from "../../model/chat.js" */
@@ -43,16 +43,12 @@ export async function listDevices(chat, list, attempt) {
         autofocus: true,
         autocomplete: "off",
       });
-      const save = async () => {
-        await chat.setAttribute({ deviceName: { device: id, name: input.value.trim() } });
-        dialog.close();
-        await reload();
-      };
-      const dialog = openDialog(
-        "Rename the device",
-        [form(() => dialog.attempt(save), field("Name", input), submit("Save"))],
-        "small",
+      const save = () =>
+        chat.setAttribute({ deviceName: { device: id, name: input.value.trim() } });
+      openForm("Rename the device", [field("Name", input), submit("Save")], save, () =>
+        attempt(reload),
       );
+      input.select();
     };
     const seen = own
       ? ["This device"]

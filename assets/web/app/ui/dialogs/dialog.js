@@ -1,7 +1,8 @@
 // Modal dialogs. The browser keeps the focus in them, closes them on Escape, and returns the focus.
 
 import { explain } from "../../protocol/codes.js";
-import { fill, h } from "../dom.js";
+import { fill, h, openDialogs } from "../dom.js";
+import { currentField, insertText } from "../typing.js";
 import { button, foreign, iconButton } from "../widgets.js";
 
 /** @import { Child } from "../dom.js" */
@@ -12,7 +13,12 @@ const followers = new Set();
 export const drawDialogs = () => followers.forEach((draw) => draw());
 
 export function closeDialogs() {
-  for (const dialog of document.querySelectorAll("dialog")) dialog.close();
+  for (const dialog of openDialogs().reverse()) dialog.close();
+}
+
+function moveCaretToEnd() {
+  const field = currentField();
+  field?.setSelectionRange(field.value.length, field.value.length);
 }
 
 /**
@@ -40,18 +46,40 @@ export function openDialog(title, children, className) {
   element.addEventListener("close", () => element.remove());
   element.addEventListener("mousedown", (event) => event.target === element && close());
   document.body.appendChild(element).showModal();
+  moveCaretToEnd();
+  /**
+   * Runs something that the user has asked for, and shows here why it fails.
+   * @param {() => Promise<unknown>} action
+   */
+  const attempt = async (action) => {
+    fill(problem);
+    await action().catch((/** @type {unknown} */ error) => fill(problem, foreign(explain(error))));
+  };
   return {
     element,
     close,
+    attempt,
     /**
-     * Runs something that the user has asked for, and shows here why it fails.
-     * @param {() => Promise<unknown>} action
+     * Attempts the dialog's purpose, and closes it. Text that is typed during the wait was meant
+     * for the next screen, and moves there.
+     * @template T
+     * @param {() => Promise<T>} action
+     * @param {(result: T) => void} [next] Not called if the user has closed the dialog meanwhile.
      */
-    async attempt(action) {
-      fill(problem);
-      await action().catch((/** @type {unknown} */ error) =>
-        fill(problem, foreign(explain(error))),
-      );
+    async finish(action, next) {
+      if (element.ariaBusy) return;
+      element.ariaBusy = "true";
+      moveCaretToEnd();
+      const field = currentField();
+      const length = field?.value.length;
+      await attempt(async () => {
+        const result = await action();
+        if (!element.open) return;
+        close();
+        next?.(result);
+        if (field && field.type !== "password") insertText(field.value.slice(length));
+      });
+      element.ariaBusy = null;
     },
     /** @param {() => void} draw Keeps the content up to date while the dialog is open. */
     follow(draw) {
@@ -77,12 +105,14 @@ export function form(onSubmit, ...children) {
 
 /**
  * A dialog that is one form. It closes when the action has succeeded.
+ * @template T
  * @param {string} title
- * @param {() => Promise<unknown>} action
  * @param {Child[]} children
+ * @param {() => Promise<T>} action
+ * @param {(result: T) => void} [next]
  */
-export function openForm(title, action, ...children) {
-  const content = form(() => dialog.attempt(() => action().then(dialog.close)), ...children);
+export function openForm(title, children, action, next) {
+  const content = form(() => dialog.finish(action, next), ...children);
   content.className = "stack";
   const dialog = openDialog(title, [content], "small");
 }

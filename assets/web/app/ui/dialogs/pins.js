@@ -1,6 +1,8 @@
 // The pinned messages of a room, the newest first.
 
-import { h, update } from "../dom.js";
+import { fold } from "../../text/names.js";
+import { h, touch, update } from "../dom.js";
+import { verbatimInput } from "../widgets.js";
 import { openDialog } from "./dialog.js";
 import { resultItem } from "./results.js";
 
@@ -12,15 +14,25 @@ import { resultItem } from "./results.js";
 export function showPins({ model }, conversation, navigation) {
   if (!model) return;
   const list = h("ul", { class: "results" });
-  const dialog = openDialog(`Pinned in ${conversation.title}`, [list]);
-  dialog.follow(() => {
+  const filter = verbatimInput({
+    name: "filter",
+    "aria-label": "Filter",
+    placeholder: "Filter",
+    "data-typing": true,
+    autofocus: !touch.matches,
+  });
+  const dialog = openDialog(`Pinned in ${conversation.title}`, [filter, list]);
+  /** @param {import("../../model/message.js").Message} message */
+  const wordsOf = ({ senderKey, senderName, text }) =>
+    `${model.nameOf(conversation, senderKey, senderName)} ${text}`;
+  const draw = () => {
     const pins = conversation.details?.pins.toReversed() ?? [];
-    const messages = pins.flatMap(
-      ({ message }) => (message && conversation.timeline?.find(message)) ?? [],
-    );
+    const messages = pins
+      .flatMap(({ message }) => (message && conversation.timeline?.find(message)) ?? [])
+      .filter((message) => fold(wordsOf(message)).includes(fold(filter.value.trim())));
     update(
       list,
-      messages.map(({ key, text }) => key + text),
+      messages.map((message) => message.key + wordsOf(message)),
       () =>
         messages.map((message) =>
           resultItem(model, conversation, message, () => {
@@ -29,5 +41,7 @@ export function showPins({ model }, conversation, navigation) {
           }),
         ),
     );
-  });
+  };
+  filter.addEventListener("input", draw);
+  dialog.follow(draw);
 }

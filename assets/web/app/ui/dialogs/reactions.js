@@ -37,8 +37,10 @@ export function chooseReaction(onChoice) {
   const other = h("input", {
     name: "reaction",
     required: true,
-    pattern: ".*\\S.*",
-    maxlength: 20,
+    // With `maxlength`, the beginning of a sentence would become a reaction.
+    pattern: "\\s*\\S{1,20}\\s*",
+    title: "One emoji, or one word of at most 20 letters",
+    "data-typing": true,
     autocomplete: "off",
   });
   const own = form(

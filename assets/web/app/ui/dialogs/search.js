@@ -44,10 +44,11 @@ function aroundMatch(text, words) {
  * @param {Chat} chat
  * @param {Navigation} navigation
  */
-export function showSearch(chat, navigation) {
+export function showSearch(chat, navigation, query = "") {
   const input = verbatimInput({
     name: "search",
     type: "search",
+    value: query,
     "aria-label": "Words to find",
     placeholder: "Words to find",
     required: true,
@@ -101,6 +102,7 @@ export function showSearch(chat, navigation) {
     [form(() => dialog.attempt(run), input, submit("Search")), summary, list],
     "tall",
   );
+  if (query) void dialog.attempt(run);
   dialog.follow(() => {
     for (const [item, { conversation, key }] of shown) {
       if (chat.model?.deleted.has(key) || chat.model?.find(conversation.key) !== conversation)

@@ -2,9 +2,11 @@
 
 import { userKey } from "../../protocol/bytes.js";
 import { directKey, roomKey } from "../../model/conversation.js";
+import { fold, isExact, rank } from "../../text/names.js";
 import { h, isComposing, update } from "../dom.js";
-import { avatar, counted, field, foreign, icon, verbatimInput } from "../widgets.js";
-import { openDialog, openForm, submit } from "./dialog.js";
+import { avatar, counted, foreign, icon, verbatimInput } from "../widgets.js";
+import { openDialog } from "./dialog.js";
+import { createRoom } from "./new-room.js";
 
 /** @import { Conversation as Info } from "../../generated.js" */
 /** @import { Chat } from "../../model/chat.js" */
@@ -14,11 +16,17 @@ import { openDialog, openForm, submit } from "./dialog.js";
  * @typedef {object} Choice
  * @property {string} title
  * @property {string} about
+ * @property {string} [topic]
  * @property {boolean} [isOnline]
+ * @property {boolean} [isStranger] A person without a conversation, who comes after all rooms.
  * @property {() => Promise<string | undefined>} open Returns the key of the conversation.
  */
 
 const MOST = 50;
+/** Below every match of a name. */
+const TOPIC_RANK = 1;
+/** @type {Choice} */
+const NEW_ROOM = { title: "New room…", about: "", open: async () => undefined };
 
 /**
  * @param {Chat} chat
@@ -34,7 +42,13 @@ function known(chat, model, rooms) {
   return [
     ...own.map(({ key, title, room, other }) => {
       const about = room?.topic ?? byKey.get(userKey(other))?.fullName ?? "";
-      return { title, about, isOnline: online.has(userKey(other)), open: async () => key };
+      return {
+        title,
+        about,
+        topic: room?.topic,
+        isOnline: online.has(userKey(other)),
+        open: async () => key,
+      };
     }),
     ...rooms
       .filter(({ id }) => !model.conversations.has(roomKey(id)))
@@ -42,13 +56,14 @@ function known(chat, model, rooms) {
         const about = [`Join · ${counted(room?.members ?? 0, "member")}`, room?.topic]
           .filter(Boolean)
           .join(" · ");
-        return { title: `#${title}`, about, open: () => chat.join(id) };
+        return { title: `#${title}`, about, topic: room?.topic, open: () => chat.join(id) };
       }),
     ...active.flatMap(({ user, name, fullName }) => {
       if (!user || model.conversations.has(directKey(user))) return [];
       return {
         title: name,
         about: fullName,
+        isStranger: true,
         isOnline: online.has(userKey(user)),
         open: async () => model.direct(user, name).key,
       };
@@ -57,10 +72,32 @@ function known(chat, model, rooms) {
 }
 
 /**
+ * @param {string} search
+ * @param {Choice} choice
+ */
+function rankOf(search, { title, about, topic = "" }) {
+  if (!title.startsWith("#")) return rank(search, title, about);
+  return rank(search, title) || (fold(topic).includes(fold(search)) ? TOPIC_RANK : 0);
+}
+
+/** @param {Choice} choice */
+function contentOf(choice) {
+  const { title, about, isOnline } = choice;
+  const sign = title.startsWith("#") ? icon("room") : avatar(title, isOnline);
+  return [
+    choice === NEW_ROOM ? icon("attach") : sign,
+    foreign(title.replace(/^#/, ""), "name"),
+    foreign(about, "faint"),
+  ];
+}
+
+/**
  * @param {Chat} chat
  * @param {Navigation} navigation
+ * @param {string} [query]
+ * @param {boolean} [isUnasked] Typing has opened it, so Enter alone opens only an exact name.
  */
-export function showSwitcher(chat, navigation) {
+export function showSwitcher(chat, navigation, query = "", isUnasked = false) {
   const { model } = chat;
   if (!model) return;
   const list = h("ul", {
@@ -71,6 +108,7 @@ export function showSwitcher(chat, navigation) {
   });
   const input = verbatimInput({
     name: "find",
+    value: query,
     role: "combobox",
     "aria-controls": list.id,
     "aria-expanded": "true",
@@ -83,134 +121,95 @@ export function showSwitcher(chat, navigation) {
   let rooms = [];
   /** @type {Choice[]} */
   let choices = [];
+  /** The choices as they were first offered, by title. @type {Map<string, Choice>} */
+  const offered = new Map();
   /** The title of the choice that the user has moved to. The list changes as answers arrive. */
   let chosen = "";
+  let search = query.trim();
   let asked = Promise.resolve();
-  const typed = () => input.value.trim().toLowerCase().replace(/^[#@]/, "");
-  const index = () =>
-    Math.max(
-      choices.findIndex(({ title }) => title === chosen),
-      0,
-    );
+  const name = () => search.replace(/^[#@]/, "");
+  const hasExact = () => isExact(rankOf(search, choices[0]));
+  /** The choice that Enter opens, or -1. */
+  const index = () => {
+    if (chosen) return choices.findIndex(({ title }) => title === chosen);
+    const isSentence = choices[0] === NEW_ROOM && /\s/.test(search);
+    return isSentence || (isUnasked && !hasExact()) ? -1 : 0;
+  };
 
-  const choose = (/** @type {Choice} */ choice) =>
-    dialog.attempt(async () => {
-      const key = await choice.open();
-      dialog.close();
-      if (key) navigation.open(key);
-    });
+  /** @param {Choice} [clicked] */
+  const choose = async (clicked) => {
+    const open = async () => {
+      // The room that was typed may be in the answer that is still on its way.
+      if (!clicked && !chosen && name() && !hasExact()) await asked;
+      const choice = clicked ?? choices[index()];
+      if (!choice) throw new Error("no room or person has this name");
+      return dialog.element.open ? choice.open() : undefined;
+    };
+    await dialog.finish(open, (key) =>
+      key ? navigation.open(key) : createRoom(chat, navigation, name()),
+    );
+    if (dialog.element.open && search !== input.value.trim()) onInput();
+  };
   /** Users of linked clusters are in no list. */
   const lookUp = async () => {
-    const { found } = await chat.client.request({ lookup: { name: typed() } });
+    const { found } = await chat.client.request({ lookup: { name: name().toLowerCase() } });
     return found?.user && model.direct(found.user, found.name).key;
   };
   const draw = () => {
-    const word = typed();
-    const nameOf = (/** @type {Choice} */ { title }) => title.replace(/^#/, "");
-    const rank = (/** @type {Choice} */ one) =>
-      Number(nameOf(one) === word) + Number(nameOf(one).startsWith(word));
-    const isWanted = (/** @type {Choice} */ one) =>
-      one.title.startsWith("#") || !input.value.startsWith("#");
-    choices = known(chat, model, rooms).filter(
-      (one) => isWanted(one) && `${one.title} ${one.about}`.toLowerCase().includes(word),
+    const byTitle = new Map(known(chat, model, rooms).map((choice) => [choice.title, choice]));
+    choices = [...offered.values()]
+      .sort((a, b) => Number(!b.isStranger) - Number(!a.isStranger))
+      .flatMap(({ title }) => byTitle.get(title) ?? [])
+      .map((choice) => ({ ...choice, rank: rankOf(search, choice) }))
+      .filter(({ rank }) => rank > 0)
+      .sort((a, b) => b.rank - a.rank)
+      .slice(0, MOST);
+    if (/^@?[^\s#@]+@\S+$/.test(search) && !(choices[0] && hasExact()))
+      choices.push({ title: name().toLowerCase(), about: "Write to this user", open: lookUp });
+    choices.push(NEW_ROOM);
+    const selected = index();
+    const state = choices.map(({ title, about, isOnline }) => [title, about, isOnline]);
+    update(list, [selected, ...state], () =>
+      choices.map((choice, at) => {
+        const attributes = {
+          id: `choice-${at}`,
+          role: "option",
+          "aria-selected": String(at === selected),
+          click: () => choose(choices[at]),
+        };
+        return h("li", attributes, ...contentOf(choice));
+      }),
     );
-    choices = choices.sort((a, b) => rank(b) - rank(a)).slice(0, MOST);
-    if (word.includes("@") && !choices.some(({ title }) => title === word))
-      choices.push({ title: word, about: "Write to this user", open: lookUp });
-    choices.push({
-      title: "New room…",
-      about: "",
-      open: async () => void createRoom(chat, navigation, word),
-    });
-    update(
-      list,
-      [index(), ...choices.map(({ title, about, isOnline }) => title + about + isOnline)],
-      () =>
-        choices.map((choice, at) => {
-          const attributes = {
-            id: `choice-${at}`,
-            role: "option",
-            "aria-selected": String(at === index()),
-            click: () => choose(choice),
-          };
-          const sign =
-            at === choices.length - 1
-              ? icon("attach")
-              : choice.title.startsWith("#")
-                ? icon("room")
-                : avatar(choice.title, choice.isOnline);
-          return h(
-            "li",
-            attributes,
-            sign,
-            foreign(nameOf(choice), "name"),
-            foreign(choice.about, "faint"),
-          );
-        }),
-    );
-    input.setAttribute("aria-activedescendant", `choice-${index()}`);
+    input.setAttribute("aria-activedescendant", list.children[selected]?.id ?? "");
   };
-  const ask = () => {
-    const search = typed();
-    asked = dialog.attempt(async () => {
-      const { roomList } = await chat.client.request({ rooms: { search } });
-      if (search === typed()) rooms = roomList?.rooms.filter(({ room }) => !room?.archived) ?? [];
-      draw();
-    });
-  };
-  input.addEventListener("input", () => {
-    chosen = "";
+  /** Only typing adds choices, and none moves, so no message changes what Enter opens. */
+  const offer = () => {
+    for (const choice of known(chat, model, rooms))
+      if (!offered.has(choice.title)) offered.set(choice.title, choice);
     draw();
-    ask();
-  });
-  input.addEventListener("keydown", async (event) => {
+  };
+  const onInput = () => {
+    if (dialog.element.ariaBusy) return;
+    const own = (search = input.value.trim());
+    chosen = "";
+    offer();
+    asked = dialog.attempt(async () => {
+      const { roomList } = await chat.client.request({ rooms: { search: name().toLowerCase() } });
+      if (own !== search) return;
+      rooms = roomList?.rooms.filter(({ room }) => !room?.archived) ?? [];
+      offer();
+    });
+  };
+  input.addEventListener("input", onInput);
+  input.addEventListener("keydown", (event) => {
     const step = { ArrowUp: -1, ArrowDown: 1 }[event.key];
     if (isComposing(event) || (!step && event.key !== "Enter")) return;
     event.preventDefault();
-    if (step) {
-      chosen = choices.at((index() + step) % choices.length)?.title ?? "";
-      draw();
-      return list.children[index()].scrollIntoView({ block: "nearest" });
-    }
-    // The room that was typed may be in the answer that is still on its way.
-    if (!chosen && !choices.some(({ title }) => title.replace(/^#/, "") === typed())) await asked;
-    await choose(choices[index()]);
+    if (!step) return void choose();
+    chosen = choices.at(Math.max(index() + step, -1) % choices.length)?.title ?? "";
+    draw();
+    list.children[index()].scrollIntoView({ block: "nearest" });
   });
+  onInput();
   dialog.follow(draw);
-  ask();
-}
-
-/**
- * @param {Chat} chat
- * @param {Navigation} navigation
- * @param {string} suggestion
- */
-function createRoom(chat, navigation, suggestion) {
-  const name = verbatimInput({ name: "name", value: suggestion, required: true, autofocus: true });
-  const topic = h("input", { name: "topic", autocomplete: "off" });
-  const isPrivate = h("input", { name: "private", type: "checkbox" });
-  const create = async () => {
-    const title = name.value.trim().toLowerCase().replace(/^#/, "");
-    await chat.changeRoom(undefined, {
-      create: { name: title, topic: topic.value.trim(), private: isPrivate.checked },
-    });
-    const room = [...(chat.model?.conversations.values() ?? [])].find(
-      (one) => one.title === `#${title}`,
-    );
-    if (room) navigation.open(room.key);
-  };
-  const privacy = h(
-    "label",
-    { class: "check" },
-    isPrivate,
-    "Private: only those who are invited can join",
-  );
-  openForm(
-    "New room",
-    create,
-    field("Name", name),
-    field("Topic", topic),
-    privacy,
-    submit("Create room"),
-  );
 }

@@ -1,0 +1,71 @@
+// One line for a run of notes, with a button that shows each of them below it.
+
+import { notesInWords } from "../text/notes.js";
+import { h, update } from "./dom.js";
+import { button, foreign, time, zoneOffset } from "./widgets.js";
+
+/** @import { Message } from "../model/message.js" */
+
+export class NoteFold {
+  element = h("article", { class: "message note", tabindex: -1 });
+  /** @type {undefined} */
+  attachment;
+  /** @type {Message[]} */
+  #notes = [];
+  #unfolded;
+  #onToggle;
+
+  /**
+   * @param {Set<string>} unfolded The keys of notes. It outlives a row whose run grows at its start.
+   * @param {(row: HTMLElement) => void} onToggle
+   */
+  constructor(unfolded, onToggle) {
+    this.#unfolded = unfolded;
+    this.#onToggle = onToggle;
+  }
+
+  get isUnfolded() {
+    return this.#notes.some(({ key }) => this.#unfolded.has(key));
+  }
+
+  /** The last note that has been seen with this row. */
+  get message() {
+    return this.#notes[this.isUnfolded ? 0 : this.#notes.length - 1];
+  }
+
+  /**
+   * @param {import("../model/model.js").Model} model
+   * @param {import("../model/conversation.js").Conversation} conversation
+   * @param {Message[]} notes
+   */
+  draw(model, conversation, notes) {
+    this.#notes = notes;
+    this.element.dataset.seq = String(this.message.seq);
+    const { atMs } = notes[notes.length - 1];
+    const words = notesInWords(
+      notes.map(({ senderKey, senderName, text }) => ({
+        by: model.nameOf(conversation, senderKey, senderName),
+        text,
+      })),
+    );
+    const label = `${this.isUnfolded ? "Hide" : "Show"} all ${notes.length}`;
+    update(this.element, [words, label, atMs, zoneOffset(atMs)], () => {
+      const attributes = {
+        class: "link-button",
+        name: "fold",
+        "aria-expanded": String(this.isUnfolded),
+      };
+      const toggle = button(label, () => this.#toggle(), attributes);
+      return [h("p", {}, foreign(words), " · ", time(atMs, "clock"), " ", toggle)];
+    });
+  }
+
+  #toggle() {
+    const { isUnfolded } = this;
+    for (const { key } of this.#notes) {
+      if (isUnfolded) this.#unfolded.delete(key);
+      else this.#unfolded.add(key);
+    }
+    this.#onToggle(this.element);
+  }
+}

@@ -1,0 +1,242 @@
+// Where the reader is in a conversation. It asks for more messages as they scroll, and marks those
+// that they have seen as read. Only the reader scrolls an unread text out of view.
+
+import { firstUnread } from "../model/unread.js";
+import { isWatched } from "./attention.js";
+import { Scroller } from "./scroller.js";
+import { isByKeyboard } from "./typing.js";
+
+/** @import { Chat } from "../model/chat.js" */
+/** @import { Conversation } from "../model/conversation.js" */
+/** @import { Model } from "../model/model.js" */
+/** @typedef {import("./message-row.js").MessageRow | import("./note-fold.js").NoteFold} Row */
+/**
+ * A message with its distance from the top in pixels. One without a distance is pointed out.
+ * @typedef {{seq: bigint, offset?: number}} Spot
+ */
+/** @typedef {Spot | "unread"} Place The first unread text is the end if there is none. */
+
+/** More is requested when the reader is this close to an end. */
+const NEAR_PX = 400;
+/** Above the first unread text, there is room for its dividers. */
+const ABOVE_UNREAD_PX = 72;
+
+export class ReadingPosition {
+  /** @type {Scroller} */
+  scroller = new Scroller(() => this.#onMove());
+  /** The line for new messages is above the first text from here on. @type {bigint | undefined} */
+  newFrom;
+  /** A jump has passed over unread texts, which the read marker must not do. */
+  isPastUnread = false;
+  /** Folded notes fill the memory, so another page would displace rows that are in view. */
+  stalled = { older: false, newer: false };
+  #chat;
+  #conversation;
+  #timeline;
+  #view;
+  /** Where to scroll once it is loaded. @type {Spot | {unreadFrom: bigint} | undefined} */
+  #target;
+  /** Missing until a server has answered. @type {{lastSeq: bigint, read: bigint} | undefined} */
+  #drawn;
+  #hasJumped = false;
+  /** Only a mark from before this visit ends with it. */
+  #hasUnreadMark = false;
+
+  /**
+   * @param {Chat} chat
+   * @param {Conversation} conversation
+   * @param {{rows: () => Row[], onMove: () => void}} view
+   */
+  constructor(chat, conversation, view) {
+    this.#chat = chat;
+    this.#conversation = conversation;
+    this.#timeline = chat.timelineOf(conversation);
+    this.#view = view;
+  }
+
+  get isFarFromEnd() {
+    return this.#timeline.hasNewer || this.scroller.pixelsBelow > NEAR_PX;
+  }
+
+  /** @returns {Place} */
+  get place() {
+    if (this.#target) return "seq" in this.#target ? this.#target : "unread";
+    this.scroller.follow();
+    const [row] = this.#visibleRows;
+    if (!row || (this.scroller.isAtEnd && !this.isPastUnread)) return "unread";
+    return { seq: row.message.seq, offset: row.element.offsetTop - this.scroller.pixelsAbove };
+  }
+
+  /** @param {Place} place */
+  goTo(place) {
+    if (place === "unread") return this.showUnread();
+    this.#aim(place);
+    this.#timeline.show(place.seq);
+  }
+
+  showUnread() {
+    const unreadFrom = this.#unreadFrom;
+    if (unreadFrom === undefined) return this.showEnd();
+    this.#aim({ unreadFrom });
+    this.#timeline.show(unreadFrom);
+  }
+
+  showEnd() {
+    this.#aim(undefined);
+    if (this.#drawn) this.#drawn.lastSeq = this.#conversation.lastSeq;
+    this.scroller.followEnd();
+    this.#timeline.isPinned = true;
+    this.#timeline.show();
+  }
+
+  /** @param {HTMLElement} row Stays where it is while rows appear below it. */
+  keep(row) {
+    this.scroller.followEnd({ row, offset: row.offsetTop - this.scroller.pixelsAbove });
+    this.#chat.onChange();
+  }
+
+  beforeDraw() {
+    const { lastSeq, read, details } = this.#conversation;
+    const { scroller } = this;
+    const drawn = this.#drawn;
+    scroller.follow();
+    if (!this.#chat.status.server) return;
+    this.#drawn = { lastSeq, read };
+    if (!drawn) {
+      this.newFrom = this.#unreadFrom;
+      this.#hasUnreadMark = Boolean(details?.unreadMark);
+      if (!this.#hasJumped) this.showUnread();
+      return;
+    }
+    if (lastSeq > drawn.lastSeq) {
+      const isMissed = !isWatched() || !scroller.isAtEnd;
+      if (isMissed && (this.newFrom ?? 0n) <= read) this.newFrom = this.#unreadFrom ?? this.newFrom;
+      const unreadFrom = (read > drawn.lastSeq ? read : drawn.lastSeq) + 1n;
+      if (scroller.isAtEnd && !scroller.hasLimit) this.#target ??= { unreadFrom };
+    }
+    const isReadElsewhere = read > drawn.read && !isWatched();
+    if (isReadElsewhere && scroller.hasLimit && !this.#hasJumped) this.showUnread();
+  }
+
+  /** @param {Model} model */
+  afterDraw(model) {
+    this.scroller.restore();
+    const target = this.#target;
+    if (target && !this.#timeline.isMoving) {
+      if ("seq" in target) this.#reach(target);
+      else this.#reachUnread(target.unreadFrom, model);
+    }
+    this.#onMove();
+  }
+
+  get #unreadFrom() {
+    const { unreadFrom, isRoom, read, lastSeq } = this.#conversation;
+    // The unread messages of a direct conversation are counted only once they are pushed.
+    return unreadFrom ?? (!isRoom && read < lastSeq ? read + 1n : undefined);
+  }
+
+  get #visibleRows() {
+    const visible = new Set(this.scroller.visibleRows);
+    return this.#view.rows().filter(({ element }) => visible.has(element));
+  }
+
+  /** @param {Spot | {unreadFrom: bigint} | undefined} target */
+  #aim(target) {
+    this.#target = target;
+    this.scroller.rows.querySelector(".found")?.classList.remove("found");
+    this.#hasJumped = target !== undefined && "seq" in target;
+    this.isPastUnread = this.#hasJumped && this.#unreadFrom !== undefined;
+    this.#chat.onChange();
+  }
+
+  /** @param {bigint} seq */
+  #rowFrom(seq) {
+    return this.#view.rows().find(({ message }) => message.seq >= seq)?.element;
+  }
+
+  /** @param {Spot} spot */
+  #reach({ seq, offset }) {
+    this.#target = undefined;
+    const row = this.#rowFrom(seq);
+    if (!row) return;
+    this.scroller.followEnd({ row, offset: offset ?? this.scroller.element.clientHeight / 3 });
+    if (offset !== undefined) return;
+    row.classList.add("found");
+    // The user may have begun to write while the message was loading.
+    const isWriting = document.activeElement?.matches("textarea:not(:placeholder-shown)");
+    if (isByKeyboard() && !isWriting) row.focus({ preventScroll: true });
+  }
+
+  /**
+   * @param {bigint} from
+   * @param {Model} model
+   */
+  #reachUnread(from, model) {
+    const timeline = this.#timeline;
+    if (from < timeline.from && timeline.hasOlder) return timeline.show(from);
+    const first = firstUnread(timeline.messages, from, model.me);
+    if (!first && timeline.to < this.#conversation.lastSeq) {
+      // Notes and reactions can fill whole pages.
+      if (from <= timeline.to) this.#target = { unreadFrom: timeline.to + 1n };
+      if (this.newFrom === from) this.newFrom = timeline.to + 1n;
+      return timeline.loadNewer();
+    }
+    this.#target = undefined;
+    const row = first && this.#rowFrom(first.seq);
+    this.scroller.followEnd(row && { row, offset: ABOVE_UNREAD_PX });
+  }
+
+  #onMove() {
+    const timeline = this.#timeline;
+    const { scroller } = this;
+    if (this.#conversation.timeline !== timeline || !scroller.element.offsetParent) return;
+    const rows = this.#visibleRows;
+    if (!document.hidden) for (const row of rows) row.attachment?.onInView();
+    if (timeline.isLoaded && !timeline.isMoving && !this.#target) {
+      if (timeline.hasNewer && scroller.isAtEnd && !scroller.hasLimit) scroller.stay();
+      this.#markSeen(rows);
+      timeline.isPinned = scroller.isAtEnd && !scroller.hasLimit;
+      this.#loadMore(rows);
+    }
+    this.#view.onMove();
+  }
+
+  /** @param {Row[]} rows Those in view. */
+  #loadMore(rows) {
+    const timeline = this.#timeline;
+    const { pixelsAbove, pixelsBelow } = this.scroller;
+    const [first, last] = [rows.at(0), rows.at(-1)].map((row) => row?.message.seq);
+    const older =
+      timeline.hasOlder && (timeline.displacedBy("older")?.seq ?? Infinity) <= (last ?? 0);
+    const newer =
+      timeline.hasNewer && (timeline.displacedBy("newer")?.seq ?? 0) >= (first ?? Infinity);
+    if (older !== this.stalled.older || newer !== this.stalled.newer) this.#chat.onChange();
+    this.stalled = { older, newer };
+    if (timeline.hasNewer && !newer && pixelsBelow < NEAR_PX) timeline.loadNewer();
+    else if (timeline.hasOlder && !older && pixelsAbove < NEAR_PX) timeline.loadOlder();
+  }
+
+  /** @param {Row[]} rows Those in view. */
+  #markSeen(rows) {
+    const conversation = this.#conversation;
+    const { scroller } = this;
+    const all = this.#view.rows();
+    const lastAbove = all[all.indexOf(rows[0]) - 1]?.message.seq ?? this.#timeline.from - 1n;
+    this.isPastUnread &&= (this.#unreadFrom ?? Infinity) <= lastAbove;
+    const maySlide = rows.some(({ attachment }) => attachment && !attachment.hasItsHeight);
+    if (!this.#drawn || this.isPastUnread || maySlide || !isWatched()) return;
+    const last = rows.findLast(({ element }) => scroller.isScrolledThrough(element));
+    // The timeline may have messages that are not drawn yet.
+    const isAllSeen = last === all.at(-1) && last?.message === this.#timeline.messages.at(-1);
+    this.#chat.markRead(conversation, isAllSeen ? this.#timeline.to : (last?.message.seq ?? 0n));
+    this.#drawn.read = conversation.read;
+    if (isAllSeen && scroller.pixelsBelow < 1 && !this.#timeline.hasNewer) {
+      this.#hasJumped = false;
+      scroller.followEnd();
+    }
+    if (!this.#hasUnreadMark) return;
+    this.#hasUnreadMark = false;
+    // If this fails, the mark stays until the next visit.
+    this.#chat.setAttribute({ unreadMark: { conversation: conversation.id } }).catch(() => {});
+  }
+}

@@ -1,0 +1,159 @@
+// Only what was seen is read, and the reader keeps their place.
+
+import assert from "node:assert/strict";
+import fs from "node:fs";
+import { test } from "node:test";
+import { DESKTOP, ONLY_CHROMIUM, PHONE, Tab, profile } from "./support/browser.js";
+import { Cluster } from "./support/cluster.js";
+import { chart } from "./support/pictures.js";
+import { becomes, numbered } from "./support/wait.js";
+
+/** The texts that are wholly in view after the next drawing. */
+const inView = (tab) =>
+  tab.page.evaluate(async () => {
+    for (let frame = 0; frame < 2; frame++) await new Promise(requestAnimationFrame);
+    const view = document.querySelector(".scroller").getBoundingClientRect();
+    const isInside = ({ top, bottom }) => top >= view.top && bottom <= view.bottom + 2;
+    return [...document.querySelectorAll(".message .text")]
+      .filter((text) => isInside(text.getBoundingClientRect()))
+      .map((text) => text.textContent);
+  });
+const sees = (tab, text) => becomes(async () => (await inView(tab)).includes(text), true);
+const unread = async (tab, name = "#ops") =>
+  Number(/(\d+) unread/.exec(await tab.text(`nav [name="${name}"] .spoken`))?.[1] ?? 0);
+
+async function begin(t, options) {
+  const cluster = await Cluster.start(t, { size: 1 });
+  return { cluster, alice: await Tab.join(t, cluster, "alice", options) };
+}
+
+test("a room opens at its first unread text, and stays there while pictures load", async (t) => {
+  const { cluster, alice } = await begin(t);
+  await alice.goTo("alice");
+  fs.writeFileSync(cluster.file("chart.png"), await chart(alice));
+  await cluster.send("bob", "#ops", ["@alice wait"]);
+  for (let count = 0; count < 6; count++)
+    await cluster.send("bob", "#ops", [], "--file", "chart.png");
+  await cluster.send("bob", "#ops", ["below them"]);
+  await becomes(() => unread(alice), 8);
+  await alice.press("#ops");
+  await becomes(async () => (await alice.count(".picture img")) >= 4, true);
+  await becomes(() => alice.text(".to-end"), /[3-5] new/);
+  assert((await inView(alice)).includes("@alice wait"));
+  await alice.keys("PageDown", "PageDown");
+  await sees(alice, "below them");
+  await becomes(() => unread(alice), 0);
+});
+
+test("neither a burst nor a jump marks texts as read that were never in view", async (t) => {
+  const { cluster, alice } = await begin(t);
+  await alice.press("search");
+  await cluster.send("bob", "#ops", numbered("line", 300));
+  await sees(alice, "line 1");
+  await becomes(() => unread(alice), 300);
+  await alice.fill("search", '"line 299"');
+  await alice.keys("Enter");
+  await alice.page.waitForSelector(".results button");
+  await alice.page.click(".results button");
+  await sees(alice, "line 299");
+  assert.equal(await unread(alice), 300);
+  await alice.page.waitForSelector(".to-end.up");
+  await alice.page.click(".to-end.up");
+  await sees(alice, "line 1");
+  assert(Math.abs(300 - (await inView(alice)).length - (await unread(alice))) <= 1);
+  await alice.press("down");
+  await becomes(() => unread(alice), 0);
+  await cluster.send("bob", "#ops", numbered("next", 3));
+  await sees(alice, "next 3");
+});
+
+test("notes are folded, also more of them than the page keeps", async (t) => {
+  const { cluster, alice } = await begin(t);
+  assert.equal(await alice.count(".note"), 1);
+  const notes = Number(/\d+/.exec(await alice.text("[name=fold]")));
+  await alice.press("fold");
+  await becomes(() => alice.count(".note"), 1 + notes);
+  await alice.press("fold");
+  await becomes(() => alice.count(".note"), 1);
+
+  await alice.say("before them");
+  await sees(alice, "before them");
+  await alice.goTo("alice");
+  for (const topic of numbered("topic", 170))
+    await cluster.run(["rooms", "set", "ops", "--topic", topic]);
+  await cluster.send("bob", "#ops", ["after them"]);
+  await alice.page.reload();
+  await becomes(() => unread(alice), 1);
+  await alice.press("#ops");
+  await sees(alice, "after them");
+  assert.equal(await alice.text(".divider.new + .message .text"), "after them");
+  await alice.press("Show older messages");
+  await sees(alice, "before them");
+  await alice.press("Show newer messages");
+  await sees(alice, "after them");
+});
+
+test(
+  "an unattended page reads nothing and notifies, in the present time zone",
+  ONLY_CHROMIUM,
+  async (t) => {
+    // Private profiles show no notifications.
+    const context = (await profile(t)).browser().defaultBrowserContext();
+    const { cluster, alice } = await begin(t, { context });
+    t.after(() => alice.page.close());
+    await context.overridePermissions(cluster.url(1), ["notifications"]);
+    await alice.page.evaluate(() => {
+      const { now } = Date;
+      Date.now = () => now() + 61_000;
+    });
+    await alice.page.emulateTimezone("Asia/Kathmandu");
+    const notifications = () =>
+      alice.page.evaluate(async () => {
+        const worker = await navigator.serviceWorker.ready;
+        return (await navigator.locks.request("notifications", () => worker.getNotifications()))
+          .length;
+      });
+    await cluster.send("bob", "#ops", ["@alice the pager"]);
+    await becomes(notifications, 1);
+    await sees(alice, "@alice the pager");
+    assert.equal(await unread(alice), 1);
+    assert.equal(await alice.text(".divider.new + .message .text"), "@alice the pager");
+    assert.equal(await alice.count('time[title$="+5:45"]'), await alice.count("time"));
+    await alice.page.mouse.move(700, 300);
+    await becomes(() => unread(alice), 0);
+    await becomes(notifications, 0);
+  },
+);
+
+for (const viewport of [DESKTOP, PHONE]) {
+  test(`Back and Forward return to where the user was, at ${viewport.width} px`, async (t) => {
+    const cluster = await Cluster.start(t, { size: 1 });
+    await cluster.send("bob", "#ops", numbered("line", 200));
+    const alice = await Tab.join(t, cluster, "alice", { viewport });
+    const go = async (steps, title) => {
+      await alice.page.evaluate((steps) => history.go(steps), steps);
+      await becomes(() => alice.text("main h1"), title);
+    };
+    await sees(alice, "line 200");
+    await alice.page.$eval(".scroller", (element) => element.scrollBy(0, -333));
+    const place = await inView(alice);
+    await alice.goTo("alice");
+    await cluster.send("bob", "alice", ["never chosen"]);
+    await becomes(() => unread(alice, "bob"), 1);
+    await go(-1, "#ops");
+    await becomes(() => inView(alice), place);
+    await alice.press("search");
+    await go(1, "alice");
+    assert.equal(await alice.count("dialog[open]"), 0);
+    if (viewport === PHONE) {
+      await alice.press("back");
+      await alice.page.waitForSelector("nav", { visible: true });
+      await go(-1, "alice");
+      await go(-2, "Welcome");
+    } else {
+      await alice.page.goto(cluster.url(1));
+      await becomes(() => alice.text("main h1"), "#ops");
+    }
+    await becomes(() => unread(alice, "bob"), 1);
+  });
+}

@@ -1,0 +1,291 @@
+// Whatever came before, a typed or pasted sentence goes whole into a field, and does nothing else.
+
+import assert from "node:assert/strict";
+import fs from "node:fs";
+import { test } from "node:test";
+import { DESKTOP, ONLY_CHROMIUM, PHONE, Tab } from "./support/browser.js";
+import { Cluster } from "./support/cluster.js";
+import { chart } from "./support/pictures.js";
+import { forSeeds } from "./support/seeds.js";
+import { becomes, eventually } from "./support/wait.js";
+
+const ROUNDS = 40;
+const SENTENCES = [
+  "please do not restart db1",
+  "restart db1",
+  "db1 is up",
+  "e d",
+  "yes ok",
+  "+1 to it",
+];
+const KEYS = [
+  "ArrowUp",
+  "ArrowDown",
+  "ArrowLeft",
+  "ArrowRight",
+  "Escape",
+  "PageUp",
+  "Alt-ArrowDown",
+  "Control-k",
+  "Control-Shift-F",
+  "Alt-r",
+  "Alt-d",
+];
+const AREAS = ["nav", "header, .pin", ".rows", ".actions", ".composer, .closed"];
+/** These end the walk, leave the page, or are fields whose purpose is to change something. */
+const AVOIDED = `a, select, input, [name^="Log"], [name^=Leave], [name^=rename], [name=attach], [name=file], [name=Save], .offer *`;
+
+/** Runs in the page: records the frames that would change something in the cluster. */
+async function recordChanges() {
+  const base = document.querySelector("script[type=module]").src;
+  const { prototype } = (await import(new URL("protocol/connection.js", base))).Connection;
+  const { send } = prototype;
+  const numbers = new Set();
+  window.changes = [];
+  prototype.send = function (frame) {
+    for (const { firstNumber, conversation, bodies } of frame.send?.runs ?? []) {
+      const [{ data, refersTo }] = bodies;
+      const text = new TextDecoder().decode(data);
+      if (!numbers.has(firstNumber))
+        window.changes.push({ text, to: String(conversation), refers: Boolean(refersTo) });
+      numbers.add(firstNumber);
+    }
+    // The servers refuse a sentence as the name of a room.
+    if (frame.setAttribute || frame.revoke || (frame.changeRoom && !frame.changeRoom.action.create))
+      window.changes.push(Object.keys(frame)[0]);
+    send.call(this, frame);
+  };
+}
+
+/** Runs in the page: the middles of the uncovered things that can be clicked. */
+function pointsIn(area, avoided) {
+  const scope = document.querySelector("dialog[open]") ? "dialog" : `:is(${area})`;
+  const all = document.querySelectorAll(
+    `${scope} :is(button, [role=option], .text, h1, h2, textarea):not(${avoided})`,
+  );
+  return [...all].flatMap((element) => {
+    const { left, top, width, height } = element.getBoundingClientRect();
+    const [x, y] = [left + width / 2, top + height / 2];
+    const name = element.getAttribute("name") ?? element.textContent;
+    return element.contains(document.elementFromPoint(x, y)) ? { x, y, name } : [];
+  });
+}
+
+/** Runs in the page. */
+async function look() {
+  await new Promise(requestAnimationFrame);
+  const dialog = [...document.querySelectorAll("dialog[open]")].at(-1);
+  const input = document.querySelector(".composer:not([hidden]) textarea");
+  return {
+    address: location.hash,
+    title: document.querySelector("main h1").textContent,
+    dialog: dialog?.ariaLabel,
+    isBusy: Boolean(document.querySelector("[aria-busy=true]")),
+    draft: input?.value,
+    refers: Boolean(document.querySelector(".extra")),
+    fields: [...(dialog?.querySelectorAll("input") ?? [input])].map((field) => field?.value),
+    changes: window.changes,
+  };
+}
+
+/** Waits until all that the user has done has reached the servers. */
+const settled = (tab) =>
+  eventually(async () => {
+    const outbox = await tab.call("client/storage.js", "loadOutbox");
+    assert(outbox.every(({ failure }) => failure));
+    const state = await tab.page.evaluate(look);
+    assert(!state.isBusy);
+    return state;
+  });
+
+/** Pastes as the browser's menu does, without a key. */
+const paste = (tab, text, fileName) =>
+  tab.page.evaluate(
+    (text, fileName) => {
+      const clipboardData = new DataTransfer();
+      if (fileName) clipboardData.items.add(new File([text], fileName));
+      else clipboardData.setData("text/plain", text);
+      const event = Object.assign(new Event("paste", { bubbles: true, cancelable: true }), {
+        clipboardData,
+      });
+      if (document.activeElement.dispatchEvent(event))
+        document.execCommand("insertText", false, text);
+    },
+    text,
+    fileName,
+  );
+
+async function furnish(t, viewport) {
+  const cluster = await Cluster.start(t, { size: 1 });
+  const alice = await Tab.join(t, cluster, "alice", { viewport });
+  await cluster.run(["rooms", "role", "ops", "alice", "moderator"]);
+  for (const room of ["dev", "old"]) await cluster.run(["rooms", "add", room, "--owner", "alice"]);
+  await cluster.run(["rooms", "archive", "old"]);
+  fs.writeFileSync(cluster.file("chart.png"), await chart(alice));
+  const [{ id }] = await cluster.send(
+    "bob",
+    "#ops",
+    [],
+    "--file",
+    "chart.png",
+    "--caption",
+    "the load",
+  );
+  await cluster.send("bob", "#ops", ["👀"], "--react", id);
+  await alice.act("the load", "p");
+  await alice.say("failover done");
+  await becomes(() => alice.count(".pin button, .picture img"), 2);
+  await settled(alice);
+  await alice.page.evaluate(recordChanges);
+  return { cluster, alice };
+}
+
+/** Takes one random step, and returns its description. */
+async function step(cluster, tab, random) {
+  const pick = (list) => list[random(list.length)];
+  const { page } = tab;
+  const click = async (area) => {
+    const point = pick(await page.evaluate(pointsIn, area, AVOIDED));
+    if (point && page.viewport().hasTouch) await page.touchscreen.tap(point.x, point.y);
+    else if (point) await page.mouse.click(point.x, point.y);
+    return `click ${point?.name}`;
+  };
+  const keys = (...names) => tab.keys(...names).then(() => names.join(" "));
+  return pick([
+    () => click(pick(AREAS)),
+    () => click(pick(AREAS)),
+    () => click("header"),
+    async () => `${await click(".rows")}, ${await click(".actions")}`,
+    () => keys(pick(KEYS)),
+    async () =>
+      (await tab.count("dialog[open]"))
+        ? keys("Escape")
+        : keys("ArrowUp", pick(["Tab", "Shift-Tab", ...KEYS])),
+    () => cluster.send("bob", pick(["#ops", "alice"]), ["@alice news"]).then(() => "a message"),
+  ])();
+}
+
+/** Ends a sentence with Enter, and checks what has become of it. */
+async function check(tab, before, sentence) {
+  const isWhole = ({ fields }) => fields.some((value) => value?.includes(sentence));
+  const typed = await tab.page.evaluate(look);
+  assert(isWhole(typed), `the fields have ${JSON.stringify(typed.fields)}`);
+  await tab.keys(tab.page.viewport().hasTouch && !typed.dialog ? "Control-Enter" : "Enter");
+  const isSent = !before.dialog && before.draft !== undefined;
+  if (isSent) await becomes(async () => (await tab.input()).includes(sentence), false);
+  const after = await settled(tab);
+  const changes = after.changes.slice(before.changes.length);
+  assert.equal(after.address, before.address);
+  if (isSent) {
+    const to = /room-(\d+)/.exec(before.address)?.[1] ?? changes[0]?.to;
+    assert.equal(typed.draft.replace(sentence, ""), before.draft);
+    assert.deepEqual(changes, [{ text: typed.draft, to, refers: before.refers }]);
+    if (!before.refers)
+      await becomes(async () => (await tab.messages()).includes(typed.draft), true);
+  } else {
+    assert.deepEqual(changes, []);
+    assert(isWhole(after), "the sentence is gone");
+    await tab.keys("Control-a", "Backspace");
+  }
+}
+
+for (const viewport of [DESKTOP, PHONE]) {
+  test(
+    `after random steps at ${viewport.width} px, a sentence is sent whole or stands in a field`,
+    ONLY_CHROMIUM,
+    (t) =>
+      forSeeds(1, async (random) => {
+        const { cluster, alice } = await furnish(t, viewport);
+        const views = new Set();
+        for (let round = 0; round < ROUNDS; round++) {
+          const steps = [];
+          let before;
+          while (await alice.count("dialog[open]")) await alice.keys("Escape");
+          if (random(3) === 0) await alice.goTo("#ops");
+          for (let left = 1 + random(3); left > 0; left--) {
+            steps.push(await step(cluster, alice, random));
+            before = await settled(alice);
+          }
+          views.add(before.dialog ? `[${before.dialog}]` : before.title);
+          const sentence = `${SENTENCES[random(SENTENCES.length)]} ${round}`;
+          await (random(4) === 0 ? paste(alice, sentence) : alice.page.keyboard.type(sentence));
+          await check(alice, before, sentence).catch((cause) => {
+            throw new Error(`"${sentence}" after: ${steps.join(", ")}`, { cause });
+          });
+        }
+        t.diagnostic(`typed in ${[...views].join(", ")}`);
+        await Promise.all([alice.page.close(), cluster.kill(1)]);
+      }),
+  );
+}
+
+test("a sentence changes nothing in any dialog, and a selection acts only on request", async (t) => {
+  const { cluster, alice } = await furnish(t, DESKTOP);
+  const { keyboard } = alice.page;
+  const ways = [
+    ...["picture", "people", "search", "find", "account", "reaction 👀", "fold"].map(
+      (name) => () => alice.press(name),
+    ),
+    () => alice.press("pin", "header"),
+    () => alice.act("the load", "+"),
+    () => alice.act("the load", "d"),
+    () => alice.keys("ArrowUp"),
+  ];
+  for (const [index, open] of ways.entries()) {
+    await open();
+    const before = await settled(alice);
+    await keyboard.type(`restart db${index}`);
+    await check(alice, before, `restart db${index}`);
+    await alice.keys("Escape");
+  }
+
+  await alice.keys("ArrowUp", "Alt-e");
+  assert.equal(await alice.input(), "restart db10");
+  await alice.keys("Escape", "ArrowUp", "ArrowLeft", "Enter", "Tab", "Space");
+  await becomes(
+    () => cluster.storedTexts("alice"),
+    ["failover done", "restart db5", "restart db6"],
+  );
+
+  await alice.press("search");
+  await alice.keys("Escape", "Enter", "Space");
+  assert.deepEqual([await alice.count("dialog[open]"), await alice.input()], [0, " "]);
+  await alice.press("people");
+  await paste(alice, "a line", "db1.log");
+  await becomes(() => alice.text(".extras"), /db1\.log/);
+  assert.equal(await alice.count("dialog[open]"), 0);
+});
+
+test("the switcher opens what was typed, and hands on what is typed next", async (t) => {
+  const cluster = await Cluster.start(t, { size: 1 });
+  const alice = await Tab.join(t, cluster, "alice");
+  const { keyboard } = alice.page;
+  for (const name of ["dan", "daniela"]) await cluster.send(name, "alice", ["hello"]);
+  await cluster.run(["rooms", "add", "security", "--owner", "bob"]);
+  await becomes(() => alice.count(".badge"), 2);
+  const shows = (...expected) =>
+    becomes(async () => [await alice.text("main h1"), await alice.input()], expected);
+
+  await alice.keys("Control-k");
+  await keyboard.type("da");
+  await cluster.send("dan", "alice", ["again"]);
+  await becomes(() => alice.text("[name=dan] .badge"), "2");
+  assert.equal(await alice.text("[aria-selected=true] .name"), "daniela");
+  await keyboard.type("n\nfor dan");
+  await shows("dan", "for dan");
+
+  await alice.keys("Control-k");
+  await alice.fill("find", "secur");
+  await becomes(() => alice.text("[aria-selected=true] .name"), "security");
+  cluster.signal(1, "SIGSTOP");
+  await keyboard.type("\nno");
+  cluster.signal(1, "SIGCONT");
+  await keyboard.type(" restart");
+  await shows("#security", "no restart");
+
+  await alice.keys("Control-k");
+  await keyboard.type("incident-42");
+  await alice.page.waitForSelector("[role=option]:last-child");
+  await alice.page.click("[role=option]:last-child");
+  await becomes(() => alice.page.$eval("dialog [name=name]", ({ value }) => value), "incident-42");
+});
