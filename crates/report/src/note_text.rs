@@ -126,8 +126,7 @@ fn guest(name: &str) -> String {
     }
 }
 
-#[must_use]
-pub fn setting_text(setting: &str, on: bool) -> String {
+fn setting_text(setting: &str, on: bool) -> String {
     let text = match (setting, on) {
         ("mention-all", true) => "allowed every member to use @all",
         ("mention-all", false) => "limited @all to moderators, if there are more than 20 members",

@@ -5,7 +5,7 @@ use super::conversation::Chat;
 use super::message::{Change, Content, Message};
 use rustchat_chat::ids::{MessageId, Seq, UserId};
 use rustchat_chat::note::Note;
-use std::borrow::Cow;
+use rustchat_report::note_text::Sentence;
 use std::cell::RefCell;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -142,7 +142,7 @@ impl Chat {
             Content::Text(_) if self.is_deleted(message) => Some(DELETED),
             Content::Text(text) => Some(self.last_edit(message).unwrap_or(text)),
             Content::Deleted => Some(DELETED),
-            Content::Note(_) | Content::Change(_) => None,
+            Content::Note { .. } | Content::Change(_) => None,
         }
     }
 
@@ -152,18 +152,16 @@ impl Chat {
         message.topic().map(|topic| if self.is_deleted(message) { DELETED } else { topic })
     }
 
-    /// A note as it is now; `None` if this version does not know it.
+    /// A note in words. Its deletion removes those that a user has chosen.
     #[must_use]
-    pub(crate) fn note_of<'a>(&self, message: &'a Message) -> Option<Cow<'a, Note>> {
-        let Content::Note(Some(note)) = &message.content else { return None };
+    pub(crate) fn note_of(&self, message: &Message, by: &str) -> Option<Sentence> {
+        let Content::Note { note, reason } = &message.content else { return None };
+        let sentence = |note: Option<&Note>, reason| Sentence::new(by, note, reason, "a message");
         Some(match note {
-            Note::Topic(_) if self.is_deleted(message) => {
-                Cow::Owned(Note::Topic(DELETED.to_owned()))
-            }
-            Note::Renamed(_) if self.is_deleted(message) => {
-                Cow::Owned(Note::Renamed(DELETED.to_owned()))
-            }
-            _ => Cow::Borrowed(note),
+            _ if !self.is_deleted(message) => sentence(note.as_ref(), reason.as_deref()),
+            Some(Note::Topic(_)) => sentence(Some(&Note::Topic(DELETED.to_owned())), None),
+            Some(Note::Renamed(_)) => sentence(Some(&Note::Renamed(DELETED.to_owned())), None),
+            _ => sentence(note.as_ref(), None),
         })
     }
 

@@ -23,7 +23,10 @@ pub(crate) struct Message {
 pub(crate) enum Content {
     Text(Box<str>),
     /// A change of the room; `None` if this version does not know it.
-    Note(Option<Note>),
+    Note {
+        note: Option<Note>,
+        reason: Option<Box<str>>,
+    },
     /// A message that was deleted before it was loaded.
     Deleted,
     /// A change of another message, displayed with that message.
@@ -33,7 +36,7 @@ pub(crate) enum Content {
 impl Message {
     #[must_use]
     pub(crate) const fn is_note(&self) -> bool {
-        matches!(self.content, Content::Note(_))
+        matches!(self.content, Content::Note { .. })
     }
 
     #[must_use]
@@ -51,7 +54,9 @@ impl Message {
     #[must_use]
     pub(crate) fn topic(&self) -> Option<&str> {
         match &self.content {
-            Content::Note(Some(Note::Topic(topic))) if !topic.is_empty() => Some(topic),
+            Content::Note { note: Some(Note::Topic(topic)), .. } if !topic.is_empty() => {
+                Some(topic)
+            }
             _ => None,
         }
     }

@@ -86,7 +86,10 @@ impl Chat {
             return Content::Deleted;
         }
         if self.room.is_some() && body.kind == KIND_NOTE {
-            return Content::Note(Note::of(body));
+            return Content::Note {
+                note: Note::of(body),
+                reason: Note::reason(body).map(Box::from),
+            };
         }
         Content::Text(body_text(body))
     }

@@ -13,7 +13,6 @@ use crate::chat::model::{
     Scroll, commands,
 };
 use crate::chat::msg::Msg;
-use crate::chat::text::notes;
 use crate::chat::view::hints::{intent_summary, reactions};
 use crate::chat::view::layout::Layout;
 use crate::chat::view::row::Row;
@@ -390,9 +389,8 @@ impl Printer {
                 let action = markup::action(text).map(|action| format!("* {name} {action}"));
                 out.extend(text_lines(&format!("{begin}: "), action.as_deref().unwrap_or(text)));
             }
-            Content::Note(_) => {
-                let note = notes::line(std::iter::once((name, chat.note_of(message).as_deref())));
-                out.push(format!("{stamp}{note}"));
+            Content::Note { .. } => {
+                out.extend(chat.note_of(message, &name).map(|note| format!("{stamp}{note}")));
             }
             Content::Change(Change::Edit(text)) => {
                 out.extend(text_lines(&format!("{stamp}{name} edited a message: "), text));

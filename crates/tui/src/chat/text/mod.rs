@@ -7,9 +7,8 @@ pub(super) mod lines;
 pub(super) mod long;
 pub(super) mod markdown;
 pub(super) mod names;
-pub(super) mod notes;
 pub(super) mod paths;
 #[cfg(test)]
-mod shared_cases;
+pub(super) mod shared_cases;
 
 pub(super) use rustchat_chat::text::links;

@@ -1,17 +1,28 @@
 //! The rules that the page for browsers implements again. Its tests read the same cases.
 
 use super::markdown::{Line, Mark, Part, parse};
+use super::names::{self, Rank};
+use jiff::Timestamp;
+use jiff::tz::TimeZone;
 use rustchat_chat::files::{FileLine, safe_name};
+use rustchat_chat::message::{Body, KIND_NOTE};
+use rustchat_chat::note::Note;
 use rustchat_chat::{password, text, units};
+use rustchat_client::SearchQuery;
+use rustchat_report::note_text::{self, Sentence};
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
+use std::cmp::Reverse;
 
-const CASES: &str = include_str!("../../../../../tests/shared/text.json");
+/// Searches are typed on 24 December 2026, at 13:00 in Berlin.
+const NOW_MS: u64 = 1_798_113_600_000;
+const BERLIN: &str = "CET-1CEST,M3.5.0,M10.5.0/3";
 
-/// Applies a rule to the first of each pair under `key`, and expects the second.
+/// Applies a rule to the first of each pair under `key` in a file, and expects the second.
 #[track_caller]
-fn check<T: DeserializeOwned>(key: &str, rule: impl Fn(T) -> Value) {
-    let mut all: Value = serde_json::from_str(CASES).unwrap();
+pub(crate) fn check<T: DeserializeOwned>(file: &str, key: &str, rule: impl Fn(T) -> Value) {
+    let path = format!("{}/../../tests/shared/{file}.json", env!("CARGO_MANIFEST_DIR"));
+    let mut all: Value = serde_json::from_slice(&std::fs::read(path).unwrap()).unwrap();
     let cases: Vec<(Value, Value)> = serde_json::from_value(all[key].take()).unwrap();
     let failure = |(input, expected): &(Value, Value)| {
         let found = rule(T::deserialize(input).unwrap());
@@ -50,37 +61,104 @@ fn shown(lines: &[Line<'_>]) -> String {
 
 #[test]
 fn markdown_links_and_mentions_are_marked() {
-    check("markdown", |text: String| json!(shown(&parse(&text, "alice"))));
+    check("text", "markdown", |text: String| json!(shown(&parse(&text, "alice"))));
 }
 
 #[test]
 fn text_becomes_printable() {
-    check("printable", |line: String| json!(text::printable(&line)));
+    check("text", "printable", |line: String| json!(text::printable(&line)));
 }
 
 #[test]
 fn only_colour_codes_are_left_out() {
-    check("colours", |line: String| json!(text::colours::strip(&line)));
+    check("text", "colours", |line: String| json!(text::colours::strip(&line)));
 }
 
 #[test]
 fn passwords_are_normalized() {
-    check("passwords", |given: String| json!(password::prepared(&given)));
+    check("text", "passwords", |given: String| json!(password::prepared(&given)));
 }
 
 #[test]
 fn sizes_are_rounded_to_a_tenth_of_their_unit() {
-    check("sizes", |bytes| json!(units::size_in_words(bytes)));
+    check("text", "sizes", |bytes| json!(units::size_in_words(bytes)));
 }
 
 #[test]
 fn hostile_file_names_become_harmless() {
-    check("fileNames", |name: String| json!(safe_name(&name)));
+    check("text", "fileNames", |name: String| json!(safe_name(&name)));
 }
 
 #[test]
 fn only_the_last_line_names_a_file() {
-    check("fileLines", |text: String| {
+    check("text", "fileLines", |text: String| {
         json!(FileLine::of(&text).map(|line| [line.caption, line.name, line.size]))
+    });
+}
+
+#[test]
+fn names_match_without_case_and_accents() {
+    let kind = |rank: Rank| match (rank.is_exact(), rank.is_prefix()) {
+        (true, _) => "exact",
+        (false, true) => "prefix",
+        (false, false) => "other",
+    };
+    check("names", "folded", |name: String| json!(names::fold(&name)));
+    check("names", "matches", |[search, name, full_name]: [String; 3]| {
+        json!(names::rank(&search, &name, &full_name).map(kind))
+    });
+}
+
+#[test]
+fn the_best_name_comes_first() {
+    check("names", "order", |(search, all): (String, Vec<String>)| {
+        let all = all.iter().map(|one| one.split_once(' ').unwrap_or((one, "")));
+        let ranked = all.filter_map(|(name, full)| Some((names::rank(&search, name, full)?, name)));
+        let mut ranked: Vec<_> = ranked.collect();
+        ranked.sort_by_key(|(rank, _)| Reverse(*rank));
+        ranked.into_iter().map(|(_, name)| name).collect()
+    });
+}
+
+fn sentence(by: &str, text: &str) -> Sentence {
+    let body = Body { kind: KIND_NOTE, ..Body::text(text) };
+    Sentence::new(by, Note::of(&body).as_ref(), Note::reason(&body), "a message")
+}
+
+#[test]
+fn notes_are_worded_and_folded() {
+    check("notes", "notes", |text: String| json!(sentence("ann", &text).to_string()));
+    check("notes", "runs", |notes: Vec<[String; 2]>| {
+        json!(note_text::line(notes.iter().map(|[by, text]| sentence(by, text))))
+    });
+}
+
+/// The words of a search with the conditions that it sets, or its error.
+fn search(typed: &str) -> Value {
+    let query = match SearchQuery::parse(typed, NOW_MS, &TimeZone::posix(BERLIN).unwrap()) {
+        Ok(query) => query,
+        Err(error) => return json!(error.to_string()),
+    };
+    let time = |ms: u64| match i64::try_from(ms).unwrap() {
+        0 => String::new(),
+        ms => format!("{:.3}", Timestamp::from_millisecond(ms).unwrap()),
+    };
+    let mut found = json!({
+        "words": query.words,
+        "author": query.author,
+        "place": query.place,
+        "after": time(query.after_ms),
+        "before": time(query.before_ms),
+    });
+    found.as_object_mut().unwrap().retain(|_, value| value.as_str() != Some(""));
+    found
+}
+
+#[test]
+fn searches_have_words_phrases_and_conditions() {
+    check("search", "searches", |typed: String| search(&typed));
+    check("search", "times", |time: String| json!(search(&format!("after:{time}")).get("after")));
+    check("search", "longWords", |(letter, count): (String, usize)| {
+        json!(search(&letter.repeat(count)).is_object())
     });
 }

@@ -9,14 +9,15 @@ use super::timeline::{Frame, TAIL};
 use crate::cells;
 use crate::chat::model::files::Progress;
 use crate::chat::model::{At, Chat, Message, MessageState, Notice, Pending, Reach};
+use crate::chat::text::emoji;
 use crate::chat::text::lines::{self, Format, LineKind, MarkedLine};
-use crate::chat::text::{emoji, notes};
 use crate::keymap::Action;
 use crate::theme::Role;
 use rustchat_chat::files::FileLine;
 use rustchat_chat::ids::{MessageId, Seq};
 use rustchat_chat::markup;
 use rustchat_client::{LocalId, WaitingFile};
+use rustchat_report::note_text;
 use std::ops::Range;
 
 /// Messages of the same minute show the time once.
@@ -78,12 +79,8 @@ impl Frame<'_> {
         let next = self.next(chat, seq);
         // A selected topic is shown like a message of the user who set it.
         if message.is_note() && !is_selected(chat, seq) {
-            self.push_notes(
-                chat,
-                &mut rows,
-                self.new_time(above.as_ref(), message.at_ms),
-                seq..next,
-            );
+            let last = chat.in_view(seq..next).next_back().map_or(message, |(_, last)| last);
+            self.push_notes(chat, &mut rows, self.new_time(above.as_ref(), last.at_ms), seq..next);
         } else {
             self.push_message(chat, &mut rows, self.committed(chat, seq, message, above));
         }
@@ -267,6 +264,7 @@ impl Frame<'_> {
             && !is_selected(chat, below)
             && !below.0.is_multiple_of(NOTES)
             && chat.unread_line.is_none_or(|line| line.first != below)
+            && notices_after(chat, above..below).next().is_none()
             && self.is_same_day(a.at_ms, b.at_ms)
     }
 
@@ -290,10 +288,9 @@ impl Frame<'_> {
 
     fn push_notes(&self, chat: &Chat, rows: &mut Vec<Row>, time: String, seqs: Range<Seq>) {
         let notes = chat.in_view(seqs);
-        let notes: Vec<_> = notes.map(|(_, message)| (message, chat.note_of(message))).collect();
-        let notes = notes.iter().map(|(it, note)| (self.author(chat, it).name, note.as_deref()));
+        let notes = notes.filter_map(|(_, it)| chat.note_of(it, &self.author(chat, it).name));
         let columns = self.columns(chat);
-        let mut text = notes::line(notes);
+        let mut text = note_text::line(notes);
         let mut time = Some(time);
         if columns.name.is_none() {
             text = format!("{text}  {}", time.replace(String::new()).unwrap_or_default().trim());
