@@ -7,12 +7,45 @@ use crate::chat::model::overlay::Overlay;
 use crate::chat::model::runs::{body_text, messages_of};
 use crate::chat::model::{At, Chat, ChatKey, Model, PageRequest};
 use crate::chat::text::long::one_line;
-use rustchat_chat::ids::{MessageId, Seq};
+use rustchat_chat::ids::{ConversationId, MessageId, Seq};
 use rustchat_chat::message::Run;
 use rustchat_chat::write::RoomRole;
 use rustchat_client::ClientError;
+use std::cmp::Reverse;
 
-/// Opens a list of messages, which the server fills.
+/// A mention or a pinned message.
+struct Found {
+    conversation: ConversationId,
+    seq: Seq,
+    at_ms: u64,
+    author: String,
+    text: String,
+}
+
+impl Found {
+    fn in_run(run: &Run) -> Option<Self> {
+        Some(Self {
+            conversation: run.conversation,
+            seq: run.first(),
+            at_ms: run.at_ms,
+            author: run.sender_name.clone(),
+            text: one_line(&body_text(run.bodies.first()?)),
+        })
+    }
+
+    fn in_chat(chat: &Chat, seq: Seq) -> Option<Self> {
+        let message = chat.known(seq).filter(|message| !chat.is_never_unread(message))?;
+        Some(Self {
+            conversation: chat.id?,
+            seq,
+            at_ms: message.at_ms,
+            author: chat.name_of(message.sender),
+            text: one_line(chat.text_of(message)?),
+        })
+    }
+}
+
+/// Opens a list of messages. The server fills it, or else the loaded messages do.
 pub(super) fn open_list(model: &mut Model, of: Collection, effects: &mut Vec<Effect>) {
     let title = match (of, model.current()) {
         (Collection::Pins(_), Some(chat)) => format!("pins of {}", chat.title),
@@ -20,11 +53,48 @@ pub(super) fn open_list(model: &mut Model, of: Collection, effects: &mut Vec<Eff
     };
     let kind = ListKind::Messages { of, places: Vec::new() };
     model.overlays.open(Overlay::List(List { kind, title, entries: None, selected: 0 }));
-    effects.push(Effect::Collect(of));
+    if model.ready() || !fill_with_loaded(model, of) {
+        effects.push(Effect::Collect(of));
+    }
 }
 
 /// Handles the answer to [`Effect::Collect`].
 pub(super) fn on_list(model: &mut Model, of: Collection, result: Result<Vec<Run>, ClientError>) {
+    if result.is_ok() || model.ready() || !fill_with_loaded(model, of) {
+        fill(model, of, result.map(|runs| runs.iter().filter_map(Found::in_run).collect()));
+    }
+}
+
+/// Returns false if none of the messages is loaded.
+fn fill_with_loaded(model: &mut Model, of: Collection) -> bool {
+    let mut found = Vec::new();
+    for chat in model.chats.iter().filter(|chat| chat.is_joined()) {
+        let seqs: Vec<Seq> = match of {
+            Collection::Mentions => chat.mentioned.iter().rev().copied().collect(),
+            Collection::Pins(room) if chat.id != Some(room) => continue,
+            Collection::Pins(_) => {
+                chat.pins.iter().rev().filter_map(|pin| chat.seq_of(pin.message)).collect()
+            }
+        };
+        found.extend(seqs.into_iter().filter_map(|seq| Found::in_chat(chat, seq)));
+    }
+    if found.is_empty() {
+        return false;
+    }
+    if of == Collection::Mentions {
+        found.sort_by_key(|found| Reverse(found.at_ms));
+    }
+    if let Some(list) = fill(model, of, Ok(found)) {
+        list.title.push_str(" (offline: some may be missing)");
+    }
+    true
+}
+
+fn fill(
+    model: &mut Model,
+    of: Collection,
+    result: Result<Vec<Found>, ClientError>,
+) -> Option<&mut List> {
     let is_invited =
         |chat: &&Chat| of == Collection::Mentions && chat.role() == Some(RoomRole::Invited);
     let invitations = model.chats.iter().filter(is_invited);
@@ -35,34 +105,33 @@ pub(super) fn on_list(model: &mut Model, of: Collection, result: Result<Vec<Run>
             Entry { name: chat.title.clone(), detail, user: None },
         )
     });
-    let messages = result.iter().flatten().filter_map(|run| entry(model, of, run));
+    let messages = result.iter().flatten().filter_map(|found| entry(model, of, found));
     let (places, entries) = invitations.chain(messages).unzip();
     let waiting = ListKind::Messages { of, places: Vec::new() };
-    if let Some(list) = list::fill(model, &waiting, result.map(|_| entries)) {
-        list.kind = ListKind::Messages { of, places };
-    }
+    let list = list::fill(model, &waiting, result.map(|_| entries))?;
+    list.kind = ListKind::Messages { of, places };
+    Some(list)
 }
 
-fn entry(model: &Model, of: Collection, run: &Run) -> Option<(Place, Entry)> {
-    let chat = model.chats.iter().find(|chat| chat.id == Some(run.conversation))?;
-    let at = model.local(run.at_ms);
+fn entry(model: &Model, of: Collection, found: &Found) -> Option<(Place, Entry)> {
+    let chat = model.chats.iter().find(|chat| chat.id == Some(found.conversation))?;
+    let at = model.local(found.at_ms);
     let time = match at.date() == model.local(model.now_ms).date() {
         true => model.settings.clock.text(&at).trim_start().to_owned(),
         false => at.strftime("%-d %b").to_string(),
     };
-    let text = one_line(&body_text(run.bodies.first()?));
-    let author = &run.sender_name;
+    let Found { author, text, .. } = found;
     let (name, detail) = match of {
         Collection::Pins(_) => {
-            let number = chat.pins.iter().rev().position(|pin| pin.seq == run.first())? + 1;
+            let number = chat.pins.iter().rev().position(|pin| pin.seq == found.seq)? + 1;
             (number.to_string(), format!("{time} · {author}: {text}"))
         }
         Collection::Mentions => {
-            let new = if run.first() > chat.read { "new · " } else { "" };
+            let new = if found.seq > chat.read { "new · " } else { "" };
             (chat.title.clone(), format!("{new}{time} · {author}: {text}"))
         }
     };
-    Some((Place { chat: chat.key, seq: Some(run.first()) }, Entry { name, detail, user: None }))
+    Some((Place { chat: chat.key, seq: Some(found.seq) }, Entry { name, detail, user: None }))
 }
 
 /// Goes to an entry of a list of messages.
