@@ -23,6 +23,7 @@ mod seeds;
 mod settings;
 mod start;
 mod timelines;
+mod unread;
 
 use super::effect::Effect;
 use super::input::update::{settle, update};

@@ -86,10 +86,7 @@ fn show_unread(model: &mut Model) {
         if chat.unread() == 0 {
             chat.unread_line = None;
         }
-        chat.scroll = match chat.unread_line {
-            Some(UnreadLine { first: seq, .. }) => Scroll::At { seq, line: -OVERLAP },
-            None => Scroll::Bottom,
-        };
+        chat.scroll = chat.unread_line.map_or(Scroll::Bottom, UnreadLine::scroll);
     }
 }
 
@@ -153,7 +150,7 @@ pub(super) fn next_unread(model: &mut Model) {
 pub(super) fn first_unread(model: &mut Model) {
     model.current_mut().map(Chat::close_thread);
     match model.current().and_then(|chat| chat.unread_line) {
-        Some(UnreadLine { first: seq, .. }) => scroll_to(model, Scroll::At { seq, line: -OVERLAP }),
+        Some(line) => scroll_to(model, line.scroll()),
         None => model.show_info("No unread messages here"),
     }
 }

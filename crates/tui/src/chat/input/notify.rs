@@ -63,7 +63,7 @@ pub(super) fn is_due(model: &Model, chat: &Chat) -> bool {
         _ if !model.watched() || may_be_missed(model, chat) => false,
         When::Unfocused => true,
         // While no conversation is open, the screen says what is unread.
-        When::Elsewhere => model.open.is_none() || is_open && chat.thread.is_none(),
+        When::Elsewhere => model.open.is_none() || is_open && !model.is_covered(),
     };
     chat.unnotified() > 0 && !is_seen()
 }

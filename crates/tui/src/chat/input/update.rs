@@ -16,7 +16,7 @@ use crate::chat::model::{Model, Scroll, outage};
 use crate::chat::msg::{FileMsg, Msg};
 use crate::chat::text::{clipboard, long};
 use crate::chat::view::layout::Layout;
-use crate::chat::view::timeline::Frame;
+use crate::chat::view::timeline::{Frame, Window};
 use crossterm::event::KeyEventKind;
 use rustchat_chat::limits;
 use rustchat_client::{ClientError, Connection};
@@ -230,11 +230,7 @@ fn settle_view(model: &mut Model) -> Vec<Effect> {
         model.activity.viewing = None;
         return effects;
     };
-    let is_covered = model.overlays.has(Layer::FullScreen)
-        || model.overlays.has(Layer::Search)
-        || model.current().is_some_and(|chat| chat.thread.is_some())
-        || model.is_composing;
-    let watched = model.watched() && !is_covered && !model.is_starting;
+    let watched = model.watched() && !model.is_covered() && !model.is_starting;
     let me = model.me;
     let now_ms = model.now_ms;
     let ready = model.ready();
@@ -242,8 +238,12 @@ fn settle_view(model: &mut Model) -> Vec<Effect> {
     let key = chat.key;
     let frame = Frame::new(model, layout.timeline);
     // Unread messages arrive after their count. Until then, the last row is not the end.
-    let has_end = chat.unread() == 0 || chat.messages.contains_key(&chat.last_seq);
-    let bottom = chat.scroll == Scroll::Bottom || (has_end && frame.window(chat).at_bottom);
+    let shows_end = |window: Window| {
+        let has_end =
+            chat.messages.contains_key(&chat.last_seq) && !window.has_gap_after(chat.read);
+        window.at_bottom && (chat.unread() == 0 || has_end)
+    };
+    let bottom = chat.scroll == Scroll::Bottom || shows_end(frame.window(chat));
     let lacks = ready && !chat.is_fully_loaded();
     let view = lacks.then(|| (frame.window(chat), chat.may_fetch(now_ms).then(|| frame.gap(chat))));
     let newest = if model.is_plain { UNREAD_SHOWN } else { 0 };

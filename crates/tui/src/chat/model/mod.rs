@@ -57,11 +57,6 @@ use rustchat_client::{Connection, Details, LocalId, Person, Presence, Recipient,
 use search::Search;
 use std::collections::BTreeMap;
 
-/// The end of a conversation counts as read after being visible for this long.
-const SEEN_MS: u64 = 1_500;
-/// The user counts as present for this long after a key. A terminal keeps its focus when they walk
-/// away.
-const PRESENT_MS: u64 = 60_000;
 /// How long a hint or an error is shown.
 const FLASH_MS: u64 = 8_000;
 
@@ -393,21 +388,6 @@ impl Model {
             failed: a.failed + b.failed,
         };
         self.chats.iter().map(Chat::unsent).fold(UnsentCounts::default(), add)
-    }
-
-    /// Whether somebody is at the screen.
-    #[must_use]
-    pub(super) fn watched(&self) -> bool {
-        self.activity.focus != Some(false)
-            && self.now_ms.saturating_sub(self.activity.present_at_ms()) < PRESENT_MS
-    }
-
-    /// Whether the end of this conversation counts as read: it was in view for long enough, or a
-    /// key was pressed there.
-    #[must_use]
-    pub(super) fn has_seen(&self, key: ChatKey) -> bool {
-        let long = |since: u64| self.now_ms.saturating_sub(since) >= SEEN_MS;
-        self.activity.viewing.is_some_and(|viewing| viewing.chat == key && long(viewing.since_ms))
     }
 
     /// Whether the client is logged in.

@@ -4,7 +4,7 @@ use super::Model;
 use super::attention::UnreadAgain;
 use super::conversation::Chat;
 use super::message::Message;
-use super::parts::{ChatKey, UnreadLine};
+use super::parts::{ChatKey, Scroll, UnreadLine};
 use rustchat_chat::ids::{Seq, UserId};
 
 /// Unread messages shown when a conversation is opened. `/older` shows the others.
@@ -28,7 +28,23 @@ pub(crate) fn expire_mutes_and_marks(model: &mut Model) {
     }
 }
 
+impl UnreadLine {
+    /// The position that shows the line, below one row of what was read.
+    pub(crate) const fn scroll(self) -> Scroll {
+        Scroll::At { seq: self.first, line: -2 }
+    }
+}
+
 impl Chat {
+    /// The first unread text from this message on, or the first message that is not loaded and so
+    /// may be one.
+    fn first_unread(&self, me: Option<UserId>, from: Seq) -> Seq {
+        let news = self.messages.shown(from..).find(|(_, message)| self.is_news(me, message));
+        let news = news.map(|(seq, _)| *seq);
+        let gaps = self.messages.gaps(from..news.unwrap_or(self.last_seq.next()));
+        gaps.first().map(|gap| gap.start).or(news).unwrap_or(from)
+    }
+
     /// Whether the message is unread while the read marker is before it.
     pub(crate) fn is_news(&self, me: Option<UserId>, message: &Message) -> bool {
         Some(message.sender) != me && !self.is_never_unread(message)
@@ -43,25 +59,29 @@ impl Chat {
     }
 }
 
-/// Sets the line `── n new ──` above unread messages that arrived unseen.
+/// Sets the line `── n new ──` above unread messages that arrived unseen. A view that is at the
+/// line moves with it, and a covered view stops there, so that no message passes unseen.
 pub(crate) fn update_unread_line(model: &mut Model, key: ChatKey) {
     if model.has_seen(key) {
         return;
     }
     let me = model.me;
+    let is_covered = model.is_covered() && !model.is_plain;
     let Some(chat) = model.chat_mut(key) else { return };
     let unread = chat.unread();
     if unread == 0 {
         return;
     }
     let known = chat.unread_line.map(|line| line.first).filter(|first| *first > chat.read);
-    let mut first = known.unwrap_or(chat.read + 1);
-    if chat.messages.contains_key(&first) {
-        let mut unread_messages = chat.messages.shown(first..).filter(|(_, m)| chat.is_news(me, m));
-        first = unread_messages.next().map_or(first, |(&seq, _)| seq);
+    let first = match chat.unread_again.count {
+        0 => chat.first_unread(me, known.unwrap_or(chat.read.next())),
+        _ => chat.unread_again.first,
+    };
+    let line = UnreadLine { first, count: unread };
+    let is_at_line = chat.unread_line.is_some_and(|before| before.scroll() == chat.scroll);
+    let is_passing = is_covered && chat.scroll == Scroll::Bottom;
+    if chat.thread.is_none() && (is_at_line && known.is_some() || is_passing) {
+        chat.scroll = line.scroll();
     }
-    if chat.unread_again.count > 0 {
-        first = chat.unread_again.first;
-    }
-    chat.unread_line = Some(UnreadLine { first, count: unread });
+    chat.unread_line = Some(line);
 }

@@ -94,6 +94,11 @@ impl Window {
         area.bottom().saturating_sub(cells::coordinate(self.rows.len()))
     }
 
+    /// Whether it shows that messages after this one are not loaded.
+    pub(crate) fn has_gap_after(&self, seq: Seq) -> bool {
+        self.rows.iter().any(|row| matches!(row, Row::Gap(_, last) if *last > seq))
+    }
+
     /// Width of the widest block of code in view, in cells.
     fn widest_code(&self) -> usize {
         let widest = |row: &Row| match row {

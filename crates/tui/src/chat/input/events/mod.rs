@@ -255,6 +255,8 @@ fn on_marked(model: &mut Model, mark: MarkEntry) {
         if chat.unread() == 0 && Some(chat.key) != open {
             chat.unread_line = None;
         }
+        let key = chat.key;
+        unread::update_unread_line(model, key);
     }
 }
 

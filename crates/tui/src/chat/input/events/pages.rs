@@ -2,6 +2,7 @@
 
 use crate::chat::effect::Effect;
 use crate::chat::model::runs::messages_of;
+use crate::chat::model::unread::update_unread_line;
 use crate::chat::model::{
     Change, Chat, ChatKey, Content, Model, PageRequest, QuoteRequest, RetentionCheck,
 };
@@ -128,7 +129,7 @@ pub(crate) fn on_page(model: &mut Model, key: ChatKey, result: Result<Vec<Run>, 
     let Some(request) = chat.fetching.take() else { return };
     if chat.put_answer(me, messages, request) || !removed.is_empty() {
         chat.fetch_failures = 0;
-        return;
+        return update_unread_line(model, key);
     }
     // No messages: the server may be behind, or the connection lost.
     chat.fetch_failures = chat.fetch_failures.saturating_add(1);
