@@ -170,10 +170,15 @@ export class Client {
         }
         if (!hasCode(error, Code.DISCONNECTED)) throw error;
       }
-      await new Promise((resolve) =>
-        this.#sessions.addEventListener("ready", resolve, { once: true, signal }),
-      );
+      await this.nextSession(signal);
     }
+  }
+
+  /** @param {AbortSignal} [signal] */
+  nextSession(signal) {
+    return new Promise((resolve) =>
+      this.#sessions.addEventListener("ready", resolve, { once: true, signal }),
+    );
   }
 
   /** @param {Credentials} [credentials] */

@@ -34,10 +34,35 @@ import { transact } from "./database.js";
  * @property {boolean} [isAccepted] The cluster that owns its room has not ordered it yet.
  * @property {string} [failure] It is sent again only if the user asks for that.
  */
-/** @typedef {{mode: "reply" | "edit", id: MessageId, label: string, before: string}} Subject */
-/** @typedef {{text: string, subject?: Subject, files?: Attachment[]}} Draft */
+/**
+ * @typedef {object} Subject
+ * @property {"reply" | "edit"} mode
+ * @property {MessageId} id
+ * @property {string} label
+ * @property {string} before With the next two, the draft that returns after an edit.
+ * @property {boolean} [wasLiteral]
+ * @property {Subject} [reply]
+ * @property {string} [fileLine] Ends the edited message.
+ */
+/**
+ * @typedef {object} Attached
+ * @property {string} name
+ * @property {number} size
+ * @property {"clipboard" | "dropped" | "chosen" | "text"} source
+ * @property {Attachment} [file] Missing until it is read.
+ * @property {string} [problem]
+ */
+/**
+ * @typedef {object} Draft Version 0.3.0 stored only text and subject.
+ * @property {string} text
+ * @property {Subject} [subject]
+ * @property {string} [id] The same in all its versions.
+ * @property {boolean} [isLiteral] Its leading slash was not typed, and begins no command.
+ * @property {Attached[]} [attached]
+ * @property {Attachment[]} [files] Those of `attached`, whose bytes must stay.
+ */
 /** @typedef {{put?: [string, Draft][], remove?: string[]}} DraftChange */
-/** @typedef {{key: string, title: string, id?: bigint, other?: UserId}} Listed */
+/** @typedef {{key: string, title: string, id?: bigint, other?: UserId, closedAt?: bigint}} Listed */
 /** @typedef {{device: Device, urls: string[], conversations: Listed[]}} Values */
 /** @typedef {{device: Device | undefined, outbox: Unsent[]}} Stored */
 
@@ -143,39 +168,21 @@ export const changeDrafts = (user, change) =>
   });
 
 /**
- * The drafts in this closed range of keys, each after its key.
+ * All drafts, each after its key.
  * @param {string} user
- * @param {string} from
  * @returns {Promise<[string, Draft][]>}
  */
-export const loadDrafts = (user, from, to = from) =>
+export const loadDrafts = (user) =>
   transact("readonly", async (stores) => {
-    const range = IDBKeyRange.bound(from, to);
     const [keys, drafts] = await Promise.all([
-      stores.drafts.keys(range),
-      stores.drafts.getAll(range),
+      stores.drafts.keys(),
+      stores.drafts.getAll(),
       checkOwner(stores, user),
     ]);
     return keys.map((key, index) => [String(key), drafts[index]]);
   });
 
 export const countDrafts = () => transact("readonly", ({ drafts }) => drafts.count());
-
-/**
- * @param {string} place
- * @returns {Promise<Draft | undefined>}
- */
-export const loadDraft = (place) => transact("readonly", ({ drafts }) => drafts.get(place));
-
-/**
- * @param {string} place
- * @param {Draft} draft
- */
-export const saveDraft = (place, draft) =>
-  transact("relaxed", ({ drafts }) => {
-    if (draft.text || draft.subject) drafts.put(draft, place);
-    else drafts.delete(place);
-  });
 
 /**
  * Removes all of the user's. The servers' addresses stay, since this page's own may be down.

@@ -6,6 +6,7 @@ import * as storage from "../client/storage.js";
 import { messageKey } from "../protocol/bytes.js";
 import { Code, Kind, Refusal, Role, explain } from "../protocol/codes.js";
 import { roomKey } from "./conversation.js";
+import { DraftStore } from "./draft-store.js";
 import { reactionKey } from "./message.js";
 import { Model } from "./model.js";
 import { Timeline } from "./timeline.js";
@@ -13,7 +14,7 @@ import { Timeline } from "./timeline.js";
 /** @import { Attribute, MessageId, RoomAction } from "../generated.js" */
 /** @import { ClientEvent, Status } from "../client/events.js" */
 /** @import { Unsent } from "../client/storage.js" */
-/** @import { Partly } from "../protocol/codec.js" */
+/** @import { Partly, Request } from "../protocol/codec.js" */
 /** @import { Conversation } from "./conversation.js" */
 /** @import { Message } from "./message.js" */
 
@@ -33,6 +34,7 @@ export class Chat {
   client = new Client((event) => this.#onEvent(event));
   /** Missing while nobody is logged in. @type {Model | undefined} */
   model;
+  drafts = new DraftStore("");
   /** @type {Status} */
   status = { phase: "connecting" };
   /** Since when nothing can be committed, by `performance.now()`. @type {number | undefined} */
@@ -57,7 +59,7 @@ export class Chat {
     ]);
     if (device?.token) this.model = this.#newModel(device, listed ?? []);
     else this.status = { phase: "logged-out" };
-    await this.#loadOutbox();
+    await Promise.all([this.#loadOutbox(), this.#followUser()]);
     this.client.start();
     setInterval(() => this.#rereadTimelines(), RETENTION_CHECK_MS);
   }
@@ -69,6 +71,13 @@ export class Chat {
   /** @param {string} key */
   show(key) {
     this.openKey = key;
+    this.onChange();
+  }
+
+  /** Shows a draft that was begun in another tab. */
+  async resumeDraft() {
+    await this.drafts.load();
+    this.drafts.of(this.openKey).resume();
     this.onChange();
   }
 
@@ -150,12 +159,27 @@ export class Chat {
     this.onChange();
   }
 
+  /** @param {Conversation} conversation */
+  async markAllRead(conversation) {
+    const { id, lastSeq, details, isInvitation } = conversation;
+    if (!isInvitation) this.markRead(conversation, lastSeq);
+    if (details?.unreadMark) await this.setAttribute({ unreadMark: { conversation: id } });
+  }
+
+  /** @param {Conversation} conversation Leaves the list until its next message. */
+  async close(conversation) {
+    await this.markAllRead(conversation);
+    conversation.closedAt = conversation.lastSeq;
+    this.onChange();
+    await storage.save("conversations", this.model?.listed ?? []);
+  }
+
   /**
    * @param {bigint | undefined} room
    * @param {Partly<RoomAction>} action
    */
   changeRoom(room, action) {
-    return this.client.request({ changeRoom: { room, action } });
+    return this.#commit({ changeRoom: { room, action } });
   }
 
   /** @param {bigint} room */
@@ -166,7 +190,22 @@ export class Chat {
 
   /** @param {Partly<Attribute>} attribute */
   setAttribute(attribute) {
-    return this.client.request({ setAttribute: { attribute } });
+    return this.#commit({ setAttribute: { attribute } });
+  }
+
+  /** @param {Request} change A read-only session would let it time out. */
+  async #commit(change) {
+    if (this.status.phase === "read-only")
+      throw new Error("this needs a majority of the servers: try again when they are back");
+    return this.client.request(change);
+  }
+
+  async #followUser() {
+    const user = this.model?.me ?? "";
+    if (user === this.drafts.user) return;
+    this.drafts.close();
+    this.drafts = new DraftStore(user);
+    await this.resumeDraft();
   }
 
   /**
@@ -194,6 +233,7 @@ export class Chat {
       case "ready":
         this.model ??= this.#newModel(event.device, []);
         this.model.beginSession(event.device, event.welcome, event.frames);
+        void this.#followUser();
         this.#saveList();
         break;
       case "frame":
@@ -224,6 +264,7 @@ export class Chat {
     this.troubleSince = isWell ? undefined : (this.troubleSince ?? performance.now());
     if (status.phase !== "logged-out") return;
     this.model = undefined;
+    void this.#followUser();
     this.#recent = [];
     this.#savedList = "";
   }

@@ -50,11 +50,17 @@ export class Conversation {
   #removedTo = 0n;
 
   /** @param {Listed} listed */
-  constructor({ key, title, id, other }) {
+  constructor({ key, title, id, other, closedAt }) {
     this.key = key;
     this.title = title;
     this.id = id;
     this.other = other;
+    /** Its last seq when the user took it off the list. */
+    this.closedAt = closedAt;
+  }
+
+  get isClosed() {
+    return this.closedAt !== undefined && this.lastSeq <= this.closedAt && this.unread === 0;
   }
 
   /** False while only its name is known, from an earlier visit. */

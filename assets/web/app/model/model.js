@@ -53,7 +53,13 @@ export class Model {
 
   /** @returns {Listed[]} */
   get listed() {
-    return [...this.#byId.values()].map(({ key, title, id, other }) => ({ key, title, id, other }));
+    return [...this.#byId.values()].map(({ key, title, id, other, closedAt }) => ({
+      key,
+      title,
+      id,
+      other,
+      closedAt,
+    }));
   }
 
   /** @param {string} key That of a direct conversation may be from before its first message. */

@@ -60,6 +60,11 @@ export class People {
     return current.map(({ user }) => user);
   }
 
+  /** @param {string} name */
+  named(name) {
+    return [...this.byKey.values()].find((person) => name && person.name === name);
+  }
+
   /** Those who can be written to, by name. */
   get active() {
     const all = [...this.byKey.values()].filter(({ name, disabled }) => name && !disabled);

@@ -24,6 +24,7 @@ export const Notify = { MENTIONS: 0, EVERYTHING: 1, NOTHING: 2 };
 export const Code = {
   /** Not from a server: the connection ended before the answer. */
   DISCONNECTED: 0,
+  NO_SUCH_USER: 3,
   UNKNOWN_DEVICE: 7,
   BAD_CREDENTIALS: 8,
   DEVICE_TAKEN: 9,

@@ -1,11 +1,15 @@
-// Finds where a text mentions its reader, as crates/chat/src/mentions.rs does. This is only for
-// highlighting: the servers decide who is told.
+// Finds the mentions in a text, as crates/chat/src/mentions.rs does. This is only for highlighting
+// and advice: the servers decide who is told.
 
 import { findCode } from "./code.js";
 
 /** @import { Span } from "./code.js" */
+/**
+ * `name` has its cluster, but not the end of the sentence; with `word` it is the other way round.
+ * @typedef {Span & {name: string, word: string, hasSign?: boolean}} Mention
+ */
 
-const FOR_ALL = ["all", "here", "channel", "everyone"];
+export const FOR_ALL = ["all", "here", "channel", "everyone"];
 const SIGN = /(?<![\w.-])@(?=([\w.-]*)(?:@([\w.-]*))?)/g;
 const ADDRESS = /^([\w.-]+):(?=[ \t\n\f\r]|$)/;
 /** Latin, Greek and Cyrillic, which put spaces between words. */
@@ -15,7 +19,7 @@ const LETTER = /(?![×÷])[\u00c0-\u052f\u1e00-\u1fff]/;
  * A `.`, `-` or `_` at the end may belong to the sentence.
  * @param {string} word
  */
-function withoutEnd(word) {
+export function withoutEnd(word) {
   let end = word.length;
   while (end > 0 && "._-".includes(word[end - 1])) end--;
   return word.slice(0, end);
@@ -24,8 +28,9 @@ function withoutEnd(word) {
 /**
  * The mentions among characters without a space. A link takes all the rest.
  * @param {string} word
+ * @param {number} offset
  */
-function inWord(word) {
+function inWord(word, offset) {
   const link = word.search(/:\/\/|www\./);
   const found = [];
   let lastEnd = NaN;
@@ -40,26 +45,27 @@ function inWord(word) {
     if (!written || isPath || LETTER.test(before + word.charAt(end))) continue;
     lastEnd = end;
     found.push({
-      start,
-      end,
-      names: [name, written],
-      isForAll: FOR_ALL.includes(written.toLowerCase()),
+      start: offset + start,
+      end: offset + end,
+      name: written.toLowerCase(),
+      word: name.toLowerCase(),
+      hasSign: true,
     });
   }
   return found;
 }
 
 /**
+ * The places where a text may mention somebody, in order.
  * @param {string} text
- * @param {string} reader
- * @returns {Span[]}
  */
-export function findMentions(text, reader) {
-  const isReader = (/** @type {string} */ name) => name.toLowerCase() === reader;
+export function allMentions(text) {
+  /** @type {Mention[]} */
   const found = [];
-  const addressed = ADDRESS.exec(text)?.[1];
-  if (addressed && [addressed, withoutEnd(addressed)].some(isReader)) {
-    found.push({ start: 0, end: withoutEnd(addressed).length });
+  const addressed = ADDRESS.exec(text)?.[1].toLowerCase();
+  if (addressed) {
+    const name = withoutEnd(addressed);
+    found.push({ start: 0, end: name.length, name, word: addressed });
   }
   if (!text.includes("@")) return found;
   let from = 0;
@@ -67,14 +73,20 @@ export function findMentions(text, reader) {
     ...findCode(text).map(({ whole }) => whole),
     { start: text.length, end: 0 },
   ]) {
-    for (const word of text.slice(from, code.start).matchAll(/[^ \t\n\f\r]+/g)) {
-      const offset = from + word.index;
-      for (const { start, end, names, isForAll } of inWord(word[0])) {
-        if (isForAll || names.some(isReader))
-          found.push({ start: offset + start, end: offset + end });
-      }
-    }
+    for (const word of text.slice(from, code.start).matchAll(/[^ \t\n\f\r]+/g))
+      found.push(...inWord(word[0], from + word.index));
     from = code.end;
   }
   return found;
 }
+
+/** @param {Mention} mention */
+export const isForAll = ({ hasSign, name }) => hasSign && FOR_ALL.includes(name);
+
+/**
+ * @param {string} text
+ * @param {string} reader
+ * @returns {Span[]}
+ */
+export const findMentions = (text, reader) =>
+  allMentions(text).filter((one) => isForAll(one) || [one.name, one.word].includes(reader));

@@ -1,27 +1,27 @@
-// The input of one conversation. A text leaves it only after it is in the outbox.
+// The input of one conversation: it shows the draft, and turns keys, pastes and files into changes.
 
 import { LIMITS } from "../generated.js";
-import * as storage from "../client/storage.js";
 import { prepare } from "../files/transfer.js";
-import { toUtf8 } from "../protocol/bytes.js";
-import { Kind, explain } from "../protocol/codes.js";
-import { sizeInWords } from "../text/file-line.js";
-import { Completion } from "./completion.js";
-import { confirm } from "./dialogs/dialog.js";
-import { h, isComposing, update } from "./dom.js";
+import { fileLine, safeName } from "../text/file-line.js";
+import { Completion } from "./composer/completion.js";
+import { Extras } from "./composer/extras.js";
+import { remarksOf } from "./composer/remarks.js";
+import { Submitter } from "./composer/submit.js";
+import { h, isComposing, touch } from "./dom.js";
 import { warn } from "./notices.js";
-import { excerpt } from "./text.js";
-import { foreign, icon, iconButton } from "./widgets.js";
+import { iconButton } from "./widgets.js";
 
+/** @import { Attached } from "../client/storage.js" */
 /** @import { Chat } from "../model/chat.js" */
 /** @import { Conversation } from "../model/conversation.js" */
 /** @import { Message } from "../model/message.js" */
-/** @typedef {{text: string, files: File[], subject: storage.Subject | undefined}} Taken */
+/** @import { Navigation } from "./navigation.js" */
 
 const MOST_FILES = 8;
-/** The line that names a file must fit into its message, too. */
-const FILE_LINE_BYTES = 2 * LIMITS.fileNameBytes;
-const touch = matchMedia("(pointer: coarse)");
+const PASTES = ["insertFromPaste", "insertFromDrop"];
+
+/** @param {string} text */
+const beginsWithSlash = (text) => /^[\s\p{Cf}]*\//u.test(text);
 
 /** @param {DataTransfer | null} clipboard */
 function pastedFiles(clipboard) {
@@ -36,62 +36,88 @@ export class Composer {
   input = h("textarea", { name: "message", rows: 1, dir: "auto" });
   #chat;
   #conversation;
+  #drafts;
   #completion;
-  #extras = h("div", { class: "extras" });
-  /** @type {storage.Subject | undefined} */
-  #subject;
-  /** @type {File[]} */
-  #files = [];
-  /** The beginning of the input that is being stored. The user may type on meanwhile. */
-  #taken = "";
-  #writes = Promise.resolve();
-  #writing = 0;
+  #extras;
+  #remarks;
+  #submitter;
+  /** The input's value as the draft knows it. */
+  #shown = "";
+  /** Where the input is being changed, if the browser has said so. @type {number | undefined} */
+  #changedAt;
+  #sizedFor = "";
   #toldAt = -Infinity;
 
   /**
    * @param {Chat} chat
    * @param {Conversation} conversation
+   * @param {Navigation} navigation
    */
-  constructor(chat, conversation) {
+  constructor(chat, conversation, navigation) {
+    const { input } = this;
     this.#chat = chat;
     this.#conversation = conversation;
-    this.#completion = new Completion(this.input, () => chat.model?.people.active ?? []);
-    const picker = h("input", { type: "file", multiple: true, hidden: true });
-    picker.addEventListener("change", () => {
-      this.attach([...(picker.files ?? [])]);
-      picker.value = "";
-    });
-    const send = iconButton("send", "Send", () => this.#submit());
-    // The input keeps the focus, and a phone its keyboard.
-    send.addEventListener("mousedown", (event) => event.preventDefault());
-    const line = h(
-      "div",
-      { class: "line" },
-      iconButton("attach", "Attach files", () => picker.click()),
-      this.input,
-      send,
-      picker,
+    this.#drafts = chat.drafts.of(conversation.key);
+    this.#completion = new Completion(input, chat, conversation);
+    this.#extras = new Extras(this.#drafts, conversation);
+    this.#remarks = remarksOf(chat, conversation);
+    this.#submitter = new Submitter(chat, conversation, navigation);
+    this.#submitter.onSent = () => this.onSent();
+    const above = [this.#completion, this.#remarks, this.#extras].map(({ element }) => element);
+    this.element = h("div", { class: "composer" }, ...above, this.#line());
+    this.#extras.element.addEventListener("click", () => input.focus());
+    input.addEventListener("beforeinput", () => (this.#changedAt = input.selectionStart));
+    input.addEventListener("input", (event) =>
+      this.#onInput(event instanceof InputEvent && PASTES.includes(event.inputType)),
     );
-    this.element = h("div", { class: "composer" }, this.#completion.element, this.#extras, line);
-    this.input.addEventListener("input", () => this.#onInput());
-    this.input.addEventListener("keydown", (event) => this.#onKey(event));
-    this.input.addEventListener("paste", (event) => this.#onPaste(event));
-    void this.#loadDraft();
+    input.addEventListener("keydown", (event) => this.#onKey(event));
+    input.addEventListener("paste", (event) => this.#onPaste(event));
+    this.#drafts.onChange = () => this.draw();
+    this.#drafts.resume();
+    this.draw();
   }
 
   draw() {
-    this.#drawExtras();
+    const { input } = this;
+    const { text } = this.#drafts.leaving ?? this.#drafts.current;
+    if (text !== this.#shown) {
+      input.value = text;
+      this.#shown = text;
+      this.#completion.close();
+    }
+    this.#extras.draw();
+    this.#resize();
     const label = `Message ${this.#conversation.title}`;
-    if (this.input.placeholder !== label) this.input.placeholder = this.input.ariaLabel = label;
+    if (input.placeholder !== label) input.placeholder = input.ariaLabel = label;
   }
 
-  /** @param {File[]} files */
-  attach(files) {
-    if (this.#subject?.mode === "edit") return warn("An edit cannot add a file. Finish it first.");
-    if (this.#files.length + files.length > MOST_FILES)
+  /** @param {string} text Goes in at the caret. */
+  insert(text, isPasted = false) {
+    const { input } = this;
+    input.focus();
+    this.#changedAt = input.selectionStart;
+    input.setRangeText(text, input.selectionStart, input.selectionEnd, "end");
+    this.#onInput(isPasted);
+  }
+
+  /** @param {DataTransfer | null} clipboard Pasted while the focus was elsewhere. */
+  paste(clipboard) {
+    const files = pastedFiles(clipboard);
+    if (files.length > 0) this.attach(files, "clipboard");
+    else this.insert(clipboard?.getData("text/plain") ?? "", true);
+  }
+
+  /**
+   * @param {File[]} files
+   * @param {Attached["source"]} source
+   */
+  attach(files, source) {
+    const { isEdit, attached } = this.#drafts.current;
+    if (isEdit) return warn("An edit cannot add a file. Finish it first.");
+    if (attached.length + files.length > MOST_FILES)
       return warn(`Send at most ${MOST_FILES} files at a time.`);
-    this.#files = [...this.#files, ...files];
-    this.#drawExtras();
+    for (const file of files)
+      this.#drafts.attach({ name: safeName(file.name), size: file.size, source }, prepare(file));
     this.input.focus();
   }
 
@@ -99,110 +125,72 @@ export class Composer {
    * @param {"reply" | "edit"} mode
    * @param {Message} message
    */
-  compose(mode, message) {
-    this.#dropSubject();
+  compose(mode, { id, text, senderKey, senderName }) {
+    const { current } = this.#drafts;
+    if (current.isEdit) this.#drafts.change(current.withoutSubject);
     // The draft is stored, so it gets no text of others, which they may delete.
-    const label =
-      this.#chat.model?.nameOf(this.#conversation, message.senderKey, message.senderName) ?? "";
-    this.#subject = {
-      mode,
-      id: message.id,
-      label,
-      before: mode === "edit" ? this.input.value : "",
-    };
-    if (mode === "edit") this.input.value = message.text;
-    this.#onChange();
+    const label = this.#chat.model?.nameOf(this.#conversation, senderKey, senderName) ?? "";
+    if (mode === "reply") {
+      this.#drafts.change({ subject: { mode, id, label, before: "" } });
+    } else {
+      const caption = fileLine(text)?.caption ?? text;
+      const kept = { before: current.text, wasLiteral: current.isLiteral, reply: current.subject };
+      const subject = { mode, id, label, ...kept, fileLine: text.slice(caption.length).trim() };
+      this.#drafts.change({ subject, text: caption, isLiteral: beginsWithSlash(caption) });
+    }
     this.input.focus();
   }
 
-  #dropSubject() {
-    if (this.#subject?.mode === "edit") this.input.value = this.#subject.before;
-    this.#subject = undefined;
-    this.#onChange();
-  }
-
-  async #loadDraft() {
-    const draft = await storage.loadDraft(this.#conversation.key).catch(() => undefined);
-    if (!draft) return;
-    this.input.value = draft.text + this.input.value;
-    this.#subject ??= draft.subject;
-    this.#drawExtras();
-    this.#resize();
-  }
-
-  #onChange() {
-    this.#drawExtras();
-    this.#resize();
-    this.#saveDraft();
-  }
-
-  #saveDraft() {
-    if (this.#writing > 0) return;
-    // A failure shows when the text is sent, and it stays in the input until then.
-    storage
-      .saveDraft(this.#conversation.key, { text: this.input.value, subject: this.#subject })
-      .catch(() => {});
+  #line() {
+    const picker = h("input", { type: "file", multiple: true, hidden: true });
+    picker.addEventListener("change", () => {
+      this.attach([...(picker.files ?? [])], "chosen");
+      picker.value = "";
+    });
+    const attach = iconButton("attach", "Attach files", () => picker.click());
+    const send = iconButton("send", "Send", () => this.#submit());
+    // The input keeps the focus, and a phone its keyboard.
+    send.addEventListener("mousedown", (event) => event.preventDefault());
+    return h("div", { class: "line" }, attach, this.input, send, picker);
   }
 
   #resize() {
-    if (CSS.supports("field-sizing", "content")) return;
-    this.input.style.height = "";
-    this.input.style.height = `${this.input.scrollHeight}px`;
+    const { input } = this;
+    if (CSS.supports("field-sizing", "content") || !input.isConnected) return;
+    const content = `${innerWidth} ${input.value}`;
+    if (content === this.#sizedFor) return;
+    this.#sizedFor = content;
+    // The line keeps its height meanwhile, or the messages above would scroll.
+    const line = input.parentElement ?? input;
+    line.style.minHeight = `${line.offsetHeight}px`;
+    input.style.height = "";
+    input.style.height = `${input.scrollHeight}px`;
+    line.style.minHeight = "";
   }
 
-  #drawExtras() {
-    const subject = this.#subject;
-    const answered = subject?.mode === "reply" && this.#conversation.timeline?.find(subject.id);
-    const quoted = answered ? `: ${excerpt(answered)}` : "";
-    const text =
-      subject?.mode === "edit" ? "Editing your message" : `Replying to ${subject?.label}${quoted}`;
-    update(this.#extras, [text, ...this.#files.map(({ name }) => name)], () =>
-      this.#extraElements(text),
-    );
+  /** @param {boolean} isPasted */
+  #onInput(isPasted) {
+    const { input } = this;
+    const { current, leaving } = this.#drafts;
+    const keepsLeaving = leaving && (this.#changedAt ?? Infinity) >= leaving.text.length;
+    if (keepsLeaving && input.value.startsWith(leaving.text))
+      input.setRangeText(current.text, 0, leaving.text.length);
+    else if (leaving) input.setRangeText(current.text, 0, 0);
+    const text = (this.#shown = input.value);
+    // A paste never begins a command: it may be a path, or a comment in code.
+    const at = leaving ? current.text.length : (this.#changedAt ?? 0);
+    const isAtStart = !text.slice(0, at).trim();
+    const isLiteral = beginsWithSlash(text) && (isAtStart ? isPasted : current.isLiteral);
+    this.#changedAt = undefined;
+    this.#drafts.change({ text, isLiteral });
+    if (isPasted) this.#completion.close();
+    else this.#completion.offer(isLiteral);
+    if (text && (isLiteral || !beginsWithSlash(text))) this.#tellWriting();
   }
 
-  /** @param {string} text Describes the reply or the edit. */
-  #extraElements(text) {
-    const subject = this.#subject;
-    const cancel = () => {
-      this.#dropSubject();
-      this.input.focus();
-    };
-    const files = this.#files.map((file) => {
-      const remove = () => {
-        this.#files = this.#files.filter((other) => other !== file);
-        this.attach([]);
-      };
-      return h(
-        "div",
-        { class: "extra" },
-        icon("file"),
-        foreign(`${file.name}, ${sizeInWords(file.size)}`),
-        iconButton("close", "Remove this file", remove),
-      );
-    });
-    const head =
-      subject &&
-      h(
-        "div",
-        { class: "extra" },
-        icon(subject.mode),
-        foreign(text),
-        iconButton("close", "Cancel", cancel),
-      );
-    return [head, ...files];
-  }
-
-  #onInput() {
-    this.#resize();
-    this.#saveDraft();
+  #tellWriting() {
     const { id: conversation } = this.#conversation;
-    if (
-      !conversation ||
-      !this.input.value ||
-      performance.now() - this.#toldAt < LIMITS.writingIntervalMs
-    )
-      return;
+    if (!conversation || performance.now() - this.#toldAt < LIMITS.writingIntervalMs) return;
     this.#toldAt = performance.now();
     this.#chat.client.send({ writing: { conversation } });
   }
@@ -210,28 +198,15 @@ export class Composer {
   /** @param {KeyboardEvent} event */
   #onKey(event) {
     if (isComposing(event) || event.altKey) return;
+    const { current } = this.#drafts;
     const sends = event.ctrlKey || event.metaKey || !(event.shiftKey || touch.matches);
-    if (this.#completion.onKey(event.key)) event.stopPropagation();
+    if (this.#completion.onKey(event)) event.stopPropagation();
     else if (event.key === "Enter" && sends) this.#submit();
-    else if (event.key === "Escape" && this.#subject) this.#dropSubject();
+    else if (event.key === "Escape" && current.subject) this.#drafts.change(current.withoutSubject);
+    else if (event.key === "Escape") return this.#remarks.clear();
     else if (event.key === "ArrowUp" && !this.input.value) this.onSelectLast();
     else return;
     event.preventDefault();
-  }
-
-  /** @param {string} text Goes in at the caret. */
-  insert(text) {
-    const { input } = this;
-    input.focus();
-    input.setRangeText(text, input.selectionStart, input.selectionEnd, "end");
-    input.dispatchEvent(new Event("input"));
-  }
-
-  /** @param {DataTransfer | null} clipboard Pasted while the focus was elsewhere. */
-  paste(clipboard) {
-    const files = pastedFiles(clipboard);
-    if (files.length > 0) this.attach(files);
-    else this.insert(clipboard?.getData("text/plain") ?? "");
   }
 
   /** @param {ClipboardEvent} event */
@@ -242,65 +217,10 @@ export class Composer {
   }
 
   #submit() {
-    const { value } = this.input;
-    const text = value.startsWith(this.#taken) ? value.slice(this.#taken.length) : value;
-    const subject = this.#subject;
-    const files = subject?.mode === "edit" ? [] : this.#files;
-    if (!text.trim() && files.length === 0) return;
-    this.#taken = value;
-    this.#subject = undefined;
-    this.#files = this.#files.filter((file) => !files.includes(file));
-    this.#writing++;
-    this.#writes = this.#writes.then(() => this.#write({ text, files, subject }));
-  }
-
-  /** @param {Taken} taken */
-  async #write(taken) {
-    const { text, files, subject } = taken;
-    try {
-      const bodies = await this.#bodies(taken);
-      if (!bodies) throw new Kept();
-      await this.#chat.write(this.#conversation, bodies, this.#conversation.key);
-      const at = this.input.value.indexOf(text);
-      if (at >= 0) this.input.setRangeText(subject?.before ?? "", at, at + text.length);
-      this.#taken = this.#taken.replace(text, "");
-      this.#toldAt = -Infinity;
-      if (subject?.mode !== "edit") this.onSent();
-    } catch (error) {
-      if (!(error instanceof Kept)) warn(`Not sent. ${explain(error)}`);
-      this.#subject ??= subject;
-      this.#files = [...files, ...this.#files];
-    }
-    if (--this.#writing === 0) this.#taken = "";
-    this.#onChange();
-  }
-
-  /**
-   * Missing if the user wants to shorten the text.
-   * @param {Taken} taken
-   */
-  async #bodies({ text: typed, files, subject }) {
-    let text = typed.replace(/^\n+/, "").trimEnd();
-    const kind = subject?.mode === "edit" ? Kind.EDIT : Kind.TEXT;
-    const limit = LIMITS.bodyBytes - (files.length > 0 ? FILE_LINE_BYTES : 0);
-    const size = toUtf8(text).length;
-    const all = [...files];
-    if (size > limit) {
-      const why = `It has ${sizeInWords(size)}, and a message at most ${sizeInWords(LIMITS.bodyBytes)}.`;
-      if (kind === Kind.EDIT) throw new Error(`${why} Shorten it.`);
-      if (!(await confirm("Send this text as a file?", why, "Send as a file"))) return undefined;
-      all.unshift(new File([typed], "message.txt"));
-      text = "";
-    }
-    if (all.length === 0) return [{ kind, text, refersTo: subject?.id }];
-    const bodies = [];
-    for (const [index, file] of all.entries()) {
-      const first = index === 0 ? { text, refersTo: subject?.id } : { text: "" };
-      bodies.push({ kind, ...first, file: await prepare(file) });
-    }
-    return bodies;
+    // A browser's extension may change the value without an event.
+    if (this.input.value !== this.#shown) this.#onInput(false);
+    this.#completion.close();
+    this.#toldAt = -Infinity;
+    void this.#submitter.submit();
   }
 }
-
-/** The user has chosen not to send the text. */
-class Kept extends Error {}

@@ -34,7 +34,7 @@ export class ConversationView {
     this.#chat = chat;
     this.#navigation = navigation;
     this.conversation = conversation;
-    const composer = (this.composer = new Composer(chat, conversation));
+    const composer = (this.composer = new Composer(chat, conversation, navigation));
     const timeline = (this.timeline = new TimelineView({
       chat,
       conversation,

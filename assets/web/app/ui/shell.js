@@ -45,6 +45,7 @@ export class Shell {
     document.addEventListener("keydown", (event) => this.#onKey(event));
     document.addEventListener("dragover", (event) => this.#onDrag(event));
     document.addEventListener("drop", (event) => this.#onDrag(event));
+    addEventListener("focus", () => chat.resumeDraft());
     navigation.placeNow = () => this.#view?.timeline.position.place;
     // At once, since the next key may come before the next frame.
     navigation.onMove = () => {
@@ -147,7 +148,7 @@ export class Shell {
    * @param {boolean} toUnread
    */
   #move(model, step, toUnread) {
-    const { rooms, people } = inOrder(model);
+    const { rooms, people } = inOrder(model, this.#chat.openKey);
     const all = [...rooms, ...people].filter(
       (one) => !toUnread || one.unread > 0 || one === this.#chat.open,
     );
@@ -162,6 +163,7 @@ export class Shell {
   #onDrag(event) {
     if (!event.dataTransfer?.types.includes("Files")) return;
     event.preventDefault();
-    if (event.type === "drop") this.#uncoverComposer()?.attach([...event.dataTransfer.files]);
+    if (event.type === "drop")
+      this.#uncoverComposer()?.attach([...event.dataTransfer.files], "dropped");
   }
 }

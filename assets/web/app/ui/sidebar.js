@@ -18,9 +18,12 @@ const LARGEST_BADGE = 99;
 /**
  * Rooms by name, then people with the latest message first.
  * @param {Model} model
+ * @param {string} openKey
  */
-export function inOrder(model) {
-  const all = [...model.conversations.values()];
+export function inOrder(model, openKey) {
+  const all = [...model.conversations.values()].filter(
+    (one) => !one.isClosed || one.key === openKey,
+  );
   const rooms = all.filter(({ isRoom }) => isRoom).sort((a, b) => (a.title < b.title ? -1 : 1));
   return {
     rooms,
@@ -83,7 +86,7 @@ export class Sidebar {
   draw(model) {
     const name = model.device.cluster?.name ?? "rustchat";
     update(this.#title, [name], () => [foreign(name)]);
-    const { rooms, people } = inOrder(model);
+    const { rooms, people } = inOrder(model, this.#chat.openKey);
     arrange(
       this.#rooms,
       rooms.map((one) => this.#item(model, one)),
@@ -117,10 +120,11 @@ export class Sidebar {
     const unread = room?.notify === Notify.NOTHING ? 0 : conversation.unread;
     const isOpen = key === this.#chat.openKey;
     const isOnline = model.people.online.has(userKey(other));
+    const hasDraft = !isOpen && this.#chat.drafts.of(key).isWaiting;
     const isUrgent = conversation.alerts > 0;
     update(
       item,
-      [title, unread, mentions, isOpen, isOnline, isUrgent, room?.private, isInvitation],
+      [title, unread, mentions, isOpen, isOnline, isUrgent, room?.private, isInvitation, hasDraft],
       () => {
         const count = (/** @type {number} */ n) =>
           n > LARGEST_BADGE ? `${LARGEST_BADGE}+` : String(n);
@@ -132,6 +136,7 @@ export class Sidebar {
         const words = [
           isOnline && "online",
           isInvitation && "invited",
+          hasDraft && "draft",
           unread > 0 && `${unread} unread`,
           !isInvitation && mentions > 0 && counted(mentions, "mention"),
         ];
@@ -149,6 +154,7 @@ export class Sidebar {
             attributes,
             other ? avatar(title, isOnline) : icon(room?.private ? "lock" : "room"),
             foreign(title.replace(/^#/, "")),
+            hasDraft && icon("edit"),
             badge &&
               h(
                 "span",

@@ -1,0 +1,62 @@
+// The commands that write to, open and close conversations of both kinds.
+
+import { findUser } from "../model/members.js";
+import { conversationNamed, findConversation } from "./context.js";
+import { askLeaving, joined, leave } from "./rooms.js";
+
+/** @import { Guard, Run } from "./context.js" */
+
+/** @type {Run} */
+export async function msg(context, typed, text) {
+  const { chat, model, screen } = context;
+  if (typed.includes(","))
+    throw new Error("/msg takes one name. For a group: /create #NAME private, then /invite");
+  const to = typed.startsWith("#")
+    ? await joined(context, typed)
+    : await findUser(chat, typed).then(({ user, name }) => model.direct(user, name));
+  screen.open(to.key);
+  if (text) await screen.send(to, text);
+}
+
+/** Only an exact name opens at once. @type {Run} */
+export function switchTo(context, name) {
+  const found = name && findConversation(context, name);
+  if (found) context.screen.open(found.key);
+  else context.screen.showSwitcher(name);
+}
+
+/** @type {Run} */
+export function unread({ model, here, screen }) {
+  const others = [...model.conversations.values()].filter((one) => one !== here);
+  const next = others.find((one) => one.alerts > 0) ?? others.find((one) => one.unread > 0);
+  return next ? screen.open(next.key) : "No other conversation has unread messages.";
+}
+
+/** @type {Run} */
+export async function read(context, all, name) {
+  if (all && name) throw new Error("write /read all, or /read NAME");
+  const chosen = all
+    ? [...context.model.conversations.values()]
+    : [conversationNamed(context, name)];
+  const count = chosen.reduce((sum, one) => sum + one.unread, 0);
+  for (const one of chosen) await context.chat.markAllRead(one);
+  return `Marked ${count} ${count === 1 ? "message" : "messages"} as read.`;
+}
+
+/** @type {Guard} */
+export async function askClosing(context, name) {
+  const { isRoom, title } = conversationNamed(context, name);
+  if (isRoom) return askLeaving(context, title);
+}
+
+/** @type {Run} */
+export async function close(context, name) {
+  const { chat, here, screen } = context;
+  const conversation = conversationNamed(context, name);
+  if (conversation.isRoom) return leave(context, conversation.title, "");
+  if (chat.outbox.some(({ place }) => place === conversation.key))
+    throw new Error(`messages to ${conversation.title} are not sent yet: wait, or discard them`);
+  await chat.close(conversation);
+  if (conversation === here) return screen.close();
+  return `${conversation.title} is off the list until there is a new message.`;
+}

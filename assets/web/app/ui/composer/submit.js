@@ -1,0 +1,192 @@
+// Sends the input's draft, or runs it as a command. Whatever fails returns to the user.
+
+import { commandIn, parse } from "../../commands/parse.js";
+import { prepare } from "../../files/transfer.js";
+import { Draft } from "../../model/draft.js";
+import { addsMention } from "../../model/untold.js";
+import { explain } from "../../protocol/codes.js";
+import { confirm } from "../dialogs/dialog.js";
+import { showHelp } from "../dialogs/help.js";
+import { showPins } from "../dialogs/pins.js";
+import { showRoom } from "../dialogs/room.js";
+import { showSearch } from "../dialogs/search.js";
+import { showSwitcher } from "../dialogs/switcher.js";
+import { warn } from "../notices.js";
+import { remarksOf } from "./remarks.js";
+
+/** @import { Screen } from "../../commands/context.js" */
+/** @import { Call } from "../../commands/parse.js" */
+/** @import { Chat } from "../../model/chat.js" */
+/** @import { Conversation } from "../../model/conversation.js" */
+/** @import { Navigation } from "../navigation.js" */
+
+/** The user has chosen not to go on. */
+class Cancelled extends Error {}
+
+export class Submitter {
+  onSent = () => {};
+  #chat;
+  #here;
+  #navigation;
+  #drafts;
+  #remarks;
+  /** The command that is about to open another conversation. @type {Draft | undefined} */
+  #opening;
+  /** The pasted command that the user was warned of. */
+  #warnedOf = "";
+
+  /**
+   * @param {Chat} chat
+   * @param {Conversation} conversation
+   * @param {Navigation} navigation
+   */
+  constructor(chat, conversation, navigation) {
+    this.#chat = chat;
+    this.#here = conversation;
+    this.#navigation = navigation;
+    this.#drafts = chat.drafts.of(conversation.key);
+    this.#remarks = remarksOf(chat, conversation);
+  }
+
+  async submit() {
+    const drafts = this.#drafts;
+    const { text, attached, isEdit, subject } = drafts.current;
+    const hasFile = isEdit ? subject?.fileLine : attached.length > 0;
+    if (drafts.leaving || (!text.trim() && !hasFile)) return;
+    if (this.#opening) {
+      drafts.change({ text: `${text}\n` });
+      return warn("Not sent: the conversation was not open yet. Your text stays in the input.");
+    }
+    this.#remarks.clearAnswers();
+    let draft;
+    let meant;
+    try {
+      meant = this.#meaning(drafts.current);
+      draft = drafts.submit(typeof meant !== "string" && meant.command.sends !== "here");
+      if (typeof meant === "string") await this.#send(draft, this.#here, meant);
+      else await this.#run(draft, meant);
+    } catch (error) {
+      if (draft) this.#restore(draft);
+      if (error instanceof Cancelled) return;
+      if (typeof meant === "string") warn(`Not sent. ${explain(error)}`);
+      else this.#remarks.add("refusal", explain(error));
+    } finally {
+      if (this.#opening === draft) this.#opening = undefined;
+    }
+  }
+
+  /** @param {Draft} draft */
+  #restore(draft) {
+    const drafts = this.#drafts;
+    const { text, isEdit } = drafts.current;
+    if (this.#opening !== draft || !text || isEdit) return drafts.restore(draft);
+    // This text was meant for another conversation. Behind the command, Enter cannot send it here.
+    drafts.change({ text: `${draft.text}\n${text}`, isLiteral: false });
+    drafts.discard(draft);
+  }
+
+  /** @param {Draft} draft */
+  #meaning({ text, isLiteral, isEdit, attached }) {
+    const { title } = this.#here;
+    if (isLiteral && commandIn(text.trim())?.sends === "elsewhere" && this.#warnedOf !== text) {
+      this.#warnedOf = text;
+      throw new Error(`a pasted command is not run. Send it again, and ${title} gets it as text`);
+    }
+    const meant = isLiteral ? text : parse(text);
+    if (typeof meant === "string" || meant.command.sends === "here") return meant;
+    if (isEdit) throw new Error("an edit runs no command: cancel it, or begin with // for a slash");
+    if (meant.command.sends && meant.values.at(-1) && attached.length > 0)
+      throw new Error(`the attached files are for ${title}: send or remove them first`);
+    return meant;
+  }
+
+  /**
+   * @param {Draft} draft
+   * @param {Conversation} to
+   * @param {string} typed
+   */
+  async #send(draft, to, typed) {
+    const chat = this.#chat;
+    let text = typed.replace(/^\n+/, "").trimEnd();
+    const why = draft.whyTooLong(text);
+    if (why) {
+      if (draft.isEdit || to !== this.#here) throw new Error(`${why} Shorten it.`);
+      if (!(await confirm("Send this text as a file?", why, "Send as a file")))
+        throw new Cancelled();
+      const source = new File([typed], "message.txt");
+      const file = await prepare(source);
+      const attached = draft.attached.toSpliced(0, 0, {
+        name: source.name,
+        size: source.size,
+        source: "text",
+        file,
+      });
+      text = "";
+      this.#drafts.change({ text, attached }, draft);
+    }
+    if (draft.isReading && !(await draft.waitForFiles())) throw new Cancelled();
+    const bodies = draft.bodies(text);
+    const before = draft.subject && to.timeline?.find(draft.subject.id)?.text;
+    await this.#drafts.send(draft, (change) => chat.write(to, bodies, change));
+    if (!draft.isEdit) {
+      if (chat.open === this.#here) this.onSent();
+      void remarksOf(chat, to).checkMentions(text);
+    } else if (addsMention(chat, before ?? "", text)) {
+      this.#remarks.add("untold", "An edit tells nobody. Mention them in a new message.");
+    }
+  }
+
+  /**
+   * @param {Draft} draft
+   * @param {Call} call
+   */
+  async #run(draft, { command, values }) {
+    const chat = this.#chat;
+    if (!chat.model) throw new Cancelled();
+    const context = { chat, model: chat.model, here: this.#here, screen: this.#screen(draft) };
+    if (command.opens) this.#opening = draft;
+    const question = command.asks && (await command.asks(context, ...values));
+    if (question && !(await confirm(...question))) throw new Cancelled();
+    const answer = await command.run(context, ...values);
+    this.#drafts.discard(draft);
+    if (answer) remarksOf(chat, chat.open ?? this.#here).add("answer", answer);
+  }
+
+  /**
+   * @param {Draft} draft
+   * @returns {Screen}
+   */
+  #screen(draft) {
+    const chat = this.#chat;
+    const navigation = this.#navigation;
+    return {
+      open: (key) => this.#open(key, draft),
+      close: () => chat.open === this.#here && navigation.close(),
+      send: (to, text) => this.#send(draft, to, text),
+      showSwitcher: (typed) => showSwitcher(chat, navigation, typed),
+      showSearch: (words) => showSearch(chat, navigation, words),
+      showRoom: (room) => showRoom(chat, room, navigation),
+      showPins: (room) => showPins(chat, room, navigation),
+      showHelp,
+    };
+  }
+
+  /**
+   * Takes along what was typed since the command. A user who has gone elsewhere stays there.
+   * @param {string} key
+   * @param {Draft} command
+   */
+  #open(key, command) {
+    if (this.#opening === command) this.#opening = undefined;
+    if (this.#chat.open !== this.#here || key === this.#here.key) return;
+    const { text, isLiteral, isEdit } = this.#drafts.current;
+    if (isEdit) return;
+    if (text) {
+      const there = this.#chat.drafts.of(key);
+      there.select(new Draft());
+      there.change({ text, isLiteral });
+      this.#drafts.change({ text: "" });
+    }
+    this.#navigation.open(key);
+  }
+}
