@@ -80,7 +80,7 @@ fn a_typed_word_is_one_step_of_undo() {
 fn a_paste_brings_lines_but_no_control_characters() {
     let mut editor = editor("a|z");
     editor.paste("1\r\n2\r3\n\x1b[31m\tx\x07");
-    assert_eq!(shown(&editor), "a1\n2\n3\n[31m\tx|z");
+    assert_eq!(shown(&editor), "a1\n2\n3\n\tx|z");
 }
 
 #[test]

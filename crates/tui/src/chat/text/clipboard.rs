@@ -44,7 +44,11 @@ mod tests {
             let acts = clean.chars().find(|c| c.is_control() && !matches!(c, '\n' | '\t'));
             assert_eq!(acts, None, "{name}");
             let visible = |text: &str| text.chars().filter(|c| !c.is_control()).collect::<String>();
-            assert_eq!(visible(&clean), visible(&text), "{name}: nothing else is lost");
+            assert_eq!(
+                visible(&clean),
+                visible(&colours::strip(&text)),
+                "{name}: nothing else is lost"
+            );
         }
     }
 }
