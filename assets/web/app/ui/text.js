@@ -3,7 +3,7 @@
 import { Kind } from "../protocol/codes.js";
 import { Mark, parse } from "../text/markdown.js";
 import { noteInWords } from "../text/notes.js";
-import { printable } from "../text/printable.js";
+import { printable, printableProse } from "../text/printable.js";
 import { h } from "./dom.js";
 
 /** @import { Message } from "../model/message.js" */
@@ -13,11 +13,27 @@ const STYLES = Object.entries(Mark).map(([name, mark]) => ({ name: name.toLowerC
 /** Beyond this, a text is shown without styles, so that one message cannot stall its readers. */
 const MOST_PARTS = 2000;
 const EXCERPT_LENGTH = 200;
+const RIGHT_TO_LEFT = /[\u0590-\u08ff]/;
+const NAME = /((?<![\w.-])@[\w.@-]*\w|^[a-z][\w.-]*(?=: ))/;
 
-/** @param {Part} part */
-function partElement({ text, marks, link }) {
-  const shown = printable(text);
-  if (marks === 0) return shown;
+/**
+ * Isolates names, so that the sentence after one decides the direction.
+ * @param {string} text
+ */
+const isolateNames = (text) =>
+  text.split(NAME).map((piece, at) => (at % 2 ? h("bdi", {}, piece) : piece));
+
+/**
+ * @param {Part} part
+ * @param {boolean} isProse
+ * @param {boolean} isMixed The text has both directions.
+ */
+function partNodes({ text, marks, link }, isProse, isMixed) {
+  const isLiteral = !isProse || marks & (Mark.CODE | Mark.LINK | Mark.MENTION);
+  const shown = isLiteral ? printable(text) : printableProse(text);
+  const isolated = () => (isLiteral ? [h("bdi", {}, shown)] : isolateNames(shown));
+  const nodes = isMixed && isProse ? isolated() : [shown];
+  if (marks === 0) return nodes;
   const names = STYLES.filter(({ mark }) => marks & mark)
     .map(({ name }) => name)
     .join(" ");
@@ -25,9 +41,9 @@ function partElement({ text, marks, link }) {
     return h(
       "a",
       { class: names, href: link, target: "_blank", rel: "noopener noreferrer" },
-      shown,
+      ...nodes,
     );
-  return h("span", { class: names }, shown);
+  return h("span", { class: names }, ...nodes);
 }
 
 /**
@@ -40,6 +56,7 @@ export function richText(text, reader) {
     return [h("p", {}, printable(text))];
   /** @type {HTMLElement[]} */
   const blocks = [];
+  const isMixed = RIGHT_TO_LEFT.test(text) && text.split("@").length < MOST_PARTS;
   let lastTag = "";
   for (const { kind, parts } of lines) {
     const prose = parts[0]?.marks & Mark.QUOTE ? "blockquote" : "p";
@@ -47,7 +64,7 @@ export function richText(text, reader) {
     if (tag === lastTag) blocks.at(-1)?.append("\n");
     else blocks.push(h(tag, { dir: tag === "pre" ? "ltr" : "auto" }));
     lastTag = tag;
-    blocks.at(-1)?.append(...parts.map(partElement));
+    blocks.at(-1)?.append(...parts.flatMap((part) => partNodes(part, kind === "prose", isMixed)));
   }
   return blocks;
 }
@@ -59,5 +76,5 @@ export function richText(text, reader) {
 export function excerpt(message) {
   if (message.isDeleted) return "(deleted)";
   const text = message.kind === Kind.NOTE ? noteInWords(message.text) : message.text;
-  return printable(text.slice(0, EXCERPT_LENGTH).replace(/\s+/g, " "));
+  return printableProse(text.slice(0, EXCERPT_LENGTH).replace(/\s+/g, " "));
 }

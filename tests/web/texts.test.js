@@ -1,0 +1,35 @@
+// Texts as programs and other scripts write them.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { Tab } from "./support/browser.js";
+import { Cluster } from "./support/cluster.js";
+import { becomes } from "./support/wait.js";
+
+test("colour codes go, harmless marks stay, and a name decides no direction", async (t) => {
+  const cluster = await Cluster.start(t, { size: 1 });
+  const alice = await Tab.join(t, cluster, "alice");
+  const hebrew = "\u05d4\u05e9\u05e8\u05ea db1 \u05e0\u05e4\u05dc";
+  const cases = [
+    { sent: "\x1b[31mERROR\x1b[0m db1\x1b[2J", shown: "ERROR db1␛[2J" },
+    { sent: "Daten\u00adbank \u200e+1 555\u200e, \u202d+49 30 1\u20112\u202c" },
+    { sent: "`r\u00adm` \u202dab\u202c", shown: "`r\ufffdm` \ufffdab\ufffd" },
+    { sent: `@alice ${hebrew}`, direction: "rtl" },
+    { sent: `@bob @carol@west ${hebrew}`, direction: "rtl" },
+    { sent: `bob: ${hebrew}`, direction: "rtl" },
+    { sent: `@bob it says ${hebrew}` },
+  ];
+  await cluster.send(
+    "bob",
+    "#ops",
+    cases.map(({ sent }) => sent),
+  );
+  await becomes(
+    () => alice.messages(),
+    cases.map(({ sent, shown }) => shown ?? sent),
+  );
+  assert.deepEqual(
+    await alice.page.$$eval("main .text p", (all) => all.map((p) => getComputedStyle(p).direction)),
+    cases.map(({ direction }) => direction ?? "ltr"),
+  );
+});
