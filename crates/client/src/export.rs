@@ -25,6 +25,8 @@ const EVENTS_TIMEOUT: Duration = Duration::from_secs(2);
 /// Number of extra messages read before the start time: messages from other clusters may be stored
 /// after newer ones.
 const LOOK_BACK_MESSAGES: u64 = 256;
+const NO_MAJORITY: &str =
+    "The cluster had no majority. This is what one server had, which may be behind.";
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ExportRequest {
@@ -82,6 +84,9 @@ async fn write_timeline(
     let mut events = events.into_iter().filter(|event| times.contains(&event.at_ms)).peekable();
     let mut transcript = Transcript::new(request.format, &request.conversation);
     out.write_all(transcript.head(request.from_ms, request.to_ms.min(now_ms())).as_bytes())?;
+    if client.is_read_only() && request.format == Format::Markdown {
+        out.write_all(transcript.caveat(NO_MAJORITY).as_bytes())?;
+    }
     let is_wanted = directory.is_some() || request.format == Format::Json;
     let mut files = Files { client, is_wanted, directory, missing: Vec::new() };
     let pins = client.pins(id).await?;
@@ -123,6 +128,7 @@ async fn write_timeline(
             exported.events += 1;
         }
     }
+    out.write_all(transcript.finish().as_bytes())?;
     out.flush()?;
     Ok(Exported { missing_files: files.missing, ..exported })
 }

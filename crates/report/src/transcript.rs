@@ -12,7 +12,7 @@ use rustchat_chat::message::{
     Body, KIND_DELETED, KIND_DELETION, KIND_EDIT, KIND_NOTE, KIND_REACTION, Run,
 };
 use rustchat_chat::note::Note;
-use rustchat_chat::text::{printable, printable_json, printable_lines};
+use rustchat_chat::text::{colours, printable, printable_json, printable_lines};
 use serde::Serialize;
 use std::collections::{BTreeMap, VecDeque};
 use std::path::Path;
@@ -21,6 +21,8 @@ use std::path::Path;
 const REMEMBERED: usize = 10_000;
 /// Characters of a message that are quoted in others.
 const QUOTED: usize = 60;
+/// Like notes share an entry if they follow its first within this time, in milliseconds.
+const FOLDED_MS: u64 = 60_000;
 
 /// How a timeline is written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -52,7 +54,13 @@ struct QuotedMessage {
     summary: String,
 }
 
-/// Writes one conversation, entry by entry.
+/// An entry to which the next note may add a name.
+struct OpenEntry {
+    at_ms: u64,
+    sentence: Sentence,
+}
+
+/// Writes one conversation, entry by entry. [`Transcript::finish`] returns the last one.
 pub struct Transcript {
     format: Format,
     /// `#ops`, or the name of the other user.
@@ -60,6 +68,7 @@ pub struct Transcript {
     known: BTreeMap<MessageId, QuotedMessage>,
     /// IDs of the messages in `known`, oldest first, for eviction.
     order: VecDeque<MessageId>,
+    open: Option<OpenEntry>,
     /// Describes or links the files of the messages that follow.
     pub files: BTreeMap<MessageId, FileObject>,
 }
@@ -89,7 +98,7 @@ impl Transcript {
     pub fn new(format: Format, title: &str) -> Self {
         let known = BTreeMap::new();
         let order = VecDeque::new();
-        Self { format, title: title.to_owned(), known, order, files: BTreeMap::new() }
+        Self { format, title: title.to_owned(), known, order, open: None, files: BTreeMap::new() }
     }
 
     /// The heading of the transcript. The times are in milliseconds of UNIX time.
@@ -100,6 +109,16 @@ impl Transcript {
         }
         let from = if from_ms == 0 { "the beginning".to_owned() } else { at(from_ms) };
         format!("# {}\n\nFrom {from} to {}.\n\n", escaped(&self.title), at(to_ms))
+    }
+
+    /// A paragraph below the heading that says why entries may be missing. JSON has none.
+    #[must_use]
+    pub fn caveat(&self, text: &str) -> String {
+        match self.format {
+            Format::Markdown => format!("**{}**\n\n", escaped(text)),
+            Format::Text => format!("{}\n\n", printable(text)),
+            Format::Json => String::new(),
+        }
     }
 
     /// The section that precedes the timeline: each pinned message as a run of its own, with its
@@ -130,7 +149,12 @@ impl Transcript {
     pub fn run(&mut self, run: &Run, author: &str) -> String {
         let mut out = String::new();
         for (offset, body) in (0..).zip(&run.bodies) {
-            out += &self.message(run, offset, body, author);
+            if let Some(sentence) = self.foldable(body, author) {
+                out += &self.fold(run.at_ms, sentence);
+            } else {
+                out += &self.finish();
+                out += &self.message(run, offset, body, author);
+            }
             if body.kind == KIND_EDIT
                 && let Some(message) = body.refers_to.and_then(|id| self.known.get_mut(&id))
                 && message.author == author
@@ -142,6 +166,35 @@ impl Transcript {
             self.remember(run.id(offset), QuotedMessage { author, at_ms: run.at_ms, summary });
         }
         out
+    }
+
+    /// The sentence of a note that has no text and refers to no message. JSON lists every note.
+    fn foldable(&self, body: &Body, author: &str) -> Option<Sentence> {
+        if self.format == Format::Json || body.kind != KIND_NOTE || body.refers_to.is_some() {
+            return None;
+        }
+        let note = Note::of(body).filter(|note| !matches!(note, Note::Topic(_)))?;
+        Some(Sentence::new(author, Some(&note), Note::reason(body), ""))
+    }
+
+    /// Adds a note to the open entry, or returns that and opens another.
+    fn fold(&mut self, at_ms: u64, sentence: Sentence) -> String {
+        if let Some(open) = &mut self.open
+            && at_ms.abs_diff(open.at_ms) < FOLDED_MS
+            && open.sentence.absorb(&sentence)
+        {
+            return String::new();
+        }
+        let finished = self.finish();
+        self.open = Some(OpenEntry { at_ms, sentence });
+        finished
+    }
+
+    /// The entry of the last notes, if it has not been returned yet.
+    #[must_use]
+    pub fn finish(&mut self) -> String {
+        let Some(OpenEntry { at_ms, sentence }) = self.open.take() else { return String::new() };
+        self.line(at_ms, &self.plain(&sentence.to_string()), "")
     }
 
     fn object<'a>(
@@ -229,7 +282,7 @@ impl Transcript {
 
     /// An event of the cluster, with its line feed.
     #[must_use]
-    pub fn event(&self, event: &EventLine) -> String {
+    pub fn event(&mut self, event: &EventLine) -> String {
         let node = event.node_id;
         let term = Some(event.term).filter(|term| *term > 0);
         if self.format == Format::Json {
@@ -243,11 +296,12 @@ impl Transcript {
             Format::Markdown => format!("*chat server {node}{term}:* "),
             _ => format!("[server n{node}{term}] "),
         };
-        self.line(event.at_ms, &who, &event.text)
+        self.finish() + &self.line(event.at_ms, &who, &event.text)
     }
 
     /// Formats an entry as text or Markdown. `who` is not escaped.
     fn line(&self, at_ms: u64, who: &str, text: &str) -> String {
+        let text = &colours::strip(text);
         if self.format == Format::Markdown {
             return markdown::item(&format!("`{}` {who}", at(at_ms)), text);
         }
@@ -287,6 +341,7 @@ fn summary(body: &Body) -> String {
         _ if body.is_deleted() && body.is_change() => "an edit or a reaction".to_owned(),
         None => "a message".to_owned(),
         Some(text) => {
+            let text = &colours::strip(text);
             let block = markup::code(text).into_iter().next().filter(|code| code.whole.start == 0);
             let start = block.filter(|code| code.info.is_some()).map_or(0, |it| it.content.start);
             let line = text[start..].lines().next().unwrap_or_default();
@@ -427,6 +482,39 @@ mod tests {
         assert_eq!(object["pinned"], "db2 is the primary");
         assert_eq!(object["id"], pinned.id(0).to_string());
         assert!(object["text"].is_null() && object["note"] == "pin", "{object}");
+    }
+
+    #[test]
+    fn only_json_keeps_colour_codes() {
+        let log = run(1, vec![Body::text("\x1b[31mERROR\x1b[0m timeout")]);
+        let answer = run(2, vec![Body::reply("seen", log.id(0))]);
+        for (format, readable) in [(Format::Markdown, 2), (Format::Text, 2), (Format::Json, 0)] {
+            let mut transcript = Transcript::new(format, "#ops");
+            let text = transcript.run(&log, "bob") + &transcript.run(&answer, "ann");
+            assert_eq!(text.matches("ERROR timeout").count(), readable, "{text}");
+        }
+    }
+
+    #[test]
+    fn like_notes_of_one_minute_share_an_entry_with_all_names() {
+        let invited = |name: &str| Note::Invited(name.to_owned()).body();
+        let runs = [
+            run(1, vec![invited("ben"), invited("cho")]),
+            run(3, vec![invited("dan"), Body::text("hello"), invited("eve")]),
+            run(3 + FOLDED_MS, vec![invited("fay")]),
+        ];
+        let written = |format| {
+            let mut transcript = Transcript::new(format, "#ops");
+            runs.each_ref().map(|run| transcript.run(run, "ann")).concat() + &transcript.finish()
+        };
+        assert_eq!(
+            written(Format::Text),
+            "2023-11-14T22:13:20.001Z ann invited ben, cho and dan\n\
+             2023-11-14T22:13:20.003Z ann: hello\n\
+             2023-11-14T22:13:20.003Z ann invited eve\n\
+             2023-11-14T22:14:20.003Z ann invited fay\n"
+        );
+        assert_eq!(written(Format::Json).lines().count(), 6);
     }
 
     #[test]
