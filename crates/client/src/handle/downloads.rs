@@ -86,6 +86,11 @@ impl Download {
         Ok(Some(part.data))
     }
 
+    /// An unchanged copy of the file that was saved in this directory before.
+    pub async fn find_saved(&self, directory: &Path) -> Option<PathBuf> {
+        Destination::find_copy(directory, self.info()).await
+    }
+
     /// Saves the bytes that [`Download::next`] has not returned, like [`Client::save_file`].
     ///
     /// # Errors
