@@ -9,6 +9,7 @@ mod cells;
 pub mod chat;
 pub mod dash;
 mod editor;
+pub mod encoding;
 mod input;
 pub mod keymap;
 mod paint;

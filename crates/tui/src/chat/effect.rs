@@ -238,6 +238,8 @@ pub(crate) enum SearchEffect {
     Stop,
     /// Write a conversation to a new file.
     Export { order: ExportRequest, file: PathBuf },
+    /// Write this export of the loaded messages to a new file.
+    ExportLoaded { text: String, file: PathBuf },
 }
 
 /// An operation on files.
@@ -274,6 +276,8 @@ pub(crate) enum FileEffect {
     },
     /// Load this message's file for the viewer, and stop loading the previous one.
     View(Option<MessageId>),
+    /// As `View`, whatever the file contains.
+    ViewAsText(MessageId),
     /// Make a picture of this message's image.
     Draw {
         message: MessageId,

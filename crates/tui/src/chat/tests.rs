@@ -7,6 +7,7 @@ mod costs;
 mod files;
 mod hostile;
 mod intents;
+mod logs;
 mod look;
 mod names;
 mod overlays;

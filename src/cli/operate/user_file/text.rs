@@ -1,7 +1,7 @@
 //! Turns the bytes of a CSV file into rows of cells.
 
-use chardetng::EncodingDetector;
-use encoding_rs::{Encoding, UTF_8, UTF_16BE, UTF_16LE};
+use encoding_rs::Encoding;
+use rustchat_tui::encoding::guess;
 
 /// The rarest in a name is first, and wins if several fit.
 const SEPARATORS: [u8; 4] = *b"\t;|,";
@@ -37,20 +37,6 @@ pub(super) fn decode(
         return Err(Unreadable::Encoding(encoding));
     }
     Ok((text.replace("\r\n", "\n").replace('\r', "\n"), encoding))
-}
-
-fn guess(bytes: &[u8]) -> &'static Encoding {
-    let zeros = |skipped| bytes.iter().skip(skipped).step_by(2).filter(|byte| **byte == 0).count();
-    // Names and separators are ASCII, which has a zero in each unit of UTF-16.
-    if zeros(0) + zeros(1) > bytes.len() / 8 {
-        return if zeros(0) > zeros(1) { UTF_16BE } else { UTF_16LE };
-    }
-    if str::from_utf8(bytes).is_ok() {
-        return UTF_8;
-    }
-    let mut detector = EncodingDetector::new();
-    detector.feed(bytes, true);
-    detector.guess(None, false)
 }
 
 /// The rows, for each separator that the text may have.

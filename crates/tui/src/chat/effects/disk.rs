@@ -1,5 +1,6 @@
 //! The user's own files and directories. These functions block.
 
+use super::logs;
 use crate::chat::model::{Attachment, Source};
 use crate::chat::text::paths;
 use rustchat_chat::units::size_in_words;
@@ -14,6 +15,11 @@ const SHOWN: [&str; 31] = [
     "png", "jpg", "jpeg", "gif", "webp", "pdf", "docx", "xlsx", "pptx", "mp3", "ogg", "wav", "mp4",
     "mov", "webm", "zip", "gz", "pcap", "pcapng",
 ];
+/// Extensions of texts for which, as for a name without any, desktops go by the content.
+const PLAIN: [&str; 7] = ["log", "txt", "out", "err", "conf", "cfg", "ini"];
+/// They then take a text with one of these for a web page.
+const MARKUP: [&str; 10] =
+    ["<!", "<?", "<html", "<head", "<title", "<body", "<h1", "<a ", "<script", "<svg"];
 /// How scripts, markup and programs for Linux, Windows and macOS begin.
 const RUNNING: [&[u8]; 6] =
     [b"#!", b"<", b"\x7fELF", b"MZ", b"\xcf\xfa\xed\xfe", b"\xca\xfe\xba\xbe"];
@@ -75,9 +81,18 @@ pub(super) fn downloads(env: impl Fn(&str) -> Option<String>) -> PathBuf {
 /// Whether the desktop would only show a file that begins with `head`. Some desktops choose the
 /// program by the name and others by the content, so both must be harmless.
 pub(super) fn is_only_shown(path: &Path, head: &[u8]) -> bool {
-    let extension = path.extension().unwrap_or_default();
+    let name = path.file_name().unwrap_or_default().to_string_lossy().to_lowercase();
+    // Rotation appends a number or a date, as in `syslog.1` and `db.log-20261231`.
+    let unrotated = name.trim_end_matches(|c: char| c.is_ascii_digit() || ".-_".contains(c));
+    let has_one_of = |name: &str, extensions: &[&str]| {
+        name.rsplit_once('.').is_some_and(|(_, extension)| extensions.contains(&extension))
+    };
+    let text = String::from_utf8_lossy(head).to_lowercase();
+    let is_plain_text = (!unrotated.contains('.') || has_one_of(unrotated, &PLAIN))
+        && logs::is_text(head)
+        && !MARKUP.iter().any(|tag| text.contains(tag));
     let start = head.strip_prefix("\u{feff}".as_bytes()).unwrap_or(head).trim_ascii_start();
-    SHOWN.iter().any(|shown| extension.eq_ignore_ascii_case(shown))
+    (has_one_of(&name, &SHOWN) || is_plain_text)
         && !RUNNING.iter().any(|running| start.starts_with(running))
         && !String::from_utf8_lossy(head).contains(LAUNCHER)
 }
@@ -130,9 +145,16 @@ mod tests {
     fn nothing_that_could_run_is_opened() {
         let is_opened = |name: &str, head: &str| is_only_shown(Path::new(name), head.as_bytes());
         assert!(is_opened("trace.LOG", "12:00 <b> started") && is_opened("a.pdf", "%PDF-1.7"));
-        for name in ["a.sh", "a.desktop", "a.html", "a.svg", "a.png.exe", "a.command", "a.jar", "a"]
+        for name in
+            ["a.sh", "a.desktop", "a.html", "a.svg", "a.png.exe", "a.command", "a.jar", "a.sh.1"]
         {
             assert!(!is_opened(name, "text"), "{name}");
+        }
+        for name in ["syslog", "syslog (1).2", "db.log-20261231", "catalina.out"] {
+            assert!(is_opened(name, "12:00 <info> up"), "{name}");
+            for head in ["#!/bin/sh", "hi <SCRIPT>", "PK\x03\x04\0\0"] {
+                assert!(!is_opened(name, head), "{name} {head:?}");
+            }
         }
         for head in ["#!/bin/sh", "\u{feff}\n <svg>", "\x7fELF", "MZ", "# x\n[Desktop Entry]\n"] {
             assert!(!is_opened("a.txt", head), "{head:?}");

@@ -1,9 +1,9 @@
 //! Fetches files: to save them, to open them on the desktop, or to show them.
 
+use super::logs::{self, HEAD};
 use super::{disk, images, programs};
 use crate::chat::effect::Destination;
 use crate::chat::model::files::Progress;
-use crate::chat::model::pager::Pager;
 use crate::chat::model::viewer::{Canvas, Viewed};
 use crate::chat::msg::{FileMsg, Msg};
 use crate::terminal::contained;
@@ -11,7 +11,6 @@ use image::RgbImage;
 use rustchat_chat::ids::MessageId;
 use rustchat_chat::units::size_in_words;
 use rustchat_client::{Client, LocalId};
-use std::borrow::Cow;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tokio::io::AsyncReadExt;
@@ -19,8 +18,6 @@ use tokio::sync::mpsc;
 
 /// Bytes of a file that the viewer holds.
 const VIEWED_BYTES: u64 = 32 << 20;
-/// Bytes at the beginning of a file by which its type is judged.
-const HEAD: usize = 8 * 1024;
 /// Said if a decoder fails in a way that it does not report.
 const UNREADABLE: &str = "This file cannot be read";
 
@@ -34,6 +31,11 @@ pub(super) async fn save(
     let saving = async {
         let path = prepare(&to).await?;
         let download = client.download(message).await.map_err(|why| why.to_string())?;
+        if to == Destination::Desktop
+            && let Some(copy) = download.find_saved(&path).await
+        {
+            return Ok(copy);
+        }
         let size = download.info().size;
         let report = |done| {
             let progress = Progress { done, size };
@@ -88,11 +90,16 @@ async fn open(path: &Path) -> Result<(), String> {
     programs::open_file(path).await
 }
 
-/// Loads a file for the viewer, and reports its progress.
-pub(super) async fn view(client: Client, message: MessageId, answers: mpsc::Sender<Msg>) {
+/// Loads a file for the viewer, and reports its progress. `is_forced` takes any file for a text.
+pub(super) async fn view(
+    client: Client,
+    message: MessageId,
+    is_forced: bool,
+    answers: mpsc::Sender<Msg>,
+) {
     let msg = |content| Msg::File(FileMsg::Content { message, content });
     let report = |progress| drop(answers.try_send(msg(Viewed::Loading(progress))));
-    let content = load(&client, message, report).await.unwrap_or_else(Viewed::Nothing);
+    let content = load(&client, message, is_forced, report).await.unwrap_or_else(Viewed::Nothing);
     drop(answers.send(msg(content)).await);
 }
 
@@ -100,47 +107,33 @@ pub(super) async fn view(client: Client, message: MessageId, answers: mpsc::Send
 async fn load(
     client: &Client,
     message: MessageId,
+    is_forced: bool,
     report: impl Fn(Progress),
 ) -> Result<Viewed, String> {
     let failed = |why| format!("Not loaded: {why}");
     let mut download = client.download(message).await.map_err(failed)?;
     let is_cut = download.info().size > VIEWED_BYTES;
     let size = download.info().size.min(VIEWED_BYTES);
+    let image_format = move |bytes: &[u8]| if is_forced { None } else { images::format(bytes) };
     let mut bytes = Vec::new();
     while (bytes.len() as u64) < size
         && let Some(part) = download.next().await.map_err(failed)?
     {
+        let is_first = bytes.is_empty();
         bytes.extend_from_slice(&part);
-        match images::format(&bytes) {
+        match image_format(&bytes) {
             Some(_) if is_cut => {
                 return Err(format!("Images are shown up to {}", size_in_words(VIEWED_BYTES)));
             }
-            None if !is_text(&bytes) => {
-                return Err("This is neither a text nor a PNG, JPEG, GIF or WebP image".to_owned());
-            }
+            None if is_first && !is_forced && !logs::is_text(&bytes) => return Ok(Viewed::Binary),
             _ => report(Progress { done: bytes.len() as u64, size }),
         }
     }
-    let decode = move || match images::format(&bytes) {
+    let decode = move || match image_format(&bytes) {
         Some(format) => images::decode(&bytes, format).map(Viewed::Image),
-        None => Ok(Viewed::Text(Pager::new(&text(&bytes), is_cut))),
+        None => Ok(Viewed::Text(logs::read(&bytes, is_cut, VIEWED_BYTES as usize))),
     };
     contained(decode).await.ok_or(UNREADABLE)?.map_err(|why| why.to_string())
-}
-
-/// The byte order mark of UTF-16, as Windows writes it.
-const UTF_16: &[u8] = b"\xff\xfe";
-
-fn is_text(bytes: &[u8]) -> bool {
-    bytes.starts_with(UTF_16) || !bytes[..bytes.len().min(HEAD)].contains(&0)
-}
-
-fn text(bytes: &[u8]) -> Cow<'_, str> {
-    let Some(units) = bytes.strip_prefix(UTF_16) else {
-        return String::from_utf8_lossy(bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(bytes));
-    };
-    let units = units.as_chunks().0.iter().copied().map(u16::from_le_bytes);
-    char::decode_utf16(units).map(|c| c.unwrap_or(char::REPLACEMENT_CHARACTER)).collect()
 }
 
 pub(super) async fn draw(message: MessageId, pixels: Arc<RgbImage>, canvas: Canvas) -> Msg {
@@ -151,22 +144,4 @@ pub(super) async fn draw(message: MessageId, pixels: Arc<RgbImage>, canvas: Canv
             None => Err(UNREADABLE.to_owned()),
         };
     Msg::File(FileMsg::Picture { message, result })
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn texts_are_known_by_their_content() {
-        for (bytes, shown) in [
-            (&b"\xef\xbb\xbfok"[..], "ok"),
-            (b"\xff\xfeo\0k\0", "ok"),
-            (b"caf\xe9 \x1b[2J", "caf\u{fffd} \x1b[2J"),
-        ] {
-            assert!(is_text(bytes));
-            assert_eq!(text(bytes), shown);
-        }
-        assert!(!is_text(b"\x7fELF\x02\x01\x01\0"));
-    }
 }

@@ -1,13 +1,17 @@
 //! Decodes images, and makes pictures for the terminal of them. Both take long, and the bytes come
 //! from other people.
 
-use crate::chat::model::viewer::{Canvas, Image, Picture};
+use crate::chat::model::viewer::{Canvas, Image, Picture, Zoom};
 use crate::chat::settings::Graphics;
 use crate::terminal::through_tmux;
+use image::codecs::gif::GifDecoder;
+use image::codecs::png::PngDecoder;
+use image::codecs::webp::WebPDecoder;
 use image::imageops::{self, FilterType};
 use image::metadata::Orientation;
 use image::{
-    DynamicImage, ImageDecoder, ImageError, ImageFormat, ImageReader, Limits, Rgb, RgbImage,
+    AnimationDecoder, DynamicImage, ImageDecoder, ImageError, ImageFormat, ImageReader, Limits,
+    Rgb, RgbImage,
 };
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Rect, Size};
@@ -67,7 +71,7 @@ pub(super) fn decode(bytes: &[u8], format: ImageFormat) -> Result<Image, NotShow
     let mut reader = ImageReader::with_format(Cursor::new(bytes), format);
     let mut limits = Limits::default();
     limits.max_alloc = Some(MEMORY);
-    reader.limits(limits);
+    reader.limits(limits.clone());
     let mut decoder = reader.into_decoder().map_err(NotShown::Damaged)?;
     let (width, height) = decoder.dimensions();
     let pixels = u64::from(width) * u64::from(height);
@@ -83,7 +87,28 @@ pub(super) fn decode(bytes: &[u8], format: ImageFormat) -> Result<Image, NotShow
     image.apply_orientation(orientation);
     let is_turned = was_wide != (image.width() > image.height());
     let size = if is_turned { (height, width) } else { (width, height) };
-    Ok(Image { pixels: Arc::new(opaque(image)), size, picture: None, is_requested: false })
+    Ok(Image {
+        pixels: Arc::new(opaque(image)),
+        size,
+        is_animated: is_animated(bytes, format, limits).unwrap_or(false),
+        zoom: Zoom::WHOLE,
+        picture: None,
+        is_requested: false,
+    })
+}
+
+fn is_animated(bytes: &[u8], format: ImageFormat, limits: Limits) -> Result<bool, ImageError> {
+    let bytes = Cursor::new(bytes);
+    match format {
+        ImageFormat::Gif => {
+            let mut decoder = GifDecoder::new(bytes)?;
+            decoder.set_limits(limits)?;
+            Ok(decoder.into_frames().nth(1).transpose()?.is_some())
+        }
+        ImageFormat::Png => PngDecoder::with_limits(bytes, limits)?.is_apng(),
+        ImageFormat::WebP => Ok(WebPDecoder::new(bytes)?.has_animation()),
+        _ => Ok(false),
+    }
 }
 
 fn opaque(image: DynamicImage) -> RgbImage {
@@ -108,24 +133,74 @@ pub(super) fn cell() -> (u32, u32) {
     }
 }
 
-/// Fits an image into the middle of the canvas. Only half blocks enlarge it.
+/// The part of an image that is in view, in the pixels of the terminal. Without a zoom, only half
+/// blocks enlarge it.
+fn in_view(pixels: &RgbImage, canvas: Canvas, cell: (u32, u32)) -> RgbImage {
+    let Canvas { area, graphics, zoom } = canvas;
+    let is_blocks = graphics == Graphics::Blocks;
+    let across = f64::from(u32::from(area.width) * cell.0);
+    let down = f64::from(u32::from(area.height) * cell.1);
+    let fitting = (across / f64::from(pixels.width())).min(down / f64::from(pixels.height()));
+    let zoomed = fitting.min(1.0) * f64::from(zoom.factor);
+    let scale = if is_blocks { zoomed.min(1.0).max(fitting) } else { zoomed };
+
+    let width = ((across / scale).round() as u32).max(1).min(pixels.width());
+    let height = ((down / scale).round() as u32).max(1).min(pixels.height());
+    let left = (pixels.width() - width) * zoom.x / Zoom::END;
+    let top = (pixels.height() - height) * zoom.y / Zoom::END;
+    let part = imageops::crop_imm(pixels, left, top, width, height).to_image();
+
+    let scaled = |length: u32, most| ((f64::from(length) * scale).round().min(most) as u32).max(1);
+    let width = scaled(width, across);
+    let height = scaled(height, down);
+    if is_blocks && scale < 0.5 {
+        return shrink(&part, width, height.next_multiple_of(2));
+    }
+    imageops::resize(&part, width, height, FilterType::Triangle)
+}
+
+/// Reduces an image so that thin lines stay visible.
+fn shrink(pixels: &RgbImage, width: u32, height: u32) -> RgbImage {
+    let covered = |at: u32, reduced: u32, whole: u32| {
+        let start = at * whole / reduced;
+        start..((at + 1) * whole / reduced).max(start + 1)
+    };
+    RgbImage::from_fn(width, height, |x, y| {
+        let row = |y| covered(x, width, pixels.width()).map(move |x| pixels[(x, y)]);
+        let patch: Vec<_> = covered(y, height, pixels.height()).flat_map(row).collect();
+        let usual = mean(&patch, |_| 1);
+        // With its distance from the mean as weight, a line counts as much as its background.
+        mean(&patch, |pixel| {
+            1 + (0..3).map(|c| u64::from(pixel[c].abs_diff(usual[c]))).sum::<u64>()
+        })
+    })
+}
+
+fn mean(pixels: &[Rgb<u8>], weight_of: impl Fn(Rgb<u8>) -> u64) -> Rgb<u8> {
+    let mut sums = [0; 3];
+    let mut total = 0;
+    for pixel in pixels {
+        let weight = weight_of(*pixel);
+        total += weight;
+        for (sum, channel) in sums.iter_mut().zip(pixel.0) {
+            *sum += weight * u64::from(channel);
+        }
+    }
+    Rgb(sums.map(|sum: u64| (sum / total) as u8))
+}
+
+/// Puts an image into the middle of the canvas.
 pub(super) fn draw(
     pixels: &RgbImage,
     canvas: Canvas,
     cell: (u32, u32),
     in_tmux: bool,
 ) -> Result<Picture, NotShown> {
-    let Canvas { area, graphics } = canvas;
-    let (cell_width, cell_height) = if graphics == Graphics::Blocks { (1, 2) } else { cell };
-    let across = f64::from(u32::from(area.width) * cell_width) / f64::from(pixels.width());
-    let down = f64::from(u32::from(area.height) * cell_height) / f64::from(pixels.height());
-    let scale = across.min(down).min(if graphics == Graphics::Blocks { f64::MAX } else { 1.0 });
-    let scaled = |pixels: u32| ((f64::from(pixels) * scale).round() as u32).max(1);
-    let width = scaled(pixels.width());
-    let height = scaled(pixels.height());
-    let columns = width.div_ceil(cell_width) as u16;
-    let rows = height.div_ceil(cell_height) as u16;
-    let image = DynamicImage::from(imageops::resize(pixels, width, height, FilterType::Triangle));
+    let Canvas { area, graphics, .. } = canvas;
+    let cell = if graphics == Graphics::Blocks { (1, 2) } else { cell };
+    let image = DynamicImage::from(in_view(pixels, canvas, cell));
+    let columns = image.width().div_ceil(cell.0) as u16;
+    let rows = image.height().div_ceil(cell.1) as u16;
     let size = Size::new(columns, rows);
     let protocol = match graphics {
         Graphics::Blocks => Halfblocks::new(image, size).map(Protocol::Halfblocks),
@@ -153,8 +228,9 @@ pub(super) fn draw(
 #[cfg(test)]
 mod tests {
     use super::*;
+    use image::codecs::gif::GifEncoder;
     use image::codecs::jpeg::JpegEncoder;
-    use image::{ImageEncoder, Rgba, RgbaImage};
+    use image::{Frame, ImageEncoder, Rgba, RgbaImage};
     use ratatui::style::Color;
 
     /// Red on the left, blue on the right.
@@ -211,17 +287,57 @@ mod tests {
         assert_eq!(image.pixels.as_raw(), &[0, 0, 0, 0xc0, 0xc0, 0xc0]);
     }
 
+    fn blocks(pixels: &RgbImage, zoom: Zoom) -> RgbImage {
+        let area = Rect::new(0, 0, 16, 4);
+        in_view(pixels, Canvas { area, graphics: Graphics::Blocks, zoom }, (1, 2))
+    }
+
+    #[test]
+    fn a_thin_line_stays_visible_in_half_blocks() {
+        let graph =
+            RgbImage::from_fn(320, 160, |_, y| Rgb([20, if y == 70 { 220 } else { 20 }, 20]));
+        let small = blocks(&graph, Zoom::WHOLE);
+        assert!(small[(5, 3)][1] > 100, "{:?}", small[(5, 3)]);
+        assert_eq!([small[(5, 2)], small[(5, 4)]], [Rgb([20; 3]); 2]);
+    }
+
+    #[test]
+    fn the_zoom_reaches_single_pixels_in_each_corner() {
+        let pixels = RgbImage::from_fn(100, 60, |x, y| Rgb([x as u8, y as u8, 0]));
+        let mut image = decoded(&encoded(pixels, ImageFormat::Png)).unwrap();
+        (0..40).for_each(|_| image.zoom_in(Size::new(16, 4)));
+        assert_eq!(image.zoom.factor, 8);
+        image.zoom.pan(20, -20);
+        assert_eq!(blocks(&image.pixels, image.zoom)[(15, 0)], Rgb([99, 0, 0]));
+        image.zoom.pan(-20, 20);
+        assert_eq!(blocks(&image.pixels, image.zoom)[(1, 7)], Rgb([1, 59, 0]));
+    }
+
+    #[test]
+    fn a_second_frame_makes_an_animation() {
+        for count in [1, 2] {
+            let mut gif = Vec::new();
+            let frames = vec![Frame::new(RgbaImage::new(2, 2)); count];
+            GifEncoder::new(&mut gif).encode_frames(frames).unwrap();
+            assert_eq!(decoded(&gif).unwrap().is_animated, count == 2);
+        }
+    }
+
     #[test]
     fn every_picture_stays_inside_its_canvas() {
         let area = Rect::new(0, 1, 40, 6);
         for graphics in [Graphics::Blocks, Graphics::Kitty, Graphics::Iterm2, Graphics::Sixel] {
             for (width, height) in [(1, 1), (4000, 1), (1, 4000), (333, 97)] {
                 let pixels = RgbImage::new(width, height);
-                let drawn = draw(&pixels, Canvas { area, graphics }, (7, 15), false).unwrap().cells;
-                assert_eq!(area.intersection(drawn.area), drawn.area, "{graphics:?} {width}");
+                for zoom in [Zoom::WHOLE, Zoom { factor: 64, x: Zoom::END, y: 0 }] {
+                    let drawn = draw(&pixels, Canvas { area, graphics, zoom }, (7, 15), false)
+                        .unwrap()
+                        .cells;
+                    assert_eq!(area.intersection(drawn.area), drawn.area, "{graphics:?} {width}");
+                }
             }
         }
-        let canvas = Canvas { area, graphics: Graphics::Blocks };
+        let canvas = Canvas { area, graphics: Graphics::Blocks, zoom: Zoom::WHOLE };
         let cells = draw(&flag(), canvas, CELL, false).unwrap().cells;
         assert_eq!(cells.area, Rect::new(8, 1, 24, 6));
         assert_eq!(

@@ -4,6 +4,7 @@ mod disk;
 pub(super) mod display;
 mod downloads;
 mod images;
+mod logs;
 pub(super) mod memory_file;
 pub(super) mod notifications;
 mod programs;

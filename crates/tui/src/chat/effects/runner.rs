@@ -3,7 +3,7 @@
 
 use super::memory_file::MemoryFile;
 use super::rooms::{self, change_room, invite};
-use super::search::{export, search};
+use super::search::{export, export_loaded, search};
 use super::{downloads, programs, uploads};
 use crate::chat::effect::{Effect, FileEffect, SearchEffect};
 use crate::chat::model::ChatKey;
@@ -11,6 +11,7 @@ use crate::chat::model::files::Upload;
 use crate::chat::model::list::Collection;
 use crate::chat::model::memory::Memory;
 use crate::chat::msg::{FileMsg, Msg};
+use rustchat_chat::ids::MessageId;
 use rustchat_chat::limits;
 use rustchat_chat::message::{Body, KIND_DELETION};
 use rustchat_chat::refusal::Refusal;
@@ -201,6 +202,9 @@ impl EffectRunner {
                 self.search.send_replace(0);
                 return;
             }
+            SearchEffect::ExportLoaded { text, file } => {
+                return self.ask(|_| export_loaded(text, file));
+            }
             SearchEffect::Export { order, file } => {
                 return self.ask(move |client| export(client, order, file));
             }
@@ -216,6 +220,20 @@ impl EffectRunner {
                 () = searching => {}
                 () = replaced => {}
                 () = stop.cancelled() => {}
+            }
+        });
+    }
+
+    /// This cancels the viewer's previous download.
+    fn view(&self, message: MessageId, is_forced: bool) {
+        self.viewer.send_replace(());
+        let loading =
+            downloads::view(self.client.clone(), message, is_forced, self.answers.clone());
+        let mut replaced = self.viewer.subscribe();
+        self.spawn(async move {
+            tokio::select! {
+                () = loading => {}
+                _ = replaced.changed() => {}
             }
         });
     }
@@ -241,17 +259,9 @@ impl EffectRunner {
             FileEffect::SaveUnsent { id, to } => {
                 self.ask(|client| downloads::save_unsent(client, id, to));
             }
-            FileEffect::View(message) => {
-                self.viewer.send_replace(());
-                let loading = downloads::view(self.client.clone(), message?, answers);
-                let mut replaced = self.viewer.subscribe();
-                self.spawn(async move {
-                    tokio::select! {
-                        () = loading => {}
-                        _ = replaced.changed() => {}
-                    }
-                });
-            }
+            FileEffect::View(None) => self.viewer.send_replace(()),
+            FileEffect::View(Some(message)) => self.view(message, false),
+            FileEffect::ViewAsText(message) => self.view(message, true),
             FileEffect::Draw { message, pixels, canvas } => {
                 self.ask(|_| downloads::draw(message, pixels, canvas));
             }

@@ -4,8 +4,11 @@ use super::disk;
 use crate::chat::msg::{Msg, SearchMsg};
 use rustchat_client::export::{ExportRequest, export_to};
 use rustchat_client::{Client, SearchQuery};
-use std::path::PathBuf;
+use std::io;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
+use tokio::fs::{self, File};
+use tokio::io::AsyncWriteExt;
 use tokio::sync::mpsc;
 
 /// A search begins after this pause, so that one which the next key replaces costs no server
@@ -52,4 +55,24 @@ pub(super) async fn export(client: Client, order: ExportRequest, file: PathBuf) 
         }
         Err(error) => Err(error.to_string()),
     }))
+}
+
+/// Writes the export of the loaded messages to a new file.
+pub(super) async fn export_loaded(text: String, file: PathBuf) -> Msg {
+    let file = disk::expand(file);
+    let name = file.display();
+    Msg::Search(SearchMsg::Exported(match write_private(&file, &text).await {
+        Ok(()) => Ok(format!("{name}: only the loaded messages, since no server answers")),
+        Err(why) => Err(format!("cannot write: {name}: {why}")),
+    }))
+}
+
+/// Overwrites nothing, and leaves no partial file.
+async fn write_private(path: &Path, text: &str) -> io::Result<()> {
+    let mut file = File::options().write(true).create_new(true).mode(0o600).open(path).await?;
+    let written = file.write_all(text.as_bytes()).await.and(file.flush().await);
+    if written.is_err() {
+        drop(fs::remove_file(path).await);
+    }
+    written
 }

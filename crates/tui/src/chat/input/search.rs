@@ -5,6 +5,7 @@
 use super::jump;
 use crate::chat::effect::{Effect, SearchEffect};
 use crate::chat::model::Model;
+use crate::chat::model::export;
 use crate::chat::model::overlay::{Layer, Overlay};
 use crate::chat::model::search::{Hit, Progress, Search};
 use crate::chat::model::selection::end_selection;
@@ -14,6 +15,7 @@ use crate::chat::view::search;
 use crate::keymap::Action;
 use rustchat_chat::message::Run;
 use rustchat_chat::search::Pattern;
+use rustchat_chat::text::colours;
 use rustchat_client::export::ExportRequest;
 use rustchat_client::{QueryError, SearchPart, SearchQuery};
 use rustchat_report::transcript::Format;
@@ -212,7 +214,7 @@ fn hit(run: &Run) -> Option<Hit> {
         at_ms: run.at_ms,
         sender: run.sender,
         sender_name: run.sender_name.clone(),
-        text: String::from_utf8_lossy(&body.data).into_owned(),
+        text: colours::strip(&String::from_utf8_lossy(&body.data)).into_owned(),
     })
 }
 
@@ -234,6 +236,11 @@ pub(super) fn export(
         None => chat.title.clone(),
     };
     let format = Format::of_file(Path::new(file));
+    if !model.ready() {
+        let text = export::of_loaded(model, chat, &conversation, format);
+        effects.push(Effect::Search(SearchEffect::ExportLoaded { text, file: file.into() }));
+        return Ok(());
+    }
     let own_name = model.name.clone();
     let from_ms = 0;
     let to_ms = u64::MAX;

@@ -5,14 +5,16 @@ use crate::chat::effect::{Destination, Effect, FileEffect};
 use crate::chat::model::files::{NamedFile, Progress};
 use crate::chat::model::overlay::{Layer, Overlay};
 use crate::chat::model::pager::Pager;
-use crate::chat::model::viewer::{Canvas, Picture, Viewed, Viewer};
+use crate::chat::model::viewer::{Canvas, Image, Picture, Viewed, Viewer};
 use crate::chat::model::{Chat, Model, targets};
+use crate::chat::text::clipboard;
 use crate::chat::view::layout::viewer_area;
 use crate::editor::Edit;
 use crate::keymap::{self, Action};
 use crossterm::event::KeyEvent;
 use ratatui::layout::Size;
 use rustchat_chat::ids::MessageId;
+use rustchat_chat::limits;
 use std::sync::Arc;
 
 /// Runs `/view`.
@@ -31,6 +33,16 @@ pub(super) fn open(model: &mut Model, file: NamedFile) {
     let content = Viewed::Loading(Progress::default());
     model.flash = None;
     model.overlays.open(Overlay::Viewer(Viewer { file, content }));
+}
+
+/// The characters that are keys in the open viewer.
+pub(super) fn letters(model: &Model) -> &'static str {
+    match model.overlays.viewer().map(|viewer| &viewer.content) {
+        None | Some(Viewed::Text(Pager { typed: Some(_), .. })) => "",
+        Some(Viewed::Text(_)) => "qsojkb gGw/nN",
+        Some(Viewed::Image(_)) => "qso+=-",
+        Some(Viewed::Loading(_) | Viewed::Binary | Viewed::Nothing(_)) => "qso",
+    }
 }
 
 /// Handles a key. Returns true if it has its usual meaning.
@@ -59,6 +71,16 @@ pub(super) fn press(
         (_, _, Some('s')) => downloads::save(model, file, Destination::Downloads, effects),
         (_, _, Some('o')) => downloads::save(model, file, Destination::Desktop, effects),
         (Viewed::Text(pager), ..) => move_in(pager, action, typed, page),
+        (Viewed::Image(image), ..) => {
+            move_in_image(image, action, typed, page);
+            Ok(())
+        }
+        (content @ (Viewed::Binary | Viewed::Nothing(_)), Some(Action::Send), _) => {
+            *content = Viewed::Loading(Progress::default());
+            model.loading_for_viewer = Some(file.message);
+            effects.push(Effect::File(FileEffect::ViewAsText(file.message)));
+            Ok(())
+        }
         _ => Ok(()),
     };
     if let Err(why) = done {
@@ -93,6 +115,18 @@ fn move_in(
         _ => {}
     }
     Ok(())
+}
+
+fn move_in_image(image: &mut Image, action: Option<Action>, typed: Option<char>, page: Size) {
+    match (action, typed) {
+        (_, Some('+' | '=')) => image.zoom_in(page),
+        (_, Some('-')) => image.zoom_out(),
+        (Some(Action::Up), _) => image.zoom.pan(0, -1),
+        (Some(Action::Down), _) => image.zoom.pan(0, 1),
+        (Some(Action::Edit(Edit::Left)), _) => image.zoom.pan(-1, 0),
+        (Some(Action::Edit(Edit::Right)), _) => image.zoom.pan(1, 0),
+        _ => {}
+    }
 }
 
 fn type_query(
@@ -131,12 +165,16 @@ fn find(pager: &mut Pager, is_forward: bool, page: Size) -> Result<(), String> {
     })
 }
 
-/// A paste goes to the query, if one is being typed. Returns false without a viewer.
+/// Adds text to the search in a file. Returns false if no text is shown.
 pub(super) fn paste(model: &mut Model, text: &str) -> bool {
-    const LONGEST_QUERY: usize = 200;
-    let Some(viewer) = model.overlays.viewer_mut() else { return false };
-    if let Viewed::Text(Pager { typed: Some(query), .. }) = &mut viewer.content {
-        query.extend(text.chars().take_while(|c| !c.is_control()).take(LONGEST_QUERY));
+    let Some(Viewer { content: Viewed::Text(pager), .. }) = model.overlays.viewer_mut() else {
+        return false;
+    };
+    let query = pager.typed.get_or_insert_default();
+    if query.len() + text.len() > limits::BODY_BYTES {
+        model.show_error("Not pasted: that is too long to search for");
+    } else {
+        query.push_str(&clipboard::clean(text).replace('\n', " "));
     }
     true
 }
@@ -186,10 +224,11 @@ pub(super) fn settle(model: &mut Model, effects: &mut Vec<Effect>) {
         effects.push(Effect::File(FileEffect::View(loading)));
     }
     let graphics = model.settings.images.unwrap_or(model.graphics);
-    let canvas = Canvas { area: viewer_area(model), graphics };
+    let area = viewer_area(model);
     let Some(Viewer { file, content: Viewed::Image(image) }) = model.overlays.viewer_mut() else {
         return;
     };
+    let canvas = Canvas { area, graphics, zoom: image.zoom };
     image.picture.take_if(|picture| picture.canvas != canvas);
     if image.picture.is_none() && !image.is_requested && !canvas.area.is_empty() {
         image.is_requested = true;

@@ -7,6 +7,7 @@ pub(super) mod bundles;
 pub(super) mod commands;
 mod conversation;
 mod edits;
+pub(super) mod export;
 pub(super) mod files;
 pub(super) mod intent;
 pub(super) mod list;

@@ -3,6 +3,7 @@
 use crate::cells;
 use ratatui::layout::Size;
 use rustchat_chat::search::Pattern;
+use rustchat_chat::text::colours;
 use std::iter::successors;
 use std::sync::Arc;
 
@@ -22,6 +23,8 @@ pub(crate) struct Pager {
     text: Arc<String>,
     /// The file continues beyond the text.
     pub is_cut: bool,
+    /// How the file is packed and encoded, unless it is plain UTF-8.
+    pub formats: Vec<&'static str>,
     top: Position,
     /// The first column in view; `None` while lines are wrapped.
     column: Option<usize>,
@@ -34,9 +37,12 @@ pub(crate) struct Pager {
 }
 
 impl Pager {
+    /// A progress bar overwrites its line after a carriage return. Here each state gets a line, so
+    /// that no text is hidden.
     pub(crate) fn new(whole: &str, is_cut: bool) -> Self {
         let mut text = String::with_capacity(whole.len() + 1);
-        for mut line in whole.lines() {
+        let whole = colours::strip(whole);
+        for mut line in whole.lines().flat_map(|line| line.trim_matches('\r').split('\r')) {
             loop {
                 let (part, rest) = line.split_at(line.floor_char_boundary(LONGEST_LINE));
                 text.extend([part, "\n"]);
@@ -230,6 +236,15 @@ mod tests {
             let row = pager.rows(Size { width: 20, ..PAGE }).remove(0);
             assert!(cells::clip(&row, 21).contains("needle"), "{row}");
         }
+    }
+
+    #[test]
+    fn colours_are_left_out_and_overwritten_text_stays() {
+        let log = "\r\x1b[K10%\r\x1b[K99%\r\r\n\n\x1b[3mhost\x1b[0m=db1\n\x1b[2J";
+        let mut pager = Pager::new(log, false);
+        assert_eq!(pager.rows(Size { height: 9, ..PAGE }), ["10%", "99%", "", "host=db1", "␛[2J"]);
+        pager.search_for("host=db1".into());
+        assert!(pager.find(true, PAGE));
     }
 
     #[test]

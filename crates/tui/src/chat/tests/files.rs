@@ -54,7 +54,7 @@ fn the_line_of_a_file_follows_its_caption_and_is_not_markdown() {
     let b = with(&["```\nnever closed\n[file: **a** `b`.log, 1.2 MiB]", &long]);
     let screen = b.screen();
     let rows: Vec<_> = screen.lines().skip_while(|row| !row.contains("never closed")).collect();
-    assert!(rows[1].ends_with("  ▸ **a** `b`.log  1.2 MiB · ctrl+o, v shows it"), "{screen}");
+    assert!(rows[1].ends_with("  ▸ **a** `b`.log  1.2 MiB · /view 2 shows it"), "{screen}");
     assert!(rows[2].ends_with("xxx….exe  3 B"), "{screen}");
 }
 

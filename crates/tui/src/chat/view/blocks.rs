@@ -11,7 +11,6 @@ use crate::chat::model::files::Progress;
 use crate::chat::model::{At, Chat, Message, MessageState, Notice, Pending, Reach};
 use crate::chat::text::emoji;
 use crate::chat::text::lines::{self, Format, LineKind, MarkedLine};
-use crate::keymap::Action;
 use crate::theme::Role;
 use rustchat_chat::files::FileLine;
 use rustchat_chat::ids::{MessageId, Seq};
@@ -410,9 +409,12 @@ impl Frame<'_> {
         if !file.caption.is_empty() {
             rows.extend(self.lines(chat, view, file.caption, blank));
         }
-        let is_sent = matches!(view.at, At::Committed(_));
-        let select = if is_sent { self.keymap.first_key(Action::Select) } else { None };
-        rows.push(TextRow { labels: files::line(&file, select, width), ..blank.clone() });
+        let shown_by = match view.at {
+            At::Committed(seq) => files::shown_by(chat, seq, self.keymap),
+            At::Unsent(_) => None,
+        };
+        let labels = files::line(&file, shown_by.as_deref(), width);
+        rows.push(TextRow { labels, ..blank.clone() });
         rows
     }
 

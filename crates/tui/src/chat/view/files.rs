@@ -2,10 +2,12 @@
 
 use super::row::Label;
 use crate::cells;
-use crate::chat::model::Model;
 use crate::chat::model::files::Progress;
+use crate::chat::model::{Chat, Model};
+use crate::keymap::{Action, Keymap};
 use crate::theme::Role;
 use rustchat_chat::files::FileLine;
+use rustchat_chat::ids::Seq;
 use rustchat_chat::text::printable;
 
 /// Cells of a progress bar.
@@ -14,14 +16,29 @@ const BAR: u64 = 20;
 const STATUS_NAME: usize = 24;
 /// The end of a long name stays in view up to this many bytes.
 const EXTENSION: usize = 8;
+/// Later messages whose files are counted for a hint. A frame must not read all of them.
+const COUNTED: usize = 64;
 
-/// The line of a file in `width` cells. With the key that selects it, it says how to see the file,
-/// as far as the name leaves room.
-pub(super) fn line(file: &FileLine<'_>, select: Option<&str>, width: usize) -> Vec<Label> {
+/// The key or command that shows the file of this message.
+pub(super) fn shown_by(chat: &Chat, seq: Seq, keymap: &Keymap) -> Option<String> {
+    let mut later = chat.in_view(seq.next()..);
+    let counted = later.by_ref().take(COUNTED);
+    let files = counted.filter(|(_, message)| chat.file_of(message).is_some()).count();
+    Some(match files {
+        _ if later.next().is_some() => {
+            format!("select it ({}), v", keymap.first_key(Action::Select)?)
+        }
+        0 => keymap.first_key(Action::View).unwrap_or("/view").to_owned(),
+        _ => format!("/view {}", files + 1),
+    })
+}
+
+/// The line of a file in `width` cells. It says how to see the file, as far as the name leaves room.
+pub(super) fn line(file: &FileLine<'_>, shown_by: Option<&str>, width: usize) -> Vec<Label> {
     let size = format!("  {}", file.size);
     let free = width.saturating_sub(cells::width(&size) + 2);
     let name = short_name(file.name, free);
-    let hints = select.map(|key| [format!(" · {key}, v shows it"), format!(" · {key}, v")]);
+    let hints = shown_by.map(|key| [format!(" · {key} shows it"), format!(" · {key}")]);
     let fits = |hint: &String| cells::width(&name) + cells::width(hint) <= free;
     let hint = hints.into_iter().flatten().find(fits);
     vec![

@@ -115,9 +115,8 @@ impl Painter<'_> {
         Position::new(x, area.y + coordinate(row - above))
     }
 
-    /// `hidden` says how much of the input is out of view.
-    fn status(&self, buf: &mut Buffer, hidden: Option<String>) {
-        let area = self.layout.status;
+    /// Returns the column after the last item.
+    pub(super) fn status_items(&self, buf: &mut Buffer, area: Rect) -> u16 {
         let role = status::connection(self.model).1;
         let (text, items) = status::fit(self.model, usize::from(area.width).saturating_sub(2));
         let mut x = paint::put(buf, area, (area.x + 1, area.y), &text, self.style(role));
@@ -125,6 +124,13 @@ impl Painter<'_> {
             x = paint::put(buf, area, (x, area.y), " │ ", self.style(Role::Rule));
             x = paint::put(buf, area, (x, area.y), text, self.style(*role));
         }
+        x
+    }
+
+    /// `hidden` says how much of the input is out of view.
+    fn status(&self, buf: &mut Buffer, hidden: Option<String>) {
+        let area = self.layout.status;
+        let x = self.status_items(buf, area);
         let (hint, role) = hidden.map_or(("F1 help".to_owned(), Role::Dim), |it| (it, Role::Text));
         if usize::from(area.right().saturating_sub(x)) > cells::width(&hint) + 2 {
             let right = Rect { width: area.width - 1, ..area };

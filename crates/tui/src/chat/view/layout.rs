@@ -50,11 +50,12 @@ pub(crate) fn input_width(model: &Model) -> usize {
     usize::from(model.size.0.saturating_sub(PROMPT + 1))
 }
 
-/// Where a file is shown: all but the first and the last row. Empty if the terminal is too small.
+/// Where a file is shown: between its title, and its keys and the status line. Empty if the
+/// terminal is too small.
 #[must_use]
 pub(crate) fn viewer_area(model: &Model) -> Rect {
     let (w, h) = model.size;
-    if is_too_small(model) { Rect::ZERO } else { Rect::new(0, 1, w, h - 2) }
+    if is_too_small(model) { Rect::ZERO } else { Rect::new(0, 1, w, h - 3) }
 }
 
 const fn is_too_small(model: &Model) -> bool {

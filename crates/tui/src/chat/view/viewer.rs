@@ -1,6 +1,6 @@
 //! Draws the full-screen view of a file.
 
-use super::layout::viewer_area;
+use super::layout::{RULE_MARGIN, viewer_area};
 use super::{Painter, files};
 use crate::chat::model::pager::Pager;
 use crate::chat::model::viewer::{Picture, Viewed, Viewer};
@@ -14,25 +14,17 @@ const KEYS: &str = "Esc closes, s saves, o opens";
 impl Painter<'_> {
     pub(super) fn viewer(&self, buf: &mut Buffer, screen: Rect, viewer: &Viewer) {
         let area = viewer_area(self.model);
-        let (detail, keys) = match &viewer.content {
-            Viewed::Text(pager) => {
-                let of = if pager.is_cut { " of its beginning" } else { "" };
-                let keys = match &pager.typed {
-                    Some(query) => format!("Search: {query}_"),
-                    None => format!("{KEYS}, / searches, n N next and previous, w wraps"),
-                };
-                (format!(" · {}%{of}", pager.percent(area.as_size())), keys)
-            }
-            Viewed::Image(image) => {
-                (format!(" · {}×{}", image.size.0, image.size.1), KEYS.to_owned())
-            }
-            Viewed::Loading(_) | Viewed::Nothing(_) => (String::new(), KEYS.to_owned()),
-        };
+        let detail: String =
+            details(&viewer.content, area).iter().flat_map(|it| [" · ", it]).collect();
+        let keys = keys(&viewer.content, usize::from(screen.width).saturating_sub(RULE_MARGIN));
         let free = usize::from(screen.width).saturating_sub(cells::width(&detail) + 4);
         let title = files::short_name(&viewer.file.name, free) + &detail;
         let flash = self.model.flash.as_ref().map(|flash| flash.text.clone());
-        let foot = flash.or_else(|| files::downloads(self.model)).unwrap_or(keys);
-        self.overlay(buf, screen, &title, &foot);
+        let status = Rect { y: screen.bottom() - 1, height: 1, ..screen };
+        let above = Rect { height: screen.height - 1, ..screen };
+        self.overlay(buf, above, &title, &flash.unwrap_or(keys));
+        paint::fill(buf, status, self.style(Role::Text));
+        self.status_items(buf, status);
         let note = match &viewer.content {
             Viewed::Text(pager) => return self.pager(buf, area, pager),
             Viewed::Image(image) => match &image.picture {
@@ -41,6 +33,9 @@ impl Painter<'_> {
             },
             Viewed::Loading(_) if !self.model.ready() => "Waiting for a server …".to_owned(),
             Viewed::Loading(progress) => files::bar(*progress),
+            Viewed::Binary => {
+                "This is neither a text nor a PNG, JPEG, GIF or WebP image".to_owned()
+            }
             Viewed::Nothing(why) => why.clone(),
         };
         let rows = cells::wrap(&note, usize::from(area.width) - 4);
@@ -67,6 +62,44 @@ impl Painter<'_> {
                 paint::put_right(buf, area, y, "›", self.style(Role::Unread));
             }
         }
+    }
+}
+
+/// The parts of the title after the name.
+fn details(content: &Viewed, area: Rect) -> Vec<String> {
+    let mut details = Vec::new();
+    match content {
+        Viewed::Text(pager) => {
+            let of = if pager.is_cut { " of its beginning" } else { "" };
+            details.push(format!("{}%{of}", pager.percent(area.as_size())));
+            details.extend(pager.formats.iter().copied().map(str::to_owned));
+        }
+        Viewed::Image(image) => {
+            details.push(format!("{}×{}", image.size.0, image.size.1));
+            if image.is_animated {
+                details.push("first frame of an animation".to_owned());
+            }
+            if image.zoom.factor > 1 {
+                details.push(format!("zoom {}×", image.zoom.factor));
+            }
+        }
+        Viewed::Loading(_) | Viewed::Binary | Viewed::Nothing(_) => {}
+    }
+    details
+}
+
+/// Names the keys, or shows the end of the query in `width` cells.
+fn keys(content: &Viewed, width: usize) -> String {
+    match content {
+        Viewed::Text(Pager { typed: Some(query), .. }) => {
+            let query = cells::expand(query, &mut 0);
+            let hidden = (cells::width(&query) + "Search: _".len()).saturating_sub(width);
+            format!("Search: {}_", cells::skip(&query, hidden))
+        }
+        Viewed::Text(_) => format!("{KEYS}, / searches, n N next and previous, w wraps"),
+        Viewed::Image(_) => format!("{KEYS}, + - zoom, arrows move"),
+        Viewed::Binary | Viewed::Nothing(_) => format!("{KEYS}, Enter shows it as text anyway"),
+        Viewed::Loading(_) => KEYS.to_owned(),
     }
 }
 
