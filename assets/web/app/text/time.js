@@ -15,17 +15,16 @@ const DATE = /^(\d{4}|\+00\d{4})(-?)(\d\d)\2(\d\d)(?:T(.+))?$/i;
 const CLOCK = /^([01]\d|2[0-3])(?:(:?)([0-5]\d)(?:\2([0-5]\d|60)(?:[.,](\d{1,9}))?)?)?$/;
 const OFFSET = /Z$|([+-])([01]\d|2[0-5])(?:(:?)([0-5]\d)(?:\3([0-5]\d))?)?$/i;
 /** RFC 9557 lets the name of a zone follow. It has no effect. */
-const ZONE_NAME = /\[[a-z][\w/+-]*\]$/i;
+const ZONE_NAME = /\[[a-z._][\w.+-]*(\/[a-z._][\w.+-]*)*\]$/i;
 
 /** @param {string} text Such as `1h30m`. */
 function durationMs(text) {
-  let nanoseconds = 0;
+  let ms = 0;
   for (const [, number, unit] of text.matchAll(/([\d.]+)([a-z]*)/g)) {
     const unitMs = UNITS.find(([names]) => names.test(unit))?.[1] ?? NaN;
-    nanoseconds += Math.round(Number(number) * unitMs * 1e6);
+    ms += Number(number) * unitMs;
   }
-  const ms = Math.floor(nanoseconds / 1e6);
-  return ms < 2 ** 64 ? ms : NaN;
+  return ms < 2 ** 64 ? Math.floor(ms) : NaN;
 }
 
 /**
@@ -61,7 +60,7 @@ export function pointInTime(typed, nowMs) {
   const text = typed.replace(ZONE_NAME, "");
   const date = DATE.exec(text);
   if (date) return dateMs(date);
-  if (!text.includes(":") || /Z$/i.test(text)) return NaN;
+  if (!/^T?\d\d?:/i.test(text) || /Z$/i.test(text)) return NaN;
   const clock = clockOf(text.replace(/^\d:/, "0$&").replace(/^T/i, ""));
   const now = new Date(nowMs);
   const [today, yesterday] = [now.getDate(), now.getDate() - 1].map((day) =>
