@@ -195,7 +195,8 @@ test("an invitation's link registers once, and a device's link logs in once", as
 
   await phone.press("account");
   await becomes(() => phone.count('[name^="rename"]'), 3);
-  await phone.page.locator('::-p-xpath(//li[contains(., "This device")]/button)').click();
+  const own = (await phone.texts(".entries li")).findIndex((text) => text.includes("This device"));
+  await phone.click(`.entries li:nth-child(${own + 1}) button`);
   await phone.fill("name", "my phone");
   await phone.keys("Enter");
   await becomes(() => phone.text(".entries"), /my phone/);
@@ -228,6 +229,7 @@ test("the password is changed only with the present one", async (t) => {
   await alice.press("Change password");
   await alice.fill("old", "not the password");
   await alice.fill("new", "a new password");
+  await alice.fill("repeated", "a new password");
   await alice.keys("Enter");
   await becomes(() => alice.text("dialog.small .problem"), /password/);
   await alice.fill("old", passwordOf("alice"));

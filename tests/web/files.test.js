@@ -184,7 +184,11 @@ test("texts and files of others never run as the page", async (t) => {
     "https://a.example/",
   ]);
   await becomes(() => alice.text(".file:disabled"), "fake.pngThe servers do not have this file.");
-  await alice.page.locator("::-p-text(drawing.svg)").click();
+  const seq = await alice.page.$$eval(
+    ".message",
+    (rows) => rows.find((row) => row.textContent.includes("drawing.svg")).dataset.seq,
+  );
+  await alice.press("file", `[data-seq="${seq}"]`);
   await becomes(() => fs.readFileSync(cluster.file("saved/drawing.svg"), "utf8"), svg);
 
   const isBlocked = await alice.page.evaluate((html) => {

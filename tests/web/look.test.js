@@ -7,7 +7,7 @@ import http from "node:http";
 import { buffer } from "node:stream/consumers";
 import { test } from "node:test";
 import axe from "axe-core";
-import { DESKTOP, IS_FIREFOX, ONLY_CHROMIUM, PHONE, Tab, profile } from "./support/browser.js";
+import { DESKTOP, IS_CHROMIUM, ONLY_CHROMIUM, PHONE, Tab, profile } from "./support/browser.js";
 import { Cluster, ONLY_EMBEDDED, passwordOf } from "./support/cluster.js";
 import { incident } from "./support/incident.js";
 import { becomes, numbered } from "./support/wait.js";
@@ -16,8 +16,8 @@ const SCREENSHOTS = process.env.RUSTCHAT_TEST_SCREENSHOTS;
 
 async function inspect({ page }, name) {
   if (await page.evaluate(() => !window.axe)) await page.evaluate(axe.source);
-  for (const value of IS_FIREFOX ? ["light"] : ["light", "dark"]) {
-    if (!IS_FIREFOX) await page.emulateMediaFeatures([{ name: "prefers-color-scheme", value }]);
+  for (const value of IS_CHROMIUM ? ["light", "dark"] : ["light"]) {
+    if (IS_CHROMIUM) await page.emulateMediaFeatures([{ name: "prefers-color-scheme", value }]);
     const screen = `${name}-${page.viewport().width}-${value}`;
     if (SCREENSHOTS) await page.screenshot({ path: `${SCREENSHOTS}/${screen}.png` });
     const { violations } = await page.evaluate(() =>
@@ -82,6 +82,8 @@ test("the keyboard alone is enough, and an input method's Enter sends nothing", 
   await alice.keys("Tab", "Tab", "Tab", "Enter");
   await becomes(focused, "username");
   await keyboard.type("alice");
+  await alice.keys("Tab");
+  await keyboard.type(passwordOf("alice"));
   await alice.keys("Tab");
   await keyboard.type(`${passwordOf("alice")}\n`);
   await becomes(focused, "message");

@@ -5,7 +5,7 @@ import { execFileSync } from "node:child_process";
 import fs from "node:fs";
 import { test } from "node:test";
 import jsQR from "jsqr";
-import { IS_FIREFOX, Tab, withBrowser } from "./support/browser.js";
+import { IS_FIREFOX, Tab, notInWebKit, withBrowser } from "./support/browser.js";
 import { Cluster, ONLY_EMBEDDED, WEB_PORT } from "./support/cluster.js";
 import { becomes } from "./support/wait.js";
 
@@ -26,7 +26,7 @@ function scan(printed) {
 
 test(
   "with the imported authority, a scanned invitation leads into a page that outlives its server",
-  ONLY_EMBEDDED,
+  { ...ONLY_EMBEDDED, ...notInWebKit("WebKitGTK trusts only the system's authorities") },
   async (t) => {
     const cluster = await Cluster.start(t, { prepare: (cluster) => cluster.run(["keys", "web"]) });
     const home = cluster.file("browser");

@@ -85,6 +85,23 @@ function draw() {
   lastServer = status.server?.url;
 }
 
+/**
+ * Leaves without a question, since the page opens again at once.
+ * @param {() => void} navigate
+ */
+function restart(navigate) {
+  removeEventListener("beforeunload", askIfUnsent);
+  navigate();
+}
+
+/** @param {BeforeUnloadEvent} event */
+function askIfUnsent(event) {
+  if (screen !== "chat" || chat.outbox.every(({ isAccepted }) => isAccepted)) return;
+  event.preventDefault();
+  // Chrome before version 119 needs this.
+  event.returnValue = "unsent";
+}
+
 function scheduleDraw() {
   if (isDrawDue) return;
   isDrawDue = true;
@@ -102,15 +119,16 @@ async function start() {
   void upgrades.check();
   chat.onWarning = warn;
   chat.onNews = (conversation, message) => notifications.onNews(conversation, message);
-  chat.client.onForgotten = () => location.replace("/");
+  chat.client.onForgotten = () => restart(() => location.replace("/"));
   chat.client.onOutdated = () =>
     stop("A newer version is open in another tab", "Your drafts and unsent messages are kept.");
   upgrades.onReady = () => {
-    banner.upgrade = () => upgrades.reload();
+    banner.upgrade = () => restart(() => upgrades.reload());
     scheduleDraw();
   };
   await chat.start();
   chat.onChange = scheduleDraw;
+  addEventListener("beforeunload", askIfUnsent);
   addEventListener("focus", scheduleDraw);
   document.addEventListener("visibilitychange", scheduleDraw);
   addEventListener("hashchange", () => screen === "login" && login.begin());

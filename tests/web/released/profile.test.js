@@ -20,7 +20,7 @@ const UNSENT = ["an unsent text", "the dump\n[file: core.bin, 300 KiB]"];
 const mainModule = (tab) => tab.page.$eval("script[type=module]", ({ src }) => src);
 
 for (const version of versions) {
-  test(`a profile of ${version} keeps its login, draft, unsent text and unsent file`, async (t) => {
+  test(`a profile of ${version} keeps its login, drafts, unsent text and unsent file`, async (t) => {
     const program = `${ROOT}/target/released/${version}/rustchat`;
     assert(fs.existsSync(program), `${program} is missing: run tests/web/run released`);
     const cluster = await Cluster.start(t, { size: 1, program });
@@ -32,10 +32,16 @@ for (const version of versions) {
       await alice.installed();
       await alice.say("sent before");
       await becomes(() => alice.messages(), ["sent before"]);
+      await cluster.send("bob", "alice", ["hello"]);
+      await alice.page.waitForSelector("nav [name=bob]");
       await cluster.kill(1, "SIGTERM");
       await alice.say("an unsent text");
       await alice.give("drop", "core.bin", content);
       await alice.say("the dump");
+      await alice.press("bob");
+      await becomes(() => alice.text("main h1"), /^bob/);
+      await alice.writeDraft("two\nlines");
+      await alice.press("#ops");
       await alice.act("sent before", "r");
       await alice.writeDraft("a draft");
       return mainModule(alice);
@@ -60,6 +66,8 @@ for (const version of versions) {
       await alice.page.evaluate(async () => void (await navigator.serviceWorker.ready).update());
       await Promise.all([alice.page.waitForNavigation(), alice.press("Reload")]);
       assert.notEqual(await mainModule(alice), releasedModule);
+      await alice.press("bob");
+      await becomes(() => alice.input(), "two\nlines");
       await alice.press("#ops");
       await becomes(() => alice.input(), "a draft");
       await becomes(() => alice.count(".unsent"), UNSENT.length);
@@ -68,6 +76,7 @@ for (const version of versions) {
       await becomes(() => alice.count(".unsent"), 0);
       await alice.say(" that is sent");
       await becomes(() => alice.text(".quoted bdi"), "alice: sent before");
+      await becomes(() => alice.storedDrafts(), ["two\nlines"]);
     });
     await becomes(
       () => cluster.storedTexts("alice"),

@@ -7,12 +7,18 @@ import { after } from "node:test";
 import puppeteer from "puppeteer-core";
 import { passwordOf } from "./cluster.js";
 import { DEADLINE_MS, becomes, eventually } from "./wait.js";
+import { WebKit } from "./webkit.js";
 
-export const IS_FIREFOX = process.env.RUSTCHAT_TEST_BROWSER === "firefox";
+const BROWSER = process.env.RUSTCHAT_TEST_BROWSER || "chromium";
+export const IS_CHROMIUM = BROWSER === "chromium";
+export const IS_FIREFOX = BROWSER === "firefox";
+export const IS_WEBKIT = BROWSER === "webkit";
 /** The options of a test that needs Chromium's own protocol. */
-export const ONLY_CHROMIUM = { skip: IS_FIREFOX && "needs Chromium's debugging protocol" };
+export const ONLY_CHROMIUM = { skip: !IS_CHROMIUM && "needs Chromium's debugging protocol" };
+/** The options of a test that WebKit cannot run, for this reason. */
+export const notInWebKit = (reason) => (IS_WEBKIT ? { skip: reason } : {});
 export const DESKTOP = { width: 1440, height: 900 };
-export const PHONE = { width: 360, height: 740, hasTouch: !IS_FIREFOX, isMobile: !IS_FIREFOX };
+export const PHONE = { width: 360, height: 740, hasTouch: IS_CHROMIUM, isMobile: IS_CHROMIUM };
 const ACTIONS = { "+": "react", r: "reply", y: "copy", p: "pin", e: "edit", d: "delete" };
 
 function executable() {
@@ -26,6 +32,7 @@ function executable() {
 }
 
 function launch({ args = [], ...options } = {}) {
+  if (IS_WEBKIT) return WebKit.launch({ viewport: DESKTOP, ...options });
   const sandbox = process.getuid() === 0 ? ["--no-sandbox"] : [];
   const quiet = [
     "--disable-gpu",
@@ -61,9 +68,11 @@ export async function withBrowser(options, use) {
 let shared;
 after(async () => (await shared)?.close());
 
-/** Storage of its own, as on another machine. */
+/** Storage of its own, as on another machine. It is private, but in WebKit only with `isPrivate`. */
 export async function profile(t, options) {
-  const context = await (await (shared ??= launch())).createBrowserContext(options);
+  const context = IS_WEBKIT
+    ? await launch(options)
+    : await (await (shared ??= launch())).createBrowserContext(options);
   t.after(async () => {
     for (const page of t.passed ? [] : await context.pages()) {
       const shown = await page.evaluate(() => document.body.innerText.slice(-600)).catch(String);
@@ -84,7 +93,7 @@ export class Tab {
     const tab = new Tab();
     tab.page = await context.newPage();
     tab.context = context;
-    tab.page.setDefaultTimeout(DEADLINE_MS);
+    if (!IS_WEBKIT) tab.page.setDefaultTimeout(DEADLINE_MS);
     tab.page.on("pageerror", (error) => {
       // Firefox also reports sockets that fail, and the refusal of HTML even if that is caught.
       if (/ wss?:\/\/|^Content-Security-Policy.*injection sink/.test(error.message)) return;
@@ -127,6 +136,7 @@ export class Tab {
   async logIn(name, password = passwordOf(name)) {
     await this.fill("username", name);
     await this.fill("password", password);
+    if (await this.count("[name=repeated]")) await this.fill("repeated", password);
     await this.page.keyboard.press("Enter");
   }
 
@@ -143,17 +153,22 @@ export class Tab {
 
   /** Clicks the control with this name; in the topmost dialog, if one is open. */
   async press(name, within = "") {
+    const scope = within || ((await this.count("dialog[open]")) ? "dialog:last-of-type" : "");
+    await this.click(`${scope} [name="${name}"]`);
+  }
+
+  /** Waits until the element can be clicked. */
+  async click(selector) {
     // Firefox does not draw a window that another one covers.
     if (IS_FIREFOX) await this.page.bringToFront();
-    const scope = within || ((await this.page.$("dialog[open]")) ? "dialog:last-of-type" : "");
-    await this.page.locator(`${scope} [name="${name}"]`).setWaitForStableBoundingBox(false).click();
+    if (IS_WEBKIT) await this.page.click(selector);
+    else await this.page.locator(selector).setWaitForStableBoundingBox(false).click();
   }
 
   async fill(name, text) {
-    const input = await this.page.waitForSelector(`:is(input, textarea)[name="${name}"]`, {
-      visible: true,
-    });
-    await input.evaluate((element) => (element.focus(), element.select()));
+    const selector = `:is(input, textarea)[name="${name}"]`;
+    await this.page.waitForSelector(selector, { visible: true });
+    await this.page.$eval(selector, (element) => (element.focus(), element.select()));
     await this.insert(text);
   }
 

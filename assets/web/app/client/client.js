@@ -4,7 +4,7 @@
 
 import { RELEASE } from "../generated.js";
 import { randomId } from "../protocol/bytes.js";
-import { Code, Refusal, disconnected, hasCode } from "../protocol/codes.js";
+import { Code, Refusal, disconnected, explain, hasCode } from "../protocol/codes.js";
 import { sweepContents } from "./contents.js";
 import { storageEvents } from "./database.js";
 import { Driver } from "./driver.js";
@@ -30,11 +30,12 @@ import { backoffMs, pause } from "./time.js";
 /** The path of this module differs between any two versions of the page. */
 const BUILD = import.meta.url;
 const LONGEST_RETRY_MS = 15_000;
+const LOCK_RETRY_MS = 250;
 
 export class Client {
   /** A newer version runs in another tab, and this one has stopped. */
   onOutdated = () => {};
-  /** The user has logged out in another tab. */
+  /** The user has logged out, in this tab or in another. */
   onForgotten = () => {};
   #onEvent;
   #channel = new BroadcastChannel("rustchat");
@@ -62,6 +63,9 @@ export class Client {
     document.addEventListener("visibilitychange", () => this.#onWake());
     document.addEventListener("resume", () => this.#onWake());
     addEventListener("online", () => this.#onWake());
+    // A page that the browser keeps for Back runs no more, so it must not keep the lock.
+    addEventListener("pagehide", () => this.#release());
+    addEventListener("pageshow", ({ persisted }) => persisted && location.reload());
     storageEvents.addEventListener("lost", () => this.isLeader && this.#lead());
     this.#post({ type: "hello" });
     this.#lead();
@@ -79,6 +83,7 @@ export class Client {
     this.#release();
     await storage.forgetUser();
     this.#post({ type: "forgotten" });
+    this.onForgotten();
   }
 
   /**
@@ -183,35 +188,55 @@ export class Client {
 
   /** @param {Credentials} [credentials] */
   #lead(credentials) {
-    this.#requestLock(true, credentials);
+    this.#release();
+    if (this.#isRetired) return;
+    this.#claim = new AbortController();
+    void this.#claimLock(this.#claim.signal, credentials);
   }
 
   /**
-   * @param {boolean} steal
+   * Takes the lock. Whenever another tab takes it away, waits until that is closed.
+   * @param {AbortSignal} signal
    * @param {Credentials} [credentials]
    */
-  #requestLock(steal, credentials) {
-    this.#release();
-    if (this.#isRetired) return;
-    const { signal } = (this.#claim = new AbortController());
+  async #claimLock(signal, credentials) {
+    const released = new Promise((resolve) => signal.addEventListener("abort", resolve));
+    let steal = true;
     const hold = async () => {
       if (signal.aborted) return;
-      const released = new Promise((resolve) => signal.addEventListener("abort", resolve));
-      this.#driver = new Driver((event) => this.#emit(event), credentials);
+      this.#driver = new Driver((event) => this.#emit(event), steal ? credentials : undefined);
       this.#announce();
       void this.#driver.run();
       await released;
     };
-    navigator.locks.request("connection", steal ? { steal } : { signal }, hold).catch(() => {
-      // Another tab has taken it. This one waits until that is closed.
-      if (!signal.aborted) this.#requestLock(false);
-    });
+    while (!signal.aborted) {
+      try {
+        await navigator.locks.request("connection", steal ? { steal } : { signal }, hold);
+      } catch (error) {
+        if (signal.aborted) return;
+        this.#stopDriver();
+        if (error instanceof DOMException && error.name === "AbortError") steal = false;
+        else this.#onLockRefused(error);
+        // WebKit rejects each request of a page that is being left, and at once.
+        await pause(LOCK_RETRY_MS, signal);
+      }
+    }
+  }
+
+  /** @param {unknown} error */
+  #onLockRefused(error) {
+    const text = `${explain(error)} Allow this site to store data.`;
+    this.#deliver({ type: "status", status: { phase: "connecting", problem: { text } } });
   }
 
   #release() {
+    this.#stopDriver();
+    this.#claim.abort();
+  }
+
+  #stopDriver() {
     this.#driver?.stop();
     this.#driver = undefined;
-    this.#claim.abort();
   }
 
   #announce() {

@@ -65,6 +65,7 @@ export class Driver {
     /** @type {Greeted | undefined} */
     let next;
     while (!this.#stop.signal.aborted) {
+      const shortestRound = pause(TICK_MS, this.#stop.signal);
       try {
         await this.#servers.load();
         const device = await deviceFor(this.#credentials);
@@ -72,6 +73,7 @@ export class Driver {
         this.#report(this.#credentials ? "logging-in" : "connecting");
         const greeted = next ?? (await this.#find(device));
         next = greeted && (await this.#serve(greeted, device));
+        await shortestRound;
       } catch (error) {
         next = undefined;
         this.#problem = { text: explain(error) };

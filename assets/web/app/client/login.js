@@ -4,6 +4,7 @@ import { concat, hex, randomId, toUtf8, userKey } from "../protocol/bytes.js";
 import { Code, Refusal, hasCode } from "../protocol/codes.js";
 import { preparedPassword } from "../text/password.js";
 import { held } from "./outbox.js";
+import { isUnchanged } from "./servers.js";
 import * as storage from "./storage.js";
 
 /** @import { Authenticated, Welcome } from "../generated.js" */
@@ -13,8 +14,14 @@ import * as storage from "./storage.js";
 /**
  * @typedef {{kind: "password", name: string, password: string}
  *   | {kind: "register", name: string, password: string, invite: string}
- *   | {kind: "link", device: Bytes, secret: Bytes}} Credentials
+ *   | {kind: "link", device: Bytes, secret: Bytes}} Proof
  */
+/** @typedef {{drafts: number, unsent: number}} Unfinished */
+/**
+ * Asks whether the texts of the browser's previous user may be removed for the next one.
+ * @typedef {(previous: string, next: string, texts: Unfinished) => Promise<boolean>} MayReplace
+ */
+/** @typedef {Proof & {mayReplace?: MayReplace}} Credentials */
 /** @typedef {(attempt: Request) => Promise<Authenticated>} Ask */
 
 /** @returns {Promise<Device>} */
@@ -60,14 +67,50 @@ export async function logIn(device, credentials, welcome, ask) {
   }
   const key = device.keys?.publicKey;
   const deviceKey = key && new Uint8Array(await crypto.subtle.exportKey("raw", key));
-  const { user, name, token } = await prove(credentials, deviceKey, ask);
+  const { mayReplace, ...proof } = credentials;
+  const { user, name, token } = await prove(proof, deviceKey, ask);
   if (!user) throw new Refusal(Code.BAD_CREDENTIALS);
   const loggedIn = { ...device, token, account: { user, name } };
-  await storage.change((stored) => {
-    const { id = device.id, account } = stored.device ?? {};
-    const isOtherUser = account !== undefined && userKey(account.user) !== userKey(user);
-    if (isOtherUser || hex(id) !== hex(device.id)) {
-      const why = `it is from an earlier login of ${account?.name}`;
+  const previous = await storage.load("device");
+  if (!previous?.account || isSameUser(previous, loggedIn, welcome)) {
+    await replaceDevice(loggedIn);
+    return loggedIn;
+  }
+  const { account, cluster } = previous;
+  // The servers have given this ID to the next user, so the previous one needs another.
+  if (hex(previous.id) === hex(device.id))
+    await replaceDevice({ ...(await newDevice()), account, cluster });
+  const texts = await countUnfinished();
+  if (texts.drafts + texts.unsent > 0 && !(await mayReplace?.(account.name, name, texts)))
+    throw new Refusal(Code.DEVICE_TAKEN);
+  await storage.forgetUser(loggedIn);
+  return loggedIn;
+}
+
+/** @returns {Promise<Unfinished>} */
+export const countUnfinished = async () => ({
+  drafts: await storage.countDrafts(),
+  unsent: (await storage.loadOutbox()).length,
+});
+
+/**
+ * Users can be renamed, and a cluster that has lost a user can give their ID to another.
+ * @param {Device} previous
+ * @param {Device} next
+ * @param {Welcome} welcome
+ */
+const isSameUser = (previous, next, welcome) =>
+  userKey(previous.account?.user) === userKey(next.account?.user) &&
+  (previous.account?.name === next.account?.name || isUnchanged(previous, welcome));
+
+/**
+ * Stores a device of the same user. Send numbers are valid only for the device that gave them.
+ * @param {Device} device
+ */
+const replaceDevice = (device) =>
+  storage.change((stored) => {
+    if (stored.device && hex(stored.device.id) !== hex(device.id)) {
+      const why = "it is from an earlier login";
       stored.outbox = stored.outbox.map((entry) =>
         held(
           entry,
@@ -75,13 +118,11 @@ export async function logIn(device, credentials, welcome, ask) {
         ),
       );
     }
-    stored.device = loggedIn;
+    stored.device = device;
   });
-  return loggedIn;
-}
 
 /**
- * @param {Credentials} credentials
+ * @param {Proof} credentials
  * @param {Bytes | undefined} deviceKey
  * @param {Ask} ask
  */

@@ -1,7 +1,7 @@
 // Sends the outbox during one session. Each step is stored before its effect leaves the browser.
 
 import { concat, hex, toUtf8 } from "../protocol/bytes.js";
-import { Code, Kind, disconnected, hasCode } from "../protocol/codes.js";
+import { Code, Kind, disconnected, explain, hasCode } from "../protocol/codes.js";
 import { textWithFile } from "../text/file-line.js";
 import { assignNumbers, confirmed, held, isUndecided, sendWindow, settle } from "./outbox.js";
 import * as storage from "./storage.js";
@@ -193,6 +193,9 @@ export class Sender {
    */
   #step(work) {
     const unlessClosed = () => (this.#connection.isClosed ? undefined : work());
-    this.#steps = this.#steps.then(unlessClosed).catch(() => this.#connection.close());
+    this.#steps = this.#steps.then(unlessClosed).catch((/** @type {unknown} */ error) => {
+      if (!hasCode(error, Code.DISCONNECTED)) this.#emit({ type: "warning", text: explain(error) });
+      this.#connection.close();
+    });
   }
 }

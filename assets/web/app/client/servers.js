@@ -31,7 +31,7 @@ export const hasMajority = (state) => state !== undefined && state.live > state.
  * @param {Device} device
  * @param {Welcome} welcome
  */
-const isUnchanged = ({ cluster }, welcome) =>
+export const isUnchanged = ({ cluster }, welcome) =>
   !cluster ||
   (hex(cluster.id) === hex(welcome.cluster) && cluster.generation === welcome.generation);
 

@@ -1,6 +1,7 @@
 // One connection, from the server's welcome to its end.
 
-import { Code, Feature, Refusal, WARNING } from "../protocol/codes.js";
+import { hex } from "../protocol/bytes.js";
+import { Code, Feature, Refusal, WARNING, disconnected } from "../protocol/codes.js";
 import { Keepalive } from "./keepalive.js";
 import { logIn, newDevice } from "./login.js";
 import { resume } from "./outbox.js";
@@ -63,6 +64,7 @@ export class Session {
         if (authenticated) return authenticated;
       }
     });
+    if (credentials) this.#emit({ type: "outbox" });
   }
 
   /**
@@ -121,6 +123,8 @@ export class Session {
     const spare = await newDevice();
     const device = await storage.change((stored) => {
       if (!stored.device?.token) return undefined;
+      // After a login in another tab, the outbox may be another user's.
+      if (hex(stored.device.id) !== hex(this.device.id)) throw disconnected();
       const own = Object.assign(stored, { device: stored.device });
       if (resume(own, { lastNumber, unplaced, cluster: { id, generation, name } }))
         return own.device;

@@ -29,6 +29,7 @@ export async function upload({ key, to, file }, ask, onProgress) {
   while (offset < size) {
     if (!(await storage.loadOutbox()).some((entry) => entry.key === key)) return;
     const data = await readContent(file, offset, length);
+    const sentFrom = offset;
     const began = performance.now();
     try {
       const { uploaded } = await ask({ upload: { ...to, id, info, offset: BigInt(offset), data } });
@@ -39,6 +40,7 @@ export async function upload({ key, to, file }, ask, onProgress) {
       await pause(RETRY_MS);
       continue;
     }
+    if (length > 0 && offset <= sentFrom) await pause(RETRY_MS);
     const isQuick = performance.now() - began < QUICK_PART_MS;
     length = isQuick ? Math.min(length + LIMITS.fileChunk, LIMITS.filePart) : LIMITS.fileChunk;
     onProgress(offset / size);

@@ -1,13 +1,16 @@
 // The screen before the login: with a password, an invitation, or the link of another device.
 
+import { countUnfinished } from "../client/login.js";
 import * as storage from "../client/storage.js";
-import { Code } from "../protocol/codes.js";
-import { confirmLogout } from "./dialogs/account.js";
+import { Code, explain } from "../protocol/codes.js";
+import { confirmLogout, unfinishedInWords } from "./dialogs/account.js";
+import { closeDialogs, confirm } from "./dialogs/dialog.js";
 import { h, update } from "./dom.js";
 import { fragment } from "./navigation.js";
-import { button, counted, field, foreign, verbatimInput } from "./widgets.js";
+import { NewPassword } from "./new-password.js";
+import { button, field, foreign, verbatimInput } from "./widgets.js";
 
-/** @import { Credentials } from "../client/login.js" */
+/** @import { Credentials, MayReplace } from "../client/login.js" */
 /** @import { Chat } from "../model/chat.js" */
 
 const DEVICE_BYTES = 16;
@@ -48,13 +51,24 @@ export class LoginView {
     required: true,
     maxlength: 64,
   });
-  #password = h("input", { name: "password", type: "password", required: true });
+  #password = h("input", {
+    name: "password",
+    type: "password",
+    autocomplete: "current-password",
+    required: true,
+  });
+  #newPassword = new NewPassword("Password", "password");
   #invite = verbatimInput({ name: "invite" });
   #fields = h("div", { class: "fields" });
   #problem = h("div", { class: "problem", role: "alert" });
   #submit = h("button", { class: "button primary", name: "submit" });
   #more = h("div", { class: "more" });
-  #hasAccount = false;
+  /** The name of the account that this browser has stored. */
+  #previous = "";
+  #unfinished = "";
+  /** Why the form was not sent. */
+  #mistake = "";
+  #isAsking = false;
 
   /** @param {Chat} chat */
   constructor(chat) {
@@ -71,7 +85,13 @@ export class LoginView {
     this.element = h("main", { class: "login" }, form);
     form.addEventListener("submit", (event) => {
       event.preventDefault();
-      this.#logIn();
+      this.#mistake = "";
+      try {
+        this.#logIn();
+      } catch (error) {
+        this.#mistake = explain(error);
+      }
+      chat.onChange();
     });
   }
 
@@ -80,23 +100,29 @@ export class LoginView {
     const link = fragment();
     this.#mode = link.has("device") ? "link" : link.has("invite") ? "register" : "password";
     this.#tried = undefined;
+    this.#mistake = "";
     this.#invite.value = link.get("invite") ?? "";
     const device = await storage.load("device").catch(() => undefined);
-    this.#hasAccount = device?.account !== undefined;
-    if (this.#mode === "password") this.#name.value ||= device?.account?.name ?? "";
+    this.#previous = device?.account?.name ?? "";
+    if (this.#mode === "password") this.#name.value ||= this.#previous;
+    this.#unfinished = await countUnfinished().then(unfinishedInWords, () => "");
     this.#chat.onChange();
   }
 
   end() {
     this.#password.value = "";
+    this.#name.value = "";
+    this.#newPassword.clear();
+    closeDialogs();
   }
 
   draw() {
-    const { status, outbox } = this.#chat;
+    const { status } = this.#chat;
     const mode = this.#mode;
     const isBusy = status.phase !== "logged-out";
     const needsCode = !fragment().get("invite");
-    this.#password.autocomplete = mode === "register" ? "new-password" : "current-password";
+    // Another tab has taken the connection, which has ended the login.
+    if (this.#isAsking && !isBusy) closeDialogs();
     update(this.#fields, [mode, needsCode], () => {
       const title = h("h1", {}, TEXTS[mode].title);
       queueMicrotask(() => (mode === "link" ? this.#submit : this.#name).focus());
@@ -119,7 +145,7 @@ export class LoginView {
           this.#name,
           isNew ? "Letters a–z, digits, dot, hyphen and underscore." : undefined,
         ),
-        field("Password", this.#password),
+        ...(isNew ? this.#newPassword.fields : [field("Password", this.#password)]),
         isNew && needsCode && field("Invitation code", this.#invite, "If you were given one."),
       ];
     });
@@ -127,19 +153,15 @@ export class LoginView {
     update(this.#problem, [problem], () => [problem !== "" && foreign(problem)]);
     this.#submit.textContent = isBusy ? "One moment…" : TEXTS[mode].submit;
     this.#submit.ariaDisabled = String(isBusy);
-    update(this.#more, [mode, outbox.length, this.#hasAccount], () => [
+    update(this.#more, [mode, this.#unfinished, this.#previous], () => [
       button(
         TEXTS[mode].other,
         () => this.#switchTo(mode === "password" ? "register" : "password"),
         { class: "link-button", name: "switch" },
       ),
-      outbox.length > 0 &&
-        h(
-          "p",
-          {},
-          `This browser keeps ${counted(outbox.length, "unsent message")} until you are logged in again.`,
-        ),
-      this.#hasAccount &&
+      this.#unfinished !== "" &&
+        h("p", {}, `This browser keeps ${this.#unfinished} until ${this.#previous} logs in again.`),
+      this.#previous !== "" &&
         button("Remove the previous account from this browser", () => confirmLogout(this.#chat), {
           class: "link-button",
         }),
@@ -148,11 +170,14 @@ export class LoginView {
 
   #problemText() {
     const { problem } = this.#chat.status;
+    if (this.#mistake) return this.#mistake;
     if (this.#mode === "link" && !deviceLink())
       return "This link is incomplete. Scan or copy all of it.";
     if (!problem || (this.#tried ?? "password") !== this.#mode) return "";
     if (problem.code === Code.INVITATION_NEEDED)
       return "New users need an invitation. Ask an administrator for a link.";
+    if (problem.code === Code.DEVICE_TAKEN && this.#mode === "link")
+      return "Nothing was removed. This link is used now: make a new one for another browser.";
     if (problem.code === Code.DEVICE_TAKEN)
       return "This browser was used with another account. Remove that first.";
     const isSpent = problem.code === Code.UNKNOWN_DEVICE && this.#mode === "link";
@@ -162,6 +187,7 @@ export class LoginView {
   /** @param {Credentials["kind"]} mode */
   #switchTo(mode) {
     this.#mode = mode;
+    this.#mistake = "";
     this.#chat.onChange();
   }
 
@@ -169,12 +195,24 @@ export class LoginView {
     const kind = this.#mode;
     const typed = {
       name: this.#name.value.trim(),
-      password: this.#password.value,
+      password: kind === "register" ? this.#newPassword.read() : this.#password.value,
       invite: this.#invite.value.trim(),
     };
     const credentials = kind === "link" ? deviceLink() : { kind, ...typed };
     if (!credentials || this.#chat.status.phase !== "logged-out") return;
     this.#tried = kind;
-    this.#chat.client.logIn(credentials);
+    this.#chat.client.logIn({ ...credentials, mayReplace: this.#mayReplace });
   }
+
+  /** @type {MayReplace} */
+  #mayReplace = async (previous, next, texts) => {
+    this.#isAsking = true;
+    const isConfirmed = await confirm(
+      `Remove what ${previous} has written?`,
+      `This browser keeps ${unfinishedInWords(texts)} of ${previous}. Logging in as ${next} removes all of that.`,
+      "Remove and log in",
+    );
+    this.#isAsking = false;
+    return isConfirmed;
+  };
 }

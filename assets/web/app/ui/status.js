@@ -44,7 +44,8 @@ export class Banner {
     if (quietMs > 0 && quietMs < Infinity) this.#timer = setTimeout(() => chat.onChange(), quietMs);
     const failed = chat.outbox.filter(({ failure }) => failure).length;
     let text = "";
-    if (quietMs <= 0) text = `${trouble(chat)} New messages wait here.`;
+    if (quietMs <= 0)
+      text = `${trouble(chat)} New messages wait here. Keep this page open to send them.`;
     else if (failed > 0) text = `${counted(failed, "message")} could not be sent.`;
     const unsent = text ? chat.outbox.length : 0;
     const { upgrade } = this;

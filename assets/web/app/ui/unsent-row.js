@@ -19,9 +19,10 @@ const KINDS = { [Kind.EDIT]: "Edit: ", [Kind.REACTION]: "Reaction: " };
 function stateOf(chat, { key, failure, isAccepted, file }) {
   if (failure) return `Not sent. ${explain(failure)}`;
   if (isAccepted) return "Waits for the cluster that owns this room";
-  if (chat.troubleSince !== undefined) return "Kept on this device until the servers take it";
+  if (chat.troubleSince !== undefined)
+    return "Not sent yet. Keep this page open until the servers take it";
   return file && !file.isUploaded
-    ? `Uploading, ${Math.floor(100 * (chat.uploads.get(key) ?? 0))} %`
+    ? `Uploading, ${Math.floor(100 * (chat.uploads.get(key) ?? 0))} %. Keep this page open`
     : "Sending…";
 }
 

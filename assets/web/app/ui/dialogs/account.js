@@ -1,10 +1,12 @@
 // The user's account: profile, password, devices, reachable servers, and logout.
 
+import { countUnfinished } from "../../client/login.js";
 import { isReachable } from "../../client/servers.js";
 import * as storage from "../../client/storage.js";
 import { preparedPassword } from "../../text/password.js";
 import { h } from "../dom.js";
 import { ACTION_MODIFIER } from "../message-actions.js";
+import { NewPassword } from "../new-password.js";
 import { attempt } from "../notices.js";
 import { button, counted, field } from "../widgets.js";
 import { listDevices } from "./devices.js";
@@ -22,13 +24,20 @@ const KEYS = [
   ["Esc", "back to the input"],
 ];
 
+/**
+ * Empty if there are none.
+ * @param {import("../../client/login.js").Unfinished} texts
+ */
+export const unfinishedInWords = ({ drafts, unsent }) =>
+  [drafts && counted(drafts, "draft"), unsent && counted(unsent, "unsent message")]
+    .filter(Boolean)
+    .join(" and ");
+
 /** @param {Chat} chat */
 export const confirmLogout = (chat) =>
   attempt(async () => {
-    const lost =
-      chat.outbox.length > 0
-        ? ` That includes ${counted(chat.outbox.length, "unsent message")}.`
-        : "";
+    const texts = unfinishedInWords(await countUnfinished());
+    const lost = texts && ` That includes ${texts}.`;
     const canRevoke = chat.troubleSince === undefined || !chat.model;
     const stays = canRevoke
       ? ""
@@ -44,7 +53,6 @@ export const confirmLogout = (chat) =>
     const device = chat.model?.device.id;
     if (device && canRevoke) await chat.client.request({ revoke: { device } });
     await chat.client.forgetUser();
-    location.replace("/");
   });
 
 /** @param {Chat} chat */
@@ -56,26 +64,16 @@ function changePassword(chat) {
     required: true,
     autofocus: true,
   });
-  const fresh = h("input", {
-    name: "new",
-    type: "password",
-    autocomplete: "new-password",
-    required: true,
-  });
+  const fresh = new NewPassword("New password", "new");
   const keep = h("input", { name: "keep", type: "checkbox" });
   const change = async () => {
-    const passwords = { old: preparedPassword(old.value), new: preparedPassword(fresh.value) };
+    const passwords = { old: preparedPassword(old.value), new: fresh.read() };
     await chat.client.request({ changePassword: { ...passwords, keepDevices: keep.checked } });
   };
   const others = h("label", { class: "check" }, keep, "Keep my other devices logged in");
   openForm(
     "Change the password",
-    [
-      field("Present password", old),
-      field("New password", fresh),
-      others,
-      submit("Change password"),
-    ],
+    [field("Present password", old), ...fresh.fields, others, submit("Change password")],
     change,
   );
 }

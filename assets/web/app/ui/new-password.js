@@ -1,0 +1,48 @@
+// The fields for choosing a password. Only an administrator can replace a mistyped one.
+
+import { preparedPassword } from "../text/password.js";
+import { h } from "./dom.js";
+import { field, verbatimInput } from "./widgets.js";
+
+/** Servers accept shorter ones, which scripts may use. */
+const LEAST_CHARACTERS = 8;
+
+export class NewPassword {
+  #inputs;
+  #show = h("input", { name: "show", type: "checkbox", change: () => this.#setType() });
+
+  /**
+   * @param {string} label
+   * @param {string} name
+   */
+  constructor(label, name) {
+    const attributes = { autocomplete: "new-password", required: true };
+    this.#inputs = [name, "repeated"].map((name) => verbatimInput({ name, ...attributes }));
+    this.#setType();
+    const [first, repeated] = this.#inputs;
+    this.fields = [
+      field(label, first, `At least ${LEAST_CHARACTERS} characters.`),
+      field("Repeat the password", repeated),
+      h("label", { class: "check" }, this.#show, "Show the password"),
+    ];
+  }
+
+  /** Throws if the user must correct it. */
+  read() {
+    const [password, repeated] = this.#inputs.map(({ value }) => preparedPassword(value));
+    if ([...password].length < LEAST_CHARACTERS)
+      throw new Error(`this password is too short: use at least ${LEAST_CHARACTERS} characters`);
+    if (password !== repeated) throw new Error("the two passwords differ: type them again");
+    return password;
+  }
+
+  clear() {
+    for (const input of this.#inputs) input.value = "";
+    this.#show.checked = false;
+    this.#setType();
+  }
+
+  #setType() {
+    for (const input of this.#inputs) input.type = this.#show.checked ? "text" : "password";
+  }
+}

@@ -1,0 +1,191 @@
+// The part of Puppeteer's Page that the tests use, for a window of WebKit. Puppeteer itself cannot
+// drive WebKit. Keys and clicks go through WebDriver, so the page gets them as a user's.
+
+import assert from "node:assert/strict";
+import { EventEmitter, once } from "node:events";
+import fs from "node:fs";
+import { DEADLINE_MS, becomes, eventually } from "./wait.js";
+
+/** WebDriver's codes for keys. */
+const KEYS = {
+  "\n": "\ue006",
+  Alt: "\ue00a",
+  ArrowDown: "\ue015",
+  ArrowLeft: "\ue012",
+  ArrowRight: "\ue014",
+  ArrowUp: "\ue013",
+  Backspace: "\ue003",
+  Control: "\ue009",
+  Delete: "\ue017",
+  End: "\ue010",
+  Enter: "\ue006",
+  Escape: "\ue00c",
+  Home: "\ue011",
+  PageDown: "\ue00f",
+  PageUp: "\ue00e",
+  Shift: "\ue008",
+  Space: " ",
+  Tab: "\ue004",
+};
+
+const keyDown = (key) => ({ type: "keyDown", value: KEYS[key] ?? key });
+const keyUp = (key) => ({ type: "keyUp", value: KEYS[key] ?? key });
+const keyPress = (key) => [keyDown(key), keyUp(key)];
+const moveTo = (x, y) => ({ type: "pointerMove", x: Math.round(x), y: Math.round(y), duration: 0 });
+const CLICK = ["pointerDown", "pointerUp"].map((type) => ({ type, button: 0 }));
+
+const callOf = (run, values) =>
+  `(${run})(${values.map((value) => JSON.stringify(value) ?? "undefined")})`;
+
+/** Runs in the page. Returns the middle of an element, once a click there would reach it. */
+function middleOf(element) {
+  element.scrollIntoViewIfNeeded();
+  const box = element.getBoundingClientRect();
+  const point = [box.x + box.width / 2, box.y + box.height / 2];
+  if (element.disabled || !element.contains(document.elementFromPoint(...point)))
+    throw new Error(`${element.outerHTML} cannot be clicked`);
+  return point;
+}
+
+/** Runs in the page. */
+function reportErrors() {
+  const report = (error) =>
+    window.webkit.messageHandlers.browser.postMessage([
+      "emit",
+      "pageerror",
+      `${error}\n${error?.stack}`,
+    ]);
+  addEventListener("error", ({ error }) => error && report(error));
+  addEventListener("unhandledrejection", ({ reason }) => report(reason));
+}
+
+export class WebKitPage extends EventEmitter {
+  #command;
+  #viewport;
+  #url;
+
+  keyboard = {
+    down: (key) => this.#perform("key", [keyDown(key)]),
+    up: (key) => this.#perform("key", [keyUp(key)]),
+    press: (key) => this.#perform("key", keyPress(key)),
+    type: (text) => this.#perform("key", [...text].flatMap(keyPress)),
+  };
+
+  mouse = {
+    move: (x, y) => this.#perform("pointer", [moveTo(x, y)]),
+    click: (x, y) => this.#perform("pointer", [moveTo(x, y), ...CLICK]),
+  };
+
+  constructor(command) {
+    super();
+    this.#command = command;
+  }
+
+  async prepare(handle, viewport) {
+    await this.#tellBrowser("setHandle", handle);
+    await this.evaluateOnNewDocument(reportErrors);
+    await this.setViewport(viewport);
+    await this.bringToFront();
+  }
+
+  onEvent(event, text) {
+    if (event === "pageerror") this.emit(event, new Error(text));
+    else if (event === "request") this.emit(event, { url: () => text });
+    else this.emit(event);
+  }
+
+  #perform(type, actions) {
+    return this.#command("POST /actions", { actions: [{ type, id: type, actions }] });
+  }
+
+  /** Runs a command of webkit-browser.js. */
+  #tellBrowser(...message) {
+    return this.evaluate(
+      (message) => void window.webkit.messageHandlers.browser.postMessage(message),
+      message,
+    );
+  }
+
+  /** `run` is a function, or the text of a script without a result. */
+  evaluate(run, ...values) {
+    return this.#valueOf(callOf(typeof run === "string" ? `() => {${run}\n}` : run, values));
+  }
+
+  async #valueOf(expression) {
+    const script = `return (async () => JSON.stringify({ value: await ${expression}, url: location.href }))()`;
+    const { value, url } = JSON.parse(
+      await this.#command("POST /execute/sync", { script, args: [] }),
+    );
+    this.#url = url;
+    return value;
+  }
+
+  evaluateOnNewDocument(run, ...values) {
+    return this.#tellBrowser("addScript", callOf(run, values));
+  }
+
+  $$eval(selector, run, ...values) {
+    const withAll = `(selector, ...values) => (${run})([...document.querySelectorAll(selector)], ...values)`;
+    return this.#valueOf(callOf(withAll, [selector, ...values]));
+  }
+
+  $eval(selector, run, ...values) {
+    const withFirst = `([first], selector, ...values) => {
+      if (!first) throw new Error("nothing matches " + selector);
+      return (${run})(first, ...values);
+    }`;
+    return this.$$eval(selector, withFirst, selector, ...values);
+  }
+
+  waitForFunction(run, _options, ...values) {
+    return eventually(async () => assert(await this.evaluate(run, ...values), String(run)));
+  }
+
+  waitForSelector(selector, { visible = false } = {}) {
+    return eventually(async () => {
+      const isVisible = await this.$eval(selector, (element) => element.checkVisibility());
+      assert(isVisible || !visible, `${selector} is hidden`);
+    });
+  }
+
+  waitForNavigation() {
+    return once(this, "load", { signal: AbortSignal.timeout(DEADLINE_MS) });
+  }
+
+  async click(selector) {
+    await this.mouse.click(...(await eventually(() => this.$eval(selector, middleOf))));
+  }
+
+  async hover(selector) {
+    await this.mouse.move(...(await eventually(() => this.$eval(selector, middleOf))));
+  }
+
+  async setViewport(viewport) {
+    const size = [viewport.width, viewport.height];
+    this.#viewport = viewport;
+    await this.#tellBrowser("resize", ...size);
+    await becomes(() => this.evaluate(() => [innerWidth, innerHeight]), size);
+  }
+
+  async bringToFront() {
+    await this.#tellBrowser("present");
+    await this.waitForFunction(() => document.hasFocus());
+  }
+
+  async screenshot({ path }) {
+    fs.writeFileSync(path, await this.#command("GET /screenshot"), "base64");
+  }
+
+  async close() {
+    await this.#command("DELETE /window");
+    this.emit("close");
+  }
+
+  focus = (selector) => this.$eval(selector, (element) => element.focus());
+  goto = (url) => this.#command("POST /url", { url });
+  reload = () => this.#command("POST /refresh");
+  title = () => this.evaluate(() => document.title);
+  viewport = () => this.#viewport;
+  /** As of the last script. */
+  url = () => this.#url;
+}
