@@ -13,7 +13,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [advisories, builds, macos, semver, long, firefox, fuzz, seeds, planted, install, packages]
+        part: [advisories, builds, macos, semver, long, firefox, webkit, fuzz, seeds, planted, install, packages]
     steps:
       - uses: actions/checkout@v4
         with:
