@@ -35,7 +35,13 @@ test("a login outlasts reloads, and two tabs share it", async (t) => {
   await second.page.close();
   await first.page.bringToFront();
   await first.say("five");
-  await becomes(() => cluster.storedTexts("bob"), [...texts, "five"]);
+  await becomes(() => first.messages(), [...texts, "five"]);
+
+  await first.page.goto("about:blank");
+  await first.page.goBack();
+  await becomes(() => first.input(), "");
+  await first.say("six");
+  await becomes(() => cluster.storedTexts("bob"), [...texts, "five", "six"]);
 });
 
 // The other browsers' profiles are all private.

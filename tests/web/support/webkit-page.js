@@ -183,6 +183,7 @@ export class WebKitPage extends EventEmitter {
 
   focus = (selector) => this.$eval(selector, (element) => element.focus());
   goto = (url) => this.#command("POST /url", { url });
+  goBack = () => this.#command("POST /back");
   reload = () => this.#command("POST /refresh");
   title = () => this.evaluate(() => document.title);
   viewport = () => this.#viewport;

@@ -92,7 +92,7 @@ test("no bytes are left of a file that did not fit, was abandoned, or whose user
 
 test("a tab of the previous user neither reads, writes nor sends", async () => {
   await storage.forgetUser({ ...DEVICE, id: randomId(), account: accountOf("ben", 2n) });
-  await assert.rejects(storage.loadDrafts(ANN, "ops"), /log in again/);
+  await assert.rejects(storage.loadDrafts(ANN), /log in again/);
   await assert.rejects(storage.changeDrafts(ANN, { put: [["ops", {}]] }), /log in again/);
   await assert.rejects(storage.addToOutbox(ANN, [{}]), /log in again/);
   assert.deepEqual(await countUnfinished(), { drafts: 0, unsent: 0 });

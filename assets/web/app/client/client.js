@@ -65,10 +65,9 @@ export class Client {
     addEventListener("online", () => this.#onWake());
     // A page that the browser keeps for Back runs no more, so it must not keep the lock.
     addEventListener("pagehide", () => this.#release());
-    addEventListener("pageshow", ({ persisted }) => persisted && location.reload());
+    addEventListener("pageshow", ({ persisted }) => persisted && this.#arrive());
     storageEvents.addEventListener("lost", () => this.isLeader && this.#lead());
-    this.#post({ type: "hello" });
-    this.#lead();
+    this.#arrive();
     // If this fails, the next visit removes them.
     sweepContents().catch(() => {});
   }
@@ -184,6 +183,11 @@ export class Client {
     return new Promise((resolve) =>
       this.#sessions.addEventListener("ready", resolve, { once: true, signal }),
     );
+  }
+
+  #arrive() {
+    this.#post({ type: "hello" });
+    this.#lead();
   }
 
   /** @param {Credentials} [credentials] */

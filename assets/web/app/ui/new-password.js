@@ -27,17 +27,22 @@ export class NewPassword {
     ];
   }
 
-  /** Throws if the user must correct it. */
+  /** Throws if the user must correct it. Otherwise hides it, so that nothing takes it for text. */
   read() {
     const [password, repeated] = this.#inputs.map(({ value }) => preparedPassword(value));
     if ([...password].length < LEAST_CHARACTERS)
       throw new Error(`this password is too short: use at least ${LEAST_CHARACTERS} characters`);
     if (password !== repeated) throw new Error("the two passwords differ: type them again");
+    this.#hide();
     return password;
   }
 
   clear() {
     for (const input of this.#inputs) input.value = "";
+    this.#hide();
+  }
+
+  #hide() {
     this.#show.checked = false;
     this.#setType();
   }
