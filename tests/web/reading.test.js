@@ -36,8 +36,11 @@ test("a room opens at its first unread text, and stays there while pictures load
     await cluster.send("bob", "#ops", [], "--file", "chart.png");
   await cluster.send("bob", "#ops", ["below them"]);
   await becomes(() => unread(alice), 8);
-  await alice.press("#ops");
+  await alice.page.keyboard.down("Alt");
+  await alice.keys("ArrowUp");
   await becomes(async () => (await alice.count(".picture img")) >= 4, true);
+  assert.equal(await unread(alice), 8, "the user may be on the way to another room");
+  await alice.page.keyboard.up("Alt");
   await becomes(() => alice.text(".to-end"), /[3-5] new/);
   assert((await inView(alice)).includes("@alice wait"));
   await alice.keys("PageDown", "PageDown");

@@ -5,10 +5,12 @@ import { openDialogs } from "./dom.js";
 
 /** By the wall clock, which also runs while the device sleeps. */
 let lastInputMs = Date.now();
+/** Alt is held while the user steps through conversations on the way to another one. */
+let isPassing = false;
 
 export const isWatched = () =>
   isSeen({
-    isInView: !document.hidden,
+    isInView: !document.hidden && !isPassing,
     hasFocus: document.hasFocus(),
     isCovered: openDialogs().length > 0,
     idleMs: Math.abs(Date.now() - lastInputMs),
@@ -17,18 +19,20 @@ export const isWatched = () =>
 /** @param {() => void} onReturn Called when the user may be looking again. */
 export function watchAttention(onReturn) {
   const options = { capture: true, passive: true };
-  const onInput = () => {
+  /** @param {Event} event */
+  const onInput = (event) => {
     const wasWatched = isWatched();
     lastInputMs = Date.now();
+    isPassing = event instanceof KeyboardEvent && event.altKey;
     if (!wasWatched && isWatched()) onReturn();
   };
-  for (const name of ["keydown", "beforeinput", "pointerdown", "click", "wheel"])
+  for (const name of ["keydown", "keyup", "beforeinput", "pointerdown", "click", "wheel"])
     addEventListener(name, onInput, options);
   let lastPoint = "";
-  addEventListener("pointermove", ({ screenX, screenY }) => {
+  addEventListener("pointermove", (event) => {
     // Rows that move below a resting pointer can cause this event, too.
-    const point = `${screenX} ${screenY}`;
-    if (point !== lastPoint) onInput();
+    const point = `${event.screenX} ${event.screenY}`;
+    if (point !== lastPoint) onInput(event);
     lastPoint = point;
   });
   addEventListener("focus", onInput);

@@ -38,7 +38,8 @@ export class Navigation {
   open(key, seq) {
     const { openKey } = this.#chat;
     if (key === openKey && !seq) return;
-    history.pushState({ isAboveList: !openKey }, "", key ? `#${PARAMETER}=${key}` : "/");
+    const state = { entry: Math.random(), isAboveList: !openKey };
+    history.pushState(state, "", key ? `#${PARAMETER}=${key}` : "/");
     this.#move(seq);
   }
 
@@ -71,8 +72,8 @@ export class Navigation {
   }
 
   #readAddress() {
-    this.#entry = history.state?.entry ?? Math.random();
-    history.replaceState({ ...history.state, entry: this.#entry }, "");
+    if (!history.state?.entry) history.replaceState({ ...history.state, entry: Math.random() }, "");
+    this.#entry = history.state.entry;
     this.#chat.show(fragment().get(PARAMETER) ?? "");
   }
 }

@@ -230,7 +230,8 @@ export class ReadingPosition {
     const isAllSeen = last === all.at(-1) && last?.message === this.#timeline.messages.at(-1);
     this.#chat.markRead(conversation, isAllSeen ? this.#timeline.to : (last?.message.seq ?? 0n));
     this.#drawn.read = conversation.read;
-    if (isAllSeen && scroller.pixelsBelow < 1 && !this.#timeline.hasNewer) {
+    const mayFollow = scroller.isAtEnd ? scroller.hasLimit : scroller.pixelsBelow < 1;
+    if (isAllSeen && mayFollow && !this.#timeline.hasNewer) {
       this.#hasJumped = false;
       scroller.followEnd();
     }
