@@ -1,6 +1,7 @@
-// Removes from a photo where it was taken, as crates/client/src/files/position.rs does: the GPS
-// directory of EXIF, and the coordinates in XMP. They are overwritten in place, so all else stays.
+// Removes from a photo where it was taken, as position.rs and png.rs in crates/client/src/files do:
+// the GPS directory of EXIF, the coordinates in XMP, and their copies in the texts of a PNG.
 
+import { concat, hex, toUtf8 } from "../protocol/bytes.js";
 import { imageType } from "./images.js";
 
 /** @import { Bytes } from "../protocol/bytes.js" */
@@ -17,6 +18,12 @@ const XMP_POSITION = new RegExp(
   String.raw`<${XMP_NAME}\s*>([^<]*)|(?<![\w:/-])${XMP_NAME}\s*=\s*(?:"([^"]*)|'([^']*))`,
   "gi",
 );
+/** Bytes of one chunk of metadata, and of all that is decompressed from one PNG. */
+const METADATA_BYTES = 16 << 20;
+const PNG_COORDINATE = /^(tEXt|zTXt|iTXt)[^\0]*(gps|latitude|longitude)[^\0]*\0/i;
+const PNG_METADATA = /^(?:(exif)|(?:tEXt|zTXt|iTXt)(?:(raw profile type)|[^\0]*xmp)[^\0]*\0)/i;
+/** The type of a chunk, and its fields before the content. */
+const PNG_HEAD = /^(?:exif|tEXt[^\0]*\0|zTXt[^\0]*\0.|iTXt[^\0]*\0..[^\0]*\0[^\0]*\0)/is;
 
 /** One character for each byte. @param {Bytes} bytes */
 const ascii = (bytes) => new TextDecoder("latin1").decode(bytes);
@@ -84,18 +91,88 @@ function crc32(bytes) {
   return ~crc >>> 0;
 }
 
-/** @param {Bytes} bytes */
-function clearPng(bytes) {
-  for (let at = 8, end; at + 12 <= bytes.length; at = end + 4) {
-    end = at + 8 + view(bytes).getUint32(at);
-    if (end + 4 > bytes.length) return;
-    const data = bytes.subarray(at + 8, end);
-    const start = ascii(bytes.subarray(at + 4, at + 27));
-    if (start.startsWith("eXIf")) clearExif(data);
-    else if (start === "iTXtXML:com.adobe.xmp\0\0") clearXmp(data);
-    else continue;
-    view(bytes).setUint32(end, crc32(bytes.subarray(at + 4, end)));
+/** @param {Bytes} compressed @param {{bytes: number}} budget */
+async function inflate(compressed, budget) {
+  const { readable, writable } = new DecompressionStream("deflate");
+  const writer = writable.getWriter();
+  // The reader gets the same errors.
+  void Promise.allSettled([writer.write(compressed), writer.close()]);
+  const reader = readable.getReader();
+  const parts = [];
+  while (budget.bytes > 0) {
+    const { value } = await reader.read();
+    if (!value) return concat(parts);
+    parts.push(value);
+    budget.bytes -= value.length;
   }
+  await reader.cancel();
+  throw new RangeError("too much metadata");
+}
+
+/** @param {Bytes} text An empty line, a name, a length, and lines of hexadecimal digits. */
+function clearProfile(text) {
+  const start = /^\n.*\n.*\n/.exec(ascii(text))?.[0].length;
+  const before = ascii(text.subarray(start))
+    .replace(/[ \t\r\n\f]/g, "")
+    .toLowerCase();
+  const profile = Uint8Array.from(before.match(/../g) ?? [], (pair) => parseInt(pair, 16));
+  if (!start || hex(profile) !== before) throw new RangeError("damaged profile");
+  const tiff = ascii(profile).search(/MM\0\*|II\*\0/);
+  if (tiff >= 0) clearExif(profile.subarray(tiff));
+  clearXmp(profile);
+  const after = hex(profile);
+  if (after === before) return;
+  for (let at = start, digit = 0; at < text.length; at++) {
+    if (text[at] > " ".charCodeAt(0)) text[at] = after.charCodeAt(digit++);
+  }
+}
+
+/**
+ * A changed chunk is not compressed again. Fails for metadata that cannot be checked.
+ * @param {Bytes} chunk
+ * @param {number} length Of its data, as its header says.
+ * @param {{bytes: number}} budget
+ */
+async function clearedChunk(chunk, length, budget) {
+  const body = chunk.subarray(4, 8 + length);
+  const start = ascii(body.subarray(0, 84));
+  if (PNG_COORDINATE.test(start)) return new Uint8Array();
+  const [metadata, exif, profile] = PNG_METADATA.exec(start) ?? [];
+  if (!metadata) return chunk;
+  const fields = length <= METADATA_BYTES && PNG_HEAD.exec(ascii(body));
+  if (!fields || chunk.length < length + 12) throw new RangeError("damaged chunk");
+  let head = body.slice(0, fields[0].length);
+  let before = body.subarray(head.length);
+  if (start.startsWith("zTXt")) {
+    head = concat([toUtf8("tEXt"), head.subarray(4, -1)]);
+    before = await inflate(before, budget);
+  } else if (start.startsWith("iTXt") && head[metadata.length]) {
+    head.fill(0, metadata.length, metadata.length + 2);
+    before = await inflate(before, budget);
+  }
+  const content = before.slice();
+  if (exif) clearExif(content);
+  else if (profile) clearProfile(content);
+  else clearXmp(content);
+  if (content.every((byte, at) => byte === before[at])) return chunk;
+  const cleared = concat([new Uint8Array(4), head, content, new Uint8Array(4)]);
+  view(cleared).setUint32(0, cleared.length - 12);
+  view(cleared).setUint32(cleared.length - 4, crc32(cleared.subarray(4, -4)));
+  return cleared;
+}
+
+/** @param {Bytes} bytes */
+async function clearedPng(bytes) {
+  const budget = { bytes: METADATA_BYTES };
+  let at = 8;
+  const parts = [bytes.subarray(0, at)];
+  while (at + 8 <= bytes.length) {
+    const length = view(bytes).getUint32(at);
+    const chunk = bytes.subarray(at, at + length + 12);
+    parts.push(await clearedChunk(chunk, length, budget).catch(() => new Uint8Array()));
+    at += chunk.length;
+  }
+  return concat([...parts, bytes.subarray(at)]);
 }
 
 /** @param {Bytes} bytes */
@@ -109,10 +186,11 @@ function clearWebp(bytes) {
   }
 }
 
-/** @param {Bytes} bytes */
-export function removePosition(bytes) {
+/** @param {Bytes} bytes They may be overwritten. */
+export async function withoutPosition(bytes) {
   const type = imageType(bytes);
+  if (type === "image/png") return clearedPng(bytes);
   if (type === "image/jpeg") clearJpeg(bytes);
-  if (type === "image/png") clearPng(bytes);
   if (type === "image/webp") clearWebp(bytes);
+  return bytes;
 }

@@ -5,7 +5,7 @@ import { storeContent } from "../client/contents.js";
 import { hex, sha256 } from "../protocol/bytes.js";
 import { safeName, sizeInWords } from "../text/file-line.js";
 import { loadImage } from "./images.js";
-import { removePosition } from "./position.js";
+import { withoutPosition } from "./position.js";
 
 /** @import { FileInfo, MessageId } from "../generated.js" */
 /** @import { Client, Reader } from "../client/client.js" */
@@ -32,8 +32,7 @@ export async function prepare(file) {
   const content = await file.arrayBuffer().catch(() => undefined);
   if (!content) throw new Error(`“${name}” cannot be read: choose a file, not a folder`);
   if (content.byteLength === 0) throw new Error(`“${name}” is empty: remove it`);
-  const bytes = new Uint8Array(content);
-  removePosition(bytes);
+  const bytes = await withoutPosition(new Uint8Array(content));
   const image = await loadImage(bytes);
   const size = { width: image?.naturalWidth ?? 0, height: image?.naturalHeight ?? 0 };
   if (image) URL.revokeObjectURL(image.src);

@@ -3,6 +3,7 @@
 //! ```text
 //! new_file     what a program wants to send → its copy and its description
 //! position     removes from the copy of a photo where it was taken
+//! png          the same for a PNG, whose metadata may be compressed
 //! spool        the copies of the files that wait
 //! destination  where a file is saved
 //! ```
@@ -14,6 +15,7 @@ mod destination;
 mod error;
 mod new_file;
 mod part_size;
+mod png;
 mod position;
 mod spool;
 

@@ -1,7 +1,8 @@
 //! A file that a program wants to send, and how it becomes a copy with a description.
 
+use super::png::WithoutPosition;
 use super::spool::{Draft, Spool};
-use super::{FileError, position};
+use super::{FileError, blocking, position};
 use crate::ClientError;
 use bytes::Bytes;
 use imagesize::ImageType;
@@ -10,6 +11,7 @@ use rustchat_chat::files::{FileInfo, FileRefusal};
 use rustchat_chat::ids::MessageId;
 use rustchat_chat::limits;
 use rustchat_chat::message::Body;
+use rustchat_os::threads;
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, Read, Seek, Write};
 use std::path::PathBuf;
@@ -29,6 +31,7 @@ pub struct NewFile {
     name: String,
     caption: String,
     reply_to: Option<MessageId>,
+    cancel: CancellationToken,
 }
 
 enum Source {
@@ -61,7 +64,13 @@ impl NewFile {
     }
 
     fn new(name: &str, source: Source) -> Self {
-        Self { source, name: name.to_owned(), caption: String::new(), reply_to: None }
+        Self {
+            source,
+            name: name.to_owned(),
+            caption: String::new(),
+            reply_to: None,
+            cancel: CancellationToken::new(),
+        }
     }
 
     /// Sends the file under this name, as [`safe_name`](crate::safe_name) returns it.
@@ -78,6 +87,13 @@ impl NewFile {
         Self { reply_to: Some(message), ..self }
     }
 
+    /// The write fails as [`ClientError::Closed`] if this is cancelled while the file is read.
+    /// Unlike a write that is dropped, it leaves no doubt whether the file is in the outbox.
+    #[doc(hidden)]
+    pub fn cancelled_by(self, cancel: CancellationToken) -> Self {
+        Self { cancel, ..self }
+    }
+
     /// Finds what is wrong with a path without reading it, so before there is a client.
     #[doc(hidden)]
     pub fn check(&self) -> Result<(), FileError> {
@@ -89,11 +105,34 @@ impl NewFile {
         if known.len() > limits::LARGEST_FILE { Err(TOO_LARGE) } else { Ok(()) }
     }
 
-    /// Copies the file, durably. Blocks, and gives up once the client has `ended`.
+    /// Copies the file outside the async threads, until the client has `ended`.
+    pub(crate) async fn copy(
+        self,
+        spool: Arc<Spool>,
+        ended: &CancellationToken,
+    ) -> Result<Copied, FileError> {
+        let stop = ended.child_token();
+        let _stop_on_drop = stop.clone().drop_guard();
+        let cancel = self.cancel.clone();
+        let copying = async move {
+            let Source::Path(path) = &self.source else {
+                return blocking(move || self.copy_into(&spool, &stop)).await;
+            };
+            let path = path.clone();
+            // A pipe or a dead mount may block for ever, so not in the pool that stores texts.
+            let thread =
+                threads::spawn("copy", || (), async move { self.copy_into(&spool, &stop) });
+            let copied = thread.map_err(|why| FileError::reading(&path, &why))?.await;
+            copied.unwrap_or(Err(ClientError::Closed.into()))
+        };
+        cancel.run_until_cancelled(copying).await.unwrap_or(Err(ClientError::Closed.into()))
+    }
+
+    /// Copies the file, durably. Blocks, and gives up at `stop`.
     pub(crate) fn copy_into(
         self,
         spool: &Arc<Spool>,
-        ended: &CancellationToken,
+        stop: &CancellationToken,
     ) -> Result<Copied, FileError> {
         self.check()?;
         let (path, reader): (_, Box<dyn Read>) = match self.source {
@@ -105,9 +144,12 @@ impl NewFile {
         };
         let not_written = |why| spool.not_written(&why);
         let mut draft = spool.create().map_err(not_written)?;
-        let mut reader = BufReader::with_capacity(BUFFER_BYTES, reader);
+        let mut reader = BufReader::with_capacity(BUFFER_BYTES, WithoutPosition::new(reader));
         let mut size = 0;
         loop {
+            if stop.is_cancelled() {
+                return Err(ClientError::Closed.into());
+            }
             let data = match reader.fill_buf() {
                 Ok([]) => break,
                 Ok(data) => data,
@@ -118,9 +160,6 @@ impl NewFile {
             size += length as u64;
             if size > limits::LARGEST_FILE {
                 return Err(TOO_LARGE);
-            }
-            if ended.is_cancelled() {
-                return Err(ClientError::Closed.into());
             }
             draft.file.write_all(data).map_err(not_written)?;
             reader.consume(length);
@@ -141,7 +180,7 @@ impl NewFile {
     }
 }
 
-/// Removes the position from a photo, and describes the result.
+/// Removes the position from a JPEG or WebP, and describes the result.
 fn finish(mut file: &File, name: &str, size: u64) -> io::Result<FileInfo> {
     let mut info = FileInfo::new(name, size, [0; 32]);
     file.rewind()?;
@@ -149,7 +188,6 @@ fn finish(mut file: &File, name: &str, size: u64) -> io::Result<FileInfo> {
     file.rewind()?;
     match format {
         Some(ImageType::Jpeg) => position::remove_from_jpeg(file)?,
-        Some(ImageType::Png) => position::remove_from_png(file)?,
         Some(ImageType::Webp) => position::remove_from_webp(file)?,
         _ => {}
     }

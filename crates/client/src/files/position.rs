@@ -8,8 +8,6 @@ use std::os::unix::fs::FileExt;
 const EXIF_START: &[u8] = b"Exif\0\0";
 /// Begins both the main segment of XMP in a JPEG and its extensions.
 const XMP_START: &[u8] = b"http://ns.adobe.com/";
-/// The keyword of XMP in a PNG, and the flag that says that it is not compressed.
-const PNG_XMP_START: &[u8] = b"XML:com.adobe.xmp\0\0";
 /// Bytes of a chunk of metadata that are read into memory. No camera writes as many.
 const METADATA_BYTES: u32 = 4 << 20;
 
@@ -36,28 +34,6 @@ pub(super) fn remove_from_jpeg(file: &File) -> io::Result<()> {
     })
 }
 
-pub(super) fn remove_from_png(file: &File) -> io::Result<()> {
-    let mut reader = BufReader::new(file);
-    reader.seek_relative(8)?;
-    until_end(|| {
-        let length = u32::from_be_bytes(read_array(&mut reader)?);
-        let kind = read_array(&mut reader)?;
-        let changed = match &kind {
-            b"eXIf" => edit(&mut reader, length, clear_exif)?,
-            b"iTXt" => edit(&mut reader, length, |text| {
-                if text.starts_with(PNG_XMP_START) {
-                    clear_xmp(text);
-                }
-            })?,
-            _ => reader.seek_relative(length.into()).map(|()| None)?,
-        };
-        read_array::<4>(&mut reader)?;
-        let Some(data) = changed else { return Ok(()) };
-        let checksum = crc32fast::hash(&[&kind[..], &data].concat());
-        file.write_all_at(&checksum.to_be_bytes(), reader.stream_position()? - 4)
-    })
-}
-
 pub(super) fn remove_from_webp(file: &File) -> io::Result<()> {
     let mut reader = BufReader::new(file);
     reader.seek_relative(12)?;
@@ -65,8 +41,8 @@ pub(super) fn remove_from_webp(file: &File) -> io::Result<()> {
         let kind = read_array(&mut reader)?;
         let length = u32::from_le_bytes(read_array(&mut reader)?);
         match &kind {
-            b"EXIF" => drop(edit(&mut reader, length, clear_exif)?),
-            b"XMP " => drop(edit(&mut reader, length, clear_xmp)?),
+            b"EXIF" => edit(&mut reader, length, clear_exif)?,
+            b"XMP " => edit(&mut reader, length, clear_xmp)?,
             _ => reader.seek_relative(length.into())?,
         }
         // Chunks are padded to an even length.
@@ -89,28 +65,27 @@ fn read_array<const N: usize>(reader: &mut impl Read) -> io::Result<[u8; N]> {
     reader.read_exact(&mut bytes).map(|()| bytes)
 }
 
-/// Edits the next `length` bytes of the file. Returns them if they have changed.
+/// Edits the next `length` bytes of the file.
 fn edit(
     reader: &mut BufReader<&File>,
     length: u32,
     clear: impl FnOnce(&mut [u8]),
-) -> io::Result<Option<Vec<u8>>> {
+) -> io::Result<()> {
     if length > METADATA_BYTES {
-        return reader.seek_relative(length.into()).map(|()| None);
+        return reader.seek_relative(length.into());
     }
     let mut before = Vec::new();
     reader.by_ref().take(length.into()).read_to_end(&mut before)?;
     let mut after = before.clone();
     clear(&mut after);
     if after == before {
-        return Ok(None);
+        return Ok(());
     }
     let offset = reader.stream_position()? - after.len() as u64;
-    reader.get_ref().write_all_at(&after, offset)?;
-    Ok(Some(after))
+    reader.get_ref().write_all_at(&after, offset)
 }
 
-fn clear_exif(data: &mut [u8]) {
+pub(super) fn clear_exif(data: &mut [u8]) {
     let start = if data.starts_with(EXIF_START) { EXIF_START.len() } else { 0 };
     Tiff(&mut data[start..]).clear_gps();
 }
@@ -177,7 +152,7 @@ impl Tiff<'_> {
 }
 
 /// Blanks the values of properties such as `exif:GPSLatitude`, as attributes or as elements.
-fn clear_xmp(xml: &mut [u8]) {
+pub(super) fn clear_xmp(xml: &mut [u8]) {
     let in_name = |byte: &u8| byte.is_ascii_alphanumeric() || b":-_/".contains(byte);
     let mut at = 0;
     while at < xml.len() {

@@ -39,8 +39,7 @@ impl Client {
     ) -> Result<WrittenFile, FileError> {
         let to = super::writing::folded(to.into())?;
         self.shared.check_running()?;
-        let shared = self.shared.clone();
-        let copied = blocking(move || file.copy_into(&shared.spool, &shared.ended)).await?;
+        let copied = file.copy(self.shared.spool.clone(), &self.shared.ended).await?;
         let shared = self.shared.clone();
         let written = self.on_disk(move |queue| {
             let file = Attachment::new(copied.draft.upload, copied.info.clone());

@@ -3,8 +3,11 @@
 use super::for_seeds;
 use crate::files::Spool;
 use crate::{FileInfo, NewFile};
+use flate2::Compression;
+use flate2::read::ZlibEncoder;
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
+use std::io::Read;
 use std::sync::Arc;
 use tokio_util::sync::CancellationToken;
 
@@ -91,6 +94,34 @@ fn a_photo_loses_its_position_and_nothing_else() {
     }
 }
 
+/// A PNG of chunks as in `tests/shared/png.json`.
+fn png_of(chunks: &[String]) -> Vec<u8> {
+    let mut png = b"\x89PNG\r\n\x1a\n".to_vec();
+    for chunk in chunks.iter().map(String::as_str).chain(["IEND"]) {
+        let mut parts = chunk.split('|');
+        let mut body = parts.next().unwrap().as_bytes().to_vec();
+        if let Some(text) = parts.next() {
+            let text = text.repeat(parts.next().map_or(1, |times| times.parse().unwrap()));
+            ZlibEncoder::new(text.as_bytes(), Compression::fast()).read_to_end(&mut body).unwrap();
+        }
+        png.extend((body.len() as u32 - 4).to_be_bytes());
+        png.extend(&body);
+        png.extend(crc32fast::hash(&body).to_be_bytes());
+    }
+    png
+}
+
+#[test]
+fn no_text_chunk_of_a_png_keeps_a_position() {
+    let shared = include_str!("../../../../tests/shared/png.json");
+    let mut shared: serde_json::Value = serde_json::from_str(shared).unwrap();
+    let cases: Vec<(String, Vec<String>, Option<Vec<String>>)> =
+        serde_json::from_value(shared["cases"].take()).unwrap();
+    for (name, given, expected) in cases {
+        assert_eq!(sent(&png_of(&given)).1, png_of(&expected.unwrap_or(given)), "{name}");
+    }
+}
+
 #[test]
 fn other_files_stay_as_they_are_even_with_a_photo_inside() {
     let archive = [b"an archive: ".to_vec(), photos(true).concat()].concat();
@@ -103,7 +134,7 @@ fn other_files_stay_as_they_are_even_with_a_photo_inside() {
 }
 
 #[test]
-fn a_damaged_image_is_sent_with_its_size() {
+fn a_damaged_image_is_sent() {
     for_seeds(3000, |seed| {
         let mut rng = StdRng::seed_from_u64(seed);
         let mut photo = photos(true)[seed as usize % 3].clone();
@@ -114,6 +145,8 @@ fn a_damaged_image_is_sent_with_its_size() {
         if rng.random() {
             photo.truncate(rng.random_range(1..photo.len()));
         }
-        assert_eq!(sent(&photo).1.len(), photo.len());
+        let size = sent(&photo).1.len();
+        // A PNG loses the metadata that cannot be checked.
+        assert!(size == photo.len() || size < photo.len() && photo.starts_with(b"\x89PNG"));
     });
 }
