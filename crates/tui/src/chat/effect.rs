@@ -1,9 +1,9 @@
 //! Everything that an update asks the program to do.
 
 use super::model::ChatKey;
-use super::model::files::Upload;
 use super::model::list::Collection;
 use super::model::memory::Memory;
+use super::model::tray::Upload;
 use super::model::viewer::Canvas;
 use image::RgbImage;
 use rustchat_chat::command::{Attribute, RoomAction};
@@ -247,10 +247,11 @@ pub(crate) enum SearchEffect {
 pub(crate) enum FileEffect {
     /// Store files in the outbox and send them.
     Upload {
-        chat: ChatKey,
         to: Recipient,
         upload: Upload,
     },
+    /// Stop reading the files of the upload with this ID.
+    Discard(u64),
     /// List the paths that begin with `path`.
     Complete {
         /// The input before the cursor. Returned with the answer.

@@ -119,7 +119,7 @@ pub(crate) enum LoopStep {
 pub(super) fn handle_batch(
     model: &mut Model,
     mut batch: VecDeque<Msg>,
-    runner: &EffectRunner,
+    runner: &mut EffectRunner,
     surface: &mut impl Surface,
 ) -> LoopStep {
     let mut quits = false;

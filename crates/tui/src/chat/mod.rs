@@ -10,6 +10,7 @@
 
 mod effect;
 mod effects;
+mod ending;
 mod event_loop;
 mod input;
 mod model;

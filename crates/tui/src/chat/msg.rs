@@ -1,10 +1,11 @@
 //! Everything that can happen to the chat: keys, client events, time, and the answers to effects.
 
 use super::effect::RoomsFor;
-use super::model::files::{Progress, Upload};
+use super::model::ChatKey;
+use super::model::files::Progress;
 use super::model::list::Collection;
+use super::model::tray::{Attachment, LocalFile};
 use super::model::viewer::{Picture, Viewed};
-use super::model::{Attachment, ChatKey};
 use super::settings::{Graphics, Settings};
 use crossterm::event::{KeyEvent, MouseEvent};
 use rustchat_chat::ids::{ConversationId, MessageId, Seq, UserId};
@@ -50,7 +51,7 @@ pub(crate) enum Msg {
     /// Texts could not be stored in the outbox, and are not sent.
     NotSent {
         chat: ChatKey,
-        texts: Vec<String>,
+        bodies: Vec<Body>,
         why: ClientError,
     },
     /// Waiting messages were withdrawn, except those that a server may already have.
@@ -160,14 +161,33 @@ pub(crate) enum SearchMsg {
     Exported(Result<String, String>),
 }
 
+/// The answers to `FileEffect::Upload`.
+#[derive(Clone, Debug)]
+pub(crate) enum UploadStep {
+    /// The command names these files.
+    Found { files: Vec<LocalFile>, caption: String },
+    /// The command may mean these files, with the caption of the last. Nothing is sent.
+    Unclear(Vec<Attachment>),
+    /// The next file is in the outbox.
+    Stored,
+    /// The other files are not sent.
+    Failed(String),
+}
+
+/// The files that a text names.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Named {
+    pub attachment: Attachment,
+    /// Why another of its paths cannot be attached.
+    pub problem: Option<String>,
+}
+
 /// The answers to `FileEffect`, and what else concerns files.
 #[derive(Clone, Debug)]
 pub(crate) enum FileMsg {
-    /// Files could not be stored in the outbox, and are not sent.
-    NotStored {
-        chat: ChatKey,
-        upload: Upload,
-        why: String,
+    Upload {
+        id: u64,
+        step: UploadStep,
     },
     /// All own files that wait.
     Uploads(Vec<WaitingFile>),
@@ -179,7 +199,7 @@ pub(crate) enum FileMsg {
     Examined(Attachment),
     Attachment {
         chat: ChatKey,
-        result: Result<Attachment, String>,
+        result: Result<Named, String>,
     },
     Saving {
         message: MessageId,

@@ -3,6 +3,7 @@
 use super::effects::display::Display;
 use super::effects::memory_file::MemoryFile;
 use super::effects::runner::EffectRunner;
+use super::ending;
 use super::event_loop::{self, LoopStep, Reports, pause};
 use super::model::Model;
 use super::settings::Reload;
@@ -35,7 +36,7 @@ pub(super) async fn show(
     let display = Display::open(theme, model, reload);
     let mut display = display.context("the terminal cannot be used")?;
     let mut input = Input::open().context("the terminal cannot be read")?;
-    let (runner, mut answers) = EffectRunner::new(client.clone(), file);
+    let (mut runner, mut answers) = EffectRunner::new(client.clone(), file);
     model.size = display.screen.size();
     model.is_starting = true;
     let mut reports = Reports::new(client, events);
@@ -73,7 +74,7 @@ pub(super) async fn show(
             () = tokio::time::sleep_until(drawn + FRAME), if dirty => continue,
         }
         dirty = true;
-        match event_loop::handle_batch(model, batch, &runner, &mut display) {
+        match event_loop::handle_batch(model, batch, &mut runner, &mut display) {
             LoopStep::End(failed) => break Ok(failed),
             // If the terminal cannot be taken back, the next frame reports it.
             LoopStep::Suspend => drop(display.screen.suspend(&mut continued).await),
@@ -81,11 +82,12 @@ pub(super) async fn show(
                 display.lend(&mut input).await;
                 runner.compose(text);
             }
-            LoopStep::Continue => {}
+            // The next frame shows an empty input, which must mean that its text is stored.
+            LoopStep::Continue => runner.texts_stored().await,
         }
     };
     input.close().await;
     drop(display);
-    runner.finish(answers, model.memory()).await;
+    ending::finish(model, runner, answers).await;
     ended
 }

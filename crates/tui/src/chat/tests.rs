@@ -24,6 +24,7 @@ mod seeds;
 mod settings;
 mod start;
 mod timelines;
+mod tray;
 mod unread;
 
 use super::effect::Effect;

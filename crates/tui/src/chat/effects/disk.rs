@@ -1,9 +1,7 @@
 //! The user's own files and directories. These functions block.
 
 use super::logs;
-use crate::chat::model::{Attachment, Source};
 use crate::chat::text::paths;
-use rustchat_chat::units::size_in_words;
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -49,21 +47,6 @@ pub(super) fn completions(typed: &str) -> Vec<String> {
     let mut found: Vec<_> = found.take(COMPLETIONS).collect();
     found.sort();
     found
-}
-
-/// The files that a text names, if it has nothing else.
-pub(super) fn named_in(text: String) -> Option<Attachment> {
-    let size = |path: &String| fs::metadata(expand(path)).ok().filter(fs::Metadata::is_file);
-    let (paths, bytes) = paths::dropped(&text).into_iter().find_map(|paths| {
-        let bytes: u64 = paths.iter().map(|path| Some(size(path)?.len())).sum::<Option<_>>()?;
-        Some((paths, bytes))
-    })?;
-    let names = match paths.as_slice() {
-        [path] => path.rsplit('/').next()?.to_owned(),
-        all => format!("{} files", all.len()),
-    };
-    let label = format!("{names} ({})", size_in_words(bytes));
-    Some(Attachment { files: paths.into_iter().map(Source::Path).collect(), label, replaced: text })
 }
 
 /// The user's directory for downloads, which may not exist yet.
@@ -115,19 +98,6 @@ mod tests {
             [found(""), found("a "), found("."), found("x/")],
             ["a b.log|archive/", "a b.log", ".hidden", ""]
         );
-    }
-
-    #[test]
-    fn a_text_names_files_only_if_all_of_them_exist() {
-        let dir = tempfile::tempdir().unwrap();
-        let root = dir.path().display();
-        fs::write(dir.path().join("a b"), "12345").unwrap();
-        let label = |text: String| named_in(text).map(|attachment| attachment.label);
-        assert_eq!(label(format!("{root}/a b")).as_deref(), Some("a b (5 B)"));
-        assert_eq!(label(format!("'{root}/a b' {root}/a\\ b")).as_deref(), Some("2 files (10 B)"));
-        for text in [format!("{root}"), format!("'{root}/a b' {root}/c"), "/dev/zero".to_owned()] {
-            assert_eq!(label(text), None);
-        }
     }
 
     #[test]

@@ -1,18 +1,24 @@
 //! Saves the state for the next start in one file of the user's state directory, which all windows
-//! share.
+//! share. Attachments that are no files of the user's lie in a directory beside it.
 
 use crate::chat::model::memory::Memory;
+use crate::chat::model::tray::Blob;
 use rustchat_os::files;
-use std::fs::{self, File, OpenOptions};
+use std::collections::BTreeSet;
+use std::fs::{self, DirBuilder, File, OpenOptions};
 use std::io;
+use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 
 /// The file of one user.
 #[derive(Debug)]
 pub(crate) struct MemoryFile {
     path: PathBuf,
+    blobs: PathBuf,
     /// The content when this process last read or wrote it.
     known: Memory,
+    /// An attachment of `known` could not be written.
+    lacks_blobs: bool,
 }
 
 impl MemoryFile {
@@ -20,22 +26,30 @@ impl MemoryFile {
     #[must_use]
     pub(crate) fn open(user_dir: &Path) -> (Self, Memory) {
         let path = user_dir.join("screen.json");
-        let known = read(&path);
-        (Self { path, known: known.clone() }, known)
+        let blobs = user_dir.join("attachments");
+        let mut known = read(&path);
+        for blob in known.blobs() {
+            blob.data = fs::read(path_of(&blobs, blob)).unwrap_or_default().into();
+        }
+        (Self { path, blobs, known: known.clone(), lacks_blobs: false }, known)
     }
 
     /// Writes this process's changes, and keeps those that other windows made in the meantime.
     ///
     /// # Errors
     /// The file cannot be written.
-    pub(super) fn save(&mut self, mut memory: Memory) -> io::Result<()> {
+    pub(crate) fn save(&mut self, mut memory: Memory) -> io::Result<()> {
         memory.trim();
-        if memory == self.known {
+        if memory == self.known && !self.lacks_blobs {
             return Ok(());
         }
         let lock = private(&self.path.with_extension("lock"))?;
         lock.lock()?;
+        // The texts are saved even if an attachment does not fit on the disk.
+        let blobs_saved = memory.blobs().try_for_each(|blob| self.save_blob(blob));
         let mut all = read(&self.path);
+        all.switch_to(&memory.user);
+        self.known.switch_to(&memory.user);
         let keys = self.known.conversations.keys().chain(memory.conversations.keys());
         for key in keys {
             let old = self.known.conversations.get(key);
@@ -57,8 +71,28 @@ impl MemoryFile {
         }
         files::replace(&self.path, &serde_json::to_vec(&all)?, files::PRIVATE)?;
         self.known = memory;
-        Ok(())
+        self.lacks_blobs = blobs_saved.is_err();
+        let used: BTreeSet<_> = all.blobs().map(|blob| path_of(&self.blobs, blob)).collect();
+        let found = fs::read_dir(&self.blobs).into_iter().flatten().flatten();
+        for unused in found.map(|entry| entry.path()).filter(|path| !used.contains(path)) {
+            // The next save tries again.
+            drop(fs::remove_file(unused));
+        }
+        blobs_saved
     }
+
+    fn save_blob(&self, blob: &Blob) -> io::Result<()> {
+        let path = path_of(&self.blobs, blob);
+        if blob.data.is_empty() || path.exists() {
+            return Ok(());
+        }
+        DirBuilder::new().recursive(true).mode(0o700).create(&self.blobs)?;
+        files::replace(&path, &blob.data, files::PRIVATE)
+    }
+}
+
+fn path_of(blobs: &Path, blob: &Blob) -> PathBuf {
+    blobs.join(format!("{:016x}", blob.hash))
 }
 
 fn read(path: &Path) -> Memory {

@@ -1,51 +1,32 @@
-//! Carries out the effects of the chat screen without blocking it. One task stores texts in order,
-//! each query runs in its own task, and results come back as messages.
+//! Carries out the effects of the chat screen without blocking it. Each query runs in its own
+//! task, and results come back as messages.
 
 use super::memory_file::MemoryFile;
+use super::outgoing::{FLUSH_TIMEOUT, Outgoing};
 use super::rooms::{self, change_room, invite};
 use super::search::{export, export_loaded, search};
 use super::{downloads, programs, uploads};
 use crate::chat::effect::{Effect, FileEffect, SearchEffect};
 use crate::chat::model::ChatKey;
-use crate::chat::model::files::Upload;
 use crate::chat::model::list::Collection;
 use crate::chat::model::memory::Memory;
-use crate::chat::msg::{FileMsg, Msg};
+use crate::chat::msg::Msg;
 use rustchat_chat::ids::MessageId;
 use rustchat_chat::limits;
-use rustchat_chat::message::{Body, KIND_DELETION};
-use rustchat_chat::refusal::Refusal;
-use rustchat_client::{Client, ClientError, LocalId, Recipient, Withdrawal};
-use std::time::Duration;
+use rustchat_client::{Client, LocalId, Withdrawal};
 use tokio::sync::{mpsc, watch};
 use tokio::task::{JoinHandle, spawn_blocking};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
-/// Time for the last texts to reach the disk when the screen closes.
-const FLUSH_TIMEOUT: Duration = Duration::from_secs(5);
-
 /// Mentions that are listed.
 const MENTIONS: usize = 100;
 
-/// Messages on their way to the outbox.
-struct Outgoing {
-    chat: ChatKey,
-    to: Recipient,
-    content: Content,
-}
-
-enum Content {
-    Bodies(Vec<Body>),
-    Files(Upload),
-}
-
 pub(crate) struct EffectRunner {
     client: Client,
-    texts: Option<mpsc::Sender<Outgoing>>,
+    outgoing: Outgoing,
     answers: mpsc::Sender<Msg>,
-    sender: JoinHandle<()>,
-    memory: Option<(watch::Sender<Memory>, JoinHandle<()>)>,
+    memory: Option<(watch::Sender<Memory>, JoinHandle<bool>)>,
     tasks: TaskTracker,
     stop: CancellationToken,
     /// Number of the search that is running; 0 for none.
@@ -58,39 +39,29 @@ impl EffectRunner {
     /// Without a file, nothing is saved for the next start.
     pub(crate) fn new(client: Client, file: Option<MemoryFile>) -> (Self, mpsc::Receiver<Msg>) {
         let (answers, receiver) = mpsc::channel(limits::UI_WAITING);
-        let (texts, waiting) = mpsc::channel(limits::UI_WAITING);
         let tasks = TaskTracker::new();
         let stop = CancellationToken::new();
-        let sender = tokio::spawn(write_all(client.clone(), waiting, answers.clone()));
+        let outgoing = Outgoing::new(client.clone(), answers.clone());
         let memory = file.map(|file| {
             let (memory, changes) = watch::channel(Memory::default());
             (memory, tokio::spawn(remember(file, changes, answers.clone())))
         });
-        let texts = Some(texts);
         let search = watch::Sender::new(0);
         let viewer = watch::Sender::new(());
-        (Self { client, texts, answers, sender, memory, tasks, stop, search, viewer }, receiver)
+        (Self { client, outgoing, answers, memory, tasks, stop, search, viewer }, receiver)
     }
 
     /// Starts an effect. One that cannot start is answered at once.
-    pub(crate) fn apply(&self, effect: Effect) -> Option<Msg> {
+    pub(crate) fn apply(&mut self, effect: Effect) -> Option<Msg> {
         match effect {
             Effect::Write { chat, to, bodies } => {
-                return self.write(chat, to, Content::Bodies(bodies));
+                return self.outgoing.write(chat, to, bodies);
             }
             Effect::File(effect) => return self.file(effect),
             Effect::Withdraw { ids, edit } => {
                 self.ask(move |client| withdraw(client, ids, edit));
             }
-            Effect::Retry(ids) => {
-                let client = self.client.clone();
-                self.tasks.spawn(async move {
-                    for id in ids {
-                        // If the retry fails, the message still shows as failed.
-                        drop(client.retry(id).await);
-                    }
-                });
-            }
+            Effect::Retry(ids) => self.ask(move |client| retry(client, ids)),
             Effect::Lookup { chat, name } => self.ask(move |client| async move {
                 Msg::Found { chat, result: client.lookup(&name).await }
             }),
@@ -238,18 +209,13 @@ impl EffectRunner {
         });
     }
 
-    fn file(&self, effect: FileEffect) -> Option<Msg> {
+    fn file(&mut self, effect: FileEffect) -> Option<Msg> {
         let answers = self.answers.clone();
         match effect {
-            FileEffect::Upload { chat, to, upload } => {
-                return self.write(chat, to, Content::Files(upload));
-            }
+            FileEffect::Upload { to, upload } => return self.outgoing.upload(to, upload),
+            FileEffect::Discard(id) => self.outgoing.discard(id),
             FileEffect::Complete { input, path } => self.ask(|_| uploads::complete(input, path)),
-            FileEffect::Examine(text) => self.spawn(async move {
-                if let Some(attachment) = uploads::examine(text).await {
-                    drop(answers.send(Msg::File(FileMsg::Examined(attachment))).await);
-                }
-            }),
+            FileEffect::Examine(text) => self.ask(|_| uploads::examine(text)),
             FileEffect::Attach { chat, text, image_name } => {
                 self.ask(|_| uploads::attach(chat, text, image_name));
             }
@@ -269,17 +235,6 @@ impl EffectRunner {
         None
     }
 
-    fn write(&self, chat: ChatKey, to: Recipient, content: Content) -> Option<Msg> {
-        let sent = self.texts.as_ref()?.try_send(Outgoing { chat, to, content });
-        let why = ClientError::Refused(Refusal::Overloaded);
-        Some(match sent.err()?.into_inner().content {
-            Content::Bodies(bodies) => Msg::NotSent { chat, texts: texts(&bodies), why },
-            Content::Files(upload) => {
-                Msg::File(FileMsg::NotStored { chat, upload, why: why.to_string() })
-            }
-        })
-    }
-
     fn ask<F: Future<Output = Msg> + Send + 'static>(&self, question: impl FnOnce(Client) -> F) {
         let answers = self.answers.clone();
         let stop = self.stop.clone();
@@ -292,60 +247,47 @@ impl EffectRunner {
         });
     }
 
-    /// Ends all tasks. Written texts are stored first, then `last` is saved for the next start.
-    pub(crate) async fn finish(mut self, mut answers: mpsc::Receiver<Msg>, mut last: Memory) {
-        self.texts = None;
-        let mut lost = Vec::new();
-        let written = async {
-            loop {
-                tokio::select! {
-                    _ = &mut self.sender => return,
-                    Some(msg) = answers.recv() => lost.push(msg),
-                }
+    /// Waits for the texts that were just written to reach the disk, but not for long.
+    pub(crate) async fn texts_stored(&self) {
+        self.outgoing.texts_stored().await;
+    }
+
+    /// Stores what the user has sent, and ends the tasks. Returns the last answers.
+    pub(crate) async fn finish(&self, mut answers: mpsc::Receiver<Msg>) -> Vec<Msg> {
+        let mut last = Vec::new();
+        let mut finished = std::pin::pin!(async {
+            let unstored = self.outgoing.finish().await;
+            self.stop.cancel();
+            self.tasks.close();
+            self.tasks.wait().await;
+            unstored
+        });
+        let unstored = loop {
+            tokio::select! {
+                unstored = &mut finished => break unstored,
+                Some(msg) = answers.recv() => last.push(msg),
             }
         };
-        drop(tokio::time::timeout(FLUSH_TIMEOUT, written).await);
-        lost.extend(std::iter::from_fn(|| answers.try_recv().ok()));
-        for msg in lost {
-            if let Msg::NotSent { texts, .. } = msg {
-                last.keep(texts);
-            }
-        }
-        self.stop.cancel();
-        self.tasks.close();
-        self.tasks.wait().await;
-        drop(answers);
-        if let Some((sender, keeper)) = self.memory {
-            sender.send_replace(last);
-            drop(sender);
-            drop(keeper.await);
-        }
+        last.extend(std::iter::from_fn(|| answers.try_recv().ok()).chain(unstored));
+        last
+    }
+
+    /// Saves the state for the next start. Returns false if that fails.
+    pub(crate) async fn save(self, last: Memory) -> bool {
+        let Some((sender, keeper)) = self.memory else { return true };
+        sender.send_replace(last);
+        drop(sender);
+        matches!(tokio::time::timeout(FLUSH_TIMEOUT, keeper).await, Ok(Ok(true)))
     }
 }
 
-async fn write_all(
-    client: Client,
-    mut written: mpsc::Receiver<Outgoing>,
-    answers: mpsc::Sender<Msg>,
-) {
-    while let Some(Outgoing { chat, to, content }) = written.recv().await {
-        let failure = match content {
-            Content::Bodies(bodies) => {
-                let why = client.write_many(to, bodies.clone()).await.err();
-                why.map(|why| Msg::NotSent { chat, texts: texts(&bodies), why })
-            }
-            Content::Files(upload) => uploads::write(&client, chat, to, upload).await,
-        };
-        if let Some(msg) = failure {
-            drop(answers.send(msg).await);
+async fn retry(client: Client, ids: Vec<LocalId>) -> Msg {
+    for id in ids {
+        if let Err(why) = client.retry(id).await {
+            return Msg::EffectDone(Err(format!("Not sent again: {why}")));
         }
     }
-}
-
-/// The texts of these bodies, without deletions, which have none.
-fn texts(bodies: &[Body]) -> Vec<String> {
-    let typed = bodies.iter().filter(|body| body.kind != KIND_DELETION);
-    typed.map(|body| String::from_utf8_lossy(&body.data).into_owned()).collect()
+    Msg::EffectDone(Ok(String::new()))
 }
 
 async fn collect(client: Client, of: Collection) -> Msg {
@@ -366,28 +308,29 @@ async fn withdraw(client: Client, ids: Vec<LocalId>, edit: Option<ChatKey>) -> M
                 taken.push(id);
                 last = Some(message.body);
             }
-            Ok(Withdrawal::TooLate) | Err(_) => late += 1,
+            Ok(Withdrawal::TooLate) => late += 1,
+            Err(why) => return Msg::EffectDone(Err(format!("A message still waits: {why}"))),
         }
     }
     Msg::Withdrawn { taken, late, edit: edit.zip(last) }
 }
 
-/// Saves the newest state to disk whenever it changes.
+/// Saves the newest state to disk whenever it changes. Returns whether the last one is saved.
 async fn remember(
     file: MemoryFile,
     mut changes: watch::Receiver<Memory>,
     answers: mpsc::Sender<Msg>,
-) {
+) -> bool {
     let mut file = Some(file);
     let mut failed = false;
     while changes.changed().await.is_ok() {
         let memory = changes.borrow_and_update().clone();
-        let Some(mut open) = file.take() else { return };
+        let Some(mut open) = file.take() else { return false };
         let saved = spawn_blocking(move || {
             let saved = open.save(memory);
             (open, saved)
         });
-        let Ok((open, saved)) = saved.await else { return };
+        let Ok((open, saved)) = saved.await else { return false };
         file = Some(open);
         // Report only the first failure: each change tries again.
         if !failed && let Err(why) = &saved {
@@ -395,4 +338,5 @@ async fn remember(
         }
         failed = saved.is_err();
     }
+    !failed
 }

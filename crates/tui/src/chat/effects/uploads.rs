@@ -1,49 +1,120 @@
 //! Finds the files that the user wants to send, and hands them to the client.
 
+use super::named_files::{self, Arguments};
 use super::{disk, programs};
-use crate::chat::model::files::Upload;
-use crate::chat::model::{Attachment, ChatKey, Source};
-use crate::chat::msg::{FileMsg, Msg};
-use rustchat_client::{Client, NewFile, Recipient};
-use tokio::task::spawn_blocking;
+use crate::chat::model::ChatKey;
+use crate::chat::model::tray::{Attachment, Blob, LocalFile, Upload};
+use crate::chat::msg::{FileMsg, Msg, Named, UploadStep};
+use rustchat_chat::ids::MessageId;
+use rustchat_client::{Client, FileError, NewFile, Recipient};
+use rustchat_os::threads;
+use std::time::Duration;
+use tokio::sync::mpsc;
+use tokio::time::timeout;
+use tokio_util::sync::CancellationToken;
 
-/// Stores files in the outbox, in order. After a failure, returns what is left of the upload.
-pub(super) async fn write(
-    client: &Client,
-    chat: ChatKey,
-    to: Recipient,
-    mut upload: Upload,
-) -> Option<Msg> {
-    while let Some(source) = upload.attachment.files.first() {
-        let file = match source {
-            Source::Path(path) => NewFile::from_path(disk::expand(path)),
-            Source::Memory { name, data } => NewFile::from_bytes(name, data.clone()),
-        };
-        let file = upload.reply_to.into_iter().fold(file, NewFile::reply_to);
-        if let Err(why) = client.write_file(to.clone(), file.caption(&upload.caption)).await {
-            return Some(Msg::File(FileMsg::NotStored { chat, upload, why: why.to_string() }));
+/// Time for the disk to say which paths exist.
+const LOOKUP_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// Copies the files of one upload into the outbox, in order.
+pub(super) struct Copier {
+    pub client: Client,
+    pub to: Recipient,
+    pub answers: mpsc::Sender<Msg>,
+    /// The user has discarded the upload, or the chat ends.
+    pub cancel: CancellationToken,
+    /// The chat ends.
+    pub stop: CancellationToken,
+}
+
+impl Copier {
+    pub(super) async fn run(self, upload: Upload) {
+        let id = upload.id;
+        if let Err(why) = self.store(upload).await
+            && !self.cancel.is_cancelled()
+        {
+            self.report(id, UploadStep::Failed(why)).await;
         }
-        upload.caption.clear();
-        upload.attachment.files.remove(0);
-        "the other files".clone_into(&mut upload.attachment.label);
     }
-    None
+
+    async fn store(&self, upload: Upload) -> Result<(), String> {
+        let Upload { id, mut files, mut caption, answers, command, .. } = upload;
+        if let Some(text) = command.filter(|_| files.is_empty()) {
+            let reading = look_up(move || named_files::in_command(&text));
+            let Some(read) = self.cancel.run_until_cancelled(reading).await else { return Ok(()) };
+            (files, caption) = match read?? {
+                Arguments::Clear { files, caption } => (files, caption),
+                Arguments::Unclear(attachments) => {
+                    self.report(id, UploadStep::Unclear(attachments)).await;
+                    return Ok(());
+                }
+            };
+            let found = UploadStep::Found { files: files.clone(), caption: caption.clone() };
+            self.report(id, found).await;
+        }
+        for file in files {
+            let caption = std::mem::take(&mut caption);
+            self.write(file, &caption, &answers).await.map_err(|why| why.to_string())?;
+            self.report(id, UploadStep::Stored).await;
+        }
+        Ok(())
+    }
+
+    async fn write(&self, file: LocalFile, caption: &str, answers: &str) -> Result<(), FileError> {
+        let file = match file {
+            LocalFile::Path { path, .. } => NewFile::from_path(path),
+            _ if file.size() == 0 => return Err(FileError::CopyLost),
+            LocalFile::Clipboard(blob) | LocalFile::Paste(blob) => {
+                NewFile::from_bytes(&blob.name, blob.data)
+            }
+        };
+        let file = MessageId::parse(answers).into_iter().fold(file, NewFile::reply_to);
+        let file = file.caption(caption).cancelled_by(self.cancel.clone());
+        let written = self.client.write_file(self.to.clone(), file).await?;
+        if self.cancel.is_cancelled() && !self.stop.is_cancelled() {
+            self.client.withdraw(written.id).await?;
+        }
+        Ok(())
+    }
+
+    async fn report(&self, id: u64, step: UploadStep) {
+        drop(self.answers.send(Msg::File(FileMsg::Upload { id, step })).await);
+    }
+}
+
+/// A dead mount blocks for ever, so this stays out of the pool of threads that stores texts.
+async fn look_up<T: Send + 'static>(
+    work: impl FnOnce() -> T + Send + 'static,
+) -> Result<T, String> {
+    let thread = threads::spawn("paths", || (), async { work() }).map_err(|why| why.to_string())?;
+    let found = timeout(LOOKUP_TIMEOUT, thread).await.ok().and_then(Result::ok);
+    found.ok_or_else(|| "the disk with that path does not answer".to_owned())
 }
 
 pub(super) async fn complete(input: String, path: String) -> Msg {
-    let paths = spawn_blocking(move || disk::completions(&path)).await.unwrap_or_default();
+    let paths = look_up(move || disk::completions(&path)).await.unwrap_or_default();
     Msg::File(FileMsg::Completions { input, paths })
 }
 
-pub(super) async fn examine(text: String) -> Option<Attachment> {
-    spawn_blocking(move || disk::named_in(text)).await.ok()?
+async fn named_in(text: String) -> Named {
+    let found = look_up(move || named_files::in_text(&text)).await;
+    found.unwrap_or_else(|why| Named { problem: Some(why), ..Named::default() })
 }
 
-/// The files that a text names, or else the image in the clipboard.
+pub(super) async fn examine(text: String) -> Msg {
+    Msg::File(FileMsg::Examined(named_in(text).await.attachment))
+}
+
+/// The files that a text names. Only if it has no path, the image in the clipboard.
 pub(super) async fn attach(chat: ChatKey, text: String, image_name: String) -> Msg {
-    let result = match examine(text).await {
-        Some(attachment) => Ok(attachment),
-        None => programs::copied_image().await.map(|png| Attachment::of(image_name, png.into())),
+    let named = named_in(text).await;
+    let result = if named.attachment.files.is_empty() && named.problem.is_none() {
+        programs::copied_image().await.map(|png| {
+            let image = LocalFile::Clipboard(Blob::new(image_name, png.into()));
+            Named { attachment: Attachment::of(image), problem: None }
+        })
+    } else {
+        Ok(named)
     };
     Msg::File(FileMsg::Attachment { chat, result })
 }

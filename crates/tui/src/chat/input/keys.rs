@@ -219,8 +219,10 @@ pub(super) fn line(model: &mut Model, text: &str, previous_ms: u64, effects: &mu
 /// Handles Enter: runs a command or sends the text. On an error, the text stays.
 fn enter(model: &mut Model, effects: &mut Vec<Effect>) {
     let text = model.editor().as_typed();
-    let has_file = |chat: &Chat| chat.attached().is_some() || chat.edited_file_line().is_some();
-    if text.trim().is_empty() && (model.is_plain || !model.current().is_some_and(has_file)) {
+    let has_file = |chat: &Chat| {
+        !chat.attached().is_empty() || !model.is_plain && chat.edited_file_line().is_some()
+    };
+    if text.trim().is_empty() && !model.current().is_some_and(has_file) {
         if model.is_plain && forget_intent(model) {
             return model.show_info("Cancelled. Your next line is an ordinary message");
         }

@@ -76,14 +76,16 @@ pub(super) fn found(
 /// where the name can be corrected.
 pub(super) fn missing(model: &mut Model, key: ChatKey, why: &str, effects: &mut Vec<Effect>) {
     let open = model.open;
-    let Some(chat) = model.chat_mut(key) else { return };
+    let Some(chat) = model.chats.iter_mut().find(|chat| chat.key == key) else { return };
+    // The input cannot take a file back, and the outbox may have its only copy.
+    let has_file = chat.pending.keys().any(|id| model.uploads.contains_key(id));
     let Some(unresolved) = &mut chat.unresolved else { return model.show_error(why) };
     if std::mem::replace(&mut unresolved.missing, true) {
         return;
     }
     let name = unresolved.name.clone();
     let texts: Vec<_> = chat.pending.values().map(|pending| pending.text.to_string()).collect();
-    if open == Some(key) && chat.editor.is_empty() && texts.len() < 2 {
+    if open == Some(key) && chat.editor.is_empty() && texts.len() < 2 && !has_file {
         chat.editor.set(&match texts.first() {
             None if name.starts_with('#') => format!("/join {name}"),
             text => format!("/msg {name} {}", text.map_or("", String::as_str)),

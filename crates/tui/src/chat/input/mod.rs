@@ -25,6 +25,7 @@ mod selection;
 mod sending;
 mod switcher;
 mod targets;
+mod tray;
 pub(super) mod update;
 mod uploads;
 mod viewer;

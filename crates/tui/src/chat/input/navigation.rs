@@ -105,7 +105,7 @@ pub(super) fn forget_blank(model: &mut Model, key: ChatKey) {
         let missing =
             c.is_empty() && c.unresolved.as_ref().is_some_and(|unresolved| unresolved.missing);
         let left = c.role().is_some_and(|role| role <= RoomRole::None);
-        c.key == key && c.editor.is_empty() && c.pending.is_empty() && (missing || left)
+        c.key == key && !c.has_draft() && c.pending.is_empty() && (missing || left)
     };
     model.chats.retain(|chat| !gone(chat));
     let there = |key: &ChatKey| model.chats.iter().any(|chat| chat.key == *key);

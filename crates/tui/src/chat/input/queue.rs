@@ -17,7 +17,11 @@ pub(super) fn queue(
 ) -> Result<(), String> {
     let all = waiting(model);
     if all.is_empty() {
-        model.show_info("No queued messages: the servers have everything that you wrote");
+        let text = match model.chats.iter().find(|chat| !chat.tray.uploads.is_empty()) {
+            Some(chat) => format!("A file for {} is not read yet. It is shown there", chat.title),
+            None => "No queued messages: the servers have everything that you wrote".to_owned(),
+        };
+        model.show_info(text);
         return Ok(());
     }
     if rest.is_empty() {

@@ -104,7 +104,7 @@ fn entry(model: &Model, chat: &Chat) -> Entry {
         (is_invited, "invited".to_owned()),
         (chat.mentions() > 0 && !is_invited, format!("{} mention you", chat.mentions())),
         (chat.is_muted(), "muted".to_owned()),
-        (!chat.editor.is_empty(), "draft".to_owned()),
+        (chat.has_draft(), "draft".to_owned()),
         (chat.unsent().waiting > 0, format!("{} queued", chat.unsent().waiting)),
         (chat.unsent().failed > 0, format!("{} failed", chat.unsent().failed)),
     ];

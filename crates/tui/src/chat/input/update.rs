@@ -5,7 +5,7 @@ use super::commands::preferences;
 use super::events::{self, members, pages, waiting};
 use super::{
     attributes, catch_up, completion, downloads, inspect, jump, keys, list, lookups, mouse,
-    navigation, notify, presence, rooms, search, targets, uploads, viewer,
+    navigation, notify, presence, rooms, search, targets, tray, uploads, viewer,
 };
 use crate::chat::effect::Effect;
 use crate::chat::model::activity::Viewing;
@@ -64,7 +64,7 @@ pub(crate) fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
         Msg::Committed { ids, first, conversation, first_seq, at_ms } => {
             waiting::on_committed(model, &ids, first, conversation, first_seq, at_ms);
         }
-        Msg::NotSent { chat, texts, why } => waiting::not_sent(model, chat, &texts, &why),
+        Msg::NotSent { chat, bodies, why } => waiting::not_sent(model, chat, &bodies, &why),
         Msg::Withdrawn { taken, late, edit } => waiting::on_withdrawn(model, &taken, late, edit),
         Msg::Found { chat, result } => lookups::found(model, chat, result, &mut effects),
         Msg::Page { chat, result } => pages::on_page(model, chat, result),
@@ -102,7 +102,7 @@ pub(crate) fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
 
 fn on_file(model: &mut Model, msg: FileMsg) {
     match msg {
-        FileMsg::NotStored { chat, upload, why } => uploads::not_stored(model, chat, upload, &why),
+        FileMsg::Upload { id, step } => tray::on_step(model, id, step),
         FileMsg::Uploads(all) => model.uploads = all.into_iter().map(|it| (it.id, it)).collect(),
         FileMsg::Completions { input, paths } => completion::complete_path(model, &input, &paths),
         FileMsg::Examined(attachment) => uploads::offer(model, &attachment),

@@ -5,11 +5,12 @@ use super::edits::ChangesCache;
 use super::loaded::Loaded;
 use super::message::{At, Message, MessageState, Pending, Reach};
 use super::parts::{
-    Attachment, ChatKey, Intent, Notice, Notified, PageRequest, QuoteRequest, RetentionCheck,
-    Scroll, Selection, UnreadLine, UnresolvedName, UnsentCounts,
+    ChatKey, Intent, Notice, Notified, PageRequest, QuoteRequest, RetentionCheck, Scroll,
+    Selection, UnreadLine, UnresolvedName, UnsentCounts,
 };
 use super::room::Room;
 use super::thread::Thread;
+use super::tray::Tray;
 use crate::editor::Editor;
 use rustchat_chat::command::Target;
 use rustchat_chat::ids::{ConversationId, MessageId, Seq, UserId};
@@ -88,7 +89,7 @@ pub(crate) struct Chat {
     pub editor: Editor,
     /// Set while the input holds a reply, an edit or a reaction.
     pub intent: Option<Intent>,
-    pub attachment: Option<Attachment>,
+    pub tray: Tray,
     /// While the input holds a command: the message that was selected when it was begun.
     pub selected_before: Option<At>,
     /// While the input holds a command: the last message when it was begun. Later messages of others
@@ -152,7 +153,7 @@ impl Chat {
             unfolded: BTreeSet::new(),
             editor: Editor::default(),
             intent: None,
-            attachment: None,
+            tray: Tray::default(),
             selected_before: None,
             targets_upto: None,
             arrived_ms: 0,
@@ -313,7 +314,9 @@ impl Chat {
     pub(crate) fn unsent(&self) -> UnsentCounts {
         let failed = self.pending.values().filter(|p| p.refused.is_some()).count();
         let waits = self.pending.values().filter(|p| p.refused.is_none() && !p.accepted);
-        UnsentCounts { waiting: waits.count(), failed }
+        let uploads = &self.tray.uploads;
+        let reading = uploads.iter().filter(|upload| upload.failure.is_none()).count();
+        UnsentCounts { waiting: waits.count() + reading, failed: failed + uploads.len() - reading }
     }
 
     /// Records the time of writing of an own message that was just committed.

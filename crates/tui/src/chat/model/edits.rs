@@ -3,6 +3,7 @@
 
 use super::conversation::Chat;
 use super::message::{Change, Content, Message};
+use rustchat_chat::files::edited_text;
 use rustchat_chat::ids::{MessageId, Seq, UserId};
 use rustchat_chat::note::Note;
 use rustchat_report::note_text::Sentence;
@@ -56,6 +57,12 @@ impl ChangesCache {
 /// Texts with the same key are one reaction.
 fn reaction_key(text: &str) -> String {
     text.replace(EMOJI_SELECTOR, "")
+}
+
+fn name_file(original: &str, change: &mut Message) {
+    if let Content::Change(Change::Edit(text)) = &mut change.content {
+        *text = edited_text(original, text).into();
+    }
 }
 
 impl Chat {
@@ -126,6 +133,24 @@ impl Chat {
     #[must_use]
     pub(crate) fn is_edited(&self, message: &Message) -> bool {
         self.outcome(message).last_edit.is_some()
+    }
+
+    /// Adds the line that names a message's file to those of its edits that lack it. `new` is the
+    /// message or one of its edits, and is not known yet.
+    pub(super) fn name_file_in_edits(&mut self, new: &mut Message) {
+        if let Content::Change(Change::Edit(_)) = new.content {
+            let edited = new.about.and_then(|id| self.known(self.seq_of(id)?));
+            if let Some(Content::Text(original)) = edited.map(|message| &message.content) {
+                name_file(original, new);
+            }
+        } else if let Content::Text(original) = &new.content {
+            let changes: Vec<_> = self.changes(new.id).map(|(seq, ..)| seq).collect();
+            for seq in changes {
+                if let Some(edit) = self.messages.get_mut(seq).or(self.detached.get_mut(&seq)) {
+                    name_file(original, edit);
+                }
+            }
+        }
     }
 
     fn last_edit(&self, message: &Message) -> Option<&str> {

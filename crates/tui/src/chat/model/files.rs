@@ -3,19 +3,10 @@
 use super::Model;
 use super::conversation::Chat;
 use super::message::{At, Message};
-use super::parts::{Attachment, IntentKind};
+use super::parts::IntentKind;
+use super::tray::{Attachment, LocalFile};
 use rustchat_chat::files::FileLine;
 use rustchat_chat::ids::MessageId;
-
-/// What the user has asked to upload.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Upload {
-    pub attachment: Attachment,
-    pub caption: String,
-    pub reply_to: Option<MessageId>,
-    /// The command that asked for it, if one did.
-    pub command: Option<String>,
-}
 
 /// The progress of an upload or a download, in bytes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -80,19 +71,34 @@ impl Chat {
         Some(FileLine::of(self.text_of(self.known(seq)?)?)?.line)
     }
 
-    /// The attachment, unless the input holds an edit or a reaction.
+    /// The files that Enter sends: none while the input holds an edit or a reaction.
     #[must_use]
-    pub(crate) fn attached(&self) -> Option<&Attachment> {
-        if self.is_changing() { None } else { self.attachment.as_ref() }
+    pub(crate) fn attached(&self) -> Vec<LocalFile> {
+        if self.is_changing() {
+            return Vec::new();
+        }
+        self.tray.attached.iter().flat_map(|it| it.files.clone()).collect()
     }
 
-    /// Removes the attachment. Returns false if there was none.
+    #[must_use]
+    pub(crate) fn has_draft(&self) -> bool {
+        !self.editor.is_empty() || !self.tray.is_empty()
+    }
+
+    /// Removes the last attachment. Returns false if there was none.
     pub(crate) fn detach(&mut self) -> bool {
-        if self.attached().is_none() {
+        if self.is_changing() {
             return false;
         }
-        if let Some(attachment) = self.attachment.take().filter(|it| !it.replaced.is_empty()) {
-            self.prepend_to_draft(&attachment.replaced);
+        let Some(Attachment { replaced, caption, .. }) = self.tray.attached.pop() else {
+            return false;
+        };
+        match self.editor.text() {
+            _ if replaced.is_empty() => {}
+            text if text == caption => self.editor.set_pasted(&replaced),
+            _ if caption.is_empty() => self.prepend_to_draft(&replaced),
+            // The paths have no place in a caption that was changed.
+            _ => {}
         }
         true
     }

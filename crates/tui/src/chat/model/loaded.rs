@@ -26,6 +26,11 @@ impl Loaded {
         self.all.get(seq)
     }
 
+    /// A change must stay a change, and a message a message.
+    pub(super) fn get_mut(&mut self, seq: Seq) -> Option<&mut Message> {
+        self.all.get_mut(&seq)
+    }
+
     pub(crate) fn contains_key(&self, seq: &Seq) -> bool {
         self.all.contains_key(seq)
     }

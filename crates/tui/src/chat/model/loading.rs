@@ -20,7 +20,7 @@ impl Chat {
     }
 
     /// Adds a message, or replaces it with its tombstone. Returns false if it was loaded already.
-    pub(crate) fn put(&mut self, me: Option<UserId>, seq: Seq, message: Message) -> bool {
+    pub(crate) fn put(&mut self, me: Option<UserId>, seq: Seq, mut message: Message) -> bool {
         if let Some(known) = self.messages.get(&seq) {
             if message.is_tombstone() && !known.is_tombstone() {
                 self.messages.insert(seq, message);
@@ -44,7 +44,7 @@ impl Chat {
         }
         let changed = [Some(seq), deleted.and_then(|id| self.seq_of(id))].into_iter().flatten();
         let before = self.count_quiet(me, changed.clone());
-        self.index(seq, &message);
+        self.index(seq, &mut message);
         self.messages.insert(seq, message);
         self.quiet = (self.quiet + self.count_quiet(me, changed)).saturating_sub(before);
         self.last_seq = self.last_seq.max(seq);
@@ -52,7 +52,8 @@ impl Chat {
     }
 
     /// Makes a new loaded or detached message findable by its ID, or that of its target.
-    pub(super) fn index(&mut self, seq: Seq, message: &Message) {
+    pub(super) fn index(&mut self, seq: Seq, message: &mut Message) {
+        self.name_file_in_edits(message);
         self.seqs_by_id.insert((message.displayed_id(), seq));
         if message.is_change() || message.is_tombstone() {
             self.changes_cache.clear();

@@ -1,6 +1,7 @@
 //! What is saved for the next start: drafts, sent texts and stars.
 
 use super::attention::UnreadAgain;
+use super::tray::{Blob, Tray};
 use crate::chat::settings::PresenceChoice;
 use rustchat_chat::limits;
 use rustchat_client::PresenceSettings;
@@ -27,6 +28,8 @@ pub(crate) struct SavedChat {
     /// When the newest message arrived. Unix time in milliseconds.
     pub latest_ms: u64,
     pub draft: String,
+    #[serde(skip_serializing_if = "Tray::is_empty")]
+    pub tray: Tray,
     /// ID of the message that the draft answers; empty if there is none.
     pub answers: String,
     /// Newest last.
@@ -37,11 +40,22 @@ pub(crate) struct SavedChat {
     pub unread_again: UnreadAgain,
 }
 
+impl SavedChat {
+    #[must_use]
+    pub(crate) const fn has_draft(&self) -> bool {
+        !self.draft.is_empty() || !self.tray.is_empty()
+    }
+}
+
 /// Everything that is saved, by conversation.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Memory {
+    /// ID of the user whose conversations these are; empty if it is not known.
+    pub user: String,
     pub conversations: BTreeMap<String, SavedChat>,
+    /// By ID, the conversations of other users of the same name: in other clusters, or earlier ones.
+    pub namesakes: BTreeMap<String, BTreeMap<String, SavedChat>>,
     /// Key of the conversation that was open last; empty if there was none.
     pub open: String,
     /// Others may not see that the user is online or writing.
@@ -51,15 +65,27 @@ pub(crate) struct Memory {
 }
 
 impl Memory {
-    /// Keeps texts that could not be sent. The Up key recalls them while no conversation is open.
-    pub(crate) fn keep(&mut self, texts: Vec<String>) {
-        self.conversations.entry(HOME.to_owned()).or_default().sent.extend(texts);
+    /// Makes `conversations` those of this user. If theirs was not known, they stay.
+    pub(crate) fn switch_to(&mut self, user: &str) {
+        if user.is_empty() || user == self.user {
+            return;
+        }
+        let previous = std::mem::replace(&mut self.user, user.to_owned());
+        if !previous.is_empty() {
+            let own = self.namesakes.remove(user).unwrap_or_default();
+            self.namesakes.insert(previous, std::mem::replace(&mut self.conversations, own));
+        }
+    }
+
+    pub(crate) fn blobs(&mut self) -> impl Iterator<Item = &mut Blob> {
+        let users = self.namesakes.values_mut().chain([&mut self.conversations]);
+        users.flat_map(BTreeMap::values_mut).flat_map(|saved| saved.tray.blobs())
     }
 
     /// Drops the oldest entries, so that the file stays small. Drafts stay.
     pub(crate) fn trim(&mut self) {
         let mut order: Vec<_> = self.conversations.iter_mut().collect();
-        order.sort_by_key(|(_, saved)| (saved.draft.is_empty(), Reverse(saved.latest_ms)));
+        order.sort_by_key(|(_, saved)| (!saved.has_draft(), Reverse(saved.latest_ms)));
         let gone: Vec<_> =
             order.iter().skip(CONVERSATIONS).map(|(key, _)| (*key).clone()).collect();
         let mut free_bytes = SENT_BYTES;

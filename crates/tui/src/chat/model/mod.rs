@@ -31,14 +31,15 @@ pub(super) mod selection;
 pub(super) mod targets;
 mod thread;
 pub(super) mod timers;
+pub(super) mod tray;
 pub(super) mod unread;
 pub(super) mod viewer;
 
 pub(crate) use conversation::Chat;
 pub(crate) use message::{At, Change, Content, Message, MessageState, Pending, Reach};
 pub(crate) use parts::{
-    Attachment, ChatKey, Intent, IntentKind, Notice, Notified, PageRequest, QuoteRequest,
-    RetentionCheck, Scroll, Selection, Source, UnreadLine, UnresolvedName, UnsentCounts,
+    ChatKey, Intent, IntentKind, Notice, Notified, PageRequest, QuoteRequest, RetentionCheck,
+    Scroll, Selection, UnreadLine, UnresolvedName, UnsentCounts,
 };
 
 use super::settings::{Graphics, Settings};
@@ -135,6 +136,7 @@ pub(crate) struct Model {
     pub search: Search,
     /// The unsent messages that have a file.
     pub uploads: BTreeMap<LocalId, WaitingFile>,
+    pub last_upload_id: u64,
     pub downloads: BTreeMap<MessageId, Download>,
     pub loading_for_viewer: Option<MessageId>,
     /// What the terminal is known to show.
@@ -145,6 +147,8 @@ pub(crate) struct Model {
     pub notifier: Notifier,
     /// State saved by earlier processes that no conversation has taken over yet.
     pub memory: Memory,
+    /// The state as it was loaded, until the user's ID shows whether it is theirs.
+    restored: Memory,
     pub unsaved: Option<Unsaved>,
     /// Keys and commands change these until the program ends.
     pub settings: Settings,
@@ -183,6 +187,7 @@ impl Model {
             queue_listed: Vec::new(),
             search: Search::default(),
             uploads: BTreeMap::new(),
+            last_upload_id: 0,
             downloads: BTreeMap::new(),
             loading_for_viewer: None,
             graphics: Graphics::default(),
@@ -190,6 +195,7 @@ impl Model {
             activity: Activity::new(now_ms),
             notifier: Notifier::default(),
             memory: Memory::default(),
+            restored: Memory::default(),
             unsaved: None,
             settings: Settings::default(),
             is_plain: false,
@@ -204,6 +210,7 @@ impl Model {
             return;
         }
         self.me = Some(me);
+        self.take_memory_of(me);
         self.chats.iter_mut().for_each(|chat| chat.identify(me));
         // The key of a room's saved state depends on the user's cluster.
         let rooms = self.chats.iter().filter(|chat| chat.room.is_some()).map(|chat| chat.key);
@@ -325,7 +332,7 @@ impl Model {
             chat.cancel_change();
         }
         chat.pending.extend(from.pending);
-        chat.attachment = chat.attachment.take().or(from.attachment);
+        chat.tray.append(from.tray);
         if chat.editor.is_empty() {
             chat.editor = from.editor;
         } else if !from.editor.is_empty() {

@@ -67,7 +67,7 @@ impl Chat {
         PageRequest { to, as_of }: PageRequest,
     ) -> bool {
         let mut is_new = false;
-        for (seq, message) in messages {
+        for (seq, mut message) in messages {
             if seq < self.first() {
                 continue;
             }
@@ -80,7 +80,7 @@ impl Chat {
             if seq <= to || self.messages.contains_key(&seq) {
                 is_new |= self.put(me, seq, message);
             } else {
-                self.index(seq, &message);
+                self.index(seq, &mut message);
                 self.detached.insert(seq, message);
             }
         }

@@ -1,9 +1,7 @@
 //! The small values of which a conversation's state consists.
 
 use super::message::At;
-use bytes::Bytes;
 use rustchat_chat::ids::{MessageId, Seq};
-use rustchat_chat::units::size_in_words;
 use rustchat_client::LocalId;
 
 /// How the text in the input is sent.
@@ -131,32 +129,4 @@ pub(crate) enum Scroll {
         seq: Seq,
         line: i64,
     },
-}
-
-/// Where the content of a new file is.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Source {
-    /// It may begin with `~`.
-    Path(String),
-    Memory {
-        name: String,
-        data: Bytes,
-    },
-}
-
-/// Files that the next Enter sends, with the input as the caption of the first.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Attachment {
-    pub files: Vec<Source>,
-    /// Their names and sizes.
-    pub label: String,
-    /// The input that was made into them. Esc brings it back.
-    pub replaced: String,
-}
-
-impl Attachment {
-    pub(crate) fn of(name: String, data: Bytes) -> Self {
-        let label = format!("{name} ({})", size_in_words(data.len() as u64));
-        Self { files: vec![Source::Memory { name, data }], label, replaced: String::new() }
-    }
 }

@@ -3,12 +3,14 @@
 use super::conversation::Chat;
 use super::memory::{HOME, Memory, SavedChat};
 use super::parts::{ChatKey, UnresolvedName};
+use super::tray::Tray;
 use super::{Model, Unsaved};
 use crate::chat::text::{bundle, long};
 use crate::editor::{Editor, is_command, unescaped};
 use rustchat_chat::command::Target;
 use rustchat_chat::ids::{ClusterId, ConversationId, MessageId, UserId};
 use rustchat_client::Recipient;
+use std::collections::BTreeMap;
 
 /// Saves once typing has paused for this long.
 const PAUSE_MS: u64 = 400;
@@ -28,15 +30,50 @@ fn key_of(chat: &Chat, me: Option<UserId>) -> Option<String> {
 impl Model {
     /// Loads what earlier processes saved. Conversations with a draft are shown at once.
     pub(crate) fn restore(&mut self, memory: Memory) {
-        self.memory = memory;
+        self.restored = memory.clone();
+        self.load(memory);
+    }
+
+    fn load(&mut self, memory: Memory) {
+        self.memory = Memory { namesakes: BTreeMap::new(), ..memory };
         if let Some(home) = self.memory.conversations.remove(HOME) {
-            self.home = Editor::restored(&home.draft, home.sent);
+            let draft = if self.home.is_empty() { home.draft } else { self.home.draft() };
+            self.home = Editor::restored(&draft, home.sent);
         }
-        let drafts = self.memory.conversations.iter().filter(|(_, saved)| !saved.draft.is_empty());
+        let listed: Vec<_> = self.chats.iter().map(|chat| chat.key).collect();
+        listed.into_iter().for_each(|key| self.recall(key));
+        let drafts = self.memory.conversations.iter().filter(|(_, saved)| saved.has_draft());
         let drafts: Vec<_> = drafts.map(|(key, _)| key.clone()).collect();
         for key in &drafts {
             self.revive(key);
         }
+    }
+
+    /// Replaces the restored state if it is that of another user with the same name.
+    pub(super) fn take_memory_of(&mut self, me: UserId) {
+        let mut restored = std::mem::take(&mut self.restored);
+        self.memory.user = me.to_string();
+        let Some(other) = parse_user(&restored.user).filter(|user| *user != me) else { return };
+        self.chats.retain_mut(|chat| {
+            let key = key_of(chat, Some(other));
+            if key.is_none_or(|key| !restored.conversations.contains_key(&key)) {
+                return true;
+            }
+            chat.editor = Editor::default();
+            chat.intent = None;
+            chat.tray = Tray::default();
+            chat.room.is_some() || !chat.pending.is_empty()
+        });
+        self.open = self.current().map(|chat| chat.key);
+        self.last = None;
+        if let Some(home) = restored.conversations.get(HOME) {
+            let text = self.home.draft();
+            let typed = text.strip_prefix(home.draft.trim_end_matches('\n')).unwrap_or(&text);
+            self.home = Editor::restored(typed, Vec::new());
+        }
+        restored.switch_to(&self.memory.user);
+        self.load(restored);
+        self.mark_unsaved();
     }
 
     /// Shows the saved conversation with this recipient again, if there is one.
@@ -94,6 +131,7 @@ impl Model {
     fn recall_from(&mut self, key: ChatKey, name: &str) {
         let Some(saved) = self.memory.conversations.remove(name) else { return };
         let Some(chat) = self.chat_mut(key) else { return };
+        chat.tray.append(saved.tray);
         chat.is_starred |= saved.starred;
         chat.is_closed = saved.closed;
         chat.latest_ms = chat.latest_ms.max(saved.latest_ms);
@@ -119,8 +157,11 @@ impl Model {
     #[must_use]
     pub(crate) fn memory(&self) -> Memory {
         let mut memory = self.memory.clone();
-        let chats = self.chats.iter().filter(|c| !c.unresolved.as_ref().is_some_and(|w| w.missing));
-        let each = chats.filter_map(|chat| Some((key_of(chat, self.me)?, chat.saved())));
+        let is_missing = |chat: &Chat| chat.unresolved.as_ref().is_some_and(|name| name.missing);
+        let chats = self.chats.iter().filter(|chat| !is_missing(chat) || !chat.tray.is_empty());
+        // Without a server the user may stay unknown, and the keys of rooms need the cluster.
+        let me = self.me.or_else(|| parse_user(&memory.user));
+        let each = chats.filter_map(|chat| Some((key_of(chat, me)?, chat.saved())));
         memory.conversations.extend(each);
         if let Some(open) = self.current().and_then(|chat| key_of(chat, self.me)) {
             memory.open = open;
@@ -199,6 +240,7 @@ impl Chat {
             closed: self.is_closed,
             latest_ms: self.latest_ms,
             draft,
+            tray: self.tray.saved(),
             answers: answers.map(|id| id.to_string()).unwrap_or_default(),
             sent: self.editor.history().to_vec(),
             muted_until_ms: self.muted_until_ms,

@@ -9,6 +9,7 @@ use super::effects::display::{Surface, copy, notify_methods, reload_settings, sh
 use super::effects::memory_file::MemoryFile;
 use super::effects::notifications::NotifyMethods;
 use super::effects::runner::EffectRunner;
+use super::ending;
 use super::event_loop::{LoopStep, Reports, handle_batch, pause};
 use super::model::Model;
 use super::msg::Msg;
@@ -46,7 +47,7 @@ pub(super) async fn show(
 ) -> anyhow::Result<Option<ClientError>> {
     let mut exit_signals = ExitSignals::listen().context("signals cannot be handled")?;
     let mut input = Lines::open().context("the terminal cannot be read")?;
-    let (runner, mut answers) = EffectRunner::new(client.clone(), file);
+    let (mut runner, mut answers) = EffectRunner::new(client.clone(), file);
     let lines = Vec::new();
     let commands = String::new();
     let mut output = PlainOutput { lines, commands, notify_methods: notify_methods(), reload };
@@ -67,7 +68,7 @@ pub(super) async fn show(
             messages = reports.next() => batch.extend(messages),
             () = pause(printer.next_update_in(model)) => {}
         }
-        let next = handle_batch(model, batch, &runner, &mut output);
+        let next = handle_batch(model, batch, &mut runner, &mut output);
         // The user's editor may have the terminal. A closed terminal ends the chat.
         let is_there = model.is_composing || {
             output.lines.extend(printer.lines(model));
@@ -90,7 +91,7 @@ pub(super) async fn show(
         }
     };
     input.pause().await;
-    runner.finish(answers, model.memory()).await;
+    ending::finish(model, runner, answers).await;
     Ok(failed)
 }
 

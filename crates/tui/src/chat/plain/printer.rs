@@ -17,7 +17,7 @@ use crate::chat::view::hints::{intent_summary, reactions};
 use crate::chat::view::layout::Layout;
 use crate::chat::view::row::Row;
 use crate::chat::view::timeline::Frame;
-use crate::chat::view::{help, presence, status};
+use crate::chat::view::{help, presence, status, tray};
 use rustchat_chat::ids::Seq;
 use rustchat_chat::markup;
 use rustchat_chat::write::RoomRole;
@@ -29,6 +29,8 @@ const SHOWN: usize = 5;
 const CONNECTION_MS: u64 = 1_000;
 /// The state of the last own message is reported once it has lasted this long, in milliseconds.
 const STATE_MS: u64 = 500;
+/// Cells of a line about a file. The terminal wraps it.
+const FILE_LINE: usize = 1_000;
 /// Maximum width of a quoted message, in cells.
 const QUOTE: usize = 60;
 
@@ -45,6 +47,9 @@ pub(crate) struct Printer {
     date: String,
     time: String,
     draft: String,
+    /// The lines about the files in the tray.
+    attached: Vec<String>,
+    uploads: Debounced<Vec<String>>,
     connection: Debounced<String>,
     /// The last own message in the open conversation, and its state.
     state: Debounced<(Seq, Option<String>)>,
@@ -154,6 +159,7 @@ impl Printer {
             out.extend(self.state.report(state, now_ms, STATE_MS).and_then(|(_, text)| text));
         }
         out.extend(model.flash.take().map(|flash| flash.text));
+        self.tray(model, &mut out);
         let draft = model.editor().text();
         if draft != self.draft && !draft.ends_with('\n') {
             draft.clone_into(&mut self.draft);
@@ -167,8 +173,26 @@ impl Printer {
 
     /// As [`Model::next_update_in`], with the lines that wait for a state to last.
     pub(crate) fn next_update_in(&self, model: &Model) -> Option<u64> {
-        let waits = self.connection.next.is_some() || self.state.next.is_some();
+        let waits = self.connection.next.is_some()
+            || self.state.next.is_some()
+            || self.uploads.next.is_some();
         if waits { Some(TICK_MS) } else { model.next_update_in() }
+    }
+
+    /// Files that the next line would send, and those that are slow to read or have failed.
+    fn tray(&mut self, model: &Model, out: &mut Vec<String>) {
+        let Some(chat) = model.current() else { return };
+        let uploads: Vec<_> =
+            chat.tray.uploads.iter().map(|upload| tray::upload(upload, FILE_LINE)).collect();
+        let after_ms = if uploads.is_empty() { 0 } else { STATE_MS };
+        out.extend(self.uploads.report(uploads, model.now_ms, after_ms).unwrap_or_default());
+        let attached: Vec<_> =
+            chat.attached().iter().map(|file| tray::attached(file, FILE_LINE)).collect();
+        if attached != self.attached && !attached.is_empty() {
+            out.extend(attached.iter().cloned());
+            out.push("Your next line, or an empty one, sends that. /discard removes it".to_owned());
+        }
+        self.attached = attached;
     }
 
     /// A hint about the pending draft.

@@ -2,10 +2,9 @@
 
 use super::*;
 use crate::chat::effect::{Destination, DisplayChange, FileEffect};
-use crate::chat::model::files::Upload;
 use crate::chat::model::pager::Pager;
+use crate::chat::model::tray::Upload;
 use crate::chat::model::viewer::Viewed;
-use crate::chat::model::{Attachment, Source};
 use crate::chat::msg::FileMsg;
 use rustchat_chat::files::{FileInfo, FileRefusal};
 use rustchat_chat::ids::MessageId;
@@ -13,7 +12,7 @@ use rustchat_client::WaitingFile;
 use rustchat_testing::hostile;
 
 /// The conversation with bob is open, and has these messages of his.
-fn with(texts: &[&str]) -> Bench {
+pub(super) fn with(texts: &[&str]) -> Bench {
     let mut b = Bench::new(80, 24, 0);
     b.say(1, BOB, 1, texts);
     b.keys("ctrl+n");
@@ -21,12 +20,12 @@ fn with(texts: &[&str]) -> Bench {
     b
 }
 
-fn id(seq: u64) -> MessageId {
+pub(super) fn id(seq: u64) -> MessageId {
     run(1, BOB, seq, &[]).id(0)
 }
 
 impl Bench {
-    fn file_effects(&mut self) -> Vec<FileEffect> {
+    pub(super) fn file_effects(&mut self) -> Vec<FileEffect> {
         let files = self.effects.drain(..).filter_map(|effect| match effect {
             Effect::File(effect) => Some(effect),
             _ => None,
@@ -35,7 +34,7 @@ impl Bench {
     }
 
     #[track_caller]
-    fn upload(&mut self) -> Upload {
+    pub(super) fn upload(&mut self) -> Upload {
         match self.file_effects().as_slice() {
             [FileEffect::Upload { upload, .. }] => upload.clone(),
             other => panic!("{other:?}"),
@@ -43,7 +42,7 @@ impl Bench {
     }
 
     #[track_caller]
-    fn shows(&self, part: &str) {
+    pub(super) fn shows(&self, part: &str) {
         assert!(self.screen().contains(part), "{part:?} in\n{}", self.screen());
     }
 }
@@ -88,62 +87,17 @@ fn an_edit_changes_only_the_caption_and_a_copy_has_only_that() {
 }
 
 #[test]
-fn a_pasted_path_is_a_text_until_it_is_attached() {
-    const PASTE: &str = "/var/log/a.log";
-    let files = vec![Source::Path(PASTE.into())];
-    let found = Attachment { files, label: "a.log (3 B)".into(), replaced: PASTE.into() };
-    let offered = || {
+fn a_file_outlasts_an_edit_that_does_not_name_it_in_any_order_of_arrival() {
+    let bodies = [Body::text("db1\n[file: a.log, 3 B]"), Body::edit("db2", id(1))];
+    for order in [[1, 2], [2, 1]] {
         let mut b = with(&[]);
-        b.msg(Msg::Paste(PASTE.into()));
-        assert_eq!(b.file_effects(), [FileEffect::Examine(PASTE.into())]);
-        b.msg(Msg::File(FileMsg::Examined(found.clone())));
-        b.shows("ctrl+v attaches a.log (3 B); Enter sends only the path");
-        b
-    };
-    let attach = |b: &mut Bench| {
-        let chat = b.model.open.unwrap();
-        b.msg(Msg::File(FileMsg::Attachment { chat, result: Ok(found.clone()) }));
-    };
-    let mut b = offered();
-    b.keys("ctrl+v enter");
-    assert_eq!(b.sent(), [PASTE]);
-    attach(&mut b);
-    b.keys("next enter");
-    assert_eq!(b.sent(), ["next"], "a late answer attaches nothing");
-
-    let mut b = offered();
-    attach(&mut b);
-    b.shows("Enter sends a.log (3 B) with your text · Esc cancels");
-    b.keys("esc enter");
-    assert_eq!(b.sent(), [PASTE]);
-
-    let mut b = offered();
-    attach(&mut b);
-    b.keys("see enter");
-    let upload = b.upload();
-    assert_eq!((upload.attachment, upload.caption.as_str()), (found.clone(), "see"));
-}
-
-#[test]
-fn a_long_paste_becomes_a_file_and_survives_a_failure() {
-    for (lines, keys) in [(2_000, "ctrl+v"), (500_000, "")] {
-        let mut b = with(&["why?"]);
-        b.keys("/reply enter");
-        b.msg(Msg::Paste("a log line\r".repeat(lines)));
-        b.keys(keys);
-        assert_eq!((b.file_effects(), b.text()), (Vec::new(), ""));
-        b.keys("because enter");
-        let upload = b.upload();
-        let name = "paste-20261123-140200.txt".to_owned();
-        let data = "a log line\n".repeat(lines).into();
-        assert!(upload.attachment.files == [Source::Memory { name, data }]);
-        assert_eq!((upload.caption.as_str(), upload.reply_to), ("because", Some(id(1))));
-
-        let chat = b.model.open.unwrap();
-        b.msg(Msg::File(FileMsg::NotStored { chat, upload: upload.clone(), why: "full".into() }));
-        assert_eq!(b.flash(), "Not sent: full");
-        b.keys("enter");
-        assert!(b.upload() == upload);
+        for seq in order {
+            b.post(1, BOB, seq, vec![bodies[seq as usize - 1].clone()]);
+        }
+        b.shows("db2");
+        b.shows("▸ a.log  3 B");
+        b.keys("/save enter");
+        assert!(matches!(b.file_effects()[..], [FileEffect::Save { .. }]));
     }
 }
 
@@ -162,9 +116,7 @@ fn paths_are_completed_with_their_spaces_escaped() {
     let both = ["~/my logs/äa", "~/my logs/öb"];
     assert_eq!(complete("tab", "~/my logs/", &both), r"/upload ~/my\ logs/");
     b.keys("tab tab enter it's_full enter");
-    let upload = b.upload();
-    assert_eq!(upload.attachment.files, [Source::Path(both[1].into())]);
-    assert_eq!(upload.caption, "it's full");
+    assert_eq!(b.upload().command.unwrap(), r"~/my\ logs/öb it's full");
 }
 
 #[test]

@@ -203,7 +203,7 @@ fn names_titles_reasons_and_errors_are_displayed_harmlessly() {
         }
         let chat = b.model.open.unwrap();
         let why = ClientError::State(text.clone());
-        b.msg(Msg::NotSent { chat, texts: vec![text.clone()], why });
+        b.msg(Msg::NotSent { chat, bodies: vec![Body::text(text.clone())], why });
         drawn(&b, name);
     }
 }

@@ -255,7 +255,7 @@ fn a_text_that_comes_back_never_becomes_part_of_an_edit() {
     let chat = b.model.open.unwrap();
     b.keys("ctrl+o e");
     let why = ClientError::Refused(Refusal::Overloaded);
-    b.msg(Msg::NotSent { chat, texts: vec!["lost?".into()], why });
+    b.msg(Msg::NotSent { chat, bodies: vec![Body::text("lost?")], why });
     assert_eq!(b.text(), "thakns");
     b.keys("! enter");
     assert_eq!((sent(&mut b), b.text()), (vec![Body::edit("thakns!", id(2))], "lost?"));

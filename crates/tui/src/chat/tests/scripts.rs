@@ -359,7 +359,7 @@ fn a_text_that_did_not_reach_the_disk_comes_back() {
     let chat = b.model.open.unwrap();
     b.keys("next");
     let why = rustchat_client::ClientError::State("disk full".into());
-    b.msg(Msg::NotSent { chat, texts: vec!["dear bob".into()], why });
+    b.msg(Msg::NotSent { chat, bodies: vec![Body::text("dear bob")], why });
     assert_eq!(b.text(), "dear bob\nnext");
     assert_eq!(b.flash(), "Not sent, the text is kept here: disk full");
 }

@@ -1,8 +1,12 @@
 //! Paths as people type them, and as terminals paste them when a file is dropped. Nothing here
 //! reads the disk, and `~` stays as it is.
 
-/// Longest paste that is read as paths, in bytes.
-const LONGEST_PASTE: usize = 8 * 1024;
+use std::ops::Range;
+
+/// A path without quotes may have this many spaces.
+const SPACES: usize = 16;
+/// Characters that may follow a path in a sentence.
+const PUNCTUATION: [char; 8] = ['.', ',', ';', ':', '!', '?', ')', '`'];
 /// Characters that a typed path has only in quotes or after a backslash, besides spaces.
 const SPECIAL: [char; 3] = ['\\', '\'', '"'];
 
@@ -46,31 +50,55 @@ pub(crate) fn escaped(path: &str) -> String {
     path.chars().flat_map(|c| escape(c).into_iter().chain([c])).collect()
 }
 
-/// The ways to read a paste as absolute paths: as words, and as lines.
-pub(crate) fn dropped(text: &str) -> Vec<Vec<String>> {
-    let text = text.trim();
-    if text.is_empty() || text.len() > LONGEST_PASTE {
-        return Vec::new();
-    }
-    let mut words = Vec::new();
-    let mut rest = text;
-    while !rest.is_empty() {
-        let (word, after) = first(rest);
-        words.push(word);
-        rest = after.trim_start();
-    }
-    let lines = text.lines().map(|line| of_url(line).unwrap_or_else(|| line.to_owned())).collect();
-    let is_absolute = |path: &String| path.starts_with('/') || path.starts_with("~/");
-    let mut readings = vec![words, lines];
-    readings.retain(|paths| paths.iter().all(is_absolute));
-    readings.dedup();
-    readings
+/// A place in a text that looks like an absolute path or a `file://` URL.
+pub(crate) struct Candidate {
+    /// The bytes of the word that begins there, as a shell reads it.
+    pub word: Range<usize>,
+    /// It follows other text without a space, as in `and/or`.
+    pub is_inside_word: bool,
+    /// Each path that may be meant, with the offset of its end. The longest comes first.
+    pub readings: Vec<(String, usize)>,
 }
 
-/// The path of a `file://` URL of this machine.
+/// The first candidate from the offset `from` on.
+pub(crate) fn next_candidate(text: &str, from: usize) -> Option<Candidate> {
+    let begins = |rest: &str| {
+        let path = rest.strip_prefix(['\'', '"']).unwrap_or(rest);
+        ["/", "~/", "file://"].iter().any(|start| path.starts_with(start))
+    };
+    let start = (from..text.len()).find(|at| text.get(*at..).is_some_and(begins))?;
+    let line = text[start..].lines().next()?;
+    let is_quoted = line.starts_with(['\'', '"']);
+    let word = &line[..line.len() - first(line).1.len()];
+    let mut words = vec![word, word.trim_end_matches(PUNCTUATION)];
+    if is_quoted {
+        // Text may follow the closing quote without a space.
+        words.extend(line[1..].find(&line[..1]).map(|at| &line[..at + 2]));
+    }
+    let mut readings: Vec<_> = words.iter().map(|it| (first(it).0, start + it.len())).collect();
+    if !is_quoted {
+        let ends = line.match_indices(' ').map(|(at, _)| at).chain([line.len()]).take(SPACES);
+        readings.extend(ends.map(|end| (line[..end].to_owned(), start + end)));
+    }
+    readings.sort_by_key(|(_, end)| std::cmp::Reverse(*end));
+    readings.dedup();
+    let is_inside_word =
+        line.starts_with(['/', '~']) && text[..start].ends_with(|c: char| !c.is_whitespace());
+    // An apostrophe in a sentence opens no quote, and must not hide the paths after it.
+    let length = if is_quoted || word.contains('\\') { None } else { word.find(' ') };
+    Some(Candidate { word: start..start + length.unwrap_or(word.len()), is_inside_word, readings })
+}
+
+/// The path of a `file://` URL that names no machine.
 fn of_url(url: &str) -> Option<String> {
+    let (host, path) = host_and_path(url)?;
+    matches!(host, "" | "localhost").then_some(path)
+}
+
+/// The parts of a `file://` URL.
+pub(crate) fn host_and_path(url: &str) -> Option<(&str, String)> {
     let rest = url.strip_prefix("file://")?;
-    let path = rest.strip_prefix("localhost").unwrap_or(rest);
+    let (host, path) = rest.split_at(rest.find('/')?);
     let mut parts = path.split('%');
     let mut bytes = parts.next()?.as_bytes().to_vec();
     for part in parts {
@@ -78,7 +106,7 @@ fn of_url(url: &str) -> Option<String> {
         bytes.extend(hex::decode(digits).ok()?);
         bytes.extend(text.as_bytes());
     }
-    String::from_utf8(bytes).ok().filter(|path| path.starts_with('/'))
+    Some((host, String::from_utf8(bytes).ok()?))
 }
 
 #[cfg(test)]
@@ -101,18 +129,6 @@ mod tests {
         }
         assert_eq!([only("my logs/"), only("'my logs/'"), only(r"my\ logs/")], ["my logs/"; 3]);
         assert_eq!(only("bob's"), "bob's");
-    }
-
-    #[test]
-    fn only_absolute_paths_count_as_dropped() {
-        for paste in
-            [r"/a\ b /c ", "'/a b' '/c'", "file:///a%20b\r\nfile://localhost/c\n", "/a b\n/c"]
-        {
-            assert!(dropped(paste).contains(&vec!["/a b".to_owned(), "/c".to_owned()]), "{paste}");
-        }
-        for paste in ["", "a.log", "see /a", "/a\nis full", "https://example.org/a"] {
-            assert!(dropped(paste).is_empty(), "{paste}");
-        }
     }
 
     proptest! {

@@ -5,7 +5,7 @@ use super::hints::{
 };
 use super::layout::{PROMPT, input_width, long_hint};
 use super::timeline::Window;
-use super::{Painter, status};
+use super::{Painter, status, tray};
 use crate::cells::{self, coordinate};
 use crate::chat::model::overlay::Layer;
 use crate::chat::model::{Chat, Scroll};
@@ -91,6 +91,14 @@ impl Painter<'_> {
         Some((format!("{}: {side}", self.model.settings.keymap.first_key(action)?), Role::Text))
     }
 
+    fn tray(&self, buf: &mut Buffer) {
+        let area = self.layout.tray;
+        let rows = tray::rows(self.model, usize::from(area.width) - 1, area.height.into());
+        for (y, (text, role)) in (area.y..).zip(rows) {
+            paint::put(buf, area, (area.x + 1, y), &text, self.style(role));
+        }
+    }
+
     /// Returns the position of the cursor.
     pub(super) fn input_and_status(&self, buf: &mut Buffer) -> Position {
         let area = self.layout.input;
@@ -110,6 +118,7 @@ impl Painter<'_> {
             paint::put(buf, area, (area.x, y), prompt, self.style(Role::Dim));
             paint::put(buf, text, (text.x, y), line, self.style(Role::Text));
         }
+        self.tray(buf);
         self.status(buf, hidden_rows(above, below));
         let x = text.x.saturating_add(coordinate(column)).min(area.right() - 1);
         Position::new(x, area.y + coordinate(row - above))

@@ -6,7 +6,7 @@ use crate::cells;
 use crate::chat::model::commands::{self, Verb};
 use crate::chat::model::files::NamedFile;
 use crate::chat::model::targets::{self, Openable, Usual};
-use crate::chat::model::{At, Chat, IntentKind, MessageState, Model};
+use crate::chat::model::{At, Chat, IntentKind, MessageState, Model, tray};
 use rustchat_chat::ids::UserId;
 
 /// Maximum width of the quoted message in the line above the input, in cells.
@@ -39,7 +39,8 @@ pub(crate) fn intent_summary(model: &Model) -> Option<String> {
 /// Says what Enter does with the attachment.
 #[must_use]
 pub(super) fn attachment_summary(model: &Model) -> Option<String> {
-    let label = &model.current()?.attached()?.label;
+    let files = Some(model.current()?.attached()).filter(|files| !files.is_empty())?;
+    let label = &tray::label(&files);
     let rest = " with your text · Esc cancels";
     Some(format!("Enter sends {}{rest}", fitted(model, label, &format!("Enter sends {rest}"))))
 }

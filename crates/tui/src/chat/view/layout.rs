@@ -1,5 +1,6 @@
 //! Positions of the parts of the chat screen, for every terminal size.
 
+use super::tray;
 use crate::cells;
 use crate::chat::model::Model;
 use ratatui::layout::Rect;
@@ -19,6 +20,8 @@ const WITH_PIN: u16 = 6;
 const HINT: usize = 6;
 /// Cells of that line that are not available for its text.
 pub(super) const RULE_MARGIN: usize = 6;
+/// Maximum rows of the files above the input.
+const TRAY: u16 = 6;
 /// Maximum rows of the input.
 const INPUT: u16 = 8;
 /// Cells before the text of the input.
@@ -41,6 +44,8 @@ pub(crate) struct Layout {
     pub hint: Option<Rect>,
     /// Connection, unread and queued messages.
     pub status: Rect,
+    /// The files that are not in the outbox yet. Empty without any.
+    pub tray: Rect,
     pub input: Rect,
 }
 
@@ -90,7 +95,9 @@ impl Layout {
         });
         let fits = w - sidebar >= NARROWEST_TIMELINE + MEMBERS;
         let members = if panes.members && has_members && fits && !panes.bare { MEMBERS } else { 0 };
-        let body = h - input - hint - 2;
+        let tray = tray::rows(model, w.into(), TRAY.min(h - 5 - input - hint).into());
+        let tray = cells::coordinate(tray.len());
+        let body = h - input - tray - hint - 2;
         let header_rule = u16::from(h >= WITH_HEADER_RULE && body > 3);
         let pin =
             u16::from(body > WITH_PIN && model.current().is_some_and(|it| !it.pins.is_empty()));
@@ -107,7 +114,8 @@ impl Layout {
             rule: Rect::new(0, body, w, 1),
             hint: some(Rect::new(0, body + 1, w, hint)),
             status: Rect::new(0, body + hint + 1, w, 1),
-            input: Rect::new(0, body + hint + 2, w, input),
+            tray: Rect::new(0, body + hint + 2, w, tray),
+            input: Rect::new(0, h - input, w, input),
         })
     }
 }

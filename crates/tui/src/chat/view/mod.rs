@@ -18,6 +18,7 @@ pub(super) mod search;
 pub(super) mod sidebar;
 pub(super) mod status;
 pub(super) mod timeline;
+pub(super) mod tray;
 mod viewer;
 mod welcome;
 

@@ -155,7 +155,7 @@ impl Painter<'_> {
         let pen = if self.theme.letters { "e" } else { "✎" };
         let counted = if chat.alerts() > 0 { Role::Unread } else { Role::Dim };
         let marks = [
-            (!chat.editor.is_empty() && !open, pen.to_owned(), Role::Dim),
+            (chat.has_draft() && !open, pen.to_owned(), Role::Dim),
             (waiting > 0, ".".to_owned(), Role::Queued),
             (failed > 0, "!".to_owned(), Role::Error),
             (chat.role() == Some(RoomRole::Invited), "invited".to_owned(), Role::Unread),

@@ -12,7 +12,7 @@ mod text;
 use super::intent::edit_unsent;
 use super::navigation::{self, open};
 use super::rooms::join;
-use super::{downloads, presence, queue, search, sending, switcher, uploads, viewer};
+use super::{downloads, presence, queue, search, sending, switcher, tray, uploads, viewer};
 use crate::chat::effect::Effect;
 use crate::chat::model::commands::{Verb, find, names, words};
 use crate::chat::model::network::Outage;
@@ -198,10 +198,11 @@ fn older(model: &mut Model, _: &str, _: &mut Vec<Effect>) -> Result<(), String> 
 
 fn retry(model: &mut Model, _: &str, effects: &mut Vec<Effect>) -> Result<(), String> {
     let failed = pending(model, true);
-    if failed.is_empty() {
-        model.show_info("No failed messages here");
-    } else {
+    let has_files = tray::retry(model, effects);
+    if !failed.is_empty() {
         effects.push(Effect::Retry(failed));
+    } else if !has_files {
+        model.show_info("No failed messages here");
     }
     Ok(())
 }
@@ -215,6 +216,9 @@ fn discard(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> Result<(
         "" => waiting.pop().into_iter().collect(),
         _ => return Err("/discard [all]: the only argument is \"all\"".to_owned()),
     };
+    if tray::discard(model, !rest.is_empty(), effects) && (rest.is_empty() || ids.is_empty()) {
+        return Ok(());
+    }
     if ids.is_empty() {
         model.show_info("No unsent messages here");
     } else {

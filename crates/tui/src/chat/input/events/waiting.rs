@@ -137,10 +137,17 @@ pub(crate) fn on_committed(
     }
 }
 
-/// Returns texts that could not be stored to the input.
-pub(crate) fn not_sent(model: &mut Model, key: ChatKey, texts: &[String], why: &ClientError) {
-    let text = texts.join("\n");
-    restore_text(model, key, &text);
+/// Returns what could not be stored to the input. A reply, an edit or a reaction stays one, unless
+/// the user has begun another.
+pub(crate) fn not_sent(model: &mut Model, key: ChatKey, bodies: &[Body], why: &ClientError) {
+    let Some(first) = bodies.first().filter(|body| body.kind != KIND_DELETION) else {
+        return model.show_error(format!("Not deleted: {why}"));
+    };
+    let is_free = model.chat_mut(key).is_some_and(|chat| chat.intent.is_none());
+    if !(is_free && intent::restore(model, key, first)) {
+        let texts: Vec<_> = bodies.iter().map(body_text).collect();
+        restore_text(model, key, &texts.join("\n"));
+    }
     model.show_error(format!("Not sent, the text is kept here: {why}"));
 }
 
