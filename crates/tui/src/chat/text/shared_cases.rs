@@ -4,7 +4,7 @@ use super::markdown::{Line, Mark, Part, parse};
 use super::names::{self, Rank};
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
-use rustchat_chat::files::{FileLine, safe_name};
+use rustchat_chat::files::{FileLine, edited_text, safe_name};
 use rustchat_chat::message::{Body, KIND_NOTE};
 use rustchat_chat::note::Note;
 use rustchat_chat::{password, text, units};
@@ -87,6 +87,11 @@ fn sizes_are_rounded_to_a_tenth_of_their_unit() {
 #[test]
 fn hostile_file_names_become_harmless() {
     check("text", "fileNames", |name: String| json!(safe_name(&name)));
+}
+
+#[test]
+fn an_edit_keeps_the_line_of_a_file() {
+    check("edits", |[original, edit]: [String; 2]| json!(edited_text(&original, &edit)));
 }
 
 #[test]
