@@ -104,6 +104,7 @@ fn a_file_waits_for_a_majority_and_is_read_and_saved_by_the_other() {
     at_bob.wait_for(SOON, "line 49001");
     assert_eq!(count(&at_bob, "\x1b]2;hacked"), 0);
     at_bob.keys("q");
+    at_bob.wait_for(SOON, "▸ db 1.log");
     for (saved, name) in [(1, "db 1.log"), (2, "db 1 (1).log")] {
         at_bob.keys("/save\r");
         assert!(wait_for_file(&bob.home().join("Downloads").join(name)) == log.as_bytes());
@@ -170,7 +171,7 @@ fn an_image_suits_the_terminal_and_leaves_nothing_behind() {
 
     // The terminal has not answered, and loses no key.
     wait_for_output(&screen, XTVERSION, 1);
-    screen.keys("qPlease >| see\r");
+    screen.keys("\x03Please >| see\r");
     screen.wait_for(SOON, " Please >| see");
     upload(&mut screen, &alice, "red.txt", &png(1));
     screen.keys(F12);
@@ -189,7 +190,7 @@ fn an_image_suits_the_terminal_and_leaves_nothing_behind() {
     other.keys(F12);
     wait_for_output(&other, "\x1bP", 1);
     assert_eq!(count(&other, XTVERSION), 0);
-    other.keys("q/delete\r\r");
+    other.keys("\x03/delete\r\r");
     screen.wait_for(SOON, "The message with that file was deleted");
     assert_eq!(count(&screen, ERASE), 2);
 }

@@ -315,7 +315,7 @@ fn a_message_is_copied_inspected_and_answered_in_an_editor() {
     assert!(written.contains("\x1b]52;c;Y29weSAqKm1lKio=\x07"), "as it was written: {written:?}");
     screen.keys("\x0fi");
     screen.wait_for(SOON, "on n1 of 1 servers");
-    screen.keys("\x0f\x18");
+    screen.keys("\x18");
     screen.wait_for(SOON, "> from the editor");
     screen.keys("\r");
     screen.wait_for_message(SOON, "alice", "from the editor");

@@ -44,7 +44,7 @@ pub(crate) enum Action {
     Escape,
     /// Shows or hides the help.
     Help,
-    /// Shows or hides the list of rooms.
+    /// Shows the list of rooms.
     Rooms,
     /// Shows or hides the search.
     Search,
@@ -72,6 +72,13 @@ pub(crate) enum Action {
     Redraw,
     /// Returns to the shell until `fg`.
     Suspend,
+}
+
+impl Action {
+    /// Whether it only closes what is open.
+    pub(crate) const fn cancels(self) -> bool {
+        matches!(self, Self::Escape | Self::Interrupt | Self::DeleteOrQuit)
+    }
 }
 
 /// An action with its keys: one line of the help.

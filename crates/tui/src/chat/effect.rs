@@ -7,7 +7,7 @@ use super::model::tray::Upload;
 use super::model::viewer::Canvas;
 use image::RgbImage;
 use rustchat_chat::command::{Attribute, RoomAction};
-use rustchat_chat::ids::{ConversationId, MessageId, Seq};
+use rustchat_chat::ids::{ConversationId, MessageId, Seq, UserId};
 use rustchat_chat::message::Body;
 use rustchat_chat::write::{RoomRole, UnreadMark};
 use rustchat_client::export::ExportRequest;
@@ -73,6 +73,7 @@ pub(crate) enum Effect {
     Members {
         room: ConversationId,
     },
+    FindMembers(MemberQuery),
     /// Request a page of history, from `from` to `to` inclusive, and its later changes.
     History {
         /// Returned with the page.
@@ -175,6 +176,21 @@ pub(crate) enum RoomsFor {
     Completion(String),
 }
 
+/// Asks for the roles of some people in some rooms.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct MemberQuery {
+    pub rooms: Vec<ConversationId>,
+    pub names: Vec<String>,
+    pub purpose: MembersFor,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum MembersFor {
+    Whois(UserId),
+    /// They were mentioned in this conversation.
+    Mentions(ChatKey),
+}
+
 /// A notification. Its texts are printable.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Notification {
@@ -194,34 +210,31 @@ pub(crate) enum RoomOrder {
         done: String,
     },
     /// A change of somebody's role.
-    Role { name: String, change: RoleChange },
+    Role { name: String, change: RoleChange, done: String },
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum RoleChange {
     Invite,
-    Remove,
+    /// With a reason, which may be empty.
+    Remove(String),
     Ban,
     Unban,
     Set(RoomRole),
 }
 
-impl RoomOrder {
-    /// A change that the timeline shows.
-    #[must_use]
-    pub(super) const fn own(action: RoomAction) -> Self {
-        Self::Action { action, done: String::new() }
-    }
-}
-
 impl RoleChange {
-    pub(super) const fn role(self) -> RoomRole {
-        match self {
+    pub(super) fn action(self, user: UserId) -> RoomAction {
+        let role = match self {
+            Self::Remove(reason) if !reason.is_empty() => {
+                return RoomAction::Remove { user, reason };
+            }
             Self::Invite => RoomRole::Invited,
-            Self::Remove | Self::Unban => RoomRole::None,
+            Self::Remove(_) | Self::Unban => RoomRole::None,
             Self::Ban => RoomRole::Banned,
             Self::Set(role) => role,
-        }
+        };
+        RoomAction::SetRole { user, role }
     }
 }
 

@@ -75,7 +75,10 @@ impl<'a> Reports<'a> {
             return vec![Msg::Ended];
         };
         let more = std::iter::from_fn(|| events.try_recv().ok()).take(limits::UI_BATCH);
-        let each = |event| committed(self.client, &event).into_iter().chain([Msg::Client(event)]);
+        let each = |event| {
+            let sent = sent(self.client, &event);
+            committed(self.client, &event).into_iter().chain([Msg::Client(event)]).chain(sent)
+        };
         let mut messages: Vec<Msg> = std::iter::once(first).chain(more).flat_map(each).collect();
         messages.extend(self.client.take_warnings().into_iter().map(Msg::Warning));
         // They say which of these messages mention the user.
@@ -84,6 +87,11 @@ impl<'a> Reports<'a> {
         }
         messages
     }
+}
+
+fn sent(client: &Client, event: &ClientEvent) -> Option<Msg> {
+    let ClientEvent::Messages(run) = event else { return None };
+    (run.device == client.device()).then(|| Msg::Sent(run.clone()))
 }
 
 /// Own messages that get their sequence numbers from this event, with their local IDs.

@@ -1,6 +1,6 @@
 //! Everything that can happen to the chat: keys, client events, time, and the answers to effects.
 
-use super::effect::RoomsFor;
+use super::effect::{MemberQuery, RoomsFor};
 use super::model::ChatKey;
 use super::model::files::Progress;
 use super::model::list::Collection;
@@ -93,7 +93,6 @@ pub(crate) enum Msg {
     },
     /// The answer to `Effect::Invite`.
     Invited {
-        room: ConversationId,
         /// Each name, and why it was not invited.
         outcomes: Vec<(String, Result<(), String>)>,
     },
@@ -108,6 +107,13 @@ pub(crate) enum Msg {
         room: ConversationId,
         result: Result<Vec<Member>, ClientError>,
     },
+    /// The answer to `Effect::FindMembers`.
+    FoundMembers {
+        query: MemberQuery,
+        result: Result<Vec<(ConversationId, Member)>, ClientError>,
+    },
+    /// These messages, which have just arrived, are from this device.
+    Sent(Run),
     /// The answer to `Effect::Search`.
     Search(SearchMsg),
     File(FileMsg),

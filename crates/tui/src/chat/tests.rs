@@ -2,6 +2,7 @@
 
 mod attention;
 mod catch_up;
+mod commands;
 mod completion;
 mod costs;
 mod files;
@@ -9,6 +10,7 @@ mod hostile;
 mod intents;
 mod logs;
 mod look;
+mod mentions;
 mod names;
 mod overlays;
 mod pages;
@@ -25,10 +27,12 @@ mod settings;
 mod start;
 mod timelines;
 mod tray;
+mod typing;
 mod unread;
 
 use super::effect::Effect;
 use super::input::update::{settle, update};
+use super::model::letters::WORD_GAP_MS;
 use super::model::{Model, UnsentCounts};
 use super::msg::Msg;
 use super::view;
@@ -183,9 +187,11 @@ impl Bench {
     }
 
     /// Presses keys. Spaces separate the words of the script: each is the name of a key in the
-    /// keymap, or text to type. `_` types a space, and a leading `'` marks a word as text.
+    /// keymap, or text to type. `_` types a space, and a leading `'` marks a word as text. A pause
+    /// follows a single letter that may be a command.
     fn keys(&mut self, script: &str) {
         for word in script.split(' ').filter(|word| !word.is_empty()) {
+            let had_letters = self.model.is_selecting() || self.model.overlays.viewer().is_some();
             let named = word.len() > 1 && !word.starts_with('\'');
             let chord = if named { keymap::chord(word) } else { None };
             match chord {
@@ -193,6 +199,9 @@ impl Bench {
                 None => word.trim_start_matches('\'').replace('_', " ").chars().for_each(|c| {
                     self.msg(Msg::Key(KeyEvent::new(KeyCode::Char(c), KeyModifiers::NONE)));
                 }),
+            }
+            if had_letters && word.trim_start_matches('\'').len() == 1 {
+                self.after(WORD_GAP_MS);
             }
         }
     }

@@ -1,11 +1,15 @@
-//! Carries out the changes of a room that the user requests.
+//! Carries out what the user requests of rooms.
 
-use crate::chat::effect::{RoleChange, RoomOrder};
-use rustchat_chat::command::RoomAction;
+use crate::chat::effect::{MemberQuery, RoleChange, RoomOrder};
+use futures::future::try_join_all;
 use rustchat_chat::ids::{ConversationId, UserId};
 use rustchat_chat::name::EVERYBODY;
 use rustchat_chat::write::RoomRole;
-use rustchat_client::Client;
+use rustchat_client::{Client, ClientError};
+use rustchat_wire::message::Member;
+
+/// Rooms whose members are requested at the same time.
+const ROOMS_AT_ONCE: usize = 4;
 
 /// Carries out a change. Returns a status text, or why it failed.
 pub(super) async fn change_room(
@@ -15,9 +19,9 @@ pub(super) async fn change_room(
 ) -> Result<String, String> {
     let (action, done) = match order {
         RoomOrder::Action { action, done } => (action, done),
-        RoomOrder::Role { name, change } => {
-            let user = find(client, room, &name, change).await?;
-            (RoomAction::SetRole { user, role: change.role() }, String::new())
+        RoomOrder::Role { name, change, done } => {
+            let user = find(client, room, &name, &change).await?;
+            (change.action(user), done)
         }
     };
     client.change_room(room, action).await.map_err(|error| error.to_string())?;
@@ -32,7 +36,8 @@ pub(super) async fn invite(
 ) -> Vec<(String, Result<(), String>)> {
     let mut outcomes = Vec::new();
     for name in names {
-        let order = RoomOrder::Role { name: name.clone(), change: RoleChange::Invite };
+        let order =
+            RoomOrder::Role { name: name.clone(), change: RoleChange::Invite, done: String::new() };
         outcomes.push((name, change_room(client, room, order).await.map(drop)));
     }
     outcomes
@@ -44,10 +49,10 @@ async fn find(
     client: &Client,
     room: ConversationId,
     name: &str,
-    change: RoleChange,
+    change: &RoleChange,
 ) -> Result<UserId, String> {
     // `*@cluster` may have no role itself while users of that cluster are invited individually.
-    let is_everybody = change == RoleChange::Remove && name.starts_with(EVERYBODY);
+    let is_everybody = matches!(change, RoleChange::Remove(_)) && name.starts_with(EVERYBODY);
     if matches!(change, RoleChange::Invite | RoleChange::Ban) || is_everybody {
         let found = client.lookup(name).await.map_err(|error| error.to_string())?;
         return Ok(found.user);
@@ -59,10 +64,25 @@ async fn find(
         (RoleChange::Unban, _) => {
             Err("not banned here. /who shows moderators who is banned".to_owned())
         }
-        (RoleChange::Remove, Some((user, role))) if role > RoomRole::None => Ok(user),
+        (RoleChange::Remove(_), Some((user, role))) if role > RoomRole::None => Ok(user),
         (RoleChange::Set(_), Some((user, role))) if role.is_present() => Ok(user),
         _ => Err("not in this room. /who lists the members".to_owned()),
     }
+}
+
+pub(super) async fn find_members(
+    client: &Client,
+    query: &MemberQuery,
+) -> Result<Vec<(ConversationId, Member)>, ClientError> {
+    let mut found = Vec::new();
+    for rooms in query.rooms.chunks(ROOMS_AT_ONCE) {
+        let lists = try_join_all(rooms.iter().map(|room| client.room_members(*room))).await?;
+        for (room, members) in rooms.iter().zip(lists) {
+            let named = members.into_iter().filter(|member| query.names.contains(&member.name));
+            found.extend(named.map(|member| (*room, member)));
+        }
+    }
+    Ok(found)
 }
 
 /// Says which kind of room was made.

@@ -82,6 +82,9 @@ impl EffectRunner {
             | Effect::Invite { .. }
             | Effect::Rooms { .. }
             | Effect::Members { .. }) => self.ask_about_rooms(effect),
+            Effect::FindMembers(query) => self.ask(move |client| async move {
+                Msg::FoundMembers { result: rooms::find_members(&client, &query).await, query }
+            }),
             Effect::Collect(of) => self.ask(move |client| collect(client, of)),
             Effect::Thread { conversation, message, as_of } => self.ask(move |client| async move {
                 Msg::Thread { message, as_of, result: client.thread(conversation, message).await }
@@ -153,7 +156,7 @@ impl EffectRunner {
                 Msg::RoomChanged { command, result: change_room(&client, room, order).await }
             }),
             Effect::Invite { room, names } => self.ask(move |client| async move {
-                Msg::Invited { room, outcomes: invite(&client, room, names).await }
+                Msg::Invited { outcomes: invite(&client, room, names).await }
             }),
             Effect::Rooms { search, purpose } => self.ask(move |client| async move {
                 let result = client.rooms(&search).await;

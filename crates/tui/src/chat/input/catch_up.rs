@@ -52,7 +52,7 @@ pub(super) fn open_list(model: &mut Model, of: Collection, effects: &mut Vec<Eff
         _ => "mentions and replies".to_owned(),
     };
     let kind = ListKind::Messages { of, places: Vec::new() };
-    model.overlays.open(Overlay::List(List { kind, title, entries: None, selected: 0 }));
+    model.overlays.open(Overlay::List(List::new(kind, title)));
     if model.ready() || !fill_with_loaded(model, of) {
         effects.push(Effect::Collect(of));
     }

@@ -2,9 +2,10 @@
 
 use super::choice;
 use crate::chat::effect::{Effect, FileEffect, RoomsFor};
-use crate::chat::model::commands::{self, Arg, COMMANDS};
+use crate::chat::model::commands::{self, COMMANDS, Call, Kind};
 use crate::chat::model::overlay::{Layer, Word};
 use crate::chat::model::{Chat, Model};
+use crate::chat::text::names::rank;
 use crate::chat::text::{emoji, paths};
 use rustchat_chat::ids::UserId;
 use rustchat_chat::markup;
@@ -36,21 +37,23 @@ impl<'a> Typed<'a> {
         Self { before, has_sign: name.is_some(), word: name.unwrap_or(word) }
     }
 
-    /// The kind of the word, if it is an argument of a command.
-    fn argument(&self) -> Option<Arg> {
-        let mut words = self.before.strip_prefix('/')?.split_whitespace();
-        let args = commands::find(words.next()?)?.args;
-        let repeated = args.last().filter(|last| **last == Arg::Users);
-        args.get(words.count()).or(repeated).copied()
+    /// The kind of the word. Outside of commands, it is part of a message.
+    fn kind(&self) -> Option<Kind> {
+        match commands::parse(self.before) {
+            Some((command, rest)) => command.kind_after(rest, self.word),
+            None => Some(Kind::Message),
+        }
     }
 
-    /// The candidates that begin with the word, each once.
+    /// The candidates that begin with the word, each once, and an equal one first.
     fn matching(&self, known: impl IntoIterator<Item = String>) -> Vec<Word> {
         let word = self.word.to_lowercase();
         let mut seen = BTreeSet::new();
         let fits = known.into_iter().filter(|text| text.to_lowercase().starts_with(&word));
         let new = fits.filter(|text| seen.insert(text.clone()));
-        new.map(|text| Word { shown: text.clone(), text }).collect()
+        let mut words: Vec<_> = new.map(|text| Word { shown: text.clone(), text }).collect();
+        words.sort_by_key(|known| known.text != word);
+        words
     }
 }
 
@@ -66,23 +69,60 @@ pub(super) fn complete(model: &mut Model, effects: &mut Vec<Effect>) {
         let found = emoji::beginning(&name.to_lowercase());
         return complete_emoji(model, typed.word.len(), &found);
     }
-    let words = match typed.argument() {
+    let words = match typed.kind() {
         _ if typed.before.is_empty() && typed.word.starts_with('/') => {
             let names: BTreeSet<_> = COMMANDS.iter().map(|c| format!("/{}", c.name)).collect();
             typed.matching(names)
         }
         // The servers know more rooms than this screen.
-        Some(Arg::Room) if model.ready() => {
+        Some(Kind::Room) if model.ready() => {
             let search = typed.word.trim_start_matches('#').to_lowercase();
             let purpose = RoomsFor::Completion(model.editor().before_cursor().to_owned());
             effects.push(Effect::Rooms { search, purpose });
             return;
         }
-        Some(Arg::Room) => return complete_room(model, Vec::new()),
-        None if typed.word.is_empty() && !typed.has_sign => return,
+        Some(Kind::Room) => return complete_room(model, Vec::new()),
+        None | Some(Kind::Message | Kind::Text | Kind::Reason)
+            if typed.word.is_empty() && !typed.has_sign =>
+        {
+            return insert_present_value(model);
+        }
+        Some(Kind::Message) if !typed.has_sign && may_mention(model, &typed) => {
+            candidates(model, &typed).into_iter().map(as_mention).collect()
+        }
         _ => candidates(model, &typed),
     };
     finish(model, words);
+}
+
+/// After `/topic ` or `/name `, inserts the text to edit.
+fn insert_present_value(model: &mut Model) {
+    let room = model.current().and_then(|chat| chat.room.as_ref());
+    let value = match (commands::call(&model.editor().as_typed()), room) {
+        // Its first word would name another room.
+        (Some(Call::Topic { room: "", text: "" }), Some(room))
+            if room.info.topic.starts_with('#') =>
+        {
+            format!("{} {}", model.current().map_or("", |chat| &chat.title), room.info.topic)
+        }
+        (Some(Call::Topic { room: "", text: "" }), Some(room)) => room.info.topic.clone(),
+        (Some(Call::Name { text: "" }), _) => model.full_name(model.me).to_owned(),
+        _ => return,
+    };
+    model.editor_mut().insert_text(&value);
+}
+
+/// Whether the word is outside of code, in a message for a room.
+fn may_mention(model: &Model, typed: &Typed<'_>) -> bool {
+    let recipient = match commands::call(typed.before) {
+        Some(Call::Msg { name, .. }) => name,
+        _ => model.current().map_or("", |chat| &chat.title),
+    };
+    recipient.starts_with('#') && !markup::ends_in_code(typed.before)
+}
+
+fn as_mention(word: Word) -> Word {
+    if word.text.starts_with('#') { word } else { Word { text: format!("@{}", word.text), ..word } }
 }
 
 /// Lists the names that fit while one is typed after an `@`. The input stays as it is until the
@@ -100,7 +140,11 @@ pub(super) fn offer(model: &mut Model) {
 
 /// What the word may become, the most likely first. Names have no other source.
 fn candidates(model: &Model, typed: &Typed<'_>) -> Vec<Word> {
-    let here = || typed.matching(model.current().map(people).unwrap_or_default());
+    let here = || {
+        // A whole name stays, also if it is the beginning of a member's.
+        let whole = Some(typed.word.to_lowercase()).filter(|name| model.user_named(name).is_some());
+        typed.matching(model.current().map(people).unwrap_or_default().into_iter().chain(whole))
+    };
     let users = || {
         let peers = model.chats.iter().map(|chat| chat.title.clone());
         let peers = peers.filter(|title| !title.starts_with('#'));
@@ -108,21 +152,33 @@ fn candidates(model: &Model, typed: &Typed<'_>) -> Vec<Word> {
         model.chats.iter().flat_map(people).chain(peers).chain(directory)
     };
     let rooms = || (!typed.has_sign).then(|| own_rooms(model)).into_iter().flatten();
-    match typed.argument() {
-        Some(Arg::Word(words)) => typed.matching(words.iter().map(|word| (*word).to_owned())),
-        Some(Arg::Room | Arg::Path) => Vec::new(),
-        Some(_) if typed.word.starts_with(EVERYBODY) => {
+    let words = match typed.kind() {
+        Some(Kind::Choice(all)) => return typed.matching(all.iter().map(|it| (*it).to_owned())),
+        Some(Kind::Command) => return typed.matching(COMMANDS.iter().map(|it| it.name.to_owned())),
+        None | Some(Kind::Room | Kind::Path | Kind::Number | Kind::Word) => return Vec::new(),
+        Some(Kind::OtherRoom) => typed.matching(rooms()),
+        Some(Kind::User | Kind::Users | Kind::Member) if typed.word.starts_with(EVERYBODY) => {
             let cluster = |name: String| Some(format!("{EVERYBODY}@{}", name.split_once('@')?.1));
             typed.matching(users().chain(own_rooms(model)).filter_map(cluster))
         }
-        Some(Arg::Member) => here(),
-        Some(Arg::Users) => typed.matching(users()),
-        Some(Arg::Name) => typed.matching(users().chain(rooms())),
-        None => match here() {
+        Some(Kind::Member) => return here(),
+        Some(Kind::User | Kind::Users) => typed.matching(users()),
+        Some(Kind::Name) => typed.matching(users().chain(rooms())),
+        Some(Kind::Text | Kind::Message | Kind::Reason) => match here() {
             here if here.is_empty() => typed.matching(users().chain(rooms())),
             here => here,
         },
-    }
+    };
+    if words.is_empty() { by_full_name(model, typed.word) } else { words }
+}
+
+fn by_full_name(model: &Model, word: &str) -> Vec<Word> {
+    let found = model.colleagues().filter(|person| {
+        rank(word, &person.name, &person.full_name).is_some_and(|rank| rank.is_prefix())
+    });
+    found
+        .map(|it| Word { text: it.name.clone(), shown: format!("{}  {}", it.name, it.full_name) })
+        .collect()
 }
 
 /// Completes the name of a room, given those that the servers know.
@@ -137,9 +193,16 @@ pub(super) fn complete_room(model: &mut Model, mut rooms: Vec<String>) {
 
 /// The path before the cursor, as it is typed.
 fn typed_path(model: &Model) -> Option<&str> {
-    let (name, rest) = model.editor().before_cursor().split_once(' ')?;
-    let takes_path = commands::parse(name)?.0.args == [Arg::Path] && model.editor().is_command();
-    let path = rest.trim_start();
+    let input = model.editor().before_cursor();
+    let (command, rest) = commands::parse(input)?;
+    let takes_path =
+        command.kind_after(rest, "") == Some(Kind::Path) && model.editor().is_command();
+    let mut path = input.split_once(' ')?.1.trim_start();
+    if let Some(Call::Save { number, .. }) = commands::call(input)
+        && let Some(after) = path.strip_prefix(&format!("{number} "))
+    {
+        path = after.trim_start();
+    }
     (takes_path && paths::first(path).1.is_empty()).then_some(path)
 }
 
@@ -225,7 +288,7 @@ fn finish(model: &mut Model, words: Vec<Word>) {
     if words.len() == 1 {
         model.editor_mut().replace_before(length, common);
         model.editor_mut().end_word();
-    } else if common.len() > length {
+    } else if common.trim_start_matches('@').len() > length {
         model.editor_mut().replace_before(length, common);
     } else {
         choice::open(model, length, words);

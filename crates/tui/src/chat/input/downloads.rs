@@ -12,17 +12,18 @@ use rustchat_chat::ids::MessageId;
 /// Files that are saved at the same time.
 const DOWNLOADS: usize = 4;
 
-/// Runs `/save [PATH]`.
+/// Runs `/save [N] [PATH]`.
 pub(super) fn command(
     model: &mut Model,
-    rest: &str,
+    number: &str,
+    path: &str,
     effects: &mut Vec<Effect>,
 ) -> Result<(), String> {
     let to =
-        if rest.is_empty() { Destination::Downloads } else { Destination::Path(paths::only(rest)) };
+        if path.is_empty() { Destination::Downloads } else { Destination::Path(paths::only(path)) };
     match model.current().and_then(|chat| chat.selected_before) {
-        Some(at) if model.has_file(at) => save_at(model, at, to, effects),
-        _ => save(model, targets::file(model)?, to, effects),
+        Some(at) if number.is_empty() && model.has_file(at) => save_at(model, at, to, effects),
+        _ => save(model, targets::file(model, number)?, to, effects),
     }
 }
 

@@ -4,7 +4,6 @@
 use super::sending::write;
 use crate::chat::effect::Effect;
 use crate::chat::model::files::caption;
-use crate::chat::model::overlay::{Confirmation, Layer, Overlay};
 use crate::chat::model::selection::end_selection;
 use crate::chat::model::{At, Chat, ChatKey, IntentKind, Message, Model};
 use crate::chat::text::{emoji, long};
@@ -88,13 +87,8 @@ pub(super) fn react(model: &mut Model, at: At) -> Result<(), String> {
     Ok(())
 }
 
-/// Deletes a message once the user has confirmed it. `again` is the hint on how to confirm.
-pub(super) fn delete(
-    model: &mut Model,
-    at: At,
-    again: &str,
-    effects: &mut Vec<Effect>,
-) -> Result<(), String> {
+/// Like [`committed`], but refuses what the user may not delete.
+fn deletable(model: &Model, at: At) -> Result<(&Chat, MessageId), String> {
     let (chat, message) = committed(model, at)?;
     let is_moderator = chat.role().is_some_and(|role| role >= RoomRole::Moderator);
     if message.is_note() && !is_moderator {
@@ -104,18 +98,21 @@ pub(super) fn delete(
         let moderators = if chat.room.is_some() { " and moderators" } else { "" };
         return Err(format!("Only the author{moderators} can delete a message"));
     }
+    Ok((chat, message.id))
+}
+
+/// `again` is the hint on how to confirm.
+pub(super) fn deletion_question(model: &Model, at: At, again: &str) -> Result<String, String> {
+    let (chat, id) = deletable(model, at)?;
+    let question = |text: &str| format!("Deletes \"{text}\" for everybody: {again}");
+    Ok(question(&hints::fitted(model, &chat.quoted(model.me, &model.name, id), &question(""))))
+}
+
+pub(super) fn delete(model: &mut Model, at: At, effects: &mut Vec<Effect>) -> Result<(), String> {
+    let (chat, id) = deletable(model, at)?;
     let key = chat.key;
-    let id = message.id;
-    let confirmation = Confirmation::Delete(id);
-    if model.overlays.confirmation() != Some(&confirmation) {
-        let question = |text: &str| format!("Deletes \"{text}\" for everybody: {again}");
-        let text = hints::fitted(model, &chat.quoted(model.me, &model.name, id), &question(""));
-        model.overlays.open(Overlay::Confirmation(confirmation));
-        return Err(question(&text));
-    }
     let texts = chat.own_texts(model.me, id);
     model.forget_sent(&texts);
-    model.overlays.close(Layer::Confirmation);
     write(model, key, vec![Body::deletion(id)], effects);
     Ok(())
 }

@@ -2,20 +2,19 @@
 
 use super::sending::{self, is_bundle_offered, write};
 use super::{
-    catch_up, choice, commands, completion, intent, list, lookups, message_keys, navigation, rooms,
-    search, selection, switcher, targets, uploads, viewer,
+    catch_up, choice, commands, completion, help, intent, list, lookups, message_keys, navigation,
+    rooms, search, selection, switcher, targets, typing, uploads, viewer,
 };
 use crate::chat::effect::Effect;
 use crate::chat::model::list::Collection;
 use crate::chat::model::overlay::{Confirmation, Layer, Overlay};
 use crate::chat::model::selection::end_selection;
 use crate::chat::model::{Chat, Model, Scroll};
-use crate::chat::text::{bundle, emoji};
-use crate::chat::view::help;
+use crate::chat::text::bundle;
 use crate::chat::view::layout::input_width;
 use crate::editor::{Edit, is_command, unescaped};
 use crate::keymap::{self, Action};
-use crossterm::event::{KeyCode, KeyEvent};
+use crossterm::event::KeyEvent;
 use rustchat_chat::ids::Seq;
 use rustchat_chat::write::RoomRole;
 
@@ -28,58 +27,27 @@ pub(super) fn press(model: &mut Model, key: KeyEvent, effects: &mut Vec<Effect>)
     if !matches!(action, Some(Action::Interrupt | Action::DeleteOrQuit)) {
         model.activity.quit_until_ms = 0;
     }
+    if let Some(c) = keymap::typed(key) {
+        return typing::character(model, c, effects);
+    }
+    if !typing::may_pass(model, action) {
+        return;
+    }
     let passes = match model.overlays.front() {
-        Some(&Overlay::Help { first_line }) => in_help(model, first_line, key, action),
-        Some(Overlay::List(_)) => list::press(model, key, action, effects),
+        Some(Overlay::Help { .. }) => action.is_some_and(|it| help::press(model, it)),
+        Some(Overlay::List(_)) => action.is_some_and(|it| list::press(model, it, effects)),
         Some(Overlay::Viewer(_)) => viewer::press(model, key, action, effects),
         _ => true,
     };
     if !passes || model.overlays.has(Layer::Search) && !search::press(model, action, effects) {
         return;
     }
-    if choice::press(model, key, action) || message_keys::press(model, key, action, effects) {
-        return;
-    }
-    match (action, keymap::typed(key)) {
-        (Some(action), _) => act(model, action, effects),
-        (None, Some(c)) => insert(model, c),
-        (None, None) => {}
-    }
-}
-
-/// Types a character. The colon after the name of an emoji inserts the emoji; undo restores the
-/// name.
-fn insert(model: &mut Model, c: char) {
-    let editor = model.editor_mut();
-    editor.insert(c);
-    if c == ':'
-        && let Some((length, emoji)) = emoji::ending(editor.before_cursor())
+    if !choice::press(model, key, action)
+        && let Some(action) = action
+        && !message_keys::press(model, key, action, effects)
     {
-        editor.replace_before(length, emoji);
+        act(model, action, effects);
     }
-    completion::offer(model);
-}
-
-/// Scrolls or closes the help. Returns true if the key types a character, which then goes to the
-/// input.
-fn in_help(model: &mut Model, at: u16, key: KeyEvent, action: Option<Action>) -> bool {
-    let page = model.size.1.saturating_sub(4).max(1);
-    let to = match action {
-        Some(Action::Up | Action::LineUp) => Some(at.saturating_sub(1)),
-        Some(Action::Down | Action::LineDown) => Some(at.saturating_add(1)),
-        Some(Action::PageUp) => Some(at.saturating_sub(page)),
-        Some(Action::PageDown) => Some(at.saturating_add(page)),
-        Some(Action::Redraw | Action::Suspend) => Some(at),
-        _ if key.code == KeyCode::Char(' ') => Some(at.saturating_add(page)),
-        _ => None,
-    };
-    let last = help::last_page(model);
-    match to {
-        Some(to) => model.overlays.open(Overlay::Help { first_line: to.min(last) }),
-        None => drop(model.overlays.close(Layer::FullScreen)),
-    }
-    let goes_on = matches!(action, Some(Action::Redraw | Action::Suspend));
-    goes_on || to.is_none() && action.is_none() && keymap::typed(key).is_some()
 }
 
 fn act(model: &mut Model, action: Action, effects: &mut Vec<Effect>) {
@@ -132,15 +100,15 @@ fn act(model: &mut Model, action: Action, effects: &mut Vec<Effect>) {
         Action::Escape if forget_intent(model) => {}
         Action::Escape if model.current_mut().is_some_and(Chat::close_thread) => {}
         Action::Escape => navigation::scroll_to(model, Scroll::Bottom),
-        Action::Help => model.overlays.open(Overlay::Help { first_line: 0 }),
-        Action::Switcher => switcher::open(model),
+        Action::Help => help::open(model, ""),
+        Action::Switcher => switcher::open(model, ""),
         Action::Rooms => list::open_rooms(model, "", effects),
         Action::Mentions => catch_up::open_list(model, Collection::Mentions, effects),
         Action::Search => search::open(model),
         Action::Select => selection::start(model),
         Action::Attach => uploads::attach(model, effects),
         Action::View => {
-            if let Err(why) = viewer::command(model, "", effects) {
+            if let Err(why) = viewer::command(model, "") {
                 model.show_info(why);
             }
         }

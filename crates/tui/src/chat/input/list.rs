@@ -1,4 +1,4 @@
-//! Opens, fills and moves in the lists of rooms and members.
+//! Opens the lists of rooms and members. Fills, filters and moves in all lists.
 
 use super::events::members;
 use super::rooms::join;
@@ -8,9 +8,9 @@ use crate::chat::model::list::{Entry, List, ListKind};
 use crate::chat::model::overlay::{Layer, Overlay};
 use crate::chat::model::room::Room;
 use crate::chat::model::{Chat, Model};
+use crate::chat::text::names::rank;
 use crate::editor::Edit;
-use crate::keymap::{self, Action};
-use crossterm::event::{KeyCode, KeyEvent};
+use crate::keymap::Action;
 use rustchat_chat::ids::{ConversationId, Seq, UserId};
 use rustchat_chat::name::EVERYBODY;
 use rustchat_client::{ClientError, Recipient};
@@ -19,10 +19,11 @@ use std::cmp::Reverse;
 
 /// Opens the list of rooms whose names contain `search`.
 pub(super) fn open_rooms(model: &mut Model, search: &str, effects: &mut Vec<Effect>) {
+    let search = search.trim_start_matches('#');
     let title = if search.is_empty() { "rooms".to_owned() } else { format!("rooms: {search}") };
     let search = search.to_owned();
     let kind = ListKind::Rooms(search.clone());
-    model.overlays.open(Overlay::List(List { kind, title, entries: None, selected: 0 }));
+    model.overlays.open(Overlay::List(List::new(kind, title)));
     effects.push(Effect::Rooms { search, purpose: RoomsFor::List });
 }
 
@@ -35,7 +36,7 @@ pub(super) fn open_members(
 ) {
     let kind = ListKind::Members(room);
     let title = format!("members of {name}");
-    model.overlays.open(Overlay::List(List { kind, title, entries: None, selected: 0 }));
+    model.overlays.open(Overlay::List(List::new(kind, title)));
     effects.push(Effect::Members { room });
 }
 
@@ -57,7 +58,12 @@ pub(super) fn on_rooms(
 ) {
     let rooms = result.map(|infos| infos.iter().map(Entry::of_room).collect::<Vec<_>>());
     match (purpose, rooms) {
-        (RoomsFor::List, rooms) => drop(fill(model, &ListKind::Rooms(search.to_owned()), rooms)),
+        (RoomsFor::List, mut rooms) => {
+            if let Ok(rooms) = &mut rooms {
+                rooms.sort_by_cached_key(|room| Reverse(rank(search, &room.name, "")));
+            }
+            fill(model, &ListKind::Rooms(search.to_owned()), rooms);
+        }
         (RoomsFor::Welcome, Ok(rooms)) => model.offers = Some(rooms),
         (RoomsFor::Completion(text), Ok(rooms)) if model.editor().before_cursor() == text => {
             completion::complete_room(model, rooms.into_iter().map(|room| room.name).collect());
@@ -98,65 +104,78 @@ pub(super) fn fill<'a>(
     kind: &ListKind,
     entries: Result<Vec<Entry>, ClientError>,
 ) -> Option<&'a mut List> {
-    model.overlays.list().filter(|list| list.kind == *kind)?;
-    let entries = entries.inspect_err(|error| {
-        model.overlays.close(Layer::FullScreen);
-        model.show_error(error.to_string());
-    });
-    let entries = entries.ok()?;
-    let Some(Overlay::List(list)) = model.overlays.front_mut() else { return None };
-    list.selected = list.selected.min(entries.len().saturating_sub(1));
-    list.entries = Some(entries);
+    let list = model.overlays.list_mut().filter(|list| list.kind == *kind)?;
+    // It stays open after a failure, or the rest of a filter would be typed into the input.
+    list.failure = entries.as_ref().err().map(ToString::to_string);
+    list.entries = Some(entries.unwrap_or_default());
+    list.select(list.selected);
     Some(list)
 }
 
-/// Moves in the open list, chooses or closes it. Returns true if the key is passed on to the input.
-pub(super) fn press(
-    model: &mut Model,
-    key: KeyEvent,
-    action: Option<Action>,
-    effects: &mut Vec<Effect>,
-) -> bool {
-    if switcher::press(model, key, action) || queue::press(model, action, effects) {
+/// Adds text to the filter. Returns false if no list is open.
+pub(super) fn type_text(model: &mut Model, text: &str) -> bool {
+    // In plain mode, a list is open only until it is printed.
+    if model.is_plain {
+        return false;
+    }
+    let Some(list) = model.overlays.list_mut() else { return false };
+    list.filter.push(text);
+    list.selected = 0;
+    switcher::refill(model);
+    true
+}
+
+/// Moves in the open list, chooses or closes it. Returns true if the key has its usual meaning.
+pub(super) fn press(model: &mut Model, action: Action, effects: &mut Vec<Effect>) -> bool {
+    if queue::press(model, action, effects) {
         return false;
     }
     let page = usize::from(model.size.1.saturating_sub(2)).max(1);
-    let Some(Overlay::List(list)) = model.overlays.front_mut() else { return true };
-    let last = list.entries.as_ref().map_or(0, |entries| entries.len().saturating_sub(1));
+    let Some(list) = model.overlays.list_mut() else { return true };
     let at = list.selected;
-    let to = match action {
-        Some(Action::Up | Action::LineUp | Action::Previous) => at.saturating_sub(1),
-        Some(Action::Down | Action::LineDown | Action::Next) => at + 1,
-        Some(Action::PageUp) => at.saturating_sub(page),
-        Some(Action::PageDown) => at + page,
-        Some(Action::Top | Action::Edit(Edit::LineStart)) => 0,
-        Some(Action::Bottom | Action::End) => last,
-        _ if key.code == KeyCode::Char(' ') => at + page,
-        Some(Action::Redraw | Action::Suspend) => return true,
-        Some(Action::Send) => {
-            choose(model, effects);
-            return false;
+    match action {
+        Action::Up | Action::LineUp | Action::Previous => list.select(at.saturating_sub(1)),
+        Action::Down | Action::LineDown | Action::Next => list.select(at + 1),
+        Action::PageUp => list.select(at.saturating_sub(page)),
+        Action::PageDown => list.select(at + page),
+        Action::Top | Action::Edit(Edit::LineStart) => list.select(0),
+        Action::Bottom | Action::End => list.select(usize::MAX),
+        Action::Edit(edit) => {
+            list.filter.edit(edit);
+            list.selected = 0;
+            switcher::refill(model);
         }
+        Action::Send => choose(model, effects),
+        // People press these while they type a name.
+        Action::Complete | Action::Attach | Action::CodeLeft | Action::CodeRight => {}
+        Action::Redraw | Action::Suspend => return true,
         _ => {
+            // The key of a list does not close it: pressed twice, it would send the filter.
             model.overlays.close(Layer::FullScreen);
-            return action.is_none() && keymap::typed(key).is_some();
+            return !action.cancels();
         }
-    };
-    list.selected = to.min(last);
+    }
     false
 }
 
-/// Opens the selected message or room, which joins it, or the conversation with the selected
-/// member.
+/// Opens the selected message, conversation or room, which joins it. Without a match, the list
+/// stays open.
 fn choose(model: &mut Model, effects: &mut Vec<Effect>) {
-    if let Some(List { kind: ListKind::Messages { places, .. }, selected, .. }) =
-        model.overlays.list()
-        && let Some(&place) = places.get(*selected)
+    let Some(list) = model.overlays.list() else { return };
+    let Some(index) = list.chosen() else { return };
+    if let ListKind::Messages { places, .. } = &list.kind
+        && let Some(&place) = places.get(index)
     {
         model.overlays.close(Layer::FullScreen);
         return catch_up::go(model, place);
     }
-    let chosen = model.overlays.list().and_then(|list| list.entries.as_ref()?.get(list.selected));
+    if let ListKind::Switcher { keys } = &list.kind
+        && let Some(&Some(key)) = keys.get(index)
+    {
+        model.overlays.close(Layer::FullScreen);
+        return navigation::open(model, key);
+    }
+    let chosen = list.entries.as_ref().and_then(|entries| entries.get(index));
     // `*@cluster` stands for all users of a cluster, and cannot be a recipient.
     let chosen = chosen.filter(|entry| !entry.name.starts_with(EVERYBODY));
     let Some(name) = chosen.map(|entry| entry.name.clone()) else { return };

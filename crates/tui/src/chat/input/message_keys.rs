@@ -1,18 +1,19 @@
 //! Keys for the selected message: to copy it, to open its links, or to see what is known about it.
-//! Any other character goes back to writing, so that a sentence typed by mistake does not run as a
-//! series of commands.
 
 use super::{attributes, catch_up, downloads, inspect, intent, navigation, selection, viewer};
 use crate::chat::effect::{Destination, DisplayChange, Effect};
-use crate::chat::model::commands::{MESSAGE_KEYS, MessageVerb};
-use crate::chat::model::overlay::{Confirmation, Layer, Overlay};
-use crate::chat::model::selection::end_selection;
+use crate::chat::model::filter::Filter;
+use crate::chat::model::message_keys::{MESSAGE_KEYS, MessageVerb};
+use crate::chat::model::overlay::{Confirmation, Overlay};
+use crate::chat::model::selection::{end_selection, release_keys};
 use crate::chat::model::{At, Chat, Model, bundles};
 use crate::chat::text::{clipboard, links};
 use crate::chat::view::help;
+use crate::chat::view::layout::Layout;
+use crate::chat::view::timeline::Frame;
 use crate::editor::Edit;
-use crate::keymap::{self, Action};
-use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
+use crate::keymap::Action;
+use crossterm::event::{KeyCode, KeyEvent};
 use rustchat_chat::text::printable;
 
 /// Messages that PgUp and PgDn move by.
@@ -21,99 +22,71 @@ const PAGE: usize = 10;
 /// Carries out a key for the selected message.
 type Run = fn(&mut Model, At, &mut Vec<Effect>);
 
-/// Handles a key while a message is selected. Returns false if the key has its usual meaning.
+/// Handles a key that types nothing, while a message is selected. Returns false if the key has its
+/// usual meaning.
 pub(super) fn press(
     model: &mut Model,
     key: KeyEvent,
-    action: Option<Action>,
+    action: Action,
     effects: &mut Vec<Effect>,
 ) -> bool {
-    let selected = model.current().and_then(Chat::selected);
-    let Some((at, is_found)) = selected.map(|selection| (selection.at, selection.is_found)) else {
+    let Some(at) = selected(model) else {
         end_selection(model);
         return false;
     };
-    let typed = match key.code {
-        KeyCode::Char(c) if !key.modifiers.contains(KeyModifiers::CONTROL) => Some(c),
-        _ => None,
-    };
-    let writes = match action {
-        None => typed.is_some(),
-        Some(action) => {
-            matches!(action, Action::Edit(_) | Action::Complete | Action::DeleteOrQuit)
+    let has_keys = model.is_selecting();
+    let page = navigation::page(model);
+    match action {
+        Action::Select if !has_keys => selection::select(model, at),
+        Action::Select if key.code == KeyCode::Char('k') => step(model, at, -1, 1),
+        Action::Select if key.code == KeyCode::Char('j') => step(model, at, 1, 1),
+        Action::Up | Action::LineUp => step(model, at, -1, 1),
+        Action::Down | Action::LineDown => step(model, at, 1, 1),
+        Action::PageUp => step(model, at, -page, PAGE),
+        Action::PageDown => step(model, at, page, PAGE),
+        Action::Top => select_next(model, at, Chat::above, usize::MAX),
+        Action::Bottom | Action::End => select_next(model, at, Chat::below, usize::MAX),
+        Action::Edit(Edit::Left) if has_keys => navigation::scroll_code(model, -1),
+        Action::Edit(Edit::Right) if has_keys => navigation::scroll_code(model, 1),
+        Action::Send if model.overlays.confirmation() == Some(&Confirmation::Remove(at)) => {
+            remove(model, at, effects);
         }
-    };
-    if is_found && writes {
-        end_selection(model);
-        return false;
-    }
-    if is_found && action == Some(Action::Select) {
-        selection::select(model, at);
-        return true;
-    }
-    if matches!(
-        model.overlays.confirmation(),
-        Some(Confirmation::Delete(_) | Confirmation::Discard(_))
-    ) {
-        let (asked, run): (char, Run) = match at {
-            At::Committed(_) => ('d', delete),
-            At::Unsent(_) => ('x', discard),
-        };
-        if action == Some(Action::Send) {
-            run(model, at, effects);
+        Action::Send if has_keys || model.editor().is_empty() => unfold(model, at),
+        Action::Escape | Action::Select | Action::Interrupt => end_selection(model),
+        // These keys would change the input, which is hidden.
+        Action::Edit(_) | Action::Complete | Action::DeleteOrQuit if has_keys => {}
+        Action::CodeLeft | Action::CodeRight | Action::Redraw => return false,
+        _ => {
             end_selection(model);
-            return true;
-        }
-        if action.is_none() && typed.is_some() {
-            // The letter that asked was the beginning of a word.
-            end_selection(model);
-            model.editor_mut().insert(asked);
             return false;
         }
     }
-    match (action, typed) {
-        (Some(Action::Up | Action::LineUp), _) | (None | Some(Action::Select), Some('k')) => {
-            step(model, at, Chat::above, 1);
-        }
-        (Some(Action::Down | Action::LineDown), _) | (None | Some(Action::Select), Some('j')) => {
-            step(model, at, Chat::below, 1);
-        }
-        (Some(Action::PageUp), _) => step(model, at, Chat::above, PAGE),
-        (Some(Action::PageDown), _) => step(model, at, Chat::below, PAGE),
-        (Some(Action::Top), _) => step(model, at, Chat::above, usize::MAX),
-        (Some(Action::Bottom | Action::End), _) => step(model, at, Chat::below, usize::MAX),
-        (Some(Action::Edit(Edit::Left)), _) => navigation::scroll_code(model, -1),
-        (Some(Action::Edit(Edit::Right)), _) => navigation::scroll_code(model, 1),
-        (Some(Action::Send), _) => unfold(model, at),
-        (Some(Action::Escape | Action::Select | Action::Interrupt), _) => end_selection(model),
-        (None, Some('?')) => {
-            let first_line = help::of_selection(model);
-            model.overlays.open(Overlay::Help { first_line });
-        }
-        (None, Some(_)) => {
-            let known = MESSAGE_KEYS.iter().find(|known| keymap::typed(key) == Some(known.key));
-            let has_file = model.has_file(at);
-            let needs_file = |verb| matches!(verb, MessageVerb::View | MessageVerb::Save);
-            match known.filter(|known| has_file || !needs_file(known.verb)) {
-                Some(known) => {
-                    handler(known.verb)(model, at, effects);
-                    if let Some(chat) = model.current_mut()
-                        && let Some(selection) = &mut chat.selection
-                    {
-                        selection.has_typed = true;
-                    }
-                }
-                None => {
-                    end_selection(model);
-                    return false;
-                }
-            }
-        }
-        // These keys would change the input, which does not have the focus.
-        (Some(Action::Edit(_) | Action::Complete | Action::DeleteOrQuit), _) | (None, None) => {}
-        (Some(_), _) => return false,
-    }
     true
+}
+
+fn selected(model: &Model) -> Option<At> {
+    Some(model.current()?.selected()?.at)
+}
+
+/// The meaning that a letter has for the selected message.
+pub(super) fn verb(model: &Model, letter: char) -> Option<MessageVerb> {
+    let verb = MESSAGE_KEYS.iter().find(|known| known.key == letter)?.verb;
+    let needs_file = matches!(verb, MessageVerb::View | MessageVerb::Save);
+    (model.is_selecting() && (!needs_file || model.has_file(selected(model)?))).then_some(verb)
+}
+
+/// Runs a letter. After an action, letters are text again, unless it asks for another key.
+pub(super) fn letter(model: &mut Model, letter: char, effects: &mut Vec<Effect>) {
+    let Some(at) = selected(model) else { return };
+    match (letter, verb(model, letter)) {
+        ('k', _) => step(model, at, -1, 1),
+        ('j', _) => step(model, at, 1, 1),
+        (_, Some(verb)) => {
+            release_keys(model);
+            handler(verb)(model, at, effects);
+        }
+        (_, None) => {}
+    }
 }
 
 fn handler(verb: MessageVerb) -> Run {
@@ -132,14 +105,34 @@ fn handler(verb: MessageVerb) -> Run {
         MessageVerb::Inspect => inspect::ask,
         MessageVerb::Retry => retry,
         MessageVerb::Discard => discard,
+        MessageVerb::Help => show_help,
     }
 }
 
-fn step(model: &mut Model, from: At, next: fn(&Chat, At) -> Option<At>, most: usize) {
+/// Scrolls by `rows` within a message that is taller than the screen. At its end, moves on by
+/// `messages`.
+fn step(model: &mut Model, from: At, rows: i64, messages: usize) {
+    let Some((layout, chat)) = Layout::of(model).zip(model.current()) else { return };
+    match Frame::new(model, layout.timeline).scrolled_in_selected(chat, rows) {
+        Some(scroll) => navigation::scroll_to(model, scroll),
+        None if rows < 0 => select_next(model, from, Chat::above, messages),
+        None => select_next(model, from, Chat::below, messages),
+    }
+}
+
+fn select_next(model: &mut Model, from: At, next: fn(&Chat, At) -> Option<At>, most: usize) {
     let Some(chat) = model.current() else { return };
     let passed = std::iter::successors(next(chat, from), |at| next(chat, *at));
-    let at = passed.take(most).last().unwrap_or(from);
-    selection::select(model, at);
+    match passed.take(most).last() {
+        Some(at) if model.is_selecting() => selection::select(model, at),
+        Some(at) => selection::point_out(model, at),
+        None => {}
+    }
+}
+
+fn show_help(model: &mut Model, _: At, _: &mut Vec<Effect>) {
+    let first_line = help::of_selection(model);
+    model.overlays.open(Overlay::Help { first_line, filter: Filter::default() });
 }
 
 /// Shows a long message as a whole, or folds it again.
@@ -173,15 +166,16 @@ fn copy_link(model: &mut Model, at: At, effects: &mut Vec<Effect>) {
     let text = chat.text_at(at).unwrap_or_default().to_owned();
     let links = links::find(&text);
     if links.is_empty() {
-        return model.show_info("That message has no link");
+        return refuse(model, "That message has no link");
     }
     let Some(selection) = &mut chat.selection else { return };
     let next = selection.link % links.len();
     selection.link = next + 1;
+    selection.has_keys = links.len() > 1;
     let link = links.get(next).and_then(|link| text.get(link.clone())).unwrap_or_default();
     effects.push(Effect::Display(DisplayChange::Copy(clipboard::clean(link))));
     model.show_info(match links.len() {
-        1 => "Copied the link; o opens it".to_owned(),
+        1 => "Copied the link".to_owned(),
         all => format!("Copied link {} of {all}; o opens it, u copies the next", next + 1),
     });
 }
@@ -194,14 +188,14 @@ fn open_link_or_file(model: &mut Model, at: At, effects: &mut Vec<Effect>) {
     match link.map(str::to_owned) {
         Some(link) => open(model, link, effects),
         None if chat.file_at(at).is_some() => save(model, at, Destination::Desktop, effects),
-        None => model.show_info("That message has no link"),
+        None => refuse(model, "That message has no link"),
     }
 }
 
 fn view(model: &mut Model, at: At, _: &mut Vec<Effect>) {
     match model.current().and_then(|chat| chat.file_at(at)) {
         Some(file) => viewer::open(model, file),
-        None => model.show_info("That file has not been sent yet"),
+        None => refuse(model, "That file has not been sent yet"),
     }
 }
 
@@ -237,14 +231,15 @@ fn edit(model: &mut Model, at: At, effects: &mut Vec<Effect>) {
     explain(model, done);
 }
 
-fn delete(model: &mut Model, at: At, effects: &mut Vec<Effect>) {
-    let done = match at {
-        At::Committed(_) => {
-            may_ask(model, 'd').and_then(|()| intent::delete(model, at, "Enter confirms", effects))
-        }
-        At::Unsent(_) => Err("That message has not been sent yet; x discards it".to_owned()),
+fn delete(model: &mut Model, at: At, _: &mut Vec<Effect>) {
+    let question = match at {
+        At::Committed(_) => intent::deletion_question(model, at, "Enter confirms"),
+        At::Unsent(_) => Err("That message has not been sent yet; /discard removes it".to_owned()),
     };
-    explain(model, done);
+    match question {
+        Ok(question) => ask(model, at, question),
+        Err(why) => refuse(model, why),
+    }
 }
 
 fn react(model: &mut Model, at: At, _: &mut Vec<Effect>) {
@@ -264,21 +259,17 @@ fn pin(model: &mut Model, at: At, effects: &mut Vec<Effect>) {
     explain(model, done);
 }
 
-/// Fails if the key for a deletion may be the end of a word such as "did", which Enter follows.
-fn may_ask(model: &Model, key: char) -> Result<(), String> {
-    let selection = model.current().and_then(Chat::selected);
-    if !model.overlays.has(Layer::Confirmation)
-        && selection.is_some_and(|selection| selection.has_typed)
-    {
-        return Err(format!("To remove it, select it again and press {key} first"));
+/// Says why a letter does nothing. The next one is still a command.
+fn refuse(model: &mut Model, why: impl Into<String>) {
+    if let Some(selection) = model.current_mut().and_then(|chat| chat.selection.as_mut()) {
+        selection.has_keys = true;
     }
-    Ok(())
+    model.show_info(why);
 }
 
-/// Says why a key does nothing.
 fn explain(model: &mut Model, done: Result<(), String>) {
     if let Err(why) = done {
-        model.show_info(why);
+        refuse(model, why);
     }
 }
 
@@ -289,19 +280,28 @@ fn retry(model: &mut Model, at: At, effects: &mut Vec<Effect>) {
     };
     match model.current().and_then(failed) {
         Some(id) => effects.push(Effect::Retry(vec![id])),
-        None => model.show_info("That message has not failed"),
+        None => refuse(model, "That message has not failed"),
     }
 }
 
-fn discard(model: &mut Model, at: At, effects: &mut Vec<Effect>) {
-    let At::Unsent(id) = at else { return model.show_info("That message was already sent") };
-    let confirmation = Confirmation::Discard(id);
-    if model.overlays.confirmation() == Some(&confirmation) {
-        effects.push(Effect::Withdraw { ids: vec![id], edit: None });
-    } else if let Err(why) = may_ask(model, 'x') {
-        model.show_info(why);
-    } else {
-        model.overlays.open(Overlay::Confirmation(confirmation));
-        model.show_info("Discards this unsent message: Enter confirms");
+fn discard(model: &mut Model, at: At, _: &mut Vec<Effect>) {
+    match at {
+        At::Unsent(_) => ask(model, at, "Discards this unsent message: Enter confirms".to_owned()),
+        At::Committed(_) => refuse(model, "That message was already sent"),
     }
+}
+
+fn ask(model: &mut Model, at: At, question: String) {
+    selection::select(model, at);
+    model.overlays.open(Overlay::Confirmation(Confirmation::Remove(at)));
+    model.show_info(question);
+}
+
+fn remove(model: &mut Model, at: At, effects: &mut Vec<Effect>) {
+    end_selection(model);
+    if let At::Unsent(id) = at {
+        return effects.push(Effect::Withdraw { ids: vec![id], edit: None });
+    }
+    let done = intent::delete(model, at, effects);
+    explain(model, done);
 }

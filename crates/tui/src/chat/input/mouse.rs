@@ -4,6 +4,7 @@ use super::{message_keys, navigation};
 use crate::chat::effect::Effect;
 use crate::chat::model::Model;
 use crate::chat::model::overlay::{Layer, Overlay};
+use crate::chat::model::selection::end_selection;
 use crate::chat::model::viewer::Viewed;
 use crate::chat::view::help;
 use crate::chat::view::layout::{Layout, viewer_area};
@@ -18,6 +19,10 @@ const STEP: i16 = 3;
 pub(super) fn on_mouse(model: &mut Model, event: MouseEvent, effects: &mut Vec<Effect>) {
     model.jump = None;
     let at = Position::new(event.column, event.row);
+    if matches!(event.kind, MouseEventKind::Down(_)) {
+        model.letters.take_word();
+        end_selection(model);
+    }
     match event.kind {
         MouseEventKind::ScrollUp => wheel(model, at, -STEP),
         MouseEventKind::ScrollDown => wheel(model, at, STEP),
@@ -43,12 +48,11 @@ fn wheel(model: &mut Model, at: Position, lines: i16) {
                 pager.scroll(lines.into(), page);
             }
         }
-        Some(Overlay::Help { first_line }) => {
+        Some(Overlay::Help { first_line, .. }) => {
             *first_line = first_line.saturating_add_signed(lines).min(last_page);
         }
         Some(Overlay::List(list)) => {
-            let last = list.entries.as_ref().map_or(0, |entries| entries.len().saturating_sub(1));
-            list.selected = list.selected.saturating_add_signed(lines.signum().into()).min(last);
+            list.select(list.selected.saturating_add_signed(lines.signum().into()));
         }
         _ if is_in_sidebar => {
             model.sidebar.top = model.sidebar.top.saturating_add_signed(lines.into());
@@ -64,6 +68,7 @@ fn click(model: &mut Model, at: Position, effects: &mut Vec<Effect>) {
     }
     if let Some(area) = sidebar_at(model, at) {
         if let Some(key) = Sidebar::new(model, area).chat_at(model, at.y) {
+            model.overlays.close(Layer::Search);
             navigation::open(model, key);
         }
         return;

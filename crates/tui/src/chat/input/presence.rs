@@ -10,29 +10,23 @@ const USAGE: &str = "/presence on|off [me|others]: me shares yours, others shows
 /// The command `/presence`.
 pub(super) fn command(
     model: &mut Model,
-    rest: &str,
+    switch: &str,
+    whose: &str,
     effects: &mut Vec<Effect>,
 ) -> Result<(), String> {
-    let (switch, whose) = rest.split_once(char::is_whitespace).unwrap_or((rest, ""));
-    let (me, others) = match whose.trim() {
-        "" => (true, true),
-        "me" => (true, false),
-        "others" => (false, true),
-        _ => return Err(USAGE.to_owned()),
-    };
     let is_off = match switch {
         "on" => false,
         "off" => true,
-        "" => {
+        "" if whose.is_empty() => {
             model.show_info(sentence(presence_settings(&model.memory)));
             return Ok(());
         }
         _ => return Err(USAGE.to_owned()),
     };
-    if me {
+    if whose != "others" {
         model.memory.hides_presence = is_off;
     }
-    if others {
+    if whose != "me" {
         model.memory.ignores_presence = is_off;
     }
     model.mark_unsaved();

@@ -12,7 +12,8 @@ use crate::keymap::Action;
 /// Lists the waiting messages. With `edit N` or `drop N`, changes or withdraws one of them.
 pub(super) fn queue(
     model: &mut Model,
-    rest: &str,
+    action: &str,
+    number: &str,
     effects: &mut Vec<Effect>,
 ) -> Result<(), String> {
     let all = waiting(model);
@@ -24,22 +25,18 @@ pub(super) fn queue(
         model.show_info(text);
         return Ok(());
     }
-    if rest.is_empty() {
+    if action.is_empty() && number.is_empty() {
         let entries = all.iter().filter_map(|id| entry(model, *id)).collect();
         let title = "your queued messages".to_owned();
         model.queue_listed.clone_from(&all);
         let kind = ListKind::Waiting(all);
-        model.overlays.open(Overlay::List(List {
-            kind,
-            title,
-            entries: Some(entries),
-            selected: 0,
-        }));
+        model
+            .overlays
+            .open(Overlay::List(List { entries: Some(entries), ..List::new(kind, title) }));
         return Ok(());
     }
     let usage = "/queue, /queue edit NUMBER or /queue drop NUMBER";
-    let (word, number) = rest.split_once(char::is_whitespace).ok_or(usage)?;
-    let number: usize = number.trim().parse().map_err(|_| usage)?;
+    let number: usize = number.parse().map_err(|_| usage)?;
     let listed = if model.queue_listed.is_empty() { &all } else { &model.queue_listed };
     let chosen = number.checked_sub(1).and_then(|at| listed.get(at)).copied();
     let chosen = chosen.ok_or_else(|| {
@@ -48,7 +45,7 @@ pub(super) fn queue(
     if !all.contains(&chosen) {
         return Err(format!("Message {number} no longer waits. /queue lists those that do"));
     }
-    match word {
+    match action {
         "edit" => withdraw(model, chosen, true, effects),
         "drop" => withdraw(model, chosen, false, effects),
         _ => return Err(usage.to_owned()),
@@ -57,19 +54,19 @@ pub(super) fn queue(
 }
 
 /// Handles a key in the list. Returns false if the key is not for a waiting message.
-pub(super) fn press(model: &mut Model, action: Option<Action>, effects: &mut Vec<Effect>) -> bool {
-    let Some(List { kind: ListKind::Waiting(all), selected, .. }) = model.overlays.list() else {
+pub(super) fn press(model: &mut Model, action: Action, effects: &mut Vec<Effect>) -> bool {
+    let Some(list @ List { kind: ListKind::Waiting(all), .. }) = model.overlays.list() else {
         return false;
     };
     let edits = match action {
-        Some(Action::Send) => true,
-        Some(Action::Edit(Edit::DeleteForward) | Action::DeleteOrQuit) => false,
+        Action::Send => true,
+        Action::Edit(Edit::DeleteForward) | Action::DeleteOrQuit => false,
         _ => return false,
     };
-    if let Some(chosen) = all.get(*selected).copied() {
+    if let Some(chosen) = list.chosen().and_then(|at| all.get(at)).copied() {
         withdraw(model, chosen, edits, effects);
+        model.overlays.close(Layer::FullScreen);
     }
-    model.overlays.close(Layer::FullScreen);
     true
 }
 

@@ -66,37 +66,24 @@ pub(super) fn on_joined(
     missing(model, key, &why, effects);
 }
 
-/// Handles the answer to [`Effect::Invite`]. The names that failed return to the input, where they
-/// can be corrected.
-pub(super) fn on_invited(
-    model: &mut Model,
-    room: ConversationId,
-    outcomes: Vec<(String, Result<(), String>)>,
-) {
+/// Handles the answer to [`Effect::Invite`]. A name that failed does not return to the input, where
+/// the next sentence would be read as more names.
+pub(super) fn on_invited(model: &mut Model, outcomes: Vec<(String, Result<(), String>)>) {
     let mut invited = Vec::new();
-    let mut failed = Vec::new();
     let mut parts = Vec::new();
     for (name, outcome) in outcomes {
         match outcome {
             Ok(()) => invited.push(name),
-            Err(why) => {
-                parts.push(format!("{name} is not invited: {why}"));
-                failed.push(name);
-            }
+            Err(why) => parts.push(format!("{name} is not invited: {why}")),
         }
     }
+    let has_failed = !parts.is_empty();
     if !invited.is_empty() {
         parts.push(format!("Invited {}", invited.join(", ")));
     }
-    if failed.is_empty() {
-        return model.show_info(parts.concat());
-    }
-    model.show_error(parts.join(". "));
-    // In plain mode the input is invisible, and an empty line would send it.
-    if !model.is_plain
-        && let Some(chat) = model.by_id(room).filter(|chat| chat.editor.is_empty())
-    {
-        chat.editor.set(&format!("/invite {}", failed.join(" ")));
+    match has_failed {
+        true => model.show_error(parts.join(". ")),
+        false => model.show_info(parts.concat()),
     }
 }
 

@@ -109,7 +109,7 @@ pub(super) fn settle(model: &mut Model, effects: &mut Vec<Effect>) {
 /// Handles a key while the search is open. Returns true if the key is passed on to the input or to
 /// another action.
 pub(super) fn press(model: &mut Model, action: Option<Action>, effects: &mut Vec<Effect>) -> bool {
-    let page = Layout::of(model).map_or(1, |layout| search::rows(layout.timeline.height));
+    let page = Layout::of(model).map_or(1, |layout| search::page(model, layout.timeline));
     let is_empty = model.editor().is_empty();
     let at_end = model.editor().at_line_end();
     let at = model.search.selected;
@@ -224,11 +224,6 @@ pub(super) fn export(
     file: &str,
     effects: &mut Vec<Effect>,
 ) -> Result<(), String> {
-    if file.is_empty() {
-        return Err(
-            "/export FILE: the file is missing, such as outage.md, .txt or .json".to_owned()
-        );
-    }
     let chat = model.current().filter(|chat| chat.id.is_some());
     let chat = chat.ok_or("Open a conversation with messages first")?;
     let conversation = match chat.peer {

@@ -1,6 +1,6 @@
 //! Selects a message and brings it into view.
 
-use crate::chat::model::selection::END;
+use crate::chat::model::selection::{END, release_keys};
 use crate::chat::model::{At, Model, Scroll, Selection};
 use crate::chat::view::layout::Layout;
 use crate::chat::view::timeline::Frame;
@@ -28,8 +28,7 @@ pub(super) fn start(model: &mut Model) {
 /// Selects a message of the open conversation and brings it into view.
 pub(super) fn select(model: &mut Model, at: At) {
     if let Some(chat) = model.current_mut() {
-        chat.selection =
-            Some(Selection { at, link: 0, details: Vec::new(), is_found: false, has_typed: false });
+        chat.selection = Some(Selection { at, link: 0, details: Vec::new(), has_keys: true });
     }
     show(model);
 }
@@ -46,9 +45,7 @@ pub(super) fn select_in_context(model: &mut Model, at: At) {
 /// Marks a message for a command or a search. Typed characters still go to the input.
 pub(super) fn point_out(model: &mut Model, at: At) {
     select(model, at);
-    if let Some(selection) = model.current_mut().and_then(|chat| chat.selection.as_mut()) {
-        selection.is_found = true;
-    }
+    release_keys(model);
 }
 
 /// Brings the selected message into view.

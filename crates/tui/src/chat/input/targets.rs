@@ -1,8 +1,7 @@
 //! Fixes the targets of a command when it is begun, so that a message that arrives meanwhile is
 //! never hit.
 
-use crate::chat::model::commands::{self, Verb};
-use crate::chat::model::targets::{self, Usual};
+use crate::chat::model::commands::{self, Call};
 use crate::chat::model::{Chat, Model};
 use crate::chat::view::hints::command_summary;
 use rustchat_chat::ids::Seq;
@@ -35,12 +34,9 @@ fn last_shown(chat: &Chat) -> Seq {
 /// time of the line before.
 pub(super) fn confirm_line(model: &mut Model, previous_ms: u64) -> Result<(), String> {
     let typed = model.editor().as_typed();
-    let Some((command, rest)) = commands::parse(&typed) else { return Ok(()) };
-    let acts_at_once = match command.verb {
-        Verb::Open | Verb::Pin => true,
-        Verb::Reply | Verb::React => {
-            targets::find(model, rest, Usual::OfOthers).is_ok_and(|(_, text)| !text.is_empty())
-        }
+    let acts_at_once = match commands::call(&typed) {
+        Some(Call::Open { .. } | Call::Pin { .. }) => true,
+        Some(Call::Reply { text, .. } | Call::React { emoji: text, .. }) => !text.is_empty(),
         _ => false,
     };
     let typing_ms = LINE_MS + CHARACTER_MS * typed.chars().count() as u64;

@@ -1,36 +1,48 @@
 //! Updates the chat screen: takes a message, changes the model and returns effects. Pure: even the
 //! time arrives as a message.
 
-use super::commands::preferences;
+use super::commands::{people, preferences};
 use super::events::{self, members, pages, waiting};
 use super::{
-    attributes, catch_up, completion, downloads, inspect, jump, keys, list, lookups, mouse,
-    navigation, notify, presence, rooms, search, targets, tray, uploads, viewer,
+    attributes, catch_up, completion, downloads, inspect, jump, keys, list, lookups, mentions,
+    mouse, navigation, notify, presence, rooms, search, targets, tray, typing, uploads, viewer,
 };
-use crate::chat::effect::Effect;
+use crate::chat::effect::{Effect, MemberQuery, MembersFor};
 use crate::chat::model::activity::Viewing;
 use crate::chat::model::overlay::Layer;
-use crate::chat::model::selection::end_selection;
+use crate::chat::model::selection::release_keys;
 use crate::chat::model::unread::{UNREAD_SHOWN, expire_mutes_and_marks};
 use crate::chat::model::{Model, Scroll, outage};
 use crate::chat::msg::{FileMsg, Msg};
-use crate::chat::text::{clipboard, long};
+use crate::chat::text::clipboard;
 use crate::chat::view::layout::Layout;
 use crate::chat::view::timeline::{Frame, Window};
-use crossterm::event::KeyEventKind;
-use rustchat_chat::limits;
+use crate::keymap;
+use crossterm::event::{KeyEventKind, MouseEventKind};
+use rustchat_chat::ids::ConversationId;
 use rustchat_client::{ClientError, Connection};
+use rustchat_wire::message::Member;
 
-/// Maximum size of the text in the input, in bytes.
-pub(crate) const PASTE_BYTES: usize = 8 * limits::BODY_BYTES;
+/// Letters stay commands for a selected message for this long after a key, in milliseconds.
+const SELECTING_MS: u64 = 60_000;
 /// In plain mode, a question can be answered for this long, in milliseconds.
 const PLAIN_QUESTION_MS: u64 = 60_000;
 
 /// Changes the model and returns the effects. Call [`settle`] after each batch of messages.
 pub(crate) fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
     let mut effects = Vec::new();
+    if ends_word(model, &msg)
+        && let Some(letter) = model.letters.release()
+    {
+        on_input(model, |model| typing::run(model, letter, &mut effects));
+    }
     match msg {
-        Msg::Now(now_ms) => model.now_ms = model.now_ms.max(now_ms),
+        Msg::Now(now_ms) => {
+            model.now_ms = model.now_ms.max(now_ms);
+            if model.now_ms.saturating_sub(model.activity.key_at_ms) >= SELECTING_MS {
+                release_keys(model);
+            }
+        }
         Msg::Key(key) if key.kind == KeyEventKind::Release => {}
         Msg::Key(key) => {
             let open = model.open;
@@ -51,10 +63,11 @@ pub(crate) fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
         }
         Msg::Paste(text) => {
             model.activity.touched = true;
-            on_input(model, |model| paste(model, &text, &mut effects));
+            on_input(model, |model| typing::paste(model, &text, &mut effects));
         }
         Msg::Resize(columns, rows) => model.size = (columns, rows),
         Msg::Focus(focused) => {
+            release_keys(model);
             model.activity.focus = Some(focused);
             model.activity.focus_at_ms = model.now_ms;
         }
@@ -75,7 +88,9 @@ pub(crate) fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
             Ok(done) => model.show_info(done),
             Err(why) => model.show_error(format!("{command}: {why}")),
         },
-        Msg::Invited { room, outcomes } => rooms::on_invited(model, room, outcomes),
+        Msg::Invited { outcomes } => rooms::on_invited(model, outcomes),
+        Msg::FoundMembers { query, result } => on_found_members(model, &query, result.ok()),
+        Msg::Sent(run) => mentions::on_sent(model, &run, &mut effects),
         Msg::Rooms { search, purpose, result } => list::on_rooms(model, &search, &purpose, result),
         Msg::Members { room, result } => list::on_members(model, room, result),
         Msg::Search(msg) => search::on_msg(model, msg),
@@ -98,6 +113,36 @@ pub(crate) fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
         Msg::Composed(result) => composed(model, result),
     }
     effects
+}
+
+/// Whether the message shows that a held letter stands alone.
+fn ends_word(model: &Model, msg: &Msg) -> bool {
+    match msg {
+        Msg::Now(now_ms) => model.letters.held_until_ms().is_some_and(|until| until <= *now_ms),
+        Msg::Key(key) => key.kind != KeyEventKind::Release && keymap::typed(*key).is_none(),
+        Msg::Mouse(event) => matches!(event.kind, MouseEventKind::Down(_)),
+        Msg::Paste(_) | Msg::Focus(_) => true,
+        _ => false,
+    }
+}
+
+fn on_found_members(
+    model: &mut Model,
+    query: &MemberQuery,
+    found: Option<Vec<(ConversationId, Member)>>,
+) {
+    match query.purpose {
+        MembersFor::Whois(user) => {
+            let present = found.map(|all| all.into_iter().filter(|(_, it)| it.role.is_present()));
+            let rooms: Option<Vec<_>> = present.map(|all| all.map(|(room, _)| room).collect());
+            people::describe(model, user, &query.names.concat(), rooms.as_deref());
+        }
+        MembersFor::Mentions(chat) => {
+            let members: Option<Vec<_>> =
+                found.map(|all| all.into_iter().map(|(_, member)| member).collect());
+            mentions::on_members(model, chat, &query.names, members.as_deref());
+        }
+    }
 }
 
 fn on_file(model: &mut Model, msg: FileMsg) {
@@ -160,39 +205,6 @@ fn composed(model: &mut Model, result: Result<String, String>) {
         Err(why) => model.show_error(why),
     }
     touch(model);
-}
-
-/// Text that is far too long is attached as a file or rejected: editing it would be slow.
-fn paste(model: &mut Model, text: &str, effects: &mut Vec<Effect>) {
-    if viewer::paste(model, text) {
-        return;
-    }
-    let bytes = text.len().saturating_add(model.editor().text().len());
-    if bytes > PASTE_BYTES {
-        if !long::fits(text) && uploads::attach_paste(model, text) {
-            return;
-        }
-        let size = long::size(bytes);
-        let most = long::size(PASTE_BYTES);
-        model.show_error(format!("Not pasted: the message would have {size}, the limit is {most}"));
-        return;
-    }
-    end_selection(model);
-    model.overlays.close(Layer::Choice);
-    model.editor_mut().paste(text);
-    effects.extend(uploads::examine_paste(model));
-    let text = model.editor().text();
-    if !long::fits(text) {
-        let size = long::size(text.len());
-        let most = long::size(limits::BODY_BYTES);
-        let parts = long::split(text).len();
-        let file =
-            uploads::offered_key(model).map(|key| format!(", or {key} attaches it as a file"));
-        let file = file.unwrap_or_default();
-        model.show_error(format!(
-            "Too long: {size}, the limit is {most}. It can be sent as {parts} messages{file}"
-        ));
-    }
 }
 
 /// Runs the housekeeping after updates: removes expired hints, follows the end of the timeline,

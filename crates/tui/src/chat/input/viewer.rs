@@ -17,15 +17,12 @@ use rustchat_chat::ids::MessageId;
 use rustchat_chat::limits;
 use std::sync::Arc;
 
-/// Runs `/view`.
-pub(super) fn command(model: &mut Model, rest: &str, _: &mut Vec<Effect>) -> Result<(), String> {
+/// Runs `/view [N]`.
+pub(super) fn command(model: &mut Model, number: &str) -> Result<(), String> {
     if model.is_plain {
         return Err("/view needs a screen; /save saves the file".to_owned());
     }
-    if !rest.is_empty() {
-        return Err("/view takes no text: it shows the selected file, or else the last".to_owned());
-    }
-    open(model, targets::file(model)?);
+    open(model, targets::file(model, number)?);
     Ok(())
 }
 
@@ -214,7 +211,7 @@ pub(super) fn settle(model: &mut Model, effects: &mut Vec<Effect>) {
     if let Some(viewer) = model.overlays.viewer()
         && model.current().is_none_or(|chat| is_deleted(chat, viewer.file.message))
     {
-        model.overlays.close(Layer::FullScreen);
+        close_deleted(model);
         model.show_info("The message with that file was deleted");
     }
     let loading = model.overlays.viewer().filter(|it| matches!(it.content, Viewed::Loading(_)));
@@ -234,6 +231,18 @@ pub(super) fn settle(model: &mut Model, effects: &mut Vec<Effect>) {
         image.is_requested = true;
         let pixels = Arc::clone(&image.pixels);
         effects.push(Effect::File(FileEffect::Draw { message: file.message, pixels, canvas }));
+    }
+}
+
+/// While a search is typed, only the text goes: the rest of the search would land in the input.
+fn close_deleted(model: &mut Model) {
+    if let Some(Viewer { content: Viewed::Text(pager), .. }) = model.overlays.viewer_mut()
+        && let Some(query) = pager.typed.take()
+    {
+        *pager = Pager::new("", false);
+        pager.typed = Some(query);
+    } else {
+        model.overlays.close(Layer::FullScreen);
     }
 }
 

@@ -82,7 +82,6 @@ pub(crate) struct Chat {
     pub scroll: Scroll,
     /// How far blocks of code are scrolled sideways, in cells.
     pub code_column: usize,
-    /// The selected message. Typed characters are commands for it.
     pub selection: Option<Selection>,
     /// Long messages that the user has unfolded.
     pub unfolded: BTreeSet<At>,

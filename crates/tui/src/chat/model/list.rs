@@ -2,12 +2,15 @@
 //! conversations, or queued messages.
 
 use super::conversation::Chat;
+use super::filter::Filter;
 use super::parts::ChatKey;
+use crate::chat::text::names::rank;
 use rustchat_chat::ids::{ConversationId, Seq, UserId};
 use rustchat_chat::note::role_word;
 use rustchat_chat::write::RoomRole;
 use rustchat_client::LocalId;
 use rustchat_wire::message::{ConversationInfo, Member};
+use std::cmp::Reverse;
 
 /// The parts of the list of conversations, from top to bottom.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -52,8 +55,8 @@ pub(crate) enum ListKind {
     Rooms(String),
     /// The members of a room.
     Members(ConversationId),
-    /// Conversations whose names match a search, and matching users without a conversation.
-    Switcher { search: String, keys: Vec<Option<ChatKey>> },
+    /// Conversations whose names match the filter, and matching users without a conversation.
+    Switcher { keys: Vec<Option<ChatKey>> },
     /// Own messages that wait.
     Waiting(Vec<QueuedMessage>),
     /// Messages from all over the history.
@@ -66,7 +69,48 @@ pub(crate) struct List {
     pub title: String,
     /// `None` until the server has answered.
     pub entries: Option<Vec<Entry>>,
+    /// Why there are no entries.
+    pub failure: Option<String>,
+    pub filter: Filter,
+    /// A position among the entries that are shown.
     pub selected: usize,
+}
+
+impl List {
+    pub(crate) fn new(kind: ListKind, title: String) -> Self {
+        Self { kind, title, entries: None, failure: None, filter: Filter::default(), selected: 0 }
+    }
+
+    /// The entries that pass the filter, with their indexes. Matching names come first, and
+    /// messages keep their order.
+    pub(crate) fn shown(&self) -> Vec<(usize, &Entry)> {
+        let all = self.entries.iter().flatten().enumerate();
+        let search = self.filter.text();
+        let has_words = |entry: &Entry| self.filter.matches([&entry.name, &entry.detail]);
+        match self.kind {
+            _ if search.is_empty() => all.collect(),
+            ListKind::Switcher { .. } => all.collect(),
+            ListKind::Waiting(_) | ListKind::Messages { .. } => {
+                all.filter(|(_, entry)| has_words(entry)).collect()
+            }
+            ListKind::Rooms(_) | ListKind::Members(_) => {
+                let rank = |entry: &Entry| rank(search, &entry.name, "");
+                let mut shown: Vec<_> =
+                    all.filter(|(_, entry)| rank(entry).is_some() || has_words(entry)).collect();
+                shown.sort_by_cached_key(|(_, entry)| Reverse(rank(entry)));
+                shown
+            }
+        }
+    }
+
+    /// The index of the selected entry.
+    pub(crate) fn chosen(&self) -> Option<usize> {
+        self.shown().get(self.selected).map(|(index, _)| *index)
+    }
+
+    pub(crate) fn select(&mut self, position: usize) {
+        self.selected = position.min(self.shown().len().saturating_sub(1));
+    }
 }
 
 impl Entry {

@@ -9,12 +9,15 @@ mod conversation;
 mod edits;
 pub(super) mod export;
 pub(super) mod files;
+pub(super) mod filter;
 pub(super) mod intent;
+pub(super) mod letters;
 pub(super) mod list;
 pub(super) mod loaded;
 mod loading;
 pub(super) mod memory;
 mod message;
+pub(super) mod message_keys;
 pub(super) mod network;
 pub(super) mod notices;
 pub(super) mod outage;
@@ -49,6 +52,7 @@ use activity::{Activity, Notifier};
 use files::Download;
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, Zoned};
+use letters::Letters;
 use list::{Entry, QueuedMessage, SidebarScroll};
 use memory::Memory;
 use network::Network;
@@ -131,6 +135,7 @@ pub(crate) struct Model {
     /// The message to go to once it is loaded.
     pub jump: Option<Jump>,
     pub overlays: Overlays,
+    pub letters: Letters,
     /// The messages that `/queue` listed last. Their numbers stay valid while others are sent.
     pub queue_listed: Vec<QueuedMessage>,
     pub search: Search,
@@ -184,6 +189,7 @@ impl Model {
             flash: None,
             jump: None,
             overlays: Overlays::default(),
+            letters: Letters::default(),
             queue_listed: Vec::new(),
             search: Search::default(),
             uploads: BTreeMap::new(),

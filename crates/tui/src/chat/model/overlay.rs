@@ -1,15 +1,16 @@
 //! What is open in front of the conversation and gets the keys first.
 
+use super::filter::Filter;
 use super::list::List;
+use super::message::At;
 use super::viewer::Viewer;
-use rustchat_chat::ids::MessageId;
-use rustchat_client::LocalId;
 use std::collections::BTreeMap;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Overlay {
     Help {
         first_line: u16,
+        filter: Filter,
     },
     /// Rooms, members, conversations or queued messages.
     List(List),
@@ -75,6 +76,11 @@ impl Overlays {
         Some(list)
     }
 
+    pub(crate) fn list_mut(&mut self) -> Option<&mut List> {
+        let Some(Overlay::List(list)) = self.front_mut() else { return None };
+        Some(list)
+    }
+
     pub(crate) fn viewer(&self) -> Option<&Viewer> {
         let Some(Overlay::Viewer(viewer)) = self.front() else { return None };
         Some(viewer)
@@ -101,16 +107,12 @@ impl Overlays {
 /// Why a text needs a second Enter, and what the question is about.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Confirmation {
-    /// This text may be a mistyped command.
+    /// This command has a guard, or this text may be a mistyped command.
     Command(String),
     /// This text is too long for one message.
     Long(String),
-    /// The user would need an invitation to come back to the room of this name.
-    Leave(String),
-    /// Deletes a message for everybody.
-    Delete(MessageId),
-    /// Discards an unsent message.
-    Discard(LocalId),
+    /// Deletes the selected message for everybody, or discards it if it is not sent.
+    Remove(At),
 }
 
 /// A completion candidate.

@@ -57,12 +57,8 @@ pub(crate) struct Selection {
     pub link: usize,
     /// The message's details, once the user has asked for them.
     pub details: Vec<String>,
-    /// The message was selected by a search or a command, so typed characters still go to the
-    /// input.
-    pub is_found: bool,
-    /// A letter was pressed since the message was selected. It may have begun a word, so the next
-    /// letter cannot ask for a deletion.
-    pub has_typed: bool,
+    /// Letters are commands for it. Otherwise it is only marked, and they go to the input.
+    pub has_keys: bool,
 }
 
 /// Identifies a conversation on this screen, even before it has a conversation ID.

@@ -10,6 +10,18 @@ impl Model {
         self.people.values().filter(|person| !person.is_disabled && Some(person.user) != self.me)
     }
 
+    /// Users of other clusters are not in the directory, but may be in a conversation.
+    pub(crate) fn user_named(&self, name: &str) -> Option<UserId> {
+        let people = self.people.values().map(|person| (&person.name, person.user));
+        let members = self.chats.iter().flat_map(|it| &it.members).map(|it| (&it.name, it.user));
+        people.chain(members).find(|(known, _)| *known == name).map(|(_, user)| user)
+    }
+
+    /// Empty if it is unknown.
+    pub(crate) fn full_name(&self, user: Option<UserId>) -> &str {
+        user.and_then(|user| self.people.get(&user)).map_or("", |person| &person.full_name)
+    }
+
     /// Why the user is away, if they are.
     #[must_use]
     pub(crate) fn away(&self) -> Option<&str> {

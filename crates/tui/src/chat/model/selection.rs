@@ -71,3 +71,17 @@ pub(crate) fn end_selection(model: &mut Model) {
         chat.selection = None;
     }
 }
+
+/// Goes back to writing, but the message stays marked.
+pub(crate) fn release_keys(model: &mut Model) {
+    if let Some(selection) = model.current_mut().and_then(|chat| chat.selection.as_mut()) {
+        selection.has_keys = false;
+    }
+}
+
+impl Model {
+    /// Whether letters are commands for a selected message.
+    pub(crate) fn is_selecting(&self) -> bool {
+        self.current().and_then(Chat::selected).is_some_and(|selection| selection.has_keys)
+    }
+}

@@ -1,7 +1,6 @@
 //! Finds the message, link or file that a command such as `/react` acts on.
 
 use super::Model;
-use super::commands::words;
 use super::conversation::Chat;
 use super::files::NamedFile;
 use super::message::{At, Message};
@@ -53,33 +52,29 @@ impl Chat {
     }
 }
 
-/// Splits `[N] [TEXT]` into the N-th last message and the text.
-pub(crate) fn find<'a>(
-    model: &Model,
-    rest: &'a str,
-    usual: Usual,
-) -> Result<(At, &'a str), String> {
+/// The N-th last message; without a number, the usual one.
+pub(crate) fn find(model: &Model, nth: &str, usual: Usual) -> Result<At, String> {
     let chat = model.current().ok_or("No conversation is open")?;
-    let (word, after) = words(rest);
-    if usual == Usual::OwnCommitted && word == "topic" {
-        let at = chat.targets(true).nth(number(after)? - 1);
-        return Ok((at.ok_or("There is no such topic among the loaded messages")?, ""));
-    }
-    // `+1` is a reaction.
-    let number: Option<usize> = if word.starts_with('+') { None } else { word.parse().ok() };
     let mut all = chat.targets(false);
     let is_own = |at: &At| chat.is_by(model.me, *at);
-    let at = match (number, usual) {
-        (Some(number), _) => number.checked_sub(1).and_then(|before| all.nth(before)),
-        (None, Usual::Last) => all.next(),
-        (None, Usual::OfOthers) => {
-            all.find(|at| !is_own(at)).or_else(|| chat.targets(false).next())
-        }
-        (None, Usual::Own) => all.find(is_own),
-        (None, Usual::OwnCommitted) => all.find(|at| matches!(at, At::Committed(_)) && is_own(at)),
+    let at = match usual {
+        _ if !nth.is_empty() => all.nth(number(nth)? - 1),
+        Usual::Last => all.next(),
+        Usual::OfOthers => all.find(|at| !is_own(at)).or_else(|| chat.targets(false).next()),
+        Usual::Own => all.find(is_own),
+        Usual::OwnCommitted => all.find(|at| matches!(at, At::Committed(_)) && is_own(at)),
     };
-    let text = if number.is_some() { after } else { rest };
-    Ok((at.ok_or("There is no such message here")?, text))
+    Ok(at.ok_or("There is no such message here")?)
+}
+
+/// The target of `/delete [topic] [N]`.
+pub(crate) fn to_delete(model: &Model, topic: &str, nth: &str) -> Result<At, String> {
+    if topic.is_empty() {
+        return find(model, nth, Usual::OwnCommitted);
+    }
+    let before = number(nth)? - 1;
+    let at = model.current().and_then(|chat| chat.targets(true).nth(before));
+    Ok(at.ok_or("There is no such topic among the loaded messages")?)
 }
 
 /// What `/open` opens.
@@ -93,7 +88,7 @@ pub(crate) fn number(rest: &str) -> Result<usize, String> {
     match rest.parse() {
         _ if rest.is_empty() => Ok(1),
         Ok(number @ 1..) => Ok(number),
-        _ => Err(format!("{rest:?} is not a number: 1 is the last, 2 the one before it")),
+        _ => Err(format!("There is no number {rest}: 1 is the last, 2 the one before it")),
     }
 }
 
@@ -105,23 +100,27 @@ pub(crate) fn link(model: &Model, rest: &str) -> Result<String, String> {
     Ok(link.ok_or("There is no such link among the loaded messages")?.to_owned())
 }
 
-/// The file of the selected message, or else the last one.
-pub(crate) fn file(model: &Model) -> Result<NamedFile, String> {
+/// The N-th last file; without a number, that of the selected message, or else the last one.
+pub(crate) fn file(model: &Model, nth: &str) -> Result<NamedFile, String> {
     let chat = model.current().ok_or("No conversation is open")?;
-    let last = || chat.counted().find_map(|message| chat.file_of(message));
-    Ok(chat.selected_file().or_else(last).ok_or("There is no file among the loaded messages")?)
+    let mut files = chat.counted().filter_map(|message| chat.file_of(message));
+    let (found, such) = match nth {
+        "" => (chat.selected_file().or_else(|| files.next()), ""),
+        _ => (files.nth(number(nth)? - 1), "such "),
+    };
+    found.ok_or(format!("There is no {such}file among the loaded messages"))
 }
 
 /// What the argument of `/open` selects. Without one, a file counts if it is selected, or if no
 /// link follows it.
-pub(crate) fn openable(model: &Model, rest: &str) -> Result<Openable, String> {
+pub(crate) fn openable(model: &Model, kind: &str, nth: &str) -> Result<Openable, String> {
     let is_file_last = |chat: &Chat| {
         let has_file = |message: &Message| chat.file_of(message).is_some();
         let last = chat.counted().find(|it| has_file(it) || chat.links_of(it).next().is_some());
         chat.selected_file().is_some() || last.is_some_and(has_file)
     };
-    if rest == "file" || rest.is_empty() && model.current().is_some_and(is_file_last) {
-        return file(model).map(Openable::File);
+    if kind == "file" || nth.is_empty() && model.current().is_some_and(is_file_last) {
+        return file(model, nth).map(Openable::File);
     }
-    link(model, rest).map(Openable::Link)
+    link(model, nth).map(Openable::Link)
 }

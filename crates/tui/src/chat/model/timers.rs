@@ -12,6 +12,9 @@ impl Model {
     /// matters once something happens, such as whether the user is still there, needs no update.
     #[must_use]
     pub(crate) fn next_update_in(&self) -> Option<u64> {
+        if let Some(until_ms) = self.letters.held_until_ms() {
+            return Some(until_ms.saturating_sub(self.now_ms));
+        }
         if self.has_short_timeout() {
             return Some(TICK_MS);
         }
@@ -24,6 +27,7 @@ impl Model {
         let has_gone = |chat: &Chat| chat.pending.values().any(|it| it.gone_ms.is_some());
         self.flash.is_some()
             || self.unsaved.is_some()
+            || self.is_selecting()
             || self.notifier.pending_since_ms.is_some()
             || self.overlays.has(Layer::Search)
             || self.activity.viewing.is_some_and(|viewing| !self.has_seen(viewing.chat))

@@ -1,7 +1,7 @@
 //! Reads lines from the terminal, on a thread of its own. Lines that arrive together count as one
 //! paste, which is not sent until the user confirms it.
 
-use crate::chat::input::update::PASTE_BYTES;
+use crate::chat::input::typing::PASTE_BYTES;
 use rustchat_chat::limits;
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use std::io::{self, BufRead};

@@ -2,6 +2,7 @@
 
 use super::lines::Typed;
 use crate::cells;
+use crate::chat::model::filter::Filter;
 use crate::chat::model::list::{List, ListKind, members_text};
 use crate::chat::model::network::quorum;
 use crate::chat::model::overlay::{Layer, Overlay};
@@ -140,7 +141,7 @@ impl Printer {
         // A list stays open until the server has sent its entries.
         if model.overlays.list().is_none_or(|list| list.entries.is_some()) {
             match model.overlays.close(Layer::FullScreen) {
-                Some(Overlay::Help { .. }) => out.extend(commands()),
+                Some(Overlay::Help { filter, .. }) => out.extend(commands(&filter)),
                 Some(Overlay::List(list)) => out.extend(entries(model, &list)),
                 _ => {}
             }
@@ -535,8 +536,9 @@ fn own_state(model: &Model, chat: &Chat) -> Option<String> {
 }
 
 /// The commands, without keys.
-fn commands() -> Vec<String> {
-    let commands = help::commands().into_iter();
+fn commands(filter: &Filter) -> Vec<String> {
+    let commands =
+        help::commands().into_iter().filter(|(usage, help)| filter.matches([usage, help]));
     let mut lines = vec![
         "Each line is sent to the open conversation. End it with \\ to continue the message on the \
          next line"
@@ -548,7 +550,11 @@ fn commands() -> Vec<String> {
 
 /// The entries of a list, with what to do next.
 fn entries(model: &Model, list: &List) -> Vec<String> {
-    let is_people = matches!(&list.kind, ListKind::Switcher { search, .. } if !search.is_empty());
+    if let Some(failure) = &list.failure {
+        return vec![failure.clone()];
+    }
+    let is_people =
+        matches!(list.kind, ListKind::Switcher { .. }) && !list.filter.text().is_empty();
     let next = match list.kind {
         _ if is_people => "/msg NAME writes to one",
         ListKind::Messages { .. } => "Type the /go command of one to read on from there",

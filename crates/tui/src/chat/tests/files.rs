@@ -177,7 +177,7 @@ fn the_viewer_takes_all_keys_and_ends_with_its_message() {
     let text: String = (1..=100).map(|n| format!("line {n}\n")).collect();
     let content = Viewed::Text(Pager::new(&text, false));
     b.msg(Msg::File(FileMsg::Content { message: id(1), content }));
-    b.keys("xyz /LINE_57x backspace enter");
+    b.keys("xyz esc /LINE_57x backspace enter");
     assert_eq!(b.screen().lines().nth(1), Some("line 57"));
     b.keys("n");
     b.shows("No \"LINE 57\" below");

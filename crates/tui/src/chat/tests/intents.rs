@@ -197,7 +197,7 @@ fn a_sign_chooses_between_a_room_and_a_user_of_the_same_name() {
         b.keys(keys);
         assert_eq!(b.model.current().unwrap().title, title, "{keys}");
     }
-    assert_eq!(b.flash(), "A room and a user have this name: /switch #bob or @bob");
+    assert_eq!(b.flash(), "A room and a user have this name: write #bob or @bob");
 }
 
 #[test]

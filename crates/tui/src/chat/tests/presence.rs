@@ -138,7 +138,7 @@ fn presence_can_be_turned_off_both_ways_and_stays_off() {
     b.keys("/presence enter");
     assert_eq!(b.flash(), "You see who is online and who is writing. Others do not see you");
     b.keys("/presence_maybe enter");
-    assert!(b.flash().starts_with("/presence on|off"), "{}", b.flash());
+    assert!(b.flash().contains("/presence [on|off]"), "{}", b.flash());
     let memory = b.model.memory();
     assert_eq!((memory.hides_presence, memory.ignores_presence), (true, false));
 }

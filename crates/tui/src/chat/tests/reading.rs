@@ -85,10 +85,10 @@ fn reading_screen_at_80x24() {
                      │   line 10
                      │   line 11
                      │   line 12
-                     │   ▸ 18 more lines
+                     │   ▸ 18 more lines · enter shows them
 ─ bob 14:02: read · y copies · t thread · ? all keys ───────────────────────────
  connected                                                              F1 help
->",
+ SELECT · letters are commands · Esc returns to writing",
     );
     b.keys("enter");
     assert!(b.screen().contains("line 19") && !b.screen().contains("more lines"), "{}", b.screen());
@@ -151,7 +151,7 @@ fn links_open_only_by_a_key_and_only_if_they_are_what_they_seem() {
     assert_eq!(copied(&mut b), ["http://a.example/1", "https://b.example"]);
     b.keys("ctrl+o k o");
     assert!(b.flash().contains("has hidden characters"), "{}", b.flash());
-    b.keys("k o u");
+    b.keys("ctrl+o k o u");
     assert_eq!(b.flash(), "That message has no link");
     assert!(opened(&b).is_empty() && copied(&mut b).is_empty());
     b.keys("esc /open_2 enter");
@@ -169,7 +169,7 @@ fn characters_are_commands_only_while_a_message_is_selected() {
     assert_eq!((selected(&b), b.text()), (Some(At::Committed(Seq(1))), "draft"));
     b.keys("?");
     assert!(b.screen().contains("Selected message (Ctrl+O)"), "{}", b.screen());
-    b.keys("esc j");
+    b.keys("esc ctrl+o j");
     assert_eq!(selected(&b), Some(At::Committed(Seq(2))));
     b.keys("esc y");
     assert_eq!((selected(&b), b.text()), (None, "drafty"));

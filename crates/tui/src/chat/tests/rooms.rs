@@ -114,7 +114,7 @@ fn room_screen_at_80x24() {
                      │ alice 14:02
                      │ ✓ thanks                                  read by 1 of 3
 ─────────────────────┴──────────────────────────────────────────────────────────
- connected │ unread 4                                                   F1 help
+ connected │ unread 4: #lounge, #ops                                    F1 help
 >";
     assert!(screen == expected.trim_start_matches('\n'), "\n{screen}\n--- expected:{expected}");
 }
@@ -196,8 +196,8 @@ fn the_server_counts_at_login_and_the_screen_from_then_on() {
 #[test]
 fn each_room_counts_what_the_user_wants() {
     for (notify, status, tab) in [
-        (Notify::All, "│ unread 3 ", "#ops"),
-        (Notify::Mentions, "│ unread 1 ", "#ops"),
+        (Notify::All, "│ unread 3: #ops ", "#ops"),
+        (Notify::Mentions, "│ unread 1: #ops ", "#ops"),
         (Notify::Nothing, " connected   ", ""),
     ] {
         let mut b = Bench::cold(80, 24);
@@ -385,23 +385,25 @@ fn a_room_of_another_cluster_is_found_and_named_like_any_other() {
 
 #[test]
 fn each_room_command_requests_its_change() {
-    let role = |name: &str, change| RoomOrder::Role { name: name.into(), change };
-    let set = |setting| RoomOrder::own(RoomAction::Set { setting, version: 7 });
+    let role =
+        |name: &str, change| RoomOrder::Role { name: name.into(), change, done: String::new() };
+    let own = |action| RoomOrder::Action { action, done: String::new() };
+    let set = |setting| own(RoomAction::Set { setting, version: 7 });
     let leave = RoomAction::SetRole { user: UserId::default(), role: RoomRole::None };
     let notify = RoomOrder::Action {
         action: RoomAction::SetNotify(Notify::All),
         done: "#ops notifies you of every message from now on".into(),
     };
     for (typed, command, expected) in [
-        ("/kick_@bob", "/kick bob", role("bob", RoleChange::Remove)),
+        ("/kick_@bob", "/kick bob", role("bob", RoleChange::Remove(String::new()))),
         ("/ban_bob", "/ban bob", role("bob", RoleChange::Ban)),
         ("/unban_bob", "/unban bob", role("bob", RoleChange::Unban)),
         ("/role_bob_owner", "/role bob", role("bob", RoleChange::Set(RoomRole::Owner))),
         ("/topic_what_runs", "/topic", set(RoomSetting::Topic("what runs".into()))),
         ("/topic_-", "/topic", set(RoomSetting::Topic(String::new()))),
         ("/notify_all", "/notify", notify),
-        ("/leave", "/leave", RoomOrder::own(leave.clone())),
-        ("/PART_#Ops_bye", "/leave", RoomOrder::own(leave)),
+        ("/leave", "/leave", own(leave.clone())),
+        ("/PART_#Ops", "/leave", own(leave)),
     ] {
         let mut b = in_ops(&[BOB, ALICE], 1);
         b.keys(typed);
@@ -416,33 +418,34 @@ fn each_room_command_requests_its_change() {
 }
 
 #[test]
-fn each_invitation_has_its_own_outcome_and_failed_names_return() {
+fn each_invitation_has_its_own_outcome() {
     let mut b = in_ops(&[BOB, ALICE], 1);
     b.keys("/invite_Carol,_@dve_*@East,carol enter");
     let room = conversation(OPS);
     let names = ["carol", "dve", "*@east"].map(str::to_owned);
     assert!(b.effects.contains(&Effect::Invite { room, names: names.to_vec() }), "{:?}", b.effects);
     let results = [Ok(()), Err("no such user".to_owned()), Ok(())];
-    b.msg(Msg::Invited { room, outcomes: names.into_iter().zip(results).collect() });
+    b.msg(Msg::Invited { outcomes: names.into_iter().zip(results).collect() });
     assert_eq!(b.flash(), "dve is not invited: no such user. Invited carol, *@east");
-    assert_eq!(b.text(), "/invite dve");
+    assert_eq!(b.text(), "");
 }
 
 #[test]
 fn commands_that_cannot_work_say_what_to_do() {
     for (typed, says) in [
-        ("/kick", "/kick NAME: the name is missing. /who lists the members"),
+        ("/kick", "/kick [#ROOM] NAME [REASON]: the name is missing"),
         ("/invite_,", "/invite NAME…: the name is missing"),
         ("/invite_bob_b&d", "b&d: the name contains '&'; allowed are a–z, 0–9, '.', '_' and '-'"),
-        ("/part_#dev", "This would leave #ops. To leave #dev, /switch to it first"),
+        ("/part_#dev", "You are not in #dev. /rooms lists the rooms"),
         ("/j", "/join #ROOM: the name is missing. /rooms lists them"),
         (
             "/msg_bob,dave_hi",
             "/msg takes one name. For a group: /create #NAME private, then /invite bob dave",
         ),
-        ("/role_bob_king", "/role NAME owner, moderator or member"),
-        ("/notify", "#ops notifies you of mentions only. Use /notify all, mentions or none"),
-        ("/topic", "#ops has no topic. /topic TEXT sets one"),
+        (
+            "/role_bob_king",
+            "\"king\" does not fit here. Write /role [#ROOM] NAME owner|moderator|member",
+        ),
         ("/join", "/join #ROOM: the name is missing. /rooms lists them"),
         ("/create_#ops", "#ops exists already: /join #ops"),
         ("/join_#b&d", "the name contains '&'; allowed are a–z, 0–9, '.', '_' and '-'"),
@@ -470,6 +473,8 @@ fn a_topic_can_be_read_in_full_and_edited() {
     let ops = room(OPS, "ops", &[BOB, ALICE], 1, 1);
     describe(&mut b, ops, |info| info.topic = "what runs".into());
     b.keys("/topic enter");
+    assert!(b.screen().contains("topic of #ops: what runs") && b.text().is_empty());
+    b.keys("/topic_ tab");
     assert_eq!(b.text(), "/topic what runs");
 }
 
@@ -606,7 +611,7 @@ fn rooms_are_chosen_from_a_list() {
         assert!(b.effects.contains(&Effect::Join { chat, name: "#news".into() }), "{screen}");
         assert!(b.model.overlays.list().is_none());
         b.keys("f2 x");
-        assert_eq!((b.model.overlays.list().is_none(), b.text()), (true, "x"), "typing goes on");
+        assert!(b.screen().contains("rooms: x") && b.text().is_empty());
     }
 }
 

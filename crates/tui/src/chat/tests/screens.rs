@@ -65,7 +65,7 @@ fn chat_screen_at_80x24() {
                      │ alice 14:02
                      │ . is it back?
 ─────────────────────┴──────────────────────────────────────────────────────────
- connected · server 1 has taken over │ unread 3 │ 1 queued              F1 help
+ connected · server 1 has taken over │ unread 3: carol │ 1 queued       F1 help
 > two
   lines",
     );
@@ -98,7 +98,7 @@ fn a_narrow_screen_has_the_timeline_and_the_unread_count() {
  bob 14:02
    a text that is longer than the line
 ────────────────────────────────────────
- connected │ unread 2           F1 help
+ connected │ unread 2: carol    F1 help
 >",
     );
 }
@@ -221,7 +221,7 @@ fn a_narrow_status_line_keeps_connection_and_unread() {
     let mut b = Bench::new(60, 10, 0);
     b.talk(2, &[ALICE, 3], 7, 0);
     b.queue(1, 1, "a");
-    assert!(status(&b).0.contains("│ unread 7 │ 1 queued "), "{}", status(&b).0);
+    assert!(status(&b).0.contains("│ unread 7: carol │ 1 queued "), "{}", status(&b).0);
     b.cluster(None, 9, 1);
     let row = status(&b).0;
     assert_eq!(row, " No majority (1 of 3 servers up): ma… │ unread 7 │ 1 queued");

@@ -365,7 +365,7 @@ fn a_text_that_did_not_reach_the_disk_comes_back() {
 }
 
 #[test]
-fn the_help_opens_scrolls_and_closes_and_takes_no_text() {
+fn the_help_opens_scrolls_and_closes_and_typing_filters_it() {
     let mut b = Bench::new(80, 24, 0);
     b.keys("f1");
     assert!(b.screen().contains("Main keys"), "{}", b.screen());
@@ -373,9 +373,8 @@ fn the_help_opens_scrolls_and_closes_and_takes_no_text() {
     assert!(b.screen().contains("saved by most servers"), "{}", b.screen());
     b.keys("esc");
     assert!(b.model.overlays.front().is_none());
-    b.keys("/help enter x");
-    assert!(b.model.overlays.front().is_none(), "any other key closes it");
-    assert_eq!(b.text(), "x", "and the first letter is not lost");
+    b.keys("/help enter lift enter");
+    assert!(b.screen().contains("/unban") && !b.screen().contains("Main keys"), "{}", b.screen());
 }
 
 #[test]

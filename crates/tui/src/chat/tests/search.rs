@@ -227,3 +227,15 @@ fn the_open_conversation_is_exported() {
     b.msg(Msg::Search(SearchMsg::Exported(Err("no room".to_owned()))));
     assert_eq!(b.flash(), "/export: no room");
 }
+
+#[test]
+fn beside_long_names_a_result_has_two_rows() {
+    let mut b = Bench::new(80, 24, 0);
+    for (n, title) in [(11, "incident-2026-12-01"), (12, "incident-2026-12-02")] {
+        b.tell(ClientEvent::Conversation(room(n, title, &[ALICE, BOB], 0, 0)));
+    }
+    b.keys("ctrl+s disk");
+    let text = "the disk of db2 is full again, and so is that of db3";
+    found(&mut b, vec![run(12, BOB, 5, &[text])]);
+    assert_eq!(right(&b)[2..4], ["> 14:02   #incident-2026-12-02 bob:", &format!("    {text}")]);
+}

@@ -58,7 +58,7 @@ fn settings_that_are_read_again_apply_at_once() {
     assert!(screen.contains("│ bob 02:02 PM\n"), "{screen}");
     assert!(screen.contains("│ alice 02:02 PM\n"), "{screen}");
     b.keys("/theme_pink enter");
-    assert!(b.flash().starts_with("no theme \"pink\"; choose one of auto"), "{}", b.flash());
+    assert!(b.flash().contains("Write /theme auto|dark"), "{}", b.flash());
 }
 
 #[test]
@@ -76,7 +76,7 @@ fn the_switcher_finds_by_a_part_of_the_name() {
     b.keys("ctrl+g xy backspace backspace dav enter");
     assert_eq!((title(&b), b.text()), ("dave", ""));
     b.keys("/switch enter nobody enter");
-    assert_eq!(b.flash(), "No match for nobody. /msg NAME starts a conversation");
+    assert!(b.screen().contains("No match. /msg NAME starts a conversation"));
     b.keys("ctrl+g esc x");
     assert_eq!((title(&b), b.text()), ("dave", "x"));
 }

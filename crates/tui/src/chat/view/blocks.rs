@@ -11,6 +11,7 @@ use crate::chat::model::files::Progress;
 use crate::chat::model::{At, Chat, Message, MessageState, Notice, Pending, Reach};
 use crate::chat::text::emoji;
 use crate::chat::text::lines::{self, Format, LineKind, MarkedLine};
+use crate::keymap::Action;
 use crate::theme::Role;
 use rustchat_chat::files::FileLine;
 use rustchat_chat::ids::{MessageId, Seq};
@@ -449,7 +450,13 @@ impl Frame<'_> {
             LineKind::Prose | LineKind::Link => TextRow { line: line.clone(), ..blank.clone() },
         }));
         if shown < lines.len() {
-            let label = Label::new(format!("▸ {} more lines", lines.len() - shown), Role::Dim);
+            let hint = match (chat.selected(), self.keymap.first_key(Action::Select)) {
+                (Some(selection), _) if selection.at == view.at => " · enter shows them".to_owned(),
+                (None, Some(key)) => format!(" · select it ({key}), enter"),
+                _ => String::new(),
+            };
+            let label =
+                Label::new(format!("▸ {} more lines{hint}", lines.len() - shown), Role::Dim);
             rows.push(TextRow { labels: vec![label], ..blank.clone() });
         }
         rows

@@ -1,7 +1,8 @@
 //! The rows below the messages: hints and errors, the status line, and the input.
 
 use super::hints::{
-    attachment_summary, command_summary, intent_summary, selection_summary, thread_summary,
+    attachment_summary, command_summary, command_usage, intent_summary, selection_summary,
+    thread_summary,
 };
 use super::layout::{PROMPT, input_width, long_hint};
 use super::timeline::Window;
@@ -14,6 +15,9 @@ use crate::paint;
 use crate::theme::Role;
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
+
+/// Covers the input while it does not get the keys.
+const SELECTING: &str = "SELECT · letters are commands · Esc returns to writing";
 
 impl Painter<'_> {
     /// Draws the line below the timeline: on the left the current hint or error, on the right what
@@ -63,7 +67,8 @@ impl Painter<'_> {
             .or_else(|| command_summary(model, &model.editor().as_typed()))
             .or_else(|| attachment_summary(model))
             .or_else(|| intent_summary(model))
-            .or_else(|| thread_summary(model));
+            .or_else(|| thread_summary(model))
+            .or_else(|| command_usage(&model.editor().as_typed()));
         let Some(text) = text else { return rule.x };
         let text = cells::clip(&text, usize::from(rule.width) - 4);
         paint::put(buf, rule, (rule.x + 1, rule.y), &format!(" {text} "), style)
@@ -119,6 +124,11 @@ impl Painter<'_> {
             paint::put(buf, text, (text.x, y), line, self.style(Role::Text));
         }
         self.tray(buf);
+        if self.model.is_selecting() {
+            let style = self.style(Role::Selected);
+            paint::fill(buf, area, style);
+            paint::put(buf, area, (area.x + 1, area.y), SELECTING, style);
+        }
         self.status(buf, hidden_rows(above, below));
         let x = text.x.saturating_add(coordinate(column)).min(area.right() - 1);
         Position::new(x, area.y + coordinate(row - above))

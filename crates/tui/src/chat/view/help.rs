@@ -3,7 +3,9 @@
 use super::overlay::text_width;
 use crate::cells;
 use crate::chat::model::Model;
-use crate::chat::model::commands::{self, COMMANDS, Command};
+use crate::chat::model::commands::{COMMANDS, Command};
+use crate::chat::model::message_keys::MESSAGE_KEYS;
+use crate::chat::model::overlay::Overlay;
 use crate::editor::Edit;
 use crate::keymap::{Action, BINDINGS, Binding};
 
@@ -51,7 +53,7 @@ pub(super) fn lines(model: &Model) -> Vec<Line> {
         all.iter().map(|(sign, help)| ((*sign).to_owned(), *help)).collect()
     };
     let mut selection = own(SELECTING);
-    selection.extend(commands::MESSAGE_KEYS.iter().map(|it| (it.key.to_string(), it.help)));
+    selection.extend(MESSAGE_KEYS.iter().map(|it| (it.key.to_string(), it.help)));
     let parts = [
         ("Main keys", main.map(binding).collect()),
         (SELECTION, selection),
@@ -63,12 +65,21 @@ pub(super) fn lines(model: &Model) -> Vec<Line> {
     ];
     let width = text_width(model.size.0);
     let mut out = Vec::new();
-    for (heading, entries) in parts {
+    for (heading, mut entries) in parts {
+        if let Some(Overlay::Help { filter, .. }) = model.overlays.front() {
+            entries.retain(|(keys, text)| filter.matches([keys, text]));
+        }
+        if entries.is_empty() {
+            continue;
+        }
         out.extend((!out.is_empty()).then(Line::default));
         out.push(Line { keys: heading.to_owned(), text: String::new(), is_heading: true });
         for (keys, text) in entries {
             push_entry(&mut out, keys.trim_end(), text, width);
         }
+    }
+    if out.is_empty() {
+        out.push(Line { text: "No match".to_owned(), ..Line::default() });
     }
     out
 }
@@ -90,7 +101,7 @@ fn push_entry(out: &mut Vec<Line>, keys: &str, text: &str, width: u16) {
 /// The usage of each command, and what it does.
 #[must_use]
 pub(crate) fn commands() -> Vec<(String, &'static str)> {
-    let command = |c: &Command| (format!("/{} {}", c.name, c.usage), c.help);
+    let command = |c: &Command| (c.usage(), c.help);
     let slash = ("//text".to_owned(), "send a text that begins with a slash");
     COMMANDS.iter().map(command).chain([slash]).collect()
 }

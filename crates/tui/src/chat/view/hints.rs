@@ -3,7 +3,7 @@
 use super::files::short_name;
 use super::layout::RULE_MARGIN;
 use crate::cells;
-use crate::chat::model::commands::{self, Verb};
+use crate::chat::model::commands::{self, Call};
 use crate::chat::model::files::NamedFile;
 use crate::chat::model::targets::{self, Openable, Usual};
 use crate::chat::model::{At, Chat, IntentKind, MessageState, Model, tray};
@@ -63,7 +63,7 @@ pub(super) fn selection_summary(model: &Model) -> Option<String> {
     let time = model.settings.clock.text(&model.local(at_ms));
     let state = message_state(model, chat, at);
     let keys = match at {
-        _ if selection.is_found => "",
+        _ if !selection.has_keys => "",
         At::Unsent(_) if model.has_file(at) => " · x discards · s saves · ? all keys",
         At::Committed(_) if model.has_file(at) => " · v shows · s saves · o opens · ? all keys",
         _ => " · y copies · t thread · ? all keys",
@@ -130,23 +130,25 @@ pub(crate) fn message_state(model: &Model, chat: &Chat, at: At) -> String {
 /// target.
 #[must_use]
 pub(crate) fn command_summary(model: &Model, typed: &str) -> Option<String> {
-    let (command, rest) = commands::parse(typed)?;
     let with_file =
         |verb, file: NamedFile| Some(format!("{verb} {}", short_name(&file.name, QUOTE)));
-    let (verb, usual) = match command.verb {
-        Verb::Reply => ("Answers", Usual::OfOthers),
-        Verb::React => ("Reacts to", Usual::OfOthers),
-        Verb::Edit => ("Edits", Usual::Own),
-        Verb::Delete => ("Deletes", Usual::OwnCommitted),
-        Verb::Copy => ("Copies", Usual::Last),
-        Verb::Inspect => ("Inspects", Usual::Last),
-        Verb::Pin => ("Pins", Usual::Last),
-        Verb::Thread => ("Shows the thread of", Usual::Last),
-        Verb::Url => return Some(format!("Copies {}", targets::link(model, rest).ok()?)),
-        Verb::Save => return with_file("Saves", targets::file(model).ok()?),
-        Verb::View => return with_file("Shows", targets::file(model).ok()?),
-        Verb::Open => {
-            return match targets::openable(model, rest).ok()? {
+    let find = |number, usual| targets::find(model, number, usual);
+    let (verb, at) = match commands::call(typed)? {
+        Call::Reply { number, .. } => ("Answers", find(number, Usual::OfOthers)),
+        Call::React { number, .. } => ("Reacts to", find(number, Usual::OfOthers)),
+        Call::Edit { number } => ("Edits", find(number, Usual::Own)),
+        Call::Delete { topic, number } => ("Deletes", targets::to_delete(model, topic, number)),
+        Call::Copy { number } => ("Copies", find(number, Usual::Last)),
+        Call::Inspect { number } => ("Inspects", find(number, Usual::Last)),
+        Call::Pin { number } => ("Pins", find(number, Usual::Last)),
+        Call::Thread { number } => ("Shows the thread of", find(number, Usual::Last)),
+        Call::Url { number } => {
+            return Some(format!("Copies {}", targets::link(model, number).ok()?));
+        }
+        Call::Save { number, .. } => return with_file("Saves", targets::file(model, number).ok()?),
+        Call::View { number } => return with_file("Shows", targets::file(model, number).ok()?),
+        Call::Open { file, number } => {
+            return match targets::openable(model, file, number).ok()? {
                 Openable::Link(link) => Some(format!("Opens {link}")),
                 Openable::File(file) => with_file("Opens", file),
             };
@@ -154,9 +156,15 @@ pub(crate) fn command_summary(model: &Model, typed: &str) -> Option<String> {
         _ => return None,
     };
     let chat = model.current()?;
-    let quoted = match targets::find(model, rest, usual).ok()?.0 {
+    let quoted = match at.ok()? {
         At::Committed(seq) => chat.quoted(model.me, &model.name, chat.messages.get(&seq)?.id),
         at @ At::Unsent(_) => format!("{}: {}", model.name, chat.text_at(at)?.lines().next()?),
     };
     Some(format!("{verb} {}", fitted(model, &quoted, verb)))
+}
+
+/// The usage of a typed command, and what it does.
+pub(super) fn command_usage(typed: &str) -> Option<String> {
+    let (command, _) = commands::parse(typed)?;
+    Some(format!("{} · {}", command.usage(), command.help))
 }

@@ -57,7 +57,9 @@ pub(super) fn draw(model: &Model, theme: &Theme, frame: &mut Frame<'_>) {
     painter.rule(buf, window.as_ref());
     let cursor = painter.input_and_status(buf);
     match model.overlays.front() {
-        Some(Overlay::Help { first_line }) => painter.help(buf, area, usize::from(*first_line)),
+        Some(Overlay::Help { first_line, filter }) => {
+            painter.help(buf, area, usize::from(*first_line), filter)
+        }
         Some(Overlay::List(list)) => painter.list(buf, area, list),
         Some(Overlay::Viewer(viewer)) => painter.viewer(buf, area, viewer),
         _ => {}
@@ -65,8 +67,7 @@ pub(super) fn draw(model: &Model, theme: &Theme, frame: &mut Frame<'_>) {
     if theme.ascii {
         paint::ascii(buf);
     }
-    let is_typing = model.current().is_none_or(|chat| chat.selected().is_none());
-    if !model.overlays.has(Layer::FullScreen) && is_typing && area.contains(cursor) {
+    if !model.overlays.has(Layer::FullScreen) && !model.is_selecting() && area.contains(cursor) {
         frame.set_cursor_position(cursor);
     }
 }

@@ -2,6 +2,7 @@
 
 use super::names::Names;
 use super::{Painter, help, presence};
+use crate::chat::model::filter::Filter;
 use crate::chat::model::list::{Collection, List, ListKind};
 use crate::theme::Role;
 use crate::{cells, paint};
@@ -29,8 +30,9 @@ impl Painter<'_> {
         Rect::new((area.width - width) / 2, 1, width, area.height.saturating_sub(2))
     }
 
-    pub(crate) fn help(&self, buf: &mut Buffer, area: Rect, first: usize) {
-        let inner = self.overlay(buf, area, "help", "Esc closes, PgUp and PgDn scroll");
+    pub(crate) fn help(&self, buf: &mut Buffer, area: Rect, first: usize, filter: &Filter) {
+        let foot = "Typing filters, Esc closes, PgUp and PgDn scroll";
+        let inner = self.overlay(buf, area, &filter.after("help"), foot);
         let lines = help::lines(self.model);
         for (y, line) in (inner.top()..inner.bottom()).zip(lines.iter().skip(first)) {
             let role = if line.is_heading { Role::Unread } else { Role::Title };
@@ -66,7 +68,7 @@ impl Painter<'_> {
             }
             ListKind::Members(_) => ("Enter writes to them, Esc closes", "Nobody"),
             ListKind::Switcher { .. } => {
-                ("Type a part of the name, Enter opens, Esc closes", "No match")
+                ("Enter opens, Esc closes", "No match. /msg NAME starts a conversation")
             }
             ListKind::Messages { of: Collection::Mentions, .. } => {
                 ("Enter goes there, Esc closes", "Nobody has mentioned or answered you in a room")
@@ -78,16 +80,23 @@ impl Painter<'_> {
                 ("Enter edits, Delete withdraws, Esc closes", "No queued messages")
             }
         };
-        let inner = self.overlay(buf, area, &list.title, foot);
-        let Some(entries) = list.entries.as_ref().filter(|entries| !entries.is_empty()) else {
+        let inner = self.overlay(
+            buf,
+            area,
+            &list.filter.after(&list.title),
+            &format!("Typing filters, {foot}"),
+        );
+        let entries: Vec<_> = list.shown().into_iter().map(|(_, entry)| entry).collect();
+        if entries.is_empty() {
             let text = match (&list.entries, self.model.ready()) {
-                (Some(_), _) => none,
+                (Some(all), _) if !all.is_empty() => "No match",
+                (Some(_), _) => list.failure.as_deref().unwrap_or(none),
                 (None, true) => "Loading …",
                 (None, false) => "Waiting for a server …",
             };
             paint::put(buf, inner, (inner.x + 2, inner.y), text, self.style(Role::Dim));
             return;
-        };
+        }
         let page = usize::from(inner.height).max(1);
         let first = list.selected / page * page;
         let shown = entries.iter().enumerate().skip(first).take(page);

@@ -1,6 +1,7 @@
 //! Draws the search over the timeline. The lists beside it stay.
 
 use super::Painter;
+use super::names::Names;
 use crate::chat::model::Model;
 use crate::chat::model::search::{Hit, Progress};
 use crate::theme::Role;
@@ -12,6 +13,8 @@ use rustchat_chat::text::printable;
 
 /// Cells of the widest date, such as `2026-12`.
 const DATE: usize = 7;
+/// Cells for a result's time, author and text. With fewer, the text has a row of its own.
+const BESIDE_TITLE: usize = 53;
 /// Hints on the query syntax, shown while there are no results.
 const HINTS: [&str; 5] = [
     "Type words, or parts of words.",
@@ -45,17 +48,19 @@ impl Painter<'_> {
             }
             return;
         }
-        let page = rows(area.height);
+        let page = page(self.model, area);
+        let height = hit_height(self.model, area);
+        let names: Names<'_> = self.model.chats.iter().map(|chat| chat.title.as_str()).collect();
         let first = search.selected / page * page;
         let shown = search.hits.iter().enumerate().skip(first).take(page);
-        for (y, (at, hit)) in (area.top()..area.bottom() - 1).zip(shown) {
-            self.hit(buf, Rect { y, height: 1, ..area }, hit, at == search.selected);
+        for (y, (at, hit)) in (area.top()..area.bottom() - 1).step_by(height.into()).zip(shown) {
+            self.hit(buf, Rect { y, height, ..area }, hit, &names, at == search.selected);
         }
         let line = self.style(Role::Rule);
         paint::rule(buf, area, area.bottom() - 1, &self.progress(), line, self.style(Role::Dim));
     }
 
-    fn hit(&self, buf: &mut Buffer, row: Rect, hit: &Hit, is_selected: bool) {
+    fn hit(&self, buf: &mut Buffer, row: Rect, hit: &Hit, names: &Names<'_>, is_selected: bool) {
         let style = |role| self.style(if is_selected { Role::Selected } else { role });
         if is_selected {
             paint::fill(buf, row, style(Role::Selected));
@@ -69,14 +74,24 @@ impl Painter<'_> {
         // Omit the conversation's name if it is the author's, as in most direct conversations.
         let title = title.filter(|title| *title != author);
         if let Some(title) = title {
-            x = paint::put(buf, row, (x, row.y), &cells::clip(&title, most), style(Role::Dim)) + 1;
+            x = paint::put(
+                buf,
+                row,
+                (x, row.y),
+                &names.shorten(&title, 2 * most),
+                style(Role::Dim),
+            ) + 1;
         }
         let author = format!("{}:", cells::clip(&author, most));
         x = paint::put(buf, row, (x, row.y), &author, style(Role::Own)) + 1;
+        if row.height > 1 {
+            x = row.x + 4;
+        }
+        let y = row.bottom() - 1;
         let available = |x: u16| usize::from(row.right().saturating_sub(x));
         let parts = excerpt(&hit.text, &self.model.search.pattern, available(x));
         for (part, role) in parts.iter().zip([Role::Text, Role::Title, Role::Text]) {
-            x = paint::put(buf, row, (x, row.y), &cells::clip(part, available(x)), style(role));
+            x = paint::put(buf, row, (x, y), &cells::clip(part, available(x)), style(role));
         }
     }
 
@@ -149,10 +164,15 @@ impl Hit {
     }
 }
 
-/// Number of results on a timeline of this height: the last row shows the progress.
+fn hit_height(model: &Model, timeline: Rect) -> u16 {
+    let title = model.chats.iter().map(|chat| cells::width(&chat.title)).max().unwrap_or(0);
+    if usize::from(timeline.width) < title + BESIDE_TITLE && timeline.height > 2 { 2 } else { 1 }
+}
+
+/// Number of results in view: the last row shows the progress.
 #[must_use]
-pub(crate) fn rows(height: u16) -> usize {
-    usize::from(height).saturating_sub(1).max(1)
+pub(crate) fn page(model: &Model, timeline: Rect) -> usize {
+    usize::from(timeline.height.saturating_sub(1) / hit_height(model, timeline)).max(1)
 }
 
 #[cfg(test)]

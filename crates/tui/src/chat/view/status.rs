@@ -13,6 +13,8 @@ use rustchat_wire::message::ClusterState;
 const SEPARATOR: usize = 3;
 /// The connection's text is clipped to this width before other items are dropped.
 const REASON: usize = 36;
+/// Cells for the names beside the unread count.
+const NAMES: usize = 40;
 const ELECTING: &str = "The servers are electing a leader. New messages wait here";
 
 /// The state of the connection in words, and the role that sets its colour.
@@ -99,7 +101,29 @@ pub(super) fn fit(model: &Model, width: usize) -> (String, Vec<(String, Role)>) 
         }
         items.pop();
     }
-    (cells::clip(&text, available(&items)), items)
+    let text = cells::clip(&text, available(&items));
+    let free = available(&items).saturating_sub(cells::width(&text));
+    if let Some((unread, Role::Unread)) = items.first_mut() {
+        unread.push_str(&unread_names(model, free.min(NAMES)));
+    }
+    (text, items)
+}
+
+/// Where the unread messages are, in at most `width` cells. People come first, since a long list of
+/// rooms hides them.
+fn unread_names(model: &Model, width: usize) -> String {
+    let unread = || model.chats.iter().filter(|chat| chat.alerts() > 0);
+    if unread().all(|chat| Some(chat.key) == model.open) {
+        return String::new();
+    }
+    let mut names: Vec<_> = unread().map(|chat| chat.title.as_str()).collect();
+    names.sort_by_key(|name| name.starts_with('#'));
+    let first = |count: usize| match names.len() - count {
+        0 => format!(": {}", names.join(", ")),
+        more => format!(": {} +{more}", names[..count].join(", ")),
+    };
+    let texts = (1..=names.len()).map(first);
+    texts.take_while(|text| cells::width(text) <= width).last().unwrap_or_default()
 }
 
 /// The other items, most important first.

@@ -284,27 +284,45 @@ impl<'a> Frame<'a> {
         self.anchor(chat, to)
     }
 
-    /// The scroll position after moving as little as possible to show the selected message.
-    #[must_use]
-    pub(crate) fn showing_selected(&self, chat: &Chat) -> Scroll {
-        let Some(at) = chat.selected().map(|selection| selection.at) else { return chat.scroll };
+    /// The top rows of the windows that begin and that end with the selected message.
+    fn tops_for_selected(&self, chat: &Chat) -> Option<(RowPosition, RowPosition)> {
+        let at = chat.selected()?.at;
         let seq = match at {
             At::Committed(seq) => seq,
             At::Unsent(_) => TAIL,
         };
         let rows = self.block(chat, seq).rows;
-        let (Some(first), Some(last)) =
-            (rows.iter().position(Row::is_selected), rows.iter().rposition(Row::is_selected))
-        else {
-            return chat.scroll;
-        };
-        let end = last + 1 + self.details(chat).len();
+        let first = rows.iter().position(Row::is_selected)?;
+        let end = rows.iter().rposition(Row::is_selected)? + 1 + self.details(chat).len();
+        let ending = self.back(chat, RowPosition { seq, row: end }, self.height);
+        Some((RowPosition { seq, row: first }, ending))
+    }
+
+    /// The scroll position after moving as little as possible to show the selected message.
+    #[must_use]
+    pub(crate) fn showing_selected(&self, chat: &Chat) -> Scroll {
+        let Some((beginning, ending)) = self.tops_for_selected(chat) else { return chat.scroll };
         let top = self.window(chat).top;
         // If the message is taller than the window, its first lines are shown.
-        let to = top
-            .max(self.back(chat, RowPosition { seq, row: end }, self.height))
-            .min(RowPosition { seq, row: first });
+        let to = top.max(ending).min(beginning);
         if to == top { chat.scroll } else { self.anchor(chat, to) }
+    }
+
+    /// The scroll position after moving by at most `lines` rows to a hidden part of the selected
+    /// message; `None` if there is none on that side.
+    pub(crate) fn scrolled_in_selected(&self, chat: &Chat, lines: i64) -> Option<Scroll> {
+        let (beginning, ending) = self.tops_for_selected(chat)?;
+        if ending <= beginning {
+            return None;
+        }
+        let top = self.window(chat).top;
+        let steps = usize::try_from(lines.unsigned_abs()).ok()?;
+        let to = match lines < 0 {
+            true if top > beginning => self.back(chat, top, steps),
+            false if top < ending => self.forward(chat, top, steps),
+            _ => return None,
+        };
+        Some(self.anchor(chat, to.clamp(beginning, ending)))
     }
 
     /// Who wrote the message at the top of the window, and when; `None` above the first message.

@@ -1,7 +1,7 @@
 //! Slash commands for what asks for attention: muting conversations, marking them as read or
 //! unread, and closing them.
 
-use super::rooms;
+use super::{named, rooms};
 use crate::chat::effect::Effect;
 use crate::chat::input::navigation;
 use crate::chat::model::attention::UnreadAgain;
@@ -16,29 +16,29 @@ const MUTED: Duration = Duration::from_secs(3600);
 /// The expiry time of a permanent mute.
 const NEVER_EXPIRES: u64 = u64::MAX;
 
-pub(super) fn mute(model: &mut Model, rest: &str, _: &mut Vec<Effect>) -> Result<(), String> {
+pub(super) fn mute(model: &mut Model, room: &str, time: &str) -> Result<(), String> {
     let now_ms = model.now_ms;
-    let time = match rest {
-        "off" => return set_muted(model, 0, ""),
+    let time = match time {
+        "off" => return set_muted(model, room, 0, ""),
         "" => MUTED,
         text => mute_time(text).ok_or("/mute [TIME]: a time such as 30m, 1h or 2d, or off")?,
     };
     let until_ms = now_ms.saturating_add(u64::try_from(time.as_millis()).unwrap_or(u64::MAX));
-    set_muted(model, until_ms, &format!("is muted for {}", units::in_words(time)))
+    set_muted(model, room, until_ms, &format!("is muted for {}", units::in_words(time)))
 }
 
 /// Runs `/notify` in a direct conversation. The servers store that setting only for rooms, so this
 /// mutes locally.
 pub(super) fn notify_direct(model: &mut Model, rest: &str) -> Result<(), String> {
     match rest {
-        "all" => set_muted(model, 0, ""),
-        "none" => set_muted(model, NEVER_EXPIRES, "is muted from now on"),
+        "all" => set_muted(model, "", 0, ""),
+        "none" => set_muted(model, "", NEVER_EXPIRES, "is muted from now on"),
         _ => Err("In a direct conversation, use /notify all or /notify none".to_owned()),
     }
 }
 
-fn set_muted(model: &mut Model, until_ms: u64, what: &str) -> Result<(), String> {
-    let chat = model.current_mut().ok_or("No conversation is open")?;
+fn set_muted(model: &mut Model, name: &str, until_ms: u64, what: &str) -> Result<(), String> {
+    let chat = named::chat_mut(model, name)?;
     chat.muted_until_ms = until_ms;
     let what = if until_ms == 0 { "is no longer muted" } else { what };
     let text = format!("{} {what}, on this machine", chat.title);
@@ -53,12 +53,8 @@ fn mute_time(text: &str) -> Option<Duration> {
 }
 
 /// Marks the last messages as unread, and closes the conversation.
-pub(super) fn mark_unread(
-    model: &mut Model,
-    rest: &str,
-    _: &mut Vec<Effect>,
-) -> Result<(), String> {
-    let count = match rest {
+pub(super) fn mark_unread(model: &mut Model, count: &str) -> Result<(), String> {
+    let count = match count {
         "" => 1,
         text => {
             let count = text.parse().ok().filter(|count: &usize| *count > 0);
@@ -78,12 +74,17 @@ pub(super) fn mark_unread(
     Ok(())
 }
 
-/// Runs `/read [all]`.
-pub(super) fn read(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> Result<(), String> {
-    let only = match rest {
-        "all" => None,
-        "" => Some(model.open.ok_or("No conversation is open. /read all marks all as read")?),
-        _ => return Err("/read [all]: the only argument is \"all\"".to_owned()),
+/// Runs `/read [all] [NAME]`.
+pub(super) fn read(
+    model: &mut Model,
+    all: &str,
+    name: &str,
+    effects: &mut Vec<Effect>,
+) -> Result<(), String> {
+    let only = match (all, name) {
+        ("", name) => Some(named::chat(model, name)?.key),
+        (_, "") => None,
+        _ => return Err("Write either /read all or /read NAME".to_owned()),
     };
     let me = model.me;
     let chats = model.chats.iter_mut().filter(|chat| only.is_none_or(|key| key == chat.key));
@@ -111,19 +112,26 @@ fn mark_read(chat: &mut Chat, me: Option<UserId>, effects: &mut Vec<Effect>) -> 
 }
 
 /// Takes a direct conversation off the list. As in IRC clients, closing a room leaves it.
-pub(super) fn close(model: &mut Model, _: &str, effects: &mut Vec<Effect>) -> Result<(), String> {
+pub(super) fn close(
+    model: &mut Model,
+    name: &str,
+    effects: &mut Vec<Effect>,
+) -> Result<(), String> {
     let me = model.me;
-    let chat = model.current_mut().ok_or("No conversation is open")?;
+    let chat = named::chat_mut(model, name)?;
+    let key = chat.key;
     if chat.role().is_some_and(|role| role > RoomRole::None) {
-        return rooms::leave(model, "", effects);
+        return rooms::leave(model, name, "", effects);
     }
     if !chat.pending.is_empty() {
-        return Err("Messages here are not sent yet. /discard all removes them".to_owned());
+        return Err(format!("Messages to {} are not sent yet. /queue lists them", chat.title));
     }
     mark_read(chat, me, effects);
     chat.is_closed = true;
     let text = format!("{} is off the list until there is a new message", chat.title);
-    navigation::close(model);
+    if model.open == Some(key) {
+        navigation::close(model);
+    }
     model.show_info(text);
     Ok(())
 }

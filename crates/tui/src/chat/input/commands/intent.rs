@@ -13,10 +13,11 @@ use rustchat_chat::markup::ACTION;
 /// Runs `/reply [N] [TEXT]`.
 pub(super) fn reply(
     model: &mut Model,
-    rest: &str,
+    number: &str,
+    text: &str,
     effects: &mut Vec<Effect>,
 ) -> Result<(), String> {
-    let (at, text) = targets::find(model, rest, Usual::OfOthers)?;
+    let at = targets::find(model, number, Usual::OfOthers)?;
     if text.is_empty() {
         return intent::reply(model, at);
     }
@@ -37,9 +38,6 @@ pub(super) fn me(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> Re
     if let Some(why) = rooms::why_closed(chat) {
         return Err(why);
     }
-    if rest.is_empty() {
-        return Err("/me TEXT: the text is missing, as in /me restarts db1".to_owned());
-    }
     let text = format!("{ACTION}{rest}");
     if !intent::enter(model, &text, effects) {
         let texts = sending::parts(model, &text)?;
@@ -50,11 +48,12 @@ pub(super) fn me(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> Re
 }
 
 /// Runs `/edit [N]`. A message that still waits is withdrawn first.
-pub(super) fn edit(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> Result<(), String> {
-    let (at, text) = targets::find(model, rest, Usual::Own)?;
-    if !text.is_empty() {
-        return Err("/edit [N] takes no text: it puts the message into the input".to_owned());
-    }
+pub(super) fn edit(
+    model: &mut Model,
+    number: &str,
+    effects: &mut Vec<Effect>,
+) -> Result<(), String> {
+    let at = targets::find(model, number, Usual::Own)?;
     match at {
         At::Unsent(id) => intent::edit_unsent(model, id, effects),
         At::Committed(_) => intent::edit(model, at),
@@ -64,24 +63,21 @@ pub(super) fn edit(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> 
 /// Runs `/delete [topic] [N]`.
 pub(super) fn delete(
     model: &mut Model,
-    rest: &str,
+    topic: &str,
+    number: &str,
     effects: &mut Vec<Effect>,
 ) -> Result<(), String> {
-    let (at, text) = targets::find(model, rest, Usual::OwnCommitted)?;
-    if !text.is_empty() {
-        return Err("/delete [N]: 1 is the last message, 2 the one before it".to_owned());
-    }
-    let again = if model.is_plain { "an empty line deletes it" } else { "Enter again deletes it" };
-    intent::delete(model, at, again, effects)
+    intent::delete(model, targets::to_delete(model, topic, number)?, effects)
 }
 
 /// Runs `/react [N] [EMOJI]`.
 pub(super) fn react(
     model: &mut Model,
-    rest: &str,
+    number: &str,
+    text: &str,
     effects: &mut Vec<Effect>,
 ) -> Result<(), String> {
-    let (at, text) = targets::find(model, rest, Usual::OfOthers)?;
+    let at = targets::find(model, number, Usual::OfOthers)?;
     if text.is_empty() {
         let usage = "/react [N] EMOJI: the emoji is missing, such as :thumbsup:";
         return if model.is_plain { Err(usage.to_owned()) } else { intent::react(model, at) };

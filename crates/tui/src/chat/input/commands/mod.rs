@@ -2,9 +2,11 @@
 
 mod attention;
 mod catch_up;
+mod guards;
 mod intent;
+mod named;
 mod new_room;
-mod people;
+pub(super) mod people;
 pub(super) mod preferences;
 mod rooms;
 mod text;
@@ -12,20 +14,20 @@ mod text;
 use super::intent::edit_unsent;
 use super::navigation::{self, open};
 use super::rooms::join;
-use super::{downloads, presence, queue, search, sending, switcher, tray, uploads, viewer};
-use crate::chat::effect::Effect;
-use crate::chat::model::commands::{Verb, find, names, words};
+use super::{
+    downloads, help, list, presence, queue, search, sending, switcher, tray, uploads, viewer,
+};
+use crate::chat::effect::{DisplayChange, Effect};
+use crate::chat::model::commands::{Call, find, names, words};
+use crate::chat::model::list::Collection;
 use crate::chat::model::network::Outage;
 use crate::chat::model::notices::answer;
-use crate::chat::model::overlay::{Layer, Overlay};
-use crate::chat::model::{Chat, Model, Scroll, UnsentCounts};
+use crate::chat::model::overlay::Layer;
+use crate::chat::model::{Model, Scroll, UnsentCounts};
 use crate::chat::view::status;
 use rustchat_chat::message::Body;
 use rustchat_chat::name::{FullName, RoomName};
 use rustchat_client::{Connection, LocalId, Recipient, Via};
-
-/// Runs a command with the text after it. An error says what to do.
-type Run = fn(&mut Model, &str, &mut Vec<Effect>) -> Result<(), String>;
 
 /// Runs the command in `text`. If it fails, the text stays in the input and the error is shown.
 pub(super) fn run(model: &mut Model, text: &str, effects: &mut Vec<Effect>) {
@@ -40,82 +42,90 @@ pub(super) fn run(model: &mut Model, text: &str, effects: &mut Vec<Effect>) {
     let before = model.open;
     let written = model.editor_mut().take();
     model.flash = None;
-    if let Err(why) = handler(command.verb)(model, rest, effects) {
+    let done = command.arguments(rest).and_then(|arguments| {
+        guards::confirm(model, text, command, &arguments)?;
+        execute(model, command.call(&arguments)?, effects)
+    });
+    if let Err(why) = done {
         model.open = before;
         model.editor_mut().set(&written);
         model.show_error(why);
     }
 }
 
-fn handler(verb: Verb) -> Run {
-    match verb {
-        Verb::Msg => msg,
-        Verb::Switch => switch,
-        Verb::Unread => unread,
-        Verb::Older => older,
-        Verb::MarkUnread => attention::mark_unread,
-        Verb::Read => attention::read,
-        Verb::Close => attention::close,
-        Verb::Mentions => catch_up::mentions,
-        Verb::Thread => catch_up::thread,
-        Verb::Pin => catch_up::pin,
-        Verb::Unpin => catch_up::unpin,
-        Verb::Pins => catch_up::pins,
-        Verb::MentionAll => catch_up::mention_all,
-        Verb::Me => intent::me,
-        Verb::People => people::people,
-        Verb::Whois => people::whois,
-        Verb::Name => people::name,
-        Verb::Away => people::away,
-        Verb::Join => rooms::join,
-        Verb::Leave => rooms::leave,
-        Verb::Rooms => rooms::list,
-        Verb::Create => rooms::create,
-        Verb::Who => rooms::who,
-        Verb::Notify => rooms::notify,
-        Verb::Mute => attention::mute,
-        Verb::Topic => rooms::topic,
-        Verb::Invite => rooms::invite,
-        Verb::Kick => rooms::kick,
-        Verb::Ban => rooms::ban,
-        Verb::Unban => rooms::unban,
-        Verb::Role => rooms::role,
-        Verb::Search => search::run,
-        Verb::Export => search::export,
-        Verb::Upload => uploads::command,
-        Verb::View => viewer::command,
-        Verb::Save => downloads::command,
-        Verb::Queue => queue::queue,
-        Verb::Reply => intent::reply,
-        Verb::Edit => edit,
-        Verb::Delete => intent::delete,
-        Verb::React => intent::react,
-        Verb::Retry => retry,
-        Verb::Discard => discard,
-        Verb::Presence => presence::command,
-        Verb::Copy => text::copy,
-        Verb::Url => text::url,
-        Verb::Open => text::open,
-        Verb::Inspect => text::inspect,
-        Verb::Go => text::go,
-        Verb::Editor => text::editor,
-        Verb::Bare => text::bare,
-        Verb::Raw => text::raw,
-        Verb::Emoji => text::emoji,
-        Verb::Status => show_status,
-        Verb::Reconnect => reconnect,
-        Verb::Star => preferences::star,
-        Verb::Members => preferences::members,
-        Verb::Theme => preferences::theme,
-        Verb::Mouse => preferences::mouse,
-        Verb::Reload => preferences::reload,
-        Verb::Help => help,
-        Verb::Quit => quit,
+/// An error says what to do.
+fn execute(model: &mut Model, call: Call<'_>, effects: &mut Vec<Effect>) -> Result<(), String> {
+    match call {
+        Call::Msg { name, text } => msg(model, name, text, effects)?,
+        Call::Switch { name } => switch(model, name)?,
+        Call::Unread => navigation::next_unread(model),
+        Call::Older => navigation::scroll_page_up(model),
+        Call::MarkUnread { count } => attention::mark_unread(model, count)?,
+        Call::Read { all, name } => attention::read(model, all, name, effects)?,
+        Call::Close { name } => attention::close(model, name, effects)?,
+        Call::Clear => clear(model, effects),
+        Call::Mentions => super::catch_up::open_list(model, Collection::Mentions, effects),
+        Call::Thread { number } => catch_up::thread(model, number, effects)?,
+        Call::Pin { number } => catch_up::pin(model, number, effects)?,
+        Call::Unpin { number } => catch_up::unpin(model, number, effects)?,
+        Call::Pins => catch_up::pins(model, effects)?,
+        Call::MentionAll { switch } => catch_up::mention_all(model, switch, effects)?,
+        Call::Me { text } => intent::me(model, text, effects)?,
+        Call::People { search } => people::people(model, search),
+        Call::Whois { name } => people::whois(model, name, effects)?,
+        Call::Name { text } => people::name(model, text, effects)?,
+        Call::Away { text } => people::away(model, text, effects)?,
+        Call::Join { room } => rooms::join(model, room, effects)?,
+        Call::Leave { room, reason } => rooms::leave(model, room, reason, effects)?,
+        Call::Rooms { search } => list::open_rooms(model, search, effects),
+        Call::Create { room, kind, topic } => {
+            rooms::create(model, &[room, kind, topic].join(" "), effects)?
+        }
+        Call::Who { room } => rooms::who(model, room, effects)?,
+        Call::Notify { room, level } => rooms::notify(model, room, level, effects)?,
+        Call::Mute { room, time } => attention::mute(model, room, time)?,
+        Call::Topic { room, text } => rooms::topic(model, room, text, effects)?,
+        Call::Invite { names, room } => rooms::invite(model, names, room, effects)?,
+        Call::Kick { room, name, reason } => rooms::kick(model, room, name, reason, effects)?,
+        Call::Ban { room, name } => rooms::ban(model, room, name, effects)?,
+        Call::Unban { room, name } => rooms::unban(model, room, name, effects)?,
+        Call::Role { room, name, role } => rooms::role(model, room, name, role, effects)?,
+        Call::Search { words } => search::run(model, words, effects)?,
+        Call::Export { file } => search::export(model, file, effects)?,
+        Call::Upload { text } => uploads::command(model, text, effects)?,
+        Call::View { number } => viewer::command(model, number)?,
+        Call::Save { number, path } => downloads::command(model, number, path, effects)?,
+        Call::Queue { action, number } => queue::queue(model, action, number, effects)?,
+        Call::Reply { number, text } => intent::reply(model, number, text, effects)?,
+        Call::Edit { number } => edit(model, number, effects)?,
+        Call::Delete { topic, number } => intent::delete(model, topic, number, effects)?,
+        Call::React { number, emoji } => intent::react(model, number, emoji, effects)?,
+        Call::Retry => retry(model, effects),
+        Call::Discard { all } => discard(model, all, effects),
+        Call::Presence { switch, whose } => presence::command(model, switch, whose, effects)?,
+        Call::Copy { number } => text::copy(model, number, effects)?,
+        Call::Url { number } => text::url(model, number, effects)?,
+        Call::Open { file, number } => text::open(model, file, number, effects)?,
+        Call::Inspect { number } => text::inspect(model, number, effects)?,
+        Call::Go { position } => text::go(model, position)?,
+        Call::Editor { text } => text::editor(model, text, effects),
+        Call::Bare => navigation::toggle_bare(model),
+        Call::Raw => text::raw(model),
+        Call::Emoji => text::emoji(model),
+        Call::Status => answer(model, sentence(model)),
+        Call::Reconnect => effects.push(Effect::Reconnect),
+        Call::Star { name } => preferences::star(model, name)?,
+        Call::Members => navigation::toggle_members(model),
+        Call::Theme { name } => preferences::theme(model, name, effects),
+        Call::Mouse { switch } => preferences::mouse(model, switch, effects),
+        Call::Reload => effects.push(Effect::Display(DisplayChange::Reload)),
+        Call::Help { subject } => show_help(model, subject),
+        Call::Quit => effects.push(Effect::Quit),
     }
+    Ok(())
 }
 
-fn msg(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> Result<(), String> {
-    let (name, text) = words(rest);
+fn msg(model: &mut Model, name: &str, text: &str, effects: &mut Vec<Effect>) -> Result<(), String> {
     if name.contains(',') {
         let all: Vec<_> = names(name).collect();
         return Err(format!(
@@ -157,46 +167,35 @@ fn msg(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> Result<(), S
     Ok(())
 }
 
-fn switch(model: &mut Model, rest: &str, _: &mut Vec<Effect>) -> Result<(), String> {
-    if rest.is_empty() {
-        switcher::open(model);
+/// A whole name wins, then a number of the list, then the best match of a part.
+fn switch(model: &mut Model, name: &str) -> Result<(), String> {
+    if name.is_empty() {
+        switcher::open(model, "");
         return Ok(());
     }
-    let name = rest.trim_start_matches(['#', '@']).to_lowercase();
-    let plain = |chat: &Chat| chat.title.trim_start_matches('#').to_lowercase();
-    let number = rest.parse().ok();
-    let chats = || model.chats.iter().filter(|chat| switcher::has_sign(&chat.title, rest));
-    let mut same = chats().filter(|chat| plain(chat) == name);
-    let exact = same.next();
-    let is_room = |chat: &Chat| chat.title.starts_with('#');
-    if exact.is_some_and(|first| same.any(|other| is_room(other) != is_room(first))) {
-        return Err(format!("A room and a user have this name: /switch #{name} or @{name}"));
-    }
-    let found = number
-        .and_then(|number| model.nth(number))
-        .or(exact)
-        .or_else(|| chats().find(|c| plain(c).starts_with(&name)))
-        .or_else(|| chats().find(|c| plain(c).contains(&name)));
-    match found.map(|chat| chat.key) {
-        Some(key) if !name.is_empty() => {
-            open(model, key);
-            Ok(())
+    let user = name.trim_start_matches('@').to_lowercase();
+    let key = match named::exact(model, name)? {
+        Some(chat) => chat.key,
+        None if model.user_named(&user).is_some() => model.chat_named(&user),
+        None => {
+            let numbered = name.parse().ok().and_then(|number| model.nth(number));
+            let found = numbered.map(|chat| chat.key).or_else(|| switcher::best(model, name));
+            found.ok_or(format!("No conversation {name:?}. /msg NAME starts one"))?
         }
-        _ => Err(format!("No conversation {rest:?}. /msg NAME starts one")),
+    };
+    open(model, key);
+    Ok(())
+}
+
+fn clear(model: &mut Model, effects: &mut Vec<Effect>) {
+    if let Some(chat) = model.current_mut() {
+        chat.notices.clear();
     }
+    model.show_info("Cleared the program's own lines. Messages stay; /delete removes one");
+    effects.push(Effect::Redraw);
 }
 
-fn unread(model: &mut Model, _: &str, _: &mut Vec<Effect>) -> Result<(), String> {
-    navigation::next_unread(model);
-    Ok(())
-}
-
-fn older(model: &mut Model, _: &str, _: &mut Vec<Effect>) -> Result<(), String> {
-    navigation::scroll_page_up(model);
-    Ok(())
-}
-
-fn retry(model: &mut Model, _: &str, effects: &mut Vec<Effect>) -> Result<(), String> {
+fn retry(model: &mut Model, effects: &mut Vec<Effect>) {
     let failed = pending(model, true);
     let has_files = tray::retry(model, effects);
     if !failed.is_empty() {
@@ -204,35 +203,32 @@ fn retry(model: &mut Model, _: &str, effects: &mut Vec<Effect>) -> Result<(), St
     } else if !has_files {
         model.show_info("No failed messages here");
     }
-    Ok(())
 }
 
-fn discard(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> Result<(), String> {
+fn discard(model: &mut Model, all: &str, effects: &mut Vec<Effect>) {
     let failed = pending(model, true);
     let mut waiting = pending(model, false);
-    let ids = match rest {
-        "all" => failed.into_iter().chain(waiting).collect(),
+    let ids = match all {
         "" if !failed.is_empty() => failed,
         "" => waiting.pop().into_iter().collect(),
-        _ => return Err("/discard [all]: the only argument is \"all\"".to_owned()),
+        _ => failed.into_iter().chain(waiting).collect(),
     };
-    if tray::discard(model, !rest.is_empty(), effects) && (rest.is_empty() || ids.is_empty()) {
-        return Ok(());
+    if tray::discard(model, !all.is_empty(), effects) && (all.is_empty() || ids.is_empty()) {
+        return;
     }
     if ids.is_empty() {
         model.show_info("No unsent messages here");
     } else {
         effects.push(Effect::Withdraw { ids, edit: None });
     }
-    Ok(())
 }
 
 /// Runs `/edit`. Without an argument, the last unsent message takes precedence over sent ones.
-fn edit(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> Result<(), String> {
+fn edit(model: &mut Model, number: &str, effects: &mut Vec<Effect>) -> Result<(), String> {
     let last = pending(model, false).pop().or_else(|| pending(model, true).pop());
     match last {
-        Some(id) if rest.is_empty() => edit_unsent(model, id, effects),
-        _ => intent::edit(model, rest, effects),
+        Some(id) if number.is_empty() => edit_unsent(model, id, effects),
+        _ => intent::edit(model, number, effects),
     }
 }
 
@@ -241,11 +237,6 @@ fn pending(model: &Model, failed: bool) -> Vec<LocalId> {
     let all = model.current().into_iter().flat_map(|chat| &chat.pending);
     let matching = all.filter(|(_, p)| p.refused.is_some() == failed && !p.accepted);
     matching.map(|(id, _)| *id).collect()
-}
-
-fn show_status(model: &mut Model, _: &str, _: &mut Vec<Effect>) -> Result<(), String> {
-    answer(model, sentence(model));
-    Ok(())
 }
 
 /// Describes the connection in one sentence.
@@ -285,17 +276,9 @@ fn sentence(model: &Model) -> String {
     parts.join(" · ")
 }
 
-fn reconnect(_: &mut Model, _: &str, effects: &mut Vec<Effect>) -> Result<(), String> {
-    effects.push(Effect::Reconnect);
-    Ok(())
-}
-
-fn help(model: &mut Model, _: &str, _: &mut Vec<Effect>) -> Result<(), String> {
-    model.overlays.open(Overlay::Help { first_line: 0 });
-    Ok(())
-}
-
-fn quit(_: &mut Model, _: &str, effects: &mut Vec<Effect>) -> Result<(), String> {
-    effects.push(Effect::Quit);
-    Ok(())
+fn show_help(model: &mut Model, subject: &str) {
+    match find(subject.trim_start_matches('/')) {
+        Some(command) => help::open(model, &format!("/{}", command.name)),
+        None => help::open(model, subject),
+    }
 }

@@ -71,25 +71,14 @@ fn resembles_private(word: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::chat::text::shared_cases::check;
+    use serde_json::json;
 
     #[test]
     fn the_kind_is_understood_in_every_spelling() {
-        for (text, private, topic) in [
-            ("#pay", false, ""),
-            ("#pay what we provide - and to whom", false, "what we provide - and to whom"),
-            ("#pay public private keys", false, "private keys"),
-            ("#pay private public keys", true, "public keys"),
-            ("#pay Private", true, ""),
-            ("#pay --private wages", true, "wages"),
-            ("#pay [PRIVATE]: wages", true, "wages"),
-            ("private #pay wages", true, "wages"),
-        ] {
-            assert_eq!(
-                NewRoom::parse(text),
-                Ok(NewRoom { name: "#pay", private, topic }),
-                "{text}"
-            );
-        }
+        check("commands", "newRooms", |text: String| {
+            json!(NewRoom::parse(&text).ok().map(|room| (room.name, room.private, room.topic)))
+        });
     }
 
     #[test]

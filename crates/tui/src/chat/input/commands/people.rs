@@ -1,55 +1,75 @@
 //! Slash commands for the directory: who somebody is, and what it says about the user.
 
-use super::rooms::user_name;
-use crate::chat::effect::Effect;
+use super::named::user_name;
+use crate::chat::effect::{Effect, MemberQuery, MembersFor};
 use crate::chat::input::{attributes, switcher};
 use crate::chat::model::notices::answer;
 use crate::chat::model::people::AWAY;
 use crate::chat::model::{Chat, Model};
 use crate::chat::view::presence;
 use rustchat_chat::command::Attribute;
-use rustchat_chat::ids::UserId;
+use rustchat_chat::ids::{ConversationId, UserId};
 use rustchat_chat::limits;
 use rustchat_chat::tokens::LABEL_BYTES;
 
 type CommandResult = Result<(), String>;
 
-pub(super) fn people(model: &mut Model, rest: &str, _: &mut Vec<Effect>) -> CommandResult {
-    switcher::open_with(model, format!("@{}", rest.trim_start_matches('@')));
-    Ok(())
+pub(super) fn people(model: &mut Model, search: &str) {
+    switcher::open(model, &format!("@{}", search.trim_start_matches('@')));
 }
 
-pub(super) fn whois(model: &mut Model, rest: &str, _: &mut Vec<Effect>) -> CommandResult {
+pub(super) fn whois(model: &mut Model, name: &str, effects: &mut Vec<Effect>) -> CommandResult {
     let name = match model.current().and_then(|chat| Some(chat.name_of(chat.peer?))) {
-        Some(peer) if rest.is_empty() => peer,
-        _ => user_name("/whois", rest)?,
+        Some(peer) if name.is_empty() => peer,
+        _ => user_name("/whois", name)?,
     };
-    let user = find(model, &name).ok_or(format!("No user {name} is known. /people lists all"))?;
-    let mut facts = model.about(Some(user));
-    facts.extend(presence::word(model, user).map(str::to_owned));
-    let has_user =
-        |chat: &&Chat| chat.room.is_some() && chat.members.iter().any(|it| it.user == user);
-    let rooms: Vec<_> = model.chats.iter().filter(has_user).map(|it| it.title.as_str()).collect();
-    facts.extend((!rooms.is_empty()).then(|| format!("in {}", rooms.join(" "))));
-    facts.insert(0, name);
-    answer(model, facts.join(" · "));
+    let user =
+        model.user_named(&name).ok_or(format!("No user {name} is known. /people lists all"))?;
+    let unloaded = rooms(model).filter(|chat| !chat.has_all_members());
+    let rooms: Vec<_> = unloaded.filter_map(|chat| chat.id).collect();
+    if rooms.is_empty() {
+        describe(model, user, &name, Some(&[]));
+    } else if model.ready() {
+        let purpose = MembersFor::Whois(user);
+        effects.push(Effect::FindMembers(MemberQuery { rooms, names: vec![name], purpose }));
+    } else {
+        describe(model, user, &name, None);
+    }
     Ok(())
 }
 
-/// Users of other clusters are not in the directory, but may be in a conversation.
-fn find(model: &Model, name: &str) -> Option<UserId> {
-    let people = model.people.values().map(|person| (&person.name, person.user));
-    let members = model.chats.iter().flat_map(|chat| &chat.members).map(|it| (&it.name, it.user));
-    people.chain(members).find(|(known, _)| *known == name).map(|(_, user)| user)
+/// Answers `/whois`. `found` has the user's rooms among those whose members are not loaded; `None`
+/// if no server has answered.
+pub(crate) fn describe(
+    model: &mut Model,
+    user: UserId,
+    name: &str,
+    found: Option<&[ConversationId]>,
+) {
+    let has_user = |chat: &&Chat| {
+        chat.members.iter().any(|member| member.user == user)
+            || chat.id.is_some_and(|id| found.unwrap_or_default().contains(&id))
+    };
+    let shared: Vec<_> = rooms(model).filter(has_user).map(|chat| chat.title.as_str()).collect();
+    let mut facts = vec![name.to_owned()];
+    facts.extend(model.about(Some(user)));
+    facts.extend(presence::word(model, user).map(str::to_owned));
+    facts.extend((!shared.is_empty()).then(|| format!("in {}", shared.join(" "))));
+    facts.extend(found.is_none().then(|| "no answer about large rooms".to_owned()));
+    answer(model, facts.join(" · "));
 }
 
-/// Without a text, puts the full name into the input, where it can be edited.
+fn rooms(model: &Model) -> impl Iterator<Item = &Chat> {
+    model.chats.iter().filter(|chat| chat.room.is_some() && chat.is_joined())
+}
+
+/// Without a text, shows the full name.
 pub(super) fn name(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> CommandResult {
     let own = model.me.and_then(|me| model.people.get(&me)).map(|own| own.full_name.clone());
     let (name, done) = match (rest, own.filter(|name| !name.is_empty())) {
         ("", None) => return Err("/name FULL NAME: the name is missing".to_owned()),
         ("", Some(own)) => {
-            model.editor_mut().set(&format!("/name {own}"));
+            model.show_info(format!("Your full name is {own}"));
             return Ok(());
         }
         ("-", _) => ("", "You have no full name now".to_owned()),

@@ -1,11 +1,10 @@
 //! Commands that change how the chat looks, and the reloading of settings.
 
+use super::named;
 use crate::chat::effect::{DisplayChange, Effect};
-use crate::chat::input::navigation;
 use crate::chat::model::Model;
 use crate::chat::model::memory::presence_settings;
 use crate::chat::settings::Settings;
-use crate::theme::Theme;
 
 /// Applies reloaded settings.
 pub(crate) fn on_settings(
@@ -31,13 +30,8 @@ pub(crate) fn on_settings(
     }
 }
 
-pub(super) fn reload(_: &mut Model, _: &str, effects: &mut Vec<Effect>) -> Result<(), String> {
-    effects.push(Effect::Display(DisplayChange::Reload));
-    Ok(())
-}
-
-pub(super) fn star(model: &mut Model, _: &str, _: &mut Vec<Effect>) -> Result<(), String> {
-    let chat = model.current_mut().ok_or("No conversation is open")?;
+pub(super) fn star(model: &mut Model, name: &str) -> Result<(), String> {
+    let chat = named::chat_mut(model, name)?;
     chat.is_starred = !chat.is_starred;
     let text = match chat.is_starred {
         true => format!("{} is starred; /star again removes the star", chat.title),
@@ -48,38 +42,17 @@ pub(super) fn star(model: &mut Model, _: &str, _: &mut Vec<Effect>) -> Result<()
     Ok(())
 }
 
-pub(super) fn members(model: &mut Model, _: &str, _: &mut Vec<Effect>) -> Result<(), String> {
-    navigation::toggle_members(model);
-    Ok(())
-}
-
-pub(super) fn theme(
-    model: &mut Model,
-    name: &str,
-    effects: &mut Vec<Effect>,
-) -> Result<(), String> {
-    Theme::choose(Some(name), |_| None).map_err(|why| why.to_string())?;
+pub(super) fn theme(model: &mut Model, name: &str, effects: &mut Vec<Effect>) {
     model.settings.theme = Some(name.to_owned());
     effects.push(Effect::Display(DisplayChange::Theme(Some(name.to_owned()))));
-    Ok(())
 }
 
-pub(super) fn mouse(
-    model: &mut Model,
-    rest: &str,
-    effects: &mut Vec<Effect>,
-) -> Result<(), String> {
-    let on = match rest {
-        "" => !model.settings.mouse,
-        "on" => true,
-        "off" => false,
-        _ => return Err("/mouse on or off".to_owned()),
-    };
+pub(super) fn mouse(model: &mut Model, switch: &str, effects: &mut Vec<Effect>) {
+    let on = if switch.is_empty() { !model.settings.mouse } else { switch == "on" };
     model.settings.mouse = on;
     model.show_info(match on {
         true => "The mouse scrolls and opens conversations and links. Shift selects text",
         false => "The mouse selects text",
     });
     effects.push(Effect::Display(DisplayChange::Mouse(on)));
-    Ok(())
 }

@@ -2,19 +2,18 @@
 //! not queued.
 
 use super::attention;
+use super::named::{self, NamedRoom, room_name, user_name};
 use super::new_room::NewRoom;
 use crate::chat::effect::{Effect, RoleChange, RoomOrder};
 use crate::chat::input::{list, navigation, rooms};
-use crate::chat::model::commands::{names, words};
-use crate::chat::model::overlay::{Confirmation, Layer, Overlay};
-use crate::chat::model::{Chat, Model, Scroll};
+use crate::chat::model::commands::names;
+use crate::chat::model::notices::answer;
+use crate::chat::model::{Model, Scroll};
 use rustchat_chat::command::{RoomAction, RoomSetting};
 use rustchat_chat::ids::{ConversationId, UserId};
-use rustchat_chat::name::{RoomName, fold_guest};
 use rustchat_chat::note::role_of_word;
-use rustchat_chat::write::{Notify, RoomRole};
+use rustchat_chat::write::Notify;
 use rustchat_client::Recipient;
-use rustchat_wire::message::RoomInfo;
 
 type CommandResult = Result<(), String>;
 
@@ -29,31 +28,16 @@ pub(super) fn join(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> 
     Ok(())
 }
 
-pub(super) fn leave(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> CommandResult {
-    let (room, info, name) = open_room(model)?;
-    // On IRC, a room and a reason may follow.
-    let (named, _) = words(rest);
-    if named.starts_with('#') && room_name(named)? != name {
-        return Err(format!("This would leave {name}. To leave {named}, /switch to it first"));
-    }
-    let confirmation = Confirmation::Leave(name.clone());
-    if info.private
-        && info.role.is_present()
-        && model.overlays.confirmation() != Some(&confirmation)
-    {
-        model.overlays.open(Overlay::Confirmation(confirmation));
-        return Err(format!(
-            "{name} is private: rejoining needs an invitation. Enter again leaves"
-        ));
-    }
-    model.overlays.close(Layer::Confirmation);
-    let action = RoomAction::SetRole { user: UserId::default(), role: RoomRole::None };
-    order(model, effects, room, "/leave", RoomOrder::own(action))
-}
-
-pub(super) fn list(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> CommandResult {
-    list::open_rooms(model, rest.trim_start_matches('#'), effects);
-    Ok(())
+pub(super) fn leave(
+    model: &mut Model,
+    room: &str,
+    reason: &str,
+    effects: &mut Vec<Effect>,
+) -> CommandResult {
+    let room = named::room(model, room)?;
+    let action = RoleChange::Remove(reason.to_owned()).action(UserId::default());
+    let done = unless_open(model, &room, format!("You have left {}", room.name));
+    order(model, effects, room.id, "/leave", RoomOrder::Action { action, done })
 }
 
 pub(super) fn create(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> CommandResult {
@@ -73,24 +57,32 @@ pub(super) fn create(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -
     Ok(())
 }
 
-pub(super) fn who(model: &mut Model, _: &str, effects: &mut Vec<Effect>) -> CommandResult {
-    let (room, _, name) = open_room(model)?;
-    list::open_members(model, room, &name, effects);
+pub(super) fn who(model: &mut Model, room: &str, effects: &mut Vec<Effect>) -> CommandResult {
+    let room = named::room(model, room)?;
+    list::open_members(model, room.id, &room.name, effects);
     Ok(())
 }
 
-pub(super) fn notify(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> CommandResult {
-    if model.current().is_some_and(|chat| chat.room.is_none()) {
-        return attention::notify_direct(model, rest);
+pub(super) fn notify(
+    model: &mut Model,
+    room: &str,
+    level: &str,
+    effects: &mut Vec<Effect>,
+) -> CommandResult {
+    if room.is_empty() && model.current().is_some_and(|chat| chat.room.is_none()) {
+        return attention::notify_direct(model, level);
     }
-    let (room, info, name) = open_room(model)?;
-    let choice = match rest {
+    let NamedRoom { id: room, info, name } = named::room(model, room)?;
+    let choice = match level {
         "all" => Notify::All,
         "mentions" => Notify::Mentions,
         "none" => Notify::Nothing,
         _ => {
             let now = notify_text(info.notify);
-            return Err(format!("{name} notifies you of {now}. Use /notify all, mentions or none"));
+            model.show_info(format!(
+                "{name} notifies you of {now}. Use /notify all, mentions or none"
+            ));
+            return Ok(());
         }
     };
     let done = format!("{name} notifies you of {} from now on", notify_text(choice));
@@ -106,27 +98,41 @@ const fn notify_text(notify: Notify) -> &'static str {
     }
 }
 
-/// Without a text, puts the topic into the input, where it can be read in full and edited.
-pub(super) fn topic(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> CommandResult {
-    let (room, info, name) = open_room(model)?;
-    if rest.is_empty() {
-        if info.topic.is_empty() {
-            return Err(format!("{name} has no topic. /topic TEXT sets one"));
+/// Without a text, shows the topic in full.
+pub(super) fn topic(
+    model: &mut Model,
+    room: &str,
+    text: &str,
+    effects: &mut Vec<Effect>,
+) -> CommandResult {
+    let room = named::room(model, room)?;
+    let NamedRoom { name, info, .. } = &room;
+    let topic = match text {
+        "" if info.topic.is_empty() => {
+            answer(model, format!("{name} has no topic. /topic {name} TEXT sets one"));
+            return Ok(());
         }
-        model.editor_mut().set(&format!("/topic {}", info.topic));
-        return Ok(());
-    }
-    let topic = if rest == "-" { String::new() } else { rest.to_owned() };
-    let setting = RoomSetting::Topic(topic);
-    let version = info.version;
-    let action = RoomAction::Set { setting, version };
-    order(model, effects, room, "/topic", RoomOrder::own(action))
+        "" => {
+            answer(model, format!("topic of {name}: {}", info.topic));
+            return Ok(());
+        }
+        "-" => String::new(),
+        text => text.to_owned(),
+    };
+    let action = RoomAction::Set { setting: RoomSetting::Topic(topic), version: info.version };
+    let done = unless_open(model, &room, format!("Changed the topic of {name}"));
+    order(model, effects, room.id, "/topic", RoomOrder::Action { action, done })
 }
 
-pub(super) fn invite(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> CommandResult {
-    let (room, ..) = open_room(model)?;
+pub(super) fn invite(
+    model: &mut Model,
+    list: &str,
+    room: &str,
+    effects: &mut Vec<Effect>,
+) -> CommandResult {
+    let room = named::room(model, room)?.id;
     let mut invited: Vec<String> = Vec::new();
-    for name in names(rest) {
+    for name in names(list) {
         let name = user_name("/invite", name)?;
         if !invited.contains(&name) {
             invited.push(name);
@@ -138,48 +144,70 @@ pub(super) fn invite(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -
     request(model, effects, Effect::Invite { room, names: invited })
 }
 
-pub(super) fn kick(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> CommandResult {
-    set_role(model, effects, "/kick", rest, RoleChange::Remove)
+pub(super) fn kick(
+    model: &mut Model,
+    room: &str,
+    name: &str,
+    reason: &str,
+    effects: &mut Vec<Effect>,
+) -> CommandResult {
+    let is_user = |word: &str| model.user_named(&word.to_lowercase()).is_some();
+    if !reason.is_empty() && names(reason).all(is_user) {
+        return Err("/kick takes one name, and then a reason. Repeat it for each".to_owned());
+    }
+    set_role(model, effects, "/kick", room, name, RoleChange::Remove(reason.to_owned()))
 }
 
-pub(super) fn ban(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> CommandResult {
-    set_role(model, effects, "/ban", rest, RoleChange::Ban)
+pub(super) fn ban(
+    model: &mut Model,
+    room: &str,
+    name: &str,
+    effects: &mut Vec<Effect>,
+) -> CommandResult {
+    set_role(model, effects, "/ban", room, name, RoleChange::Ban)
 }
 
-pub(super) fn unban(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> CommandResult {
-    set_role(model, effects, "/unban", rest, RoleChange::Unban)
+pub(super) fn unban(
+    model: &mut Model,
+    room: &str,
+    name: &str,
+    effects: &mut Vec<Effect>,
+) -> CommandResult {
+    set_role(model, effects, "/unban", room, name, RoleChange::Unban)
 }
 
-pub(super) fn role(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> CommandResult {
-    let (name, role) = words(rest);
-    let role = role_of_word(role).filter(|role| role.is_present());
-    let role = role.ok_or("/role NAME owner, moderator or member")?;
-    set_role(model, effects, "/role", name, RoleChange::Set(role))
+pub(super) fn role(
+    model: &mut Model,
+    room: &str,
+    name: &str,
+    role: &str,
+    effects: &mut Vec<Effect>,
+) -> CommandResult {
+    let role = role_of_word(role).ok_or("/role NAME owner, moderator or member")?;
+    set_role(model, effects, "/role", room, name, RoleChange::Set(role))
 }
 
 fn set_role(
     model: &mut Model,
     effects: &mut Vec<Effect>,
     command: &str,
+    room: &str,
     name: &str,
     change: RoleChange,
 ) -> CommandResult {
-    let (room, ..) = open_room(model)?;
+    let room = named::room(model, room)?;
     let name = user_name(command, name)?;
+    if name == model.name && matches!(change, RoleChange::Remove(_) | RoleChange::Ban) {
+        return Err(format!("That is you. /leave {} leaves the room", room.name));
+    }
     let command = format!("{command} {name}");
-    let change = RoomOrder::Role { name, change };
-    order(model, effects, room, &command, change)
+    let done = unless_open(model, &room, format!("Done in {}: {command}", room.name));
+    order(model, effects, room.id, &command, RoomOrder::Role { name, change, done })
 }
 
-pub(super) fn user_name(command: &str, text: &str) -> Result<String, String> {
-    if text.starts_with('#') {
-        return Err(format!("{text} is a room: {command} needs the name of a user"));
-    }
-    let name = text.trim_start_matches('@');
-    if name.is_empty() {
-        return Err(format!("{command} NAME: the name is missing. /who lists the members"));
-    }
-    fold_guest(name).map_err(|error| format!("{name}: {error}"))
+/// The open room shows a change in its timeline, and needs no status text.
+fn unless_open(model: &Model, room: &NamedRoom, done: String) -> String {
+    if model.current().is_some_and(|chat| chat.id == Some(room.id)) { String::new() } else { done }
 }
 
 fn order(
@@ -200,20 +228,4 @@ fn request(model: &mut Model, effects: &mut Vec<Effect>, change: Effect) -> Comm
     }
     effects.push(change);
     Ok(())
-}
-
-/// The open room: its ID, settings and name.
-pub(super) fn open_room(model: &Model) -> Result<(ConversationId, RoomInfo, String), String> {
-    let room = |chat: &Chat| Some((chat.id?, chat.room.as_ref()?.info.clone(), chat.title.clone()));
-    let found = model.current().and_then(room);
-    found.ok_or_else(|| {
-        "This works only in a room. /join #ROOM opens one, /rooms lists them".to_owned()
-    })
-}
-
-fn room_name(text: &str) -> Result<String, String> {
-    if text.starts_with('@') {
-        return Err(format!("{text} is a user; rooms begin with #. /msg {text} writes to them"));
-    }
-    RoomName::fold(text).map(|name| name.to_string()).map_err(|error| error.to_string())
 }

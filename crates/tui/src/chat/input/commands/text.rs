@@ -1,33 +1,40 @@
 //! Slash commands for reading and copying messages.
 
 use crate::chat::effect::{Destination, Effect};
-use crate::chat::input::{downloads, inspect, jump, message_keys, navigation, selection, sending};
+use crate::chat::input::{downloads, inspect, jump, message_keys, selection, sending};
 use crate::chat::model::targets::{self, Openable, Usual};
-use crate::chat::model::{At, Chat, Model, bundles};
+use crate::chat::model::{Chat, Model, bundles};
 use rustchat_chat::ids::Seq;
 
-/// The message that a command's argument selects.
-pub(super) fn message(model: &Model, rest: &str) -> Result<At, String> {
-    targets::number(rest)?;
-    Ok(targets::find(model, rest, Usual::Last)?.0)
-}
-
-pub(super) fn copy(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> Result<(), String> {
-    let at = message(model, rest)?;
+pub(super) fn copy(
+    model: &mut Model,
+    number: &str,
+    effects: &mut Vec<Effect>,
+) -> Result<(), String> {
+    let at = targets::find(model, number, Usual::Last)?;
     let text = model.current().and_then(|chat| bundles::text(chat, at));
     let text = text.ok_or("There is no such message here")?;
     message_keys::copy_text(model, &text, effects);
     Ok(())
 }
 
-pub(super) fn url(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> Result<(), String> {
-    let link = targets::link(model, rest)?;
+pub(super) fn url(
+    model: &mut Model,
+    number: &str,
+    effects: &mut Vec<Effect>,
+) -> Result<(), String> {
+    let link = targets::link(model, number)?;
     message_keys::copy_text(model, &link, effects);
     Ok(())
 }
 
-pub(super) fn open(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> Result<(), String> {
-    match targets::openable(model, rest)? {
+pub(super) fn open(
+    model: &mut Model,
+    file: &str,
+    number: &str,
+    effects: &mut Vec<Effect>,
+) -> Result<(), String> {
+    match targets::openable(model, file, number)? {
         Openable::Link(link) => message_keys::open(model, link, effects),
         Openable::File(file) => downloads::save(model, file, Destination::Desktop, effects)?,
     }
@@ -35,8 +42,8 @@ pub(super) fn open(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> 
 }
 
 /// Goes to a message by the reference that its details show, such as `#ops/812`.
-pub(super) fn go(model: &mut Model, rest: &str, _: &mut Vec<Effect>) -> Result<(), String> {
-    let (name, seq) = rest.rsplit_once('/').unwrap_or(("", rest));
+pub(super) fn go(model: &mut Model, position: &str) -> Result<(), String> {
+    let (name, seq) = position.rsplit_once('/').unwrap_or(("", position));
     let seq: Seq = seq.parse().map_err(|_| "/go NAME/NUMBER, as a message's details show it")?;
     let named = |chat: &&Chat| match name {
         "" => Some(chat.key) == model.open,
@@ -49,36 +56,26 @@ pub(super) fn go(model: &mut Model, rest: &str, _: &mut Vec<Effect>) -> Result<(
 /// Selects a message and shows what is known about it.
 pub(super) fn inspect(
     model: &mut Model,
-    rest: &str,
+    number: &str,
     effects: &mut Vec<Effect>,
 ) -> Result<(), String> {
-    let at = message(model, rest)?;
+    let at = targets::find(model, number, Usual::Last)?;
     selection::point_out(model, at);
     inspect::ask(model, at, effects);
     Ok(())
 }
 
-pub(super) fn editor(
-    model: &mut Model,
-    rest: &str,
-    effects: &mut Vec<Effect>,
-) -> Result<(), String> {
-    if rest.is_empty() {
+pub(super) fn editor(model: &mut Model, text: &str, effects: &mut Vec<Effect>) {
+    if text.is_empty() {
         // In plain mode, the draft was set aside for the command.
         sending::restore_draft(model);
     } else {
-        model.editor_mut().set_pasted(rest);
+        model.editor_mut().set_pasted(text);
     }
     sending::compose(model, effects);
-    Ok(())
 }
 
-pub(super) fn bare(model: &mut Model, _: &str, _: &mut Vec<Effect>) -> Result<(), String> {
-    navigation::toggle_bare(model);
-    Ok(())
-}
-
-pub(super) fn raw(model: &mut Model, _: &str, _: &mut Vec<Effect>) -> Result<(), String> {
+pub(super) fn raw(model: &mut Model) {
     let reading = &mut model.settings.reading;
     let is_raw = reading.markdown || reading.folds;
     reading.markdown = !is_raw;
@@ -88,12 +85,10 @@ pub(super) fn raw(model: &mut Model, _: &str, _: &mut Vec<Effect>) -> Result<(),
     } else {
         "Markdown is applied, and long messages are folded"
     });
-    Ok(())
 }
 
-pub(super) fn emoji(model: &mut Model, _: &str, _: &mut Vec<Effect>) -> Result<(), String> {
+pub(super) fn emoji(model: &mut Model) {
     let names = !model.settings.reading.emoji_names;
     model.settings.reading.emoji_names = names;
     model.show_info(if names { "Emoji are shown by name" } else { "Emoji are shown as pictures" });
-    Ok(())
 }

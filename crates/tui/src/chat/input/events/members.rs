@@ -13,6 +13,10 @@ use rustchat_wire::message::Member;
 use std::cmp::Reverse;
 
 impl Chat {
+    pub(crate) fn has_all_members(&self) -> bool {
+        self.room.as_ref().is_none_or(|room| self.members.len() >= room.info.members as usize)
+    }
+
     /// Sets the members: owners first, then by name.
     pub(super) fn set_members(&mut self, mut members: Vec<Member>) {
         members.retain(|member| member.role.is_present());

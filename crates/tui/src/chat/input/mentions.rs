@@ -1,0 +1,178 @@
+//! Tells the writer of a message whom its mentions do not reach.
+
+use crate::chat::effect::{Effect, MemberQuery, MembersFor};
+use crate::chat::model::notices::notice;
+use crate::chat::model::{Chat, ChatKey, Content, Model};
+use rustchat_chat::mentions::{self, Mentions};
+use rustchat_chat::message::{Body, KIND_EDIT, KIND_TEXT, Run};
+use rustchat_chat::state::FORMAT;
+use rustchat_chat::write::RoomRole;
+use rustchat_wire::message::Member;
+
+/// Checks messages that this device has sent, however they were written and however long they
+/// waited.
+pub(super) fn on_sent(model: &mut Model, run: &Run, effects: &mut Vec<Effect>) {
+    // Those that arrive before the login is complete are from an earlier start.
+    if !model.ready() {
+        return;
+    }
+    for body in &run.bodies {
+        let Some(chat) = model.chats.iter().find(|it| it.id == Some(run.conversation)) else {
+            return;
+        };
+        let key = chat.key;
+        let mut names = addressed(model, chat, &String::from_utf8_lossy(&body.data));
+        let mut remarks = Vec::new();
+        if body.kind == KIND_EDIT {
+            remarks.extend(added_by_edit(model, chat, body, names));
+        } else if body.kind == KIND_TEXT {
+            remarks.extend(take_surplus(model, body, &mut names));
+            names.retain(|name| is_disabled(model, name) || !has_member(chat, name));
+            if chat.room.is_none() {
+                remarks = unreached(model, chat, &names, &chat.members);
+            } else if !names.is_empty() {
+                let rooms = vec![run.conversation];
+                let purpose = MembersFor::Mentions(key);
+                effects.push(Effect::FindMembers(MemberQuery { rooms, names, purpose }));
+            }
+        }
+        tell(model, key, &remarks);
+    }
+}
+
+/// Handles the answer to [`Effect::FindMembers`]; `None` if there was none.
+pub(super) fn on_members(
+    model: &mut Model,
+    key: ChatKey,
+    names: &[String],
+    found: Option<&[Member]>,
+) {
+    let Some(chat) = model.chats.iter().find(|chat| chat.key == key) else { return };
+    let remarks = match found {
+        Some(members) => unreached(model, chat, names, members),
+        None => vec![format!("{} may not be in {}: see /who", names.join(", "), chat.title)],
+    };
+    tell(model, key, &remarks);
+}
+
+/// The other people whom a text addresses, each once.
+fn addressed(model: &Model, chat: &Chat, text: &str) -> Vec<String> {
+    let own_cluster = format!("@{}", model.network.cluster_name);
+    let exists = |name: &str| model.user_named(name).is_some();
+    let mut names = Vec::new();
+    for mention in mentions::find(text).into_iter().filter(|it| !it.is_for_all()) {
+        let written = text[mention.range].trim_start_matches('@').to_lowercase();
+        // A dot or a dash at the end belongs either to the name or to the sentence.
+        let with_end = mention.word.to_lowercase();
+        let name = match mention.cluster.is_empty() && exists(&with_end) {
+            true => with_end,
+            false => written.trim_end_matches(&own_cluster).to_owned(),
+        };
+        // "note: …" addresses nobody, and "@14:30" is a time.
+        let is_name = exists(&name) || mention.has_sign && name.starts_with(char::is_alphabetic);
+        // Of another cluster's room, the servers know only the local members.
+        let is_beyond_reach = name.contains('@') && chat.room.is_some() && chat.title.contains('@');
+        if is_name && !is_beyond_reach && name != model.name && !names.contains(&name) {
+            names.push(name);
+        }
+    }
+    names
+}
+
+/// Removes the names that are beyond the servers' limit for one message.
+fn take_surplus(model: &Model, body: &Body, names: &mut Vec<String>) -> Option<String> {
+    let counted = Mentions::in_body(body, FORMAT);
+    let is_surplus = |name: &mut String| {
+        let mut local = counted.names_in(&model.network.cluster_name, true);
+        !name.contains('@') && !local.any(|counted| counted.as_str() == name)
+    };
+    let surplus = names.extract_if(.., is_surplus).filter(|name| model.user_named(name).is_some());
+    let surplus = surplus.collect::<Vec<_>>().join(", ");
+    (!surplus.is_empty()).then(|| format!("Too many names for one message. Not told: {surplus}"))
+}
+
+fn added_by_edit(
+    model: &Model,
+    chat: &Chat,
+    edit: &Body,
+    mut names: Vec<String>,
+) -> Option<String> {
+    let Content::Text(original) = &chat.known(chat.seq_of(edit.refers_to?)?)?.content else {
+        return None;
+    };
+    let before = addressed(model, chat, original);
+    names.retain(|name| !before.contains(name));
+    let names = names.join(", ");
+    (!names.is_empty()).then(|| format!("An edit tells nobody: mention {names} in a new message"))
+}
+
+/// A sentence for each of `names` that is not told, given their rows in the conversation.
+fn unreached(model: &Model, chat: &Chat, names: &[String], members: &[Member]) -> Vec<String> {
+    let title = &chat.title;
+    let mut remarks = Vec::new();
+    let mut outsiders = Vec::new();
+    for name in names {
+        let guest = format!("{name}@");
+        let mut known = chat.members.iter().map(|it| &it.name).chain(chat.names.values());
+        let guest = known.find(|known| known.starts_with(&guest));
+        let role = members.iter().find(|member| member.name == *name).map(|member| member.role);
+        let is_in_directory = !model.people.is_empty() && !name.contains('@');
+        remarks.push(match (role, guest) {
+            _ if is_disabled(model, name) => format!("{name} is disabled and is not told"),
+            (Some(role), _) if role.is_present() => continue,
+            (Some(RoomRole::Invited), _) => {
+                format!("{name} is invited to {title}, but has not joined and is not told")
+            }
+            (Some(RoomRole::Banned), _) => format!("{name} is banned from {title} and is not told"),
+            (_, Some(_)) if chat.room.is_none() => continue,
+            (_, Some(guest)) => format!("@{name} does not tell {guest}: write @{guest}"),
+            _ if is_in_directory && model.user_named(name).is_none() => unknown(model, name),
+            _ => {
+                outsiders.push(name.as_str());
+                continue;
+            }
+        });
+    }
+    remarks.extend(outside(chat, &outsiders));
+    remarks
+}
+
+fn unknown(model: &Model, name: &str) -> String {
+    let mut names = model.colleagues().map(|person| &person.name);
+    match names.find(|known| strsim::osa_distance(known, name) == 1) {
+        Some(similar) => format!("Nobody is called @{name}. Did you mean @{similar}?"),
+        None => format!("Nobody is called @{name}. /people lists everybody"),
+    }
+}
+
+fn outside(chat: &Chat, names: &[&str]) -> Option<String> {
+    let first = names.first()?;
+    let are = if names.len() == 1 { "is" } else { "are" };
+    let invite = format!("/invite {}", names.join(" "));
+    let (place, advice) = match &chat.room {
+        None => ("this conversation", format!("/msg {first} writes to them")),
+        Some(room) if room.info.private && room.info.role < RoomRole::Moderator => {
+            (chat.title.as_str(), format!("A moderator can {invite}"))
+        }
+        Some(_) => (chat.title.as_str(), format!("{invite} invites them")),
+    };
+    Some(format!("{} {are} not in {place} and {are} not told. {advice}", names.join(", ")))
+}
+
+fn has_member(chat: &Chat, name: &str) -> bool {
+    chat.members.iter().any(|member| member.name == name)
+}
+
+fn is_disabled(model: &Model, name: &str) -> bool {
+    model.people.values().any(|person| person.name == name && person.is_disabled)
+}
+
+fn tell(model: &mut Model, key: ChatKey, remarks: &[String]) {
+    let now_ms = model.now_ms;
+    let Some(chat) = model.chat_mut(key).filter(|_| !remarks.is_empty()) else { return };
+    remarks.iter().for_each(|remark| notice(chat, now_ms, remark, false));
+    let title = chat.title.clone();
+    if model.open != Some(key) {
+        model.show_error(format!("Not everybody whom you mentioned in {title} is told: see there"));
+    }
+}

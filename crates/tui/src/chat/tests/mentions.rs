@@ -1,0 +1,100 @@
+//! Whoever is addressed is told, or the writer is.
+
+use super::*;
+use rustchat_client::Person;
+
+const OPS: u64 = 7;
+const CAROL: u64 = 3;
+const DAVE: u64 = 4;
+
+/// In #ops with bob. Carol and dave are in the directory.
+fn in_room() -> Bench {
+    let mut b = Bench::new(80, 24, 0);
+    let person = |number| {
+        let mut person = Person::default();
+        person.user = user(number);
+        person.name = name(number).to_owned();
+        if number == CAROL {
+            person.full_name = "Carol Müller".to_owned();
+        }
+        (user(number), person)
+    };
+    b.msg(Msg::People((ALICE..=DAVE).map(person).collect()));
+    b.tell(ClientEvent::Conversation(room(OPS, "ops", &[ALICE, BOB], 0, 0)));
+    b.keys("/switch_ops enter");
+    b
+}
+
+/// The notices after the servers have answered that each room has this member.
+fn notices(b: &mut Bench, member: &Member) -> String {
+    for effect in std::mem::take(&mut b.effects) {
+        if let Effect::FindMembers(query) = effect {
+            let result = Ok(query.rooms.iter().map(|room| (*room, member.clone())).collect());
+            b.msg(Msg::FoundMembers { query, result });
+        }
+    }
+    let all = b.model.chats.iter().flat_map(|chat| &chat.notices);
+    all.flat_map(|notice| notice.parts.clone()).collect()
+}
+
+#[test]
+fn the_writer_learns_who_is_not_told() {
+    let outside = "carol is not in #ops and is not told. /invite carol invites them";
+    for (n, text, told) in [
+        (OPS, "note: @Bob. @bob@west @alice @here `@carol` me@carol.example @14:30", ""),
+        (OPS, "ask @Carol.", outside),
+        (OPS, "carol: the key? @carol", outside),
+        (OPS, "@bbo look", "Nobody is called @bbo. Did you mean @bob?"),
+        (OPS, "@dave look", "dave is invited to #ops, but has not joined and is not told"),
+        (1, "@bob look", ""),
+        (1, "@dave", "dave is not in this conversation and is not told. /msg dave writes to them"),
+    ] {
+        let mut b = in_room();
+        b.msg(Msg::Sent(run(n, ALICE, 1, &[text])));
+        assert_eq!(notices(&mut b, &member(DAVE, RoomRole::Invited)), told, "{text}");
+    }
+}
+
+#[test]
+fn names_beyond_the_limit_of_a_message_are_pointed_out() {
+    let mut b = in_room();
+    let many: String = (0..16).map(|n| format!("@x{n} ")).collect();
+    b.msg(Msg::Sent(run(OPS, ALICE, 1, &[&format!("{many}@bob")])));
+    assert!(b.screen().contains("Not told: bob"), "{}", b.screen());
+}
+
+#[test]
+fn an_edit_that_adds_a_mention_is_pointed_out() {
+    let mut b = in_room();
+    let first = run(OPS, ALICE, 1, &["@bbo @dave look"]);
+    let bodies = vec![Body::edit("@bob @dave look", first.id(0))];
+    b.tell(ClientEvent::Messages(first));
+    b.msg(Msg::Sent(Run { bodies, ..run(OPS, ALICE, 2, &[]) }));
+    assert!(b.screen().contains("An edit tells nobody: mention bob in"), "{}", b.screen());
+}
+
+#[test]
+fn the_servers_are_asked_about_a_room_whose_members_are_not_loaded() {
+    let mut b = in_room();
+    let mut large = room(8, "oncall", &Vec::from_iter(1..=25), 0, 0);
+    large.members.clear();
+    b.tell(ClientEvent::Conversation(large));
+    b.msg(Msg::Sent(run(8, ALICE, 1, &["@bob look"])));
+    b.keys("/whois_bob enter");
+    assert_eq!(notices(&mut b, &member(BOB, RoomRole::Member)), "bob · in #oncall #ops");
+}
+
+#[test]
+fn completion_makes_a_mention_in_a_message_for_a_room() {
+    for (typed, completed) in [
+        ("bo", "@bob "),
+        ("ask_mull", "ask @carol "),
+        ("/me_asks_b", "/me asks @bob "),
+        ("`su_b", "`su bob "),
+        ("/msg_dave_ask_b", "/msg dave ask bob "),
+    ] {
+        let mut b = in_room();
+        b.keys(&format!("{typed} tab"));
+        assert_eq!(b.text(), completed);
+    }
+}
