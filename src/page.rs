@@ -54,6 +54,24 @@ pub(crate) fn generated_module(release: u64) -> String {
     )
 }
 
+/// Drops indentation, and the comments that begin a line. Lines keep their numbers, for stack traces.
+/// A test of the page compares each module's tokens with those of its source.
+fn without_comments(module: &str) -> String {
+    let mut code = String::new();
+    let mut is_in_comment = false;
+    for line in module.lines().map(str::trim_start) {
+        is_in_comment |= line.starts_with("/*");
+        if is_in_comment && let Some((_, rest)) = line.split_once("*/") {
+            is_in_comment = false;
+            code.push_str(rest);
+        } else if !is_in_comment && !line.starts_with("//") {
+            code.push_str(line);
+        }
+        code.push('\n');
+    }
+    code
+}
+
 pub(crate) fn page(release: u64) -> Page {
     let generated = generated_module(release);
     let files = FILES.iter().copied().chain([("app/generated.js", generated.as_bytes())]);
@@ -84,6 +102,7 @@ pub(crate) fn page(release: u64) -> Page {
                 .replace("{{paths}}", &paths.join(" "))
                 .replace("<!-- modules -->", &preloads)
                 .into_bytes(),
+            Ok(module) if name.ends_with(".js") => without_comments(module).into_bytes(),
             _ => content.to_vec(),
         };
         page.insert(path(name), PageFile::new(content_type, content.into(), is_versioned));

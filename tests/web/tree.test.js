@@ -5,6 +5,7 @@ import { once } from "node:events";
 import fs from "node:fs";
 import http from "node:http";
 import { test } from "node:test";
+import { Linter } from "eslint";
 import { Tab } from "./support/browser.js";
 import { Cluster, ONLY_EMBEDDED } from "./support/cluster.js";
 import { serveTree } from "./support/tree-server.js";
@@ -17,6 +18,23 @@ test("the copy of generated.js is the program's", ONLY_EMBEDDED, async (t) => {
     copy.trim() === generated.replace(/RELEASE = \d+/, "RELEASE = 0").trim(),
     "tests/web/generated.js is out of date: run tests/web/run generate",
   );
+});
+
+test("the program serves each module's tokens on their lines", ONLY_EMBEDDED, async (t) => {
+  const cluster = await Cluster.start(t, { size: 1 });
+  const served = async (path) => (await fetch(`${cluster.url(1)}/${path}`)).text();
+  const tokens = (code) => {
+    const linter = new Linter();
+    assert.deepEqual(linter.verify(code, { linterOptions: { noInlineConfig: true } }), []);
+    return linter.getSourceCode().ast.tokens.map((token) => [token.loc.start.line, token.value]);
+  };
+  const [, build] = /"\/([^/"]+)\/main\.js"/.exec(await served(""));
+  const root = new URL("../../assets/web/app/", import.meta.url);
+  for (const name of fs.readdirSync(root, { recursive: true })) {
+    if (!name.endsWith(".js")) continue;
+    const source = fs.readFileSync(new URL(name, root), "utf8");
+    assert.deepEqual(tokens(await served(`${build}/${name}`)), tokens(source), name);
+  }
 });
 
 test("a change in the tree reaches the browser without a build", async (t) => {
