@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import fs from "node:fs";
 import { test } from "node:test";
-import { Tab } from "./support/browser.js";
+import { IS_CHROMIUM, Tab } from "./support/browser.js";
 import { Cluster } from "./support/cluster.js";
 import { becomes } from "./support/wait.js";
 
@@ -93,6 +93,14 @@ test("texts pass a file that is being read, which still reaches its own room", a
   const texts = ["db1 is down", "the log\n[file: slow.log, 3 B]"];
   await becomes(() => cluster.storedTexts("alice", "carol"), texts);
   assert.equal(await alice.input(), "for bob");
+
+  await becomes(() => alice.call("client/storage.js", "loadOutbox"), []);
+  await alice.page.evaluate(() => void (File.prototype.arrayBuffer = () => new Promise(() => {})));
+  await alice.give("drop", "stuck.log", Buffer.from("log"));
+  await alice.writeDraft("a caption");
+  await alice.page.reload();
+  if (IS_CHROMIUM) assert.equal(alice.questions, 1);
+  await becomes(() => alice.text(".extras"), /“stuck\.log” is not stored/);
 });
 
 test("no command reaches the room as a text, a reply, a caption or an edit", async (t) => {

@@ -30,6 +30,8 @@ let shell;
 /** @type {"login" | "chat" | "stopped" | undefined} */
 let screen;
 let isDrawDue = false;
+/** Unsent messages cause no question then, since the page opens again at once. */
+let isRestarting = false;
 /** @type {string | undefined} */
 let lastServer;
 
@@ -85,18 +87,10 @@ function draw() {
   lastServer = status.server?.url;
 }
 
-/**
- * Leaves without a question, since the page opens again at once.
- * @param {() => void} navigate
- */
-function restart(navigate) {
-  removeEventListener("beforeunload", askIfUnsent);
-  navigate();
-}
-
 /** @param {BeforeUnloadEvent} event */
 function askIfUnsent(event) {
-  if (screen !== "chat" || chat.outbox.every(({ isAccepted }) => isAccepted)) return;
+  const isSent = isRestarting || chat.outbox.every(({ isAccepted }) => isAccepted);
+  if (screen !== "chat" || (isSent && chat.drafts.isStored)) return;
   event.preventDefault();
   // Chrome before version 119 needs this.
   event.returnValue = "unsent";
@@ -119,11 +113,17 @@ async function start() {
   void upgrades.check();
   chat.onWarning = warn;
   chat.onNews = (conversation, message) => notifications.onNews(conversation, message);
-  chat.client.onForgotten = () => restart(() => location.replace("/"));
+  chat.client.onForgotten = () => {
+    screen = "stopped";
+    location.replace("/");
+  };
   chat.client.onOutdated = () =>
     stop("A newer version is open in another tab", "Your drafts and unsent messages are kept.");
   upgrades.onReady = () => {
-    banner.upgrade = () => restart(() => upgrades.reload());
+    banner.upgrade = () => {
+      isRestarting = true;
+      upgrades.reload();
+    };
     scheduleDraw();
   };
   await chat.start();

@@ -32,7 +32,7 @@ function named(word, candidates, sign = "") {
     .slice(0, MOST_NAMES)
     .map(({ name, fullName, isOutside }) => ({
       text: sign + name,
-      about: [isOutside && "not here", fullName].filter(Boolean).join(" · "),
+      about: [isOutside && "not a member", fullName].filter(Boolean).join(" · "),
       person: name.startsWith("#") ? undefined : name,
     }));
 }

@@ -14,6 +14,8 @@ export class DraftStore {
   #channel = new BroadcastChannel("rustchat-drafts");
   /** @type {Promise<unknown>} */
   #lastStep = Promise.resolve();
+  /** One that has not begun serves all who ask. @type {Promise<void> | undefined} */
+  #nextLoad;
 
   /** @param {string} user */
   constructor(user) {
@@ -44,12 +46,14 @@ export class DraftStore {
 
   /** If it fails, the drafts stay as this tab knows them. */
   load() {
-    return this.inTurn(async () => {
+    this.#nextLoad ??= this.inTurn(async () => {
+      this.#nextLoad = undefined;
       const records = await storage.loadDrafts(this.user);
       for (const [key] of records) this.of(placeOf(key));
       for (const [place, drafts] of this.#byPlace)
         drafts.onLoaded(new Map(records.filter(([key]) => placeOf(key) === place)));
     }).catch(() => {});
+    return this.#nextLoad;
   }
 
   /**

@@ -36,6 +36,8 @@ export class Draft {
   unsavedChanges = 0;
   /** From Enter until it is in the outbox, or has failed. */
   isSubmitted = false;
+  /** Its write to the outbox is queued, so a save would only delay it. */
+  isSending = false;
   /** Set while it is submitted and waits for its files. @type {(() => void) | undefined} */
   cancel;
 

@@ -112,12 +112,12 @@ export class Drafts {
    * @param {(change: storage.DraftChange) => Promise<void>} write Adds it to the outbox.
    */
   async send(draft, write) {
+    draft.isSending = true;
     await this.#store.inTurn(async () => {
       await write({ remove: draft.key ? [draft.key] : [] });
-      draft.key = undefined;
+      if (draft.key) this.#store.announce();
       this.problem = "";
       this.#drop(draft);
-      this.#store.announce();
     });
   }
 
@@ -125,6 +125,8 @@ export class Drafts {
   restore(draft) {
     const { current } = this;
     draft.isSubmitted = false;
+    draft.isSending = false;
+    if (draft.unsavedChanges > 0) this.#save(draft);
     if (this.leaving === draft && !draft.isEdit && !current.isEmpty) {
       this.change({ text: draft.text });
       this.discard(draft);
@@ -166,7 +168,7 @@ export class Drafts {
     draft.unsavedChanges++;
     void this.#store.inTurn(async () => {
       const changes = draft.unsavedChanges;
-      if (changes === 0) return;
+      if (changes === 0 || draft.isSending) return;
       const isKept = !draft.isEmpty && this.all.includes(draft);
       const key = isKept ? `${this.#place} ${crypto.randomUUID()}` : undefined;
       try {

@@ -20,7 +20,7 @@ export class Completion {
     class: "completion",
     role: "listbox",
     "aria-label": "Completions",
-    tabindex: -1,
+    tabindex: 0,
     hidden: true,
   });
   #input;
