@@ -170,20 +170,22 @@ test("a room with 100,000 messages opens with one page, and scrolling keeps few 
     for (let step = 0; !isFar(await numbers()); step++) {
       assert(step < 100, "it advances");
       const [first] = await numbers();
-      const inView = () =>
-        alice.page.evaluate(
-          () => document.elementFromPoint(900, 450).closest(".message").dataset.seq,
-        );
-      const seq = await alice.page.$eval(
+      const { seq, y } = await alice.page.$eval(
         ".scroller",
         (element, top) => {
           element.scrollTop = top;
-          return document.elementFromPoint(900, 450).closest(".message").dataset.seq;
+          const row = document.elementFromPoint(900, 450).closest(".message");
+          return { seq: row.dataset.seq, y: row.getBoundingClientRect().y };
         },
         top,
       );
       await becomes(async () => (await numbers())[0] !== first, true);
-      assert.equal(await inView(), seq, "the reader keeps their place");
+      const now = await alice.page.$eval(
+        `[data-seq="${seq}"]`,
+        (row) => row.getBoundingClientRect().y,
+      );
+      // Scroll positions are rounded.
+      assert(Math.abs(now - y) <= 1, `the reader's place has moved by ${now - y} px`);
       const all = await numbers();
       assert(
         all.every((number, index) => number === all[0] + index),

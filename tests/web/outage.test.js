@@ -172,6 +172,9 @@ test("a page that slept has all messages, and holds up no other tab", ONLY_CHROM
   await cluster.send("bob", "#ops", [], "--delete", doomed.id);
   await cluster.send("bob", "#ops", texts);
   await control.send("Page.setWebLifecycleState", { state: "active" });
+  await becomes(() => alice.text(".to-end"), /\d+ new/);
+  assert.equal((await alice.messages())[0], texts[0]);
+  await alice.page.$eval(".to-end", (button) => button.click());
   await becomes(() => alice.messages(), texts);
 
   await control.send("Page.setWebLifecycleState", { state: "frozen" });

@@ -56,12 +56,10 @@ test("neither a burst nor a jump marks texts as read that were never in view", a
   await becomes(() => unread(alice), 300);
   await alice.fill("search", '"line 299"');
   await alice.keys("Enter");
-  await alice.page.waitForSelector(".results button");
-  await alice.page.click(".results button");
+  await alice.click(".results button");
   await sees(alice, "line 299");
   assert.equal(await unread(alice), 300);
-  await alice.page.waitForSelector(".to-end.up");
-  await alice.page.click(".to-end.up");
+  await alice.click(".to-end.up");
   await sees(alice, "line 1");
   assert(Math.abs(300 - (await inView(alice)).length - (await unread(alice))) <= 1);
   await alice.press("down");
@@ -160,3 +158,24 @@ for (const viewport of [DESKTOP, PHONE]) {
     await becomes(() => unread(alice, "bob"), 1);
   });
 }
+
+test(
+  "a click outlasts a new message, and a large room's header counts new members",
+  ONLY_CHROMIUM,
+  async (t) => {
+    const { cluster, alice } = await begin(t);
+    fs.writeFileSync(
+      cluster.file("users.csv"),
+      ["user", ...numbered("user", 20)].join("\n").replaceAll(" ", ""),
+    );
+    await cluster.run(["user", "import", "users.csv"]);
+    await becomes(() => alice.text("[name=people]"), /22$/);
+    await alice.goTo("alice");
+    await alice.page.hover('[name="#ops"]');
+    await alice.page.mouse.down();
+    await cluster.send("bob", "#ops", ["meanwhile"]);
+    await becomes(() => unread(alice), 1);
+    await alice.page.mouse.up();
+    await sees(alice, "meanwhile");
+  },
+);

@@ -285,7 +285,6 @@ test("the switcher opens what was typed, and hands on what is typed next", async
 
   await alice.keys("Control-k");
   await keyboard.type("incident-42");
-  await alice.page.waitForSelector("[role=option]:last-child");
-  await alice.page.click("[role=option]:last-child");
+  await alice.click("[role=option]:last-child");
   await becomes(() => alice.page.$eval("dialog [name=name]", ({ value }) => value), "incident-42");
 });

@@ -1,7 +1,7 @@
 // An open conversation: its header, its newest pin, its messages and its input.
 
 import { userKey } from "../protocol/bytes.js";
-import { Role } from "../protocol/codes.js";
+import { Kind, Role } from "../protocol/codes.js";
 import { Composer } from "./composer.js";
 import { showPins } from "./dialogs/pins.js";
 import { showRoom } from "./dialogs/room.js";
@@ -24,6 +24,9 @@ export class ConversationView {
   #pin = h("div", { class: "pin" });
   #writers = h("div", { class: "writers" });
   #notice = h("div", { class: "closed" });
+  /** The seq of the last note before the members were counted. */
+  #countedAt = 0n;
+  #isCounting = false;
 
   /**
    * @param {Chat} chat
@@ -68,6 +71,7 @@ export class ConversationView {
   /** @param {Model} model */
   draw(model) {
     const { room, isInvitation } = this.conversation;
+    void this.#countMembers();
     this.#drawHeader(model);
     this.#drawPin(model);
     this.#drawWriters(model);
@@ -79,6 +83,23 @@ export class ConversationView {
     this.timeline.element.hidden = isInvitation;
     this.composer.draw();
     if (!isInvitation) this.timeline.draw(model);
+  }
+
+  /** In a large room, only a note tells that somebody has come or gone. */
+  async #countMembers() {
+    const { id, title, room, timeline } = this.conversation;
+    const note = timeline?.messages.findLast(({ kind }) => kind === Kind.NOTE);
+    if (!room || !note || note.seq <= this.#countedAt || this.#isCounting) return;
+    this.#countedAt = note.seq;
+    this.#isCounting = true;
+    // If this fails, the next session brings the number.
+    const answer = await this.#chat.client
+      .request({ rooms: { search: title.slice(1) } })
+      .catch(() => undefined);
+    room.members =
+      answer?.roomList?.rooms.find((one) => one.id === id)?.room?.members ?? room.members;
+    this.#isCounting = false;
+    this.#chat.onChange();
   }
 
   #invitation() {

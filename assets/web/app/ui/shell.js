@@ -82,7 +82,9 @@ export class Shell {
   #begin(model) {
     this.#hasBegun = true;
     if (this.#chat.openKey || !wide.matches || openDialogs().length > 0) return;
-    const all = [...model.conversations.values()].sort((a, b) => b.lastAtMs - a.lastAtMs);
+    const all = [...model.conversations.values()]
+      .filter(({ isClosed }) => !isClosed)
+      .sort((a, b) => b.lastAtMs - a.lastAtMs);
     // The unread messages of a direct conversation are counted only once they are pushed.
     const first = all.find(({ isRoom, alerts, read, lastSeq }) =>
       isRoom ? alerts === 0 || all.length === 1 : read >= lastSeq,

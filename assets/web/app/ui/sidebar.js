@@ -39,7 +39,7 @@ export class Sidebar {
   #people = h("ul", { "aria-labelledby": "people-heading" });
   #offer = h("div", { class: "offer" });
   #account;
-  /** @type {WeakMap<Conversation, HTMLElement>} */
+  /** @type {WeakMap<Conversation, {item: HTMLElement, opener: HTMLElement}>} */
   #items = new WeakMap();
 
   /**
@@ -101,7 +101,7 @@ export class Sidebar {
       mayAsk && button("Turn on notifications", ask, { class: "link-button" }),
     ]);
     const status = statusLine(this.#chat);
-    update(this.#account, [model.myName, status], () => [
+    update(this.#account, [model.myName, status, this.#chat.troubleSince], () => [
       avatar(model.myName, this.#chat.troubleSince === undefined),
       h("span", { class: "title" }, h("strong", {}, model.myName), h("small", {}, status)),
       icon("settings"),
@@ -114,63 +114,46 @@ export class Sidebar {
    * @param {Conversation} conversation
    */
   #item(model, conversation) {
-    const item = this.#items.get(conversation) ?? h("li");
-    this.#items.set(conversation, item);
+    const { item, opener } = this.#items.get(conversation) ?? this.#newItem(conversation);
     const { key, title, room, other, mentions, isInvitation } = conversation;
     const unread = room?.notify === Notify.NOTHING ? 0 : conversation.unread;
     const isOpen = key === this.#chat.openKey;
     const isOnline = model.people.online.has(userKey(other));
     const hasDraft = !isOpen && this.#chat.drafts.of(key).isWaiting;
     const isUrgent = conversation.alerts > 0;
-    update(
-      item,
-      [title, unread, mentions, isOpen, isOnline, isUrgent, room?.private, isInvitation, hasDraft],
-      () => {
-        const count = (/** @type {number} */ n) =>
-          n > LARGEST_BADGE ? `${LARGEST_BADGE}+` : String(n);
-        const badge = isInvitation
-          ? "invited"
-          : mentions > 0
-            ? `@${count(mentions)}`
-            : unread > 0 && count(unread);
-        const words = [
-          isOnline && "online",
-          isInvitation && "invited",
-          hasDraft && "draft",
-          unread > 0 && `${unread} unread`,
-          !isInvitation && mentions > 0 && counted(mentions, "mention"),
-        ];
-        const click = () => this.#navigation.open(key);
-        const attributes = {
-          type: "button",
-          name: title,
-          class: badge ? "unread" : undefined,
-          "aria-current": isOpen && "page",
-          click,
-        };
-        return [
-          h(
-            "button",
-            attributes,
-            other ? avatar(title, isOnline) : icon(room?.private ? "lock" : "room"),
-            foreign(title.replace(/^#/, "")),
-            hasDraft && icon("edit"),
-            badge &&
-              h(
-                "span",
-                { class: isUrgent ? "badge urgent" : "badge", "aria-hidden": "true" },
-                badge,
-              ),
-            spoken(
-              words
-                .filter(Boolean)
-                .map((word) => `, ${word}`)
-                .join(""),
-            ),
-          ),
-        ];
-      },
-    );
+    const count = (/** @type {number} */ n) =>
+      n > LARGEST_BADGE ? `${LARGEST_BADGE}+` : String(n);
+    const news = mentions > 0 ? `@${count(mentions)}` : unread > 0 && count(unread);
+    const badge = isInvitation ? "invited" : news;
+    const words = [
+      isOnline && "online",
+      isInvitation && "invited",
+      hasDraft && "draft",
+      unread > 0 && `${unread} unread`,
+      !isInvitation && mentions > 0 && counted(mentions, "mention"),
+    ].filter(Boolean);
+    update(opener, [title, words, isOpen, isUrgent, room?.private], () => {
+      opener.setAttribute("name", title);
+      opener.classList.toggle("unread", Boolean(badge));
+      opener.ariaCurrent = isOpen ? "page" : null;
+      return [
+        other ? avatar(title, isOnline) : icon(room?.private ? "lock" : "room"),
+        foreign(title.replace(/^#/, "")),
+        hasDraft && icon("edit"),
+        badge &&
+          h("span", { class: isUrgent ? "badge urgent" : "badge", "aria-hidden": "true" }, badge),
+        spoken(words.map((word) => `, ${word}`).join("")),
+      ];
+    });
     return item;
+  }
+
+  /** @param {Conversation} conversation */
+  #newItem(conversation) {
+    const click = () => this.#navigation.open(conversation.key);
+    const opener = h("button", { type: "button", click });
+    const parts = { item: h("li", {}, opener), opener };
+    this.#items.set(conversation, parts);
+    return parts;
   }
 }
