@@ -91,7 +91,7 @@ fn hostile_file_names_become_harmless() {
 
 #[test]
 fn an_edit_keeps_the_line_of_a_file() {
-    check("edits", |[original, edit]: [String; 2]| json!(edited_text(&original, &edit)));
+    check("text", "edits", |[original, edit]: [String; 2]| json!(edited_text(&original, &edit)));
 }
 
 #[test]
