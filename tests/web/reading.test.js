@@ -120,7 +120,7 @@ test(
     assert.equal(await unread(alice), 1);
     assert.equal(await alice.text(".divider.new + .message .text"), "@alice the pager");
     assert.equal(await alice.count('time[title$="+5:45"]'), await alice.count("time"));
-    await alice.page.mouse.move(700, 300);
+    await alice.page.mouse.move(700, 300, { steps: 2 });
     await becomes(() => unread(alice), 0);
     await becomes(notifications, 0);
   },

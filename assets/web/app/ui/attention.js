@@ -23,16 +23,16 @@ export function watchAttention(onReturn) {
   const onInput = (event) => {
     const wasWatched = isWatched();
     lastInputMs = Date.now();
-    isPassing = event instanceof KeyboardEvent && event.altKey;
+    isPassing = "altKey" in event && event.altKey === true;
     if (!wasWatched && isWatched()) onReturn();
   };
   for (const name of ["keydown", "keyup", "beforeinput", "pointerdown", "click", "wheel"])
     addEventListener(name, onInput, options);
   let lastPoint = "";
   addEventListener("pointermove", (event) => {
-    // Rows that move below a resting pointer can cause this event, too.
+    // WebKit also sends this event when rows move below a resting pointer.
     const point = `${event.screenX} ${event.screenY}`;
-    if (point !== lastPoint) onInput(event);
+    if (lastPoint && point !== lastPoint) onInput(event);
     lastPoint = point;
   });
   addEventListener("focus", onInput);

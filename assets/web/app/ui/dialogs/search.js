@@ -47,7 +47,9 @@ function aroundMatch(text, words) {
 export function showSearch(chat, navigation, query = "") {
   const input = verbatimInput({
     name: "search",
-    type: "search",
+    // A field of the type "search" would keep Escape from closing the dialog.
+    role: "searchbox",
+    enterkeyhint: "search",
     value: query,
     "aria-label": "Words to find",
     placeholder: "Words to find",
