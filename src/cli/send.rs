@@ -11,7 +11,9 @@ use super::output::{output, warn};
 use super::send_progress::Progress;
 use super::signals::Signals;
 use rustchat_chat::command::Target;
-use rustchat_chat::ids::Seq;
+use rustchat_chat::files::FileInfo;
+use rustchat_chat::ids::{MessageId, Seq};
+use rustchat_chat::limits;
 use rustchat_chat::message::Body;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::time::rfc3339;
@@ -32,6 +34,8 @@ use tokio::time::timeout;
 const DRAIN_TIMEOUT: Duration = Duration::from_millis(100);
 /// How long to wait for earlier messages to the same recipient, which go first.
 const EARLIER_SENDS_TIMEOUT: Duration = Duration::from_secs(10);
+/// After this time, an edit is sent without knowing whether its message has a file.
+const FILE_INFO_TIMEOUT: Duration = Duration::from_secs(2);
 /// The name may pass to another user or room while the input lasts, so later lines look it up
 /// again. Not more often than this, which would slow down a long input.
 const LOOKUP_INTERVAL: Duration = Duration::from_millis(50);
@@ -221,6 +225,18 @@ fn bodies(args: &ChatArgs, pieces: &[Piece]) -> Result<Vec<Body>, Failure> {
     pieces.iter().map(body).collect()
 }
 
+async fn file_of(client: &Client, message: MessageId) -> Option<FileInfo> {
+    timeout(FILE_INFO_TIMEOUT, client.file_info(message)).await.ok()?.ok()?
+}
+
+/// Repeats the file's line in an edit, for readers that show the edit as it is, such as IRC clients.
+fn name_file(edit: &mut Body, file: &FileInfo) {
+    let text = file.text_with(&String::from_utf8_lossy(&edit.data));
+    if text.len() <= limits::BODY_BYTES {
+        edit.data = text.into();
+    }
+}
+
 struct Sending {
     session: ScriptClient,
     args: ChatArgs,
@@ -308,12 +324,19 @@ impl Sending {
         let mut target = self.while_listening(recipient(&client, &to)).await??;
         let mut looked_up = Instant::now();
         self.while_listening(earlier_first(&client, &to, target)).await?;
+        let edited_file = match self.args.edit {
+            Some(message) => self.while_listening(file_of(&client, message)).await?,
+            None => None,
+        };
         let mut lines = Lines::new(input, self.args.whole);
         self.reading = true;
         let mut is_blank = true;
         loop {
             let Batch { pieces, lines, last } = self.while_listening(lines.next()).await??;
-            let bodies = bodies(&self.args, &pieces)?;
+            let mut bodies = bodies(&self.args, &pieces)?;
+            if let Some(file) = &edited_file {
+                bodies.iter_mut().for_each(|edit| name_file(edit, file));
+            }
             is_blank &= bodies.is_empty();
             if let Some(piece) = pieces.first()
                 && looked_up.elapsed() >= LOOKUP_INTERVAL

@@ -47,6 +47,27 @@ fn file_usage(cluster: &Cluster) -> Value {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
+fn a_file_is_found_by_its_name_after_any_edit() {
+    let cluster = Cluster::start(1);
+    cluster.newest_format();
+    let alice = cluster.person("alice");
+    alice.register();
+    let id = alice.send_file("alice", "trace.txt", b"12345").id;
+    let found = |words: &[&str]| texts(&alice.command("search", words)).0;
+    ends(&alice.run(&["--send", "alice", "--edit", &id], &["from db2"]), 0);
+    assert!(found(&["trace.txt", "db2"]).contains("from db2"));
+    // This edit does not repeat the file's line.
+    let edit = serde_json::json!({"to": "alice", "edits": id, "text": "from db3"}).to_string();
+    ends(&alice.run(&["--tail", "--pipe", "--json"], &[&edit]), 0);
+    for word in ["trace.txt", "db3"] {
+        let message: Value = serde_json::from_str(&found(&["--json", word])).unwrap();
+        assert_eq!(message["text"], "from db3\n[file: trace.txt, 5 B]");
+        assert_eq!(message["file"]["name"], "trace.txt");
+    }
+}
+
+#[test]
 fn a_file_is_for_those_who_may_read_its_message() {
     let cluster = Cluster::start(1);
     cluster.newest_format();

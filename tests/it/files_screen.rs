@@ -159,6 +159,35 @@ fn dropped_files_and_long_pastes_are_sent_only_when_confirmed() {
 
 #[test]
 #[ignore = "slow: tests/all"]
+fn files_that_cannot_be_read_hold_back_nothing_and_outlast_the_chat() {
+    let cluster = cluster(1);
+    let alice = cluster.person("alice");
+    let pipe = alice.home().join("app.log");
+    assert!(std::process::Command::new("mkfifo").arg(&pipe).status().unwrap().success());
+    let mut chat = screen(&alice, "alice", &[]);
+    chat.keys(&"/upload app.log\r".repeat(rustchat::limits::BLOCKING_THREADS));
+    chat.wait_for(SOON, "Reading app.log");
+    upload(&mut chat, &alice, "other.log", b"12345");
+    chat.keys("db1 is down\r");
+    chat.wait_for_message(SOON, "alice", "db1 is down");
+    chat.keys("/discard all\r/upload app.log the trace\r");
+    chat.wait_for(SOON, "Reading app.log for \"the trace\"");
+    chat.keys("last words\r/quit\r");
+    wait_for_output(&chat, "Not sent: app.log was still being read", 1);
+    assert_eq!(chat.ended(SOON), 0);
+
+    fs::remove_file(&pipe).unwrap();
+    fs::write(&pipe, "123").unwrap();
+    let mut chat = screen(&alice, "alice", &[]);
+    chat.wait_for_message(SOON, "alice", "last words");
+    chat.wait_for(SOON, "app.log not sent");
+    chat.keys("/retry\r");
+    chat.wait_for_message(SOON, "alice", "the trace");
+    chat.wait_for(SOON, "▸ app.log  3 B");
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
 fn an_image_suits_the_terminal_and_leaves_nothing_behind() {
     const ERASE: &str = "\x1b_Ga=d";
     const TRANSMIT: &str = "a=T";
