@@ -150,9 +150,9 @@ export class MessageRow {
       return [h("p", { class: "faint" }, message.isDeleted ? "(deleted)" : "(not a text)")];
     }
     // An edit may have removed the line, but not the file.
-    const file = fileLine(message.text) ?? fileLine(message.written);
+    const file = fileLine(message.text);
     if (file) this.attachment ??= new Attachment(this.#context.chat, message.id, file);
-    const caption = fileLine(message.text)?.caption ?? message.text;
+    const caption = file?.caption ?? message.text;
     const isAction = caption.startsWith(ACTION);
     const blocks = caption
       ? richText(isAction ? `${name} ${caption.slice(ACTION.length)}` : caption, model.myName)

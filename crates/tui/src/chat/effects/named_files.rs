@@ -47,6 +47,11 @@ fn regular(word: &str) -> Result<LocalFile, String> {
     }
 }
 
+/// False for a word such as `/retry` or `/healthz`.
+fn may_be_dropped(path: &str) -> bool {
+    path.rfind('/') > Some(0) || expand(path).exists()
+}
+
 /// The files at the absolute paths in a text.
 pub(super) fn in_text(text: &str) -> Named {
     let mut named = Named::default();
@@ -74,7 +79,7 @@ pub(super) fn in_text(text: &str) -> Named {
             if !files.contains(&file) {
                 files.push(file);
             }
-        } else if !is_inside_word && named.problem.is_none() {
+        } else if !is_inside_word && named.problem.is_none() && may_be_dropped(&path) {
             named.problem = regular(&path).err();
         }
     }
@@ -157,6 +162,7 @@ mod tests {
             ("see'/D/a''/D/c'", "[a,c]see"),
             ("/D/it's\n'/D/it'\\''s'\n/D/c", "[it's,c]"),
             ("file:///D/a%20b\nfile://localhost/D/a file://HOST/D/c", "[a b,a,c]"),
+            ("try /retry", "[]try /retry"),
             ("and/or 1 / 2 https://D/c", "[]and/or 1 / 2 https://D/c"),
             ("see '/D' /D/c", "[c]see '/D' !/D is a directory: send an archive of it"),
             ("file://far/D/c", "[]file://far/D/c!/D/c is on far: copy it to this machine"),
