@@ -1,12 +1,12 @@
 //! A file that a program wants to send, and how it becomes a copy with a description.
 
+use super::destination::sha256;
 use super::png::WithoutPosition;
 use super::spool::{Draft, Spool};
 use super::{FileError, blocking, position};
 use crate::ClientError;
 use bytes::Bytes;
 use imagesize::ImageType;
-use ring::digest::{Context, SHA256};
 use rustchat_chat::files::{FileInfo, FileRefusal};
 use rustchat_chat::ids::MessageId;
 use rustchat_chat::limits;
@@ -196,14 +196,7 @@ fn finish(mut file: &File, name: &str, size: u64) -> io::Result<FileInfo> {
         (info.width, info.height) = dimensions(file).unwrap_or_default();
     }
     file.rewind()?;
-    let mut reader = BufReader::with_capacity(BUFFER_BYTES, file);
-    let mut hash = Context::new(&SHA256);
-    while let data @ [_, ..] = reader.fill_buf()? {
-        hash.update(data);
-        let length = data.len();
-        reader.consume(length);
-    }
-    info.sha256.copy_from_slice(hash.finish().as_ref());
+    info.sha256 = sha256(file)?;
     Ok(info)
 }
 
