@@ -10,7 +10,7 @@ use rustchat_chat::ids::{ConversationId, MessageId, UserId};
 use rustchat_chat::message::Run;
 use rustchat_chat::name::{FullName, RoomName};
 use rustchat_chat::refusal::Refusal;
-use rustchat_chat::text::{printable, printable_json};
+use rustchat_chat::text::{colours, printable, printable_json};
 use rustchat_chat::write::Kind as ConversationKind;
 use rustchat_client::{
     Client, ClientConfig, ClientError, ClientEvent, Connection, ConversationInfo, FileError,
@@ -489,7 +489,8 @@ pub(super) fn print_line(
     let time = time.strftime(if today { "%H:%M:%S" } else { "%Y-%m-%d %H:%M:%S" });
     let from = printable(message.from);
     let to = printable(message.to);
-    let text = printable(message.text.unwrap_or("(not a text)"));
+    let text = colours::strip(message.text.unwrap_or("(not a text)"));
+    let text = printable(&text);
     writeln!(out, "{time} {from} → {to}: {text}")
 }
 
@@ -562,9 +563,9 @@ mod tests {
     #[test]
     fn text_output_cannot_control_the_terminal() {
         let mut out = Vec::new();
-        print_line(&mut out, 0, &message(Some("a\n\u{1b}[31m\u{9b}2J"))).unwrap();
+        print_line(&mut out, 0, &message(Some("a\n\u{1b}[31m\u{1b}c\u{9b}2J"))).unwrap();
         let out = String::from_utf8(out).unwrap();
-        assert!(out.ends_with("alice → bob: a␊␛[31m\u{fffd}2J\n"), "{out:?}");
+        assert!(out.ends_with("alice → bob: a␊␛c\u{fffd}2J\n"), "{out:?}");
         assert!(out.starts_with("1970-01-01 ") || out.starts_with("1969-12-31 "), "{out:?}");
         let mut out = Vec::new();
         print_line(&mut out, rustchat_os::clock::now_ms(), &message(Some("now"))).unwrap();
