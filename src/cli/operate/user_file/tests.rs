@@ -84,7 +84,7 @@ fn other_files_are_refused() {
         (&b"PK\x03\x04sheet"[..], Unreadable::Workbook),
         (b"", Unreadable::Empty),
         (b"user,name\n,\n", Unreadable::Empty),
-        (b"\x7fELF\0\0\0\0", Unreadable::Encoding(UTF_16LE)),
+        (b"\x7fELF\0\0\0\0", Unreadable::Encoding(UTF_8)),
     ] {
         assert_eq!(read(bytes, None).err(), Some(why));
     }
