@@ -3,12 +3,13 @@
 use super::{jump, list, navigation};
 use crate::chat::effect::Effect;
 use crate::chat::model::list::{Collection, Entry, List, ListKind, Place};
-use crate::chat::model::overlay::Overlay;
+use crate::chat::model::overlay::{Layer, Overlay};
 use crate::chat::model::runs::{body_text, messages_of};
-use crate::chat::model::{At, Chat, ChatKey, Model, PageRequest};
+use crate::chat::model::{At, Chat, ChatKey, Content, Model, PageRequest};
 use crate::chat::text::long::one_line;
 use rustchat_chat::ids::{ConversationId, MessageId, Seq};
 use rustchat_chat::message::Run;
+use rustchat_chat::note::Note;
 use rustchat_chat::write::RoomRole;
 use rustchat_client::ClientError;
 use std::cmp::Reverse;
@@ -53,8 +54,14 @@ pub(super) fn open_list(model: &mut Model, of: Collection, effects: &mut Vec<Eff
     };
     let kind = ListKind::Messages { of, places: Vec::new() };
     model.overlays.open(Overlay::List(List::new(kind, title)));
-    if model.ready() || !fill_with_loaded(model, of) {
+    if !model.ready() && fill_with_loaded(model, of) {
+        return;
+    }
+    if model.ready() || model.details.is_some() {
         effects.push(Effect::Collect(of));
+    } else {
+        model.overlays.close(Layer::FullScreen);
+        model.show_error("No server answers, and there are none among the loaded messages");
     }
 }
 
@@ -73,7 +80,7 @@ fn fill_with_loaded(model: &mut Model, of: Collection) -> bool {
             Collection::Mentions => chat.mentioned.iter().rev().copied().collect(),
             Collection::Pins(room) if chat.id != Some(room) => continue,
             Collection::Pins(_) => {
-                chat.pins.iter().rev().filter_map(|pin| chat.seq_of(pin.message)).collect()
+                pinned(chat).into_iter().rev().filter_map(|id| chat.seq_of(id)).collect()
             }
         };
         found.extend(seqs.into_iter().filter_map(|seq| Found::in_chat(chat, seq)));
@@ -88,6 +95,23 @@ fn fill_with_loaded(model: &mut Model, of: Collection) -> bool {
         list.title.push_str(" (offline: some may be missing)");
     }
     true
+}
+
+/// The pinned messages, the newest last. Until a server reports them, the loaded notes tell.
+fn pinned(chat: &Chat) -> Vec<MessageId> {
+    if chat.has_details {
+        return chat.pins.iter().map(|pin| pin.message).collect();
+    }
+    let mut pinned = Vec::new();
+    for (_, message) in chat.messages.shown(..) {
+        let Content::Note { note: Some(note), .. } = &message.content else { continue };
+        match note {
+            Note::Pinned(_) => pinned.extend(message.about.filter(|id| !pinned.contains(id))),
+            Note::Unpinned => pinned.retain(|id| Some(*id) != message.about),
+            _ => {}
+        }
+    }
+    pinned
 }
 
 fn fill(
@@ -122,6 +146,10 @@ fn entry(model: &Model, of: Collection, found: &Found) -> Option<(Place, Entry)>
     };
     let Found { author, text, .. } = found;
     let (name, detail) = match of {
+        // `/unpin` counts the pins that a server has reported.
+        Collection::Pins(_) if !chat.has_details => {
+            ("-".to_owned(), format!("{time} · {author}: {text}"))
+        }
         Collection::Pins(_) => {
             let number = chat.pins.iter().rev().position(|pin| pin.seq == found.seq)? + 1;
             (number.to_string(), format!("{time} · {author}: {text}"))

@@ -198,3 +198,18 @@ fn loaded_mentions_and_pins_are_listed_without_a_server() {
     b.keys("esc /pins enter");
     shows(&b, &["pins of #ops", "bob: line 3."]);
 }
+
+#[test]
+fn notes_tell_the_pins_until_a_server_does() {
+    let mut b = in_ops();
+    b.tell(ClientEvent::Connection(Connection::Discovering));
+    b.post(OPS, BOB, 1, lines(2));
+    b.keys("/pins enter");
+    shows(&b, &["none among the loaded messages"]);
+    let notes = [(Note::Pinned(2), 1), (Note::Pinned(2), 2), (Note::Unpinned, 1)];
+    let bodies = notes.map(|(note, seq)| Body { refers_to: Some(id(seq)), ..note.body() });
+    b.post(OPS, BOB, 3, bodies.into());
+    b.keys("/pins enter");
+    shows(&b, &["pins of #ops", "bob: line 2."]);
+    assert!(!b.screen().contains("line 1."));
+}
