@@ -148,7 +148,8 @@ pub fn point_in_time(text: &str, now_ms: u64, zone: &TimeZone) -> Option<u64> {
     } else if let Ok(local) = text.parse::<DateTime>() {
         local.to_zoned(zone.clone()).ok()?.timestamp()
     } else {
-        let (hour, rest) = text.split_once(':')?;
+        // jiff would read `23-05:30` as 23:00, and drop the rest as an offset.
+        let (hour, rest) = text.split_once(':').filter(|(hour, _)| !hour.contains(['+', '-']))?;
         let zero = if hour.len() == 1 { "0" } else { "" };
         let time = format!("{zero}{hour}:{rest}").parse::<Time>().ok()?;
         let now = Timestamp::from_millisecond(i64::try_from(now_ms).ok()?).ok()?;
