@@ -149,7 +149,6 @@ export class MessageRow {
       this.attachment = undefined;
       return [h("p", { class: "faint" }, message.isDeleted ? "(deleted)" : "(not a text)")];
     }
-    // An edit may have removed the line, but not the file.
     const file = fileLine(message.text);
     if (file) this.attachment ??= new Attachment(this.#context.chat, message.id, file);
     const caption = file?.caption ?? message.text;

@@ -104,7 +104,7 @@ pub(crate) fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
             catch_up::on_thread(model, message, as_of, result)
         }
         Msg::MarkedUnread { chat, result } => attributes::on_marked(model, chat, &result),
-        Msg::SaveFailed(why) => model.show_error(format!("Drafts cannot be saved: {why}")),
+        Msg::SaveFailed(why) => waiting::drafts_not_saved(model, &why),
         Msg::Settings(result) => preferences::on_settings(model, *result, &mut effects),
         Msg::EffectDone(Ok(done)) if done.is_empty() => {}
         Msg::EffectDone(Ok(done)) => model.show_info(done),

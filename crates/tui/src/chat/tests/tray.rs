@@ -85,7 +85,8 @@ fn a_long_paste_becomes_a_file_and_survives_a_failure() {
         assert!(upload.files == [LocalFile::Paste(Blob::new(name, data))]);
         assert_eq!((upload.caption.as_str(), &upload.answers), ("because", &id(1).to_string()));
         step(&mut b, &upload, UploadStep::Failed("full".into()));
-        assert_eq!(b.flash(), "Not sent: full");
+        b.msg(Msg::SaveFailed("full".into()));
+        assert_eq!(b.flash(), "Not sent: full. Drafts cannot be saved: full");
         b.keys("enter");
         assert!(Upload { id: upload.id, ..b.upload() } == upload);
     }

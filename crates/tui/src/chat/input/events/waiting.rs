@@ -151,6 +151,13 @@ pub(crate) fn not_sent(model: &mut Model, key: ChatKey, bodies: &[Body], why: &C
     model.show_error(format!("Not sent, the text is kept here: {why}"));
 }
 
+/// On a full disk this follows the error that a message was not sent, which must stay.
+pub(crate) fn drafts_not_saved(model: &mut Model, why: &str) {
+    let earlier = model.flash.take().filter(|flash| flash.error);
+    let earlier = earlier.map(|flash| flash.text + ". ").unwrap_or_default();
+    model.show_error(format!("{earlier}Drafts cannot be saved: {why}"));
+}
+
 /// Puts a text into the input, before what is already there.
 fn restore_text(model: &mut Model, key: ChatKey, text: &str) {
     match model.chat_mut(key) {
