@@ -7,7 +7,7 @@ import { COMMANDS } from "./table.js";
 /** @typedef {{command: Command, values: string[]}} Call */
 
 const QUOTED_LENGTH = 20;
-const AS_TEXT = "To send this as text, begin with //.";
+const AS_TEXT = "Begin with // to send this as text.";
 
 export class UnknownCommand extends Error {}
 
