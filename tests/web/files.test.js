@@ -10,6 +10,12 @@ import { Cluster } from "./support/cluster.js";
 import { chart } from "./support/pictures.js";
 import { becomes } from "./support/wait.js";
 
+/** WebKit's canvas cannot make this format. */
+const GREY_WEBP = Buffer.from(
+  "UklGRiQAAABXRUJQVlA4IBgAAABQAQCdASoIAAgAAgA0JaQABHQAAP5oAAA=",
+  "base64",
+);
+
 async function sendFile(cluster, name, bytes) {
   fs.writeFileSync(cluster.file(name), bytes);
   return (await cluster.send("bob", "#ops", [], "--file", name))[0];
@@ -133,11 +139,7 @@ test("a photo loses its position, exactly as in the terminal client", async (t) 
       pngChunk("eXIf", exif),
       pngChunk("iTXt", Buffer.from(`XML:com.adobe.xmp\0\0\0\0\0${xmp}`)),
     ),
-    "a.webp": Buffer.concat([
-      await chart(alice, "image/webp"),
-      riff("EXIF", exif),
-      riff("XMP ", Buffer.from(xmp)),
-    ]),
+    "a.webp": Buffer.concat([GREY_WEBP, riff("EXIF", exif), riff("XMP ", Buffer.from(xmp))]),
   };
   for (const [name, bytes] of Object.entries(photos)) await alice.give("drop", name, bytes);
   await alice.keys("Enter");

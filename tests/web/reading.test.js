@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import fs from "node:fs";
 import { test } from "node:test";
-import { DESKTOP, ONLY_CHROMIUM, PHONE, Tab, profile } from "./support/browser.js";
+import { DESKTOP, IS_WEBKIT, ONLY_CHROMIUM, PHONE, Tab, profile } from "./support/browser.js";
 import { Cluster } from "./support/cluster.js";
 import { chart } from "./support/pictures.js";
 import { becomes, numbered } from "./support/wait.js";
@@ -161,7 +161,7 @@ for (const viewport of [DESKTOP, PHONE]) {
 
 test(
   "a click outlasts a new message, and a large room's header counts new members",
-  ONLY_CHROMIUM,
+  IS_WEBKIT ? {} : ONLY_CHROMIUM,
   async (t) => {
     const { cluster, alice } = await begin(t);
     fs.writeFileSync(

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import fs from "node:fs";
 import { test } from "node:test";
-import { DESKTOP, ONLY_CHROMIUM, PHONE, Tab } from "./support/browser.js";
+import { DESKTOP, IS_WEBKIT, ONLY_CHROMIUM, PHONE, Tab } from "./support/browser.js";
 import { Cluster } from "./support/cluster.js";
 import { chart } from "./support/pictures.js";
 import { forSeeds } from "./support/seeds.js";
@@ -192,7 +192,7 @@ async function check(tab, before, sentence) {
 for (const viewport of [DESKTOP, PHONE]) {
   test(
     `after random steps at ${viewport.width} px, a sentence is sent whole or stands in a field`,
-    ONLY_CHROMIUM,
+    IS_WEBKIT && viewport === DESKTOP ? {} : ONLY_CHROMIUM,
     (t) =>
       forSeeds(1, async (random) => {
         const { cluster, alice } = await furnish(t, viewport);
@@ -200,7 +200,10 @@ for (const viewport of [DESKTOP, PHONE]) {
         for (let round = 0; round < ROUNDS; round++) {
           const steps = [];
           let before;
-          while (await alice.count("dialog[open]")) await alice.keys("Escape");
+          await becomes(async () => {
+            if (await alice.count("dialog[open]")) await alice.keys("Escape");
+            return alice.text("dialog[open] h2");
+          }, "");
           if (random(3) === 0) await alice.goTo("#ops");
           for (let left = 1 + random(3); left > 0; left--) {
             steps.push(await step(cluster, alice, random));

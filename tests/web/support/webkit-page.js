@@ -32,7 +32,7 @@ const keyDown = (key) => ({ type: "keyDown", value: KEYS[key] ?? key });
 const keyUp = (key) => ({ type: "keyUp", value: KEYS[key] ?? key });
 const keyPress = (key) => [keyDown(key), keyUp(key)];
 const moveTo = (x, y) => ({ type: "pointerMove", x: Math.round(x), y: Math.round(y), duration: 0 });
-const CLICK = ["pointerDown", "pointerUp"].map((type) => ({ type, button: 0 }));
+const [DOWN, UP] = ["pointerDown", "pointerUp"].map((type) => ({ type, button: 0 }));
 
 const callOf = (run, values) =>
   `(${run})(${values.map((value) => JSON.stringify(value) ?? "undefined")})`;
@@ -45,6 +45,26 @@ function middleOf(element) {
   if (element.disabled || !element.contains(document.elementFromPoint(...point)))
     throw new Error(`${element.outerHTML} cannot be clicked`);
   return point;
+}
+
+/** Runs in the page. Drops the next click if its element has moved since it was measured. */
+function guardClick(selector) {
+  const over = new AbortController();
+  const guard = (window.clickGuard = { over });
+  const drop = (event) => {
+    guard.hasMissed ??= !event.target.closest(selector);
+    if (!guard.hasMissed) return;
+    event.preventDefault();
+    event.stopImmediatePropagation();
+  };
+  for (const type of ["pointerdown", "click"])
+    addEventListener(type, drop, { capture: true, signal: over.signal });
+}
+
+/** Runs in the page. Returns whether the click has missed. */
+function endGuard() {
+  window.clickGuard?.over.abort();
+  return window.clickGuard?.hasMissed;
 }
 
 /** Runs in the page. */
@@ -73,7 +93,9 @@ export class WebKitPage extends EventEmitter {
 
   mouse = {
     move: (x, y) => this.#perform("pointer", [moveTo(x, y)]),
-    click: (x, y) => this.#perform("pointer", [moveTo(x, y), ...CLICK]),
+    click: (x, y) => this.#perform("pointer", [moveTo(x, y), DOWN, UP]),
+    down: () => this.#perform("pointer", [DOWN]),
+    up: () => this.#perform("pointer", [UP]),
   };
 
   constructor(command) {
@@ -152,8 +174,14 @@ export class WebKitPage extends EventEmitter {
     return once(this, "load", { signal: AbortSignal.timeout(DEADLINE_MS) });
   }
 
-  async click(selector) {
-    await this.mouse.click(...(await eventually(() => this.$eval(selector, middleOf))));
+  click(selector) {
+    return eventually(async () => {
+      const point = await this.$eval(selector, middleOf);
+      await this.evaluate(guardClick, selector);
+      await this.mouse.click(...point);
+      // The click may be loading another document, which fails a script.
+      assert(!(await eventually(() => this.evaluate(endGuard))), `${selector} keeps moving`);
+    });
   }
 
   async hover(selector) {

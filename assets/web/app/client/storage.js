@@ -135,13 +135,15 @@ export const change = (edit) =>
  */
 export const addToOutbox = (user, entries, drafts = {}) =>
   transact("strict", async (stores) => {
-    const [count] = await Promise.all([stores.outbox.count(), checkOwner(stores, user)]);
+    const [count, found] = await Promise.all([
+      stores.outbox.count(),
+      Promise.all((drafts.remove ?? []).map(stores.drafts.count)),
+      checkOwner(stores, user),
+    ]);
     if (count + entries.length > OUTBOX_ENTRIES) {
       throw new Error(`${OUTBOX_ENTRIES} messages are unsent already: wait, or discard some`);
     }
-    for (const key of drafts.remove ?? []) {
-      if ((await stores.drafts.count(key)) === 0) throw new DraftChanged();
-    }
+    if (found.includes(0)) throw new DraftChanged();
     for (const file of filesOf(entries)) await checkContent(stores, file);
     for (const entry of entries) stores.outbox.add(entry);
     await applyToDrafts(stores, drafts);
