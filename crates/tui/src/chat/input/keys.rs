@@ -6,13 +6,14 @@ use super::{
     rooms, search, selection, switcher, targets, typing, uploads, viewer,
 };
 use crate::chat::effect::Effect;
+use crate::chat::model::commands::{Call, call};
 use crate::chat::model::list::Collection;
 use crate::chat::model::overlay::{Confirmation, Layer, Overlay};
 use crate::chat::model::selection::end_selection;
 use crate::chat::model::{Chat, Model, Scroll};
 use crate::chat::text::bundle;
 use crate::chat::view::layout::input_width;
-use crate::editor::{Edit, is_command, unescaped};
+use crate::editor::{Edit, Editor, is_command, unescaped};
 use crate::keymap::{self, Action};
 use crossterm::event::KeyEvent;
 use rustchat_chat::ids::Seq;
@@ -204,12 +205,10 @@ fn enter(model: &mut Model, effects: &mut Vec<Effect>) {
         commands::run(model, &text, effects);
         return;
     }
-    if text.trim_start().starts_with('/')
-        && !text.starts_with('/')
-        && !model.editor().begins_pasted()
+    if let Some(doubt) = resembles_command(model.editor())
         && !is_confirmed(model, &text)
     {
-        model.show_error("Space before the slash: Enter again sends it as text");
+        model.show_error(format!("{doubt}: Enter again sends it as text"));
         model.overlays.open(Overlay::Confirmation(Confirmation::Command(text)));
         return;
     }
@@ -248,6 +247,17 @@ fn enter(model: &mut Model, effects: &mut Vec<Effect>) {
     drop(model.editor_mut().take());
     let bodies = intent::messages(model, key, texts);
     write(model, key, bodies, effects);
+}
+
+/// Why a text may have been meant as a command. A paste is usually a path or code, but a pasted
+/// `/msg` is for somebody else.
+fn resembles_command(editor: &Editor) -> Option<&'static str> {
+    let text = editor.text().trim_start();
+    if editor.begins_pasted() {
+        matches!(call(text), Some(Call::Msg { .. })).then_some("A pasted command is not run")
+    } else {
+        (text.starts_with('/') && text != editor.text()).then_some("Space before the slash")
+    }
 }
 
 /// Whether the user was already asked about this text.

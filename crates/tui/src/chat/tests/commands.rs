@@ -148,3 +148,13 @@ fn help_and_completion_follow_the_table() {
     b.keys("ctrl+u /switch_db enter /topic_ tab");
     assert_eq!(b.text(), "/topic replica 2");
 }
+
+#[test]
+fn a_pasted_private_message_reaches_the_room_only_after_a_question() {
+    let mut b = owner();
+    b.msg(Msg::Paste("/msg bob the key".to_owned()));
+    b.keys("enter");
+    assert_eq!(b.sent(), [""; 0]);
+    b.keys("enter");
+    assert_eq!(b.sent(), ["/msg bob the key"]);
+}
