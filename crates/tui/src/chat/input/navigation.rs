@@ -90,6 +90,16 @@ fn show_unread(model: &mut Model) {
     }
 }
 
+/// Call it before the user's activity is recorded. An unattended chat follows the end, so unread
+/// messages may have passed.
+pub(super) fn show_missed(model: &mut Model) {
+    let has_followed =
+        |chat: &Chat| chat.scroll == Scroll::Bottom && chat.unread() > 0 && chat.thread.is_none();
+    if !model.watched() && !model.is_plain && model.current().is_some_and(has_followed) {
+        show_unread(model);
+    }
+}
+
 /// Closes the open conversation.
 pub(super) fn close(model: &mut Model) {
     end_selection(model);

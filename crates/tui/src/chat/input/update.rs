@@ -68,6 +68,9 @@ pub(crate) fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
         Msg::Resize(columns, rows) => model.size = (columns, rows),
         Msg::Focus(focused) => {
             release_keys(model);
+            if focused {
+                navigation::show_missed(model);
+            }
             model.activity.focus = Some(focused);
             model.activity.focus_at_ms = model.now_ms;
         }
@@ -188,6 +191,7 @@ fn on_input(model: &mut Model, handle: impl FnOnce(&mut Model)) {
 
 /// Records user activity. Any key removes a hint; an error stays for a while.
 fn touch(model: &mut Model) {
+    navigation::show_missed(model);
     model.activity.key_at_ms = model.now_ms;
     model.is_starting = false;
     model.flash = model.flash.take().filter(|flash| flash.error);

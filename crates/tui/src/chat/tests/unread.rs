@@ -213,3 +213,19 @@ fn notes_tell_the_pins_until_a_server_does() {
     shows(&b, &["pins of #ops", "bob: line 2."]);
     assert!(!b.screen().contains("line 1."));
 }
+
+#[test]
+fn a_user_who_returns_sees_what_has_passed_before_it_is_read() {
+    for arrival in [Msg::Focus(true), Msg::Key(KeyCode::Char('a').into())] {
+        let mut b = Bench::new(80, 24, 0);
+        b.keys("ctrl+n");
+        b.after(60_000);
+        b.say(1, BOB, 1, &["the first"]);
+        b.say(1, BOB, 2, &["a later one"; 40]);
+        assert!(!b.screen().contains("the first"));
+        b.msg(arrival);
+        b.after(2_000);
+        assert!(b.screen().contains("the first"), "{}", b.screen());
+        assert_eq!(b.model.current().unwrap().unread(), 41);
+    }
+}
