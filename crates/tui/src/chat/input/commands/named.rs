@@ -2,24 +2,24 @@
 //! wrong one.
 
 use crate::chat::model::{Chat, Model};
+use crate::chat::text::names::{Rank, rank};
 use rustchat_chat::ids::ConversationId;
 use rustchat_chat::name::{RoomName, fold_guest};
 use rustchat_wire::message::RoomInfo;
 
 /// The conversation of this name, if there is one. `#` selects a room, and `@` a user.
 pub(super) fn exact<'a>(model: &'a Model, name: &str) -> Result<Option<&'a Chat>, String> {
-    let bare = name.trim_start_matches(['#', '@']).to_lowercase();
-    let is_user = |chat: &&Chat| {
-        let is_peer = chat.peer.is_some_and(|peer| chat.name_of(peer) == bare);
-        !name.starts_with('#') && (is_peer || chat.title == bare)
+    let is_exact = |known: &str| rank(name, known, "").is_some_and(Rank::is_exact);
+    let is_named = |chat: &&Chat| {
+        is_exact(&chat.title) || chat.peer.is_some_and(|peer| is_exact(&chat.name_of(peer)))
     };
-    let is_room =
-        |chat: &&Chat| !name.starts_with('@') && chat.title.strip_prefix('#') == Some(&bare);
+    let (rooms, users): (Vec<_>, Vec<_>) =
+        model.chats.iter().filter(is_named).partition(|chat| chat.title.starts_with('#'));
     // A room that the user has left may have the name of a present one.
-    let room = model.chats.iter().filter(is_room).min_by_key(|chat| !chat.is_joined());
-    match (room, model.chats.iter().find(is_user)) {
+    let room = rooms.into_iter().min_by_key(|chat| !chat.is_joined());
+    match (room, users.first().copied()) {
         (Some(_), Some(_)) => {
-            Err(format!("A room and a user have this name: write #{bare} or @{bare}"))
+            Err(format!("A room and a user have this name: write #{name} or @{name}"))
         }
         (room, user) => Ok(room.or(user)),
     }
