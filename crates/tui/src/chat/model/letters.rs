@@ -77,7 +77,7 @@ impl Letters {
         self.pause.take().map(|pause| pause.letter)
     }
 
-    /// The letter that the text may lack: the pause after it was no longer than is usual for this
+    /// The letter that the text may lack: the pause after it was of the usual length for this
     /// typist.
     pub(crate) fn take_doubtful(&mut self, now_ms: u64) -> Option<char> {
         let Pause { letter, length_ms, later_gaps_ms } = self.pause.take()?;

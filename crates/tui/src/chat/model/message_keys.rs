@@ -1,6 +1,6 @@
 //! The letters that act on a selected message.
 
-/// What a key does with the selected message.
+/// An action on the selected message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum MessageVerb {
     Copy,
