@@ -2,7 +2,7 @@
 
 use crate::chat::effect::{Effect, MemberQuery, MembersFor};
 use crate::chat::model::notices::notice;
-use crate::chat::model::{Chat, ChatKey, Content, Model};
+use crate::chat::model::{Chat, ChatKey, Content, Model, Scroll};
 use rustchat_chat::mentions::{self, Mentions};
 use rustchat_chat::message::{Body, KIND_EDIT, KIND_TEXT, Run};
 use rustchat_chat::state::FORMAT;
@@ -172,7 +172,10 @@ fn tell(model: &mut Model, key: ChatKey, remarks: &[String]) {
     let Some(chat) = model.chat_mut(key).filter(|_| !remarks.is_empty()) else { return };
     remarks.iter().for_each(|remark| notice(chat, now_ms, remark, false));
     let title = chat.title.clone();
+    let is_at_end = chat.scroll == Scroll::Bottom;
     if model.open != Some(key) {
         model.show_error(format!("Not everybody whom you mentioned in {title} is told: see there"));
+    } else if !model.is_plain && (!is_at_end || model.is_covered()) {
+        model.show_error(remarks.join(" · "));
     }
 }

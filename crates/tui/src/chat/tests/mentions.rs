@@ -98,3 +98,15 @@ fn completion_makes_a_mention_in_a_message_for_a_room() {
         assert_eq!(b.text(), completed);
     }
 }
+
+#[test]
+fn a_writer_who_is_in_a_thread_or_elsewhere_is_told_there() {
+    for (keys, told) in [("/thread enter", "/invite carol"), ("/switch_bob enter", "in #ops")] {
+        let mut b = in_room();
+        b.say(OPS, BOB, 1, &["who has the key?"]);
+        b.keys(keys);
+        b.msg(Msg::Sent(run(OPS, ALICE, 2, &["@carol"])));
+        notices(&mut b, &member(BOB, RoomRole::Member));
+        assert!(b.flash().contains(told), "{}", b.screen());
+    }
+}
