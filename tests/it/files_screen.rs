@@ -38,7 +38,7 @@ fn paste(text: &str) -> String {
 fn upload(screen: &mut Terminal, person: &Person, name: &str, content: &[u8]) {
     fs::write(person.home().join(name), content).unwrap();
     screen.keys(&format!("/upload '{name}'\r"));
-    screen.wait_for(SOON, &format!("▸ {name}  {} B · ctrl+o", content.len()));
+    screen.wait_for(SOON, &format!("▸ {name}  {} B · alt+o", content.len()));
 }
 
 fn count(screen: &Terminal, sequence: &str) -> usize {
