@@ -121,7 +121,7 @@ fn the_last_server_is_read_also_after_its_restart(stores: Stores) {
         let (found, err) = search(&bob, &[server, &["runbook"]].concat());
         assert!(found == [RUNBOOK] && err.contains(BEHIND), "{found:?} {err}");
         let (out, err) = texts(&alice.command("export", &["#secret"]));
-        assert!(out.contains("the other runbook") && !out.contains(BEHIND), "{out}");
+        assert!(out.contains("the other runbook") && out.contains(BEHIND), "{out}");
         assert!(err.contains(BEHIND), "{err}");
         cluster.kill(1);
         cluster.up(1);
