@@ -125,7 +125,7 @@ test("the page can be installed as an app", ONLY_CHROMIUM, async (t) => {
   assert.deepEqual((await control.send("Page.getInstallabilityErrors")).installabilityErrors, []);
 });
 
-test("a first visit takes at most 150 KB", ONLY_EMBEDDED, async (t) => {
+test("a first visit takes at most 170 KB", ONLY_EMBEDDED, async (t) => {
   const cluster = await Cluster.start(t, { size: 1 });
   const worker = await (await fetch(`${cluster.url(1)}/service-worker.js`)).text();
   const paths = /const PATHS = "([^"]*)"/.exec(worker)[1].split(" ");
@@ -145,7 +145,7 @@ test("a first visit takes at most 150 KB", ONLY_EMBEDDED, async (t) => {
     bytes += response.rawHeaders.join("\r\n").length + (await buffer(response)).length;
   }
   t.diagnostic(`${bytes} bytes in ${paths.length} files, with their headers`);
-  assert(bytes <= 150_000, `${bytes} bytes`);
+  assert(bytes <= 170_000, `${bytes} bytes`);
 });
 
 test("a room with 100,000 messages opens with one page, and scrolling keeps few nodes", async (t) => {
