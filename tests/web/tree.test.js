@@ -25,7 +25,7 @@ test("the program serves each module's tokens on their lines", ONLY_EMBEDDED, as
   const served = async (path) => (await fetch(`${cluster.url(1)}/${path}`)).text();
   const tokens = (code) => {
     const linter = new Linter();
-    assert.deepEqual(linter.verify(code, { linterOptions: { noInlineConfig: true } }), []);
+    assert.deepEqual(linter.verify(code, {}, { allowInlineConfig: false }), []);
     return linter.getSourceCode().ast.tokens.map((token) => [token.loc.start.line, token.value]);
   };
   const [, build] = /"\/([^/"]+)\/main\.js"/.exec(await served(""));
