@@ -1,4 +1,4 @@
-// Where the reader is in a conversation. It asks for more messages as they scroll, and marks those
+// The reader's place in a conversation. It asks for more messages as they scroll, and marks those
 // that they have seen as read. Only the reader scrolls an unread text out of view.
 
 import { firstUnread } from "../model/unread.js";

@@ -39,7 +39,9 @@ impl Copier {
 
     async fn store(&self, upload: Upload) -> Result<(), String> {
         let Upload { id, mut files, mut caption, answers, command, .. } = upload;
-        if let Some(text) = command.filter(|_| files.is_empty()) {
+        if files.is_empty()
+            && let Some(text) = command
+        {
             let reading = look_up(move || named_files::in_command(&text));
             let Some(read) = self.cancel.run_until_cancelled(reading).await else { return Ok(()) };
             (files, caption) = match read?? {

@@ -168,8 +168,11 @@ fn is_disabled(model: &Model, name: &str) -> bool {
 }
 
 fn tell(model: &mut Model, key: ChatKey, remarks: &[String]) {
+    if remarks.is_empty() {
+        return;
+    }
     let now_ms = model.now_ms;
-    let Some(chat) = model.chat_mut(key).filter(|_| !remarks.is_empty()) else { return };
+    let Some(chat) = model.chat_mut(key) else { return };
     remarks.iter().for_each(|remark| notice(chat, now_ms, remark, false));
     let title = chat.title.clone();
     let is_at_end = chat.scroll == Scroll::Bottom;

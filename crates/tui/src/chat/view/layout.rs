@@ -55,7 +55,7 @@ pub(crate) fn input_width(model: &Model) -> usize {
     usize::from(model.size.0.saturating_sub(PROMPT + 1))
 }
 
-/// Where a file is shown: between its title, and its keys and the status line. Empty if the
+/// The area of a shown file: between its title, and its keys and the status line. Empty if the
 /// terminal is too small.
 #[must_use]
 pub(crate) fn viewer_area(model: &Model) -> Rect {

@@ -109,7 +109,7 @@ pub(super) fn fit(model: &Model, width: usize) -> (String, Vec<(String, Role)>) 
     (text, items)
 }
 
-/// Where the unread messages are, in at most `width` cells. People come first, since a long list of
+/// Names the unread conversations in at most `width` cells. People come first, since a long list of
 /// rooms hides them.
 fn unread_names(model: &Model, width: usize) -> String {
     let unread = || model.chats.iter().filter(|chat| chat.alerts() > 0);
