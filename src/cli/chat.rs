@@ -10,7 +10,7 @@ use super::outcome::{End, Failure, Kind, Outcome};
 use super::output::warn;
 use crate::telemetry;
 use rustchat_chat::refusal::Refusal;
-use rustchat_client::{ClientConfig, ClientError};
+use rustchat_client_core::{ClientConfig, ClientError};
 use rustchat_tui::chat::{self, ChatOptions, Ended};
 use std::io::{self, IsTerminal};
 

@@ -12,7 +12,7 @@ use rustchat_chat::name::{FullName, RoomName};
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::text::{colours, printable, printable_json};
 use rustchat_chat::write::Kind as ConversationKind;
-use rustchat_client::{
+use rustchat_client_core::{
     Client, ClientConfig, ClientError, ClientEvent, Connection, ConversationInfo, FileError,
     StartOptions,
 };

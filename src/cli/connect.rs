@@ -9,8 +9,8 @@ use crate::config::{self, ConfigError};
 use rustchat_chat::ids::ClusterId;
 use rustchat_chat::name::UserName;
 use rustchat_chat::text::printable;
-use rustchat_client::device::Device;
-use rustchat_client::{Account, ClientConfig, ClientError, Finding, stand_in};
+use rustchat_client_core::device::Device;
+use rustchat_client_core::{Account, ClientConfig, ClientError, Finding, stand_in};
 use rustchat_net::dns as names;
 use rustchat_net::dns::NoAddress;
 use rustchat_net::security::Security;
@@ -28,7 +28,7 @@ pub(super) const LAST_USER: &str = ".user";
 
 /// Builds the client's configuration, with a password only if a file provides one. A device with a
 /// token needs none, so [`ask_password`] asks for it later, when the client returns
-/// [`rustchat_client::ClientError::PasswordNeeded`].
+/// [`rustchat_client_core::ClientError::PasswordNeeded`].
 pub(super) fn client_config(args: &ConnectArgs) -> Result<ClientConfig, Failure> {
     let settings = own_settings(args)?;
     settings.warnings.iter().for_each(|warning| warn(&warning.to_string()));

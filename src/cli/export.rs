@@ -9,8 +9,10 @@ use super::signals::Signals;
 use clap::{Args, ValueEnum};
 use jiff::tz::TimeZone;
 use rustchat_chat::text::printable;
-use rustchat_client::export::{ExportError, ExportRequest, export, export_to, export_with_files};
-use rustchat_client::{Client, StartOptions, point_in_time};
+use rustchat_client_core::export::{
+    ExportError, ExportRequest, export, export_to, export_with_files,
+};
+use rustchat_client_core::{Client, StartOptions, point_in_time};
 use rustchat_os::clock::now_ms;
 use rustchat_report::transcript::Format;
 use std::io::{self, Write};

@@ -12,7 +12,7 @@ use crate::config::dirs::keys_of_data;
 use clap::{Args, Subcommand};
 use rustchat_chat::ids::{ClusterId, NodeId};
 use rustchat_chat::text::printable;
-use rustchat_client::security::Pins;
+use rustchat_client_core::security::Pins;
 use rustchat_net::tls::{self, Identity, KeysError, NodeKeys, Validity};
 use serde_json::json;
 use std::fs::Metadata;

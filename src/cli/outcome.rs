@@ -84,9 +84,9 @@ impl From<std::io::Error> for Failure {
     }
 }
 
-impl From<rustchat_client::ClientError> for Failure {
-    fn from(error: rustchat_client::ClientError) -> Self {
-        use rustchat_client::ClientError as E;
+impl From<rustchat_client_core::ClientError> for Failure {
+    fn from(error: rustchat_client_core::ClientError) -> Self {
+        use rustchat_client_core::ClientError as E;
         let kind = match &error {
             E::Refused(refusal) => kind_of_refusal(*refusal),
             E::PasswordNeeded => Kind::Auth,
@@ -110,9 +110,9 @@ impl From<rustchat_client::ClientError> for Failure {
     }
 }
 
-impl From<rustchat_client::SearchError> for Failure {
-    fn from(error: rustchat_client::SearchError) -> Self {
-        use rustchat_client::SearchError as E;
+impl From<rustchat_client_core::SearchError> for Failure {
+    fn from(error: rustchat_client_core::SearchError) -> Self {
+        use rustchat_client_core::SearchError as E;
         match error {
             E::Client(error) => error.into(),
             older @ E::Older => Self::new(Kind::Unavailable, older),
@@ -120,9 +120,9 @@ impl From<rustchat_client::SearchError> for Failure {
     }
 }
 
-impl From<rustchat_client::export::ExportError> for Failure {
-    fn from(error: rustchat_client::export::ExportError) -> Self {
-        use rustchat_client::export::ExportError as E;
+impl From<rustchat_client_core::export::ExportError> for Failure {
+    fn from(error: rustchat_client_core::export::ExportError) -> Self {
+        use rustchat_client_core::export::ExportError as E;
         match error {
             E::Client(error) => error.into(),
             E::Write(error) => error.into(),
@@ -131,9 +131,9 @@ impl From<rustchat_client::export::ExportError> for Failure {
     }
 }
 
-impl From<rustchat_client::FileError> for Failure {
-    fn from(error: rustchat_client::FileError) -> Self {
-        use rustchat_client::{FileError as E, FileRefusal};
+impl From<rustchat_client_core::FileError> for Failure {
+    fn from(error: rustchat_client_core::FileError) -> Self {
+        use rustchat_client_core::{FileError as E, FileRefusal};
         use std::io::ErrorKind::{IsADirectory, NotFound};
         let kind = match &error {
             E::Client(error) => return error.clone().into(),

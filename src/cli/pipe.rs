@@ -9,9 +9,9 @@ use rustchat_chat::command::Target;
 use rustchat_chat::ids::MessageId;
 use rustchat_chat::limits;
 use rustchat_chat::message::Body;
-use rustchat_client::{Client, ClientError, LocalId, Recipient, WaitingState};
-use rustchat_gateways::hooks::split;
+use rustchat_client_core::{Client, ClientError, LocalId, Recipient, WaitingState};
 use rustchat_tui::chat::emoji;
+use rustchat_webhooks::split;
 use serde::Deserialize;
 use std::collections::BTreeMap;
 

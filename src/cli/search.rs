@@ -12,7 +12,7 @@ use jiff::tz::TimeZone;
 use rustchat_chat::limits;
 use rustchat_chat::message::Run;
 use rustchat_chat::search::Pattern;
-use rustchat_client::{Client, ClientError, SearchPart, SearchQuery, StartOptions};
+use rustchat_client_core::{Client, ClientError, SearchPart, SearchQuery, StartOptions};
 use rustchat_os::clock::now_ms;
 use std::collections::BTreeMap;
 use std::io::Write;

@@ -17,7 +17,7 @@ use rustchat_chat::limits;
 use rustchat_chat::message::Body;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::time::rfc3339;
-use rustchat_client::{
+use rustchat_client_core::{
     Client, ClientError, ClientEvent, FoundUser, Outgoing, Recipient, WaitingFile, WaitingMessage,
     WaitingState,
 };

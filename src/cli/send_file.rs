@@ -9,7 +9,9 @@ use super::send;
 use super::signals::Signals;
 use rustchat_chat::ids::{MessageId, Seq};
 use rustchat_chat::time::rfc3339;
-use rustchat_client::{Client, ClientEvent, FileError, LocalId, NewFile, Recipient, WrittenFile};
+use rustchat_client_core::{
+    Client, ClientEvent, FileError, LocalId, NewFile, Recipient, WrittenFile,
+};
 use rustchat_report::message_object::{FileObject, MessageObject};
 use serde_json::json;
 use std::fs::Permissions;

@@ -12,7 +12,7 @@ use rustchat_chat::message::{KIND_NOTE, Run};
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::time::rfc3339;
 use rustchat_chat::write::RoomRole;
-use rustchat_client::{Client, ClientError, ClientEvent, ConversationInfo};
+use rustchat_client_core::{Client, ClientError, ClientEvent, ConversationInfo};
 use rustchat_report::message_object::{FileObject, MessageObject, note_of, text_of};
 use std::collections::BTreeMap;
 use std::io::{self, Write};

@@ -6,7 +6,7 @@ use rustchat_chat::ids::UserId;
 use rustchat_chat::message::Body;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::write::RoomRole;
-use rustchat_client::{Account, Client, ClientConfig, ClientError, ClientEvent, Connection};
+use rustchat_client_core::{Account, Client, ClientConfig, ClientError, ClientEvent, Connection};
 use std::time::Duration;
 use tokio::sync::mpsc::Receiver;
 use tokio::time::{sleep, timeout};

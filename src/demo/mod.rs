@@ -9,7 +9,7 @@ use anyhow::{Context, bail};
 use guide::Welcome;
 use rustchat_chat::ids::NodeId;
 use rustchat_chat::text::printable;
-use rustchat_client::{Account, ClientConfig, Finding};
+use rustchat_client_core::{Account, ClientConfig, Finding};
 use rustchat_net::security::Security;
 use rustchat_net::status::status;
 use rustchat_tui::chat::{ChatOptions, Ended};

@@ -7,7 +7,7 @@ use std::borrow::Cow;
 /// The longest match decides.
 const TARGETS: &[(&str, &str)] = &[
     ("rustchat_bench", "rustchat::bench"),
-    ("rustchat_client", "rustchat::client"),
+    ("rustchat_client_core", "rustchat::client"),
     ("rustchat_federation", "rustchat::federation"),
     ("rustchat_net::discovery", "rustchat::discovery"),
     ("rustchat_net::dns", "rustchat::raft::peers::resolver"),

@@ -6,7 +6,7 @@ use futures::StreamExt;
 use futures::future::join_all;
 use futures::stream;
 use rustchat_chat::ids::{NodeId, UserId};
-use rustchat_client::{Account, Client, ClientConfig, ClientEvent, Connection, Finding};
+use rustchat_client_core::{Account, Client, ClientConfig, ClientEvent, Connection, Finding};
 use std::time::Duration;
 use tokio::sync::mpsc::Receiver;
 use tokio::time::timeout;

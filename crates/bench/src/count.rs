@@ -10,7 +10,7 @@ use hdrhistogram::Histogram;
 use parking_lot::Mutex;
 use rustchat_chat::ids::NodeId;
 use rustchat_chat::message::{KIND_NOTE, Run};
-use rustchat_client::{ClientEvent, Connection};
+use rustchat_client_core::{ClientEvent, Connection};
 use std::sync::Arc;
 use std::time::Instant;
 use tokio::time::timeout;

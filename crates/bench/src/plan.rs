@@ -2,7 +2,7 @@
 
 use crate::sending::Pace;
 use crate::verdict::Bounds;
-use rustchat_client::Finding;
+use rustchat_client_core::Finding;
 
 /// Messages in flight, of all senders together. With more, messages only queue at the servers, and
 /// the measured latency is that of the queue.

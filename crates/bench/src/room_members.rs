@@ -14,7 +14,7 @@ use futures::{StreamExt, stream};
 use rustchat_chat::command::Target;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::state::ROOMS_FORMAT;
-use rustchat_client::{Account, Finding};
+use rustchat_client_core::{Account, Finding};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::{Duration, Instant};

@@ -121,7 +121,7 @@ mod tests {
             window: 9,
             bad_logins: 0,
             own_servers: true,
-            finding: rustchat_client::Finding::default(),
+            finding: rustchat_client_core::Finding::default(),
             progress: false,
             bounds: Bounds { min_rate: Some(1.0), max_p99_ms: Some(2.0) },
         };

@@ -7,7 +7,7 @@ use super::measure::{log_in, measure};
 use super::verdict::{Bounds, Verdict};
 use super::{Job, Plan, Report};
 use anyhow::{Context, bail};
-use rustchat_client::{Client, SearchPart, SearchQuery};
+use rustchat_client_core::{Client, SearchPart, SearchQuery};
 use serde::Serialize;
 use std::convert::Infallible;
 use std::time::{Duration, Instant};

@@ -7,7 +7,7 @@ use anyhow::{Context, bail};
 use hdrhistogram::Histogram;
 use rustchat_chat::command::Target;
 use rustchat_chat::ids::{ConversationId, NodeId, Seq, UserId};
-use rustchat_client::{Client, ClientEvent, Connection};
+use rustchat_client_core::{Client, ClientEvent, Connection};
 use std::collections::{BTreeMap, VecDeque};
 use std::pin::pin;
 use tokio::sync::mpsc::Receiver;

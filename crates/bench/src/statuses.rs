@@ -1,8 +1,8 @@
 //! Asks the servers for their status.
 
 use futures::future::join_all;
-use rustchat_client::status::status;
-use rustchat_client::{Security, Status};
+use rustchat_client_core::status::status;
+use rustchat_client_core::{Security, Status};
 use std::time::Duration;
 
 /// Deadline for a server's status.

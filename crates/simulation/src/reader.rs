@@ -3,8 +3,8 @@
 use crate::model::{Floor, Kind, Message, Person, Sight, Site};
 use crate::world::World;
 use crate::{observer, trace};
-use rustchat_client::export::{ExportRequest, export};
-use rustchat_client::{
+use rustchat_client_core::export::{ExportRequest, export};
+use rustchat_client_core::{
     Client, ClientError, ConversationId, FileError, FileInfo, Run, SearchError, SearchPart,
     SearchQuery,
 };

@@ -5,8 +5,8 @@ use super::log_in_once;
 use crate::cli::connect::{client_config, state_dir};
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
 use crate::cli::output::print_lines;
-use rustchat_client::ClientError;
-use rustchat_client::device::{Device, Found};
+use rustchat_client_core::ClientError;
+use rustchat_client_core::device::{Device, Found};
 
 /// Revokes the user's devices on this machine and deletes their data.
 ///

@@ -12,7 +12,9 @@ pub(super) mod passwd;
 use super::connect::ask_password;
 use super::connect_args::ConnectArgs;
 use super::outcome::{Failure, Kind};
-use rustchat_client::{Client, ClientConfig, ClientError, ClientEvent, Connection, StartOptions};
+use rustchat_client_core::{
+    Client, ClientConfig, ClientError, ClientEvent, Connection, StartOptions,
+};
 use std::time::Duration;
 use tokio::time::timeout;
 

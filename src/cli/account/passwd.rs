@@ -6,7 +6,7 @@ use crate::cli::connect::{ask, client_config, password_from};
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
 use crate::cli::output::print_lines;
 use rustchat_chat::refusal::Refusal;
-use rustchat_client::{ClientError, NewPassword};
+use rustchat_client_core::{ClientError, NewPassword};
 
 /// Changes the password, and logs the other devices out unless `--keep-devices` is given.
 ///

@@ -6,7 +6,7 @@ use crate::config::StoreUrl;
 use crate::demo::servers::{CLUSTER, Layout, Servers};
 use anyhow::Context;
 use rustchat_chat::ids::NodeId;
-use rustchat_client::Finding;
+use rustchat_client_core::Finding;
 use rustchat_net::security::Security;
 use rustchat_net::status::status;
 use rustchat_server::mongo::{self, DatabaseLocation};

@@ -5,7 +5,7 @@ use crate::cli::outcome::End;
 use crate::cli::output::output;
 use rustchat_bench::{Bounds, Job, Plan, Verdict};
 use rustchat_chat::text::{printable_json, printable_lines};
-use rustchat_client::Finding;
+use rustchat_client_core::Finding;
 use serde::Serialize;
 use std::io::{IsTerminal, Write};
 

@@ -10,10 +10,10 @@ use clap::Subcommand;
 use rand::distr::{Alphanumeric, SampleString};
 use rustchat_chat::ids::DeviceId;
 use rustchat_chat::name::{RoomName, UserName};
-use rustchat_gateways::hooks::secret::Credential;
 use rustchat_report::columns::{Column, lay_out};
 use rustchat_server::admin::api::hooks::{AddRequest, HookAdded, HookEntry, HookRequest};
 use rustchat_server::admin::api::{Empty, HOOKS, Request};
+use rustchat_webhooks::secret::Credential;
 
 /// Length of a bot's token in letters and digits: more than 200 bits.
 const TOKEN_LENGTH: usize = 40;

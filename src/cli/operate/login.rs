@@ -8,7 +8,7 @@ use crate::config;
 use rustchat_chat::password::prepared;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::text::printable;
-use rustchat_client::security::Pins;
+use rustchat_client_core::security::Pins;
 use rustchat_net::admin::{Connection, Greeted, LoginError};
 use rustchat_net::dns as names;
 use rustchat_net::security::Security;

@@ -10,7 +10,7 @@ use rustchat_chat::ids::{ConversationId, MessageId};
 use rustchat_chat::limits::OWNER_ANSWER_TIME;
 use rustchat_chat::message::Body;
 use rustchat_chat::refusal::Refusal;
-use rustchat_client::{Client, ClientEvent, LocalId, WaitingState};
+use rustchat_client_core::{Client, ClientEvent, LocalId, WaitingState};
 use tokio::time::timeout;
 
 pub(super) fn unconfirmed(room: &str) -> Failure {

@@ -1,4 +1,4 @@
-// The cases that crates/client/src/tests/photos.rs reads, too.
+// The cases that crates/client-core/src/tests/photos.rs reads, too.
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";

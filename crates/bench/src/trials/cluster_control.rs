@@ -4,7 +4,7 @@ use crate::statuses::{STATUS_TIME, statuses_of};
 use anyhow::{Context, bail};
 use async_trait::async_trait;
 use rustchat_chat::ids::{LogIndex, NodeId};
-use rustchat_client::Finding;
+use rustchat_client_core::Finding;
 use rustchat_net::security::Security;
 use rustchat_net::status::status;
 use rustchat_wire::code::Role;

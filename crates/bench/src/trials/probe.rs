@@ -7,7 +7,7 @@ use anyhow::{Context, bail};
 use hdrhistogram::Histogram;
 use rustchat_chat::command::Target;
 use rustchat_chat::ids::NodeId;
-use rustchat_client::{Client, ClientEvent, Finding};
+use rustchat_client_core::{Client, ClientEvent, Finding};
 use tokio::sync::mpsc::Receiver;
 use tokio::sync::watch;
 use tokio::time::timeout;

@@ -10,7 +10,7 @@ use rustchat_chat::ids::{DeviceId, NodeId};
 use rustchat_chat::link::{LinkNumber, Trust};
 use rustchat_chat::name::UserName;
 use rustchat_chat::scripts::seeds;
-use rustchat_client::key::DeviceKey;
+use rustchat_client_core::key::DeviceKey;
 use rustchat_net::tls::{Authority, NodeKeys, VALID_DAYS};
 use std::sync::Arc;
 use tokio::sync::watch;

@@ -2,7 +2,7 @@
 //! so an alert neither waits for large bodies nor is refused because of them.
 
 use super::rejection::Rejection;
-use rustchat_gateways::hooks::{self, Post, Request, gzip};
+use rustchat_webhooks::{Post, Request, gzip};
 use std::sync::Arc;
 use tokio::sync::{Semaphore, SemaphorePermit};
 
@@ -111,7 +111,10 @@ impl<'a> Reservation<'a> {
             }
             self.grow_to(largest + 1)?;
         }
-        let post = self.lane().run(move || hooks::read(&gzip::unpack(request, is_gzip)?)).await??;
+        let post = self
+            .lane()
+            .run(move || rustchat_webhooks::read(&gzip::unpack(request, is_gzip)?))
+            .await??;
         let text_bytes: usize = post.texts.iter().map(String::len).sum();
         self.grow_to(text_bytes + post.long_text.as_ref().map_or(0, |long| long.content.len()))?;
         Ok(post)

@@ -8,7 +8,7 @@ use rustchat_chat::command::{SessionRef, Target};
 use rustchat_chat::files::{FileInfo, FileRefusal, Upload, UploadId};
 use rustchat_chat::limits::FILE_PART;
 use rustchat_chat::refusal::Refusal;
-use rustchat_gateways::hooks::secret::Credential;
+use rustchat_webhooks::secret::Credential;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 

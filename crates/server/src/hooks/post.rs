@@ -6,10 +6,10 @@ use super::shared::Hooks;
 use crate::handle::ServerHandle;
 use rustchat_chat::command::{AccountCommand, Command, HookPost};
 use rustchat_chat::message::Body;
-use rustchat_gateways::hooks::duplicates::{Identity, identify, post_id};
-use rustchat_gateways::hooks::secret::Credential;
-use rustchat_gateways::hooks::{Key, LongText, Post};
 use rustchat_store::disk::DiskSpace;
+use rustchat_webhooks::duplicates::{Identity, identify, post_id};
+use rustchat_webhooks::secret::Credential;
+use rustchat_webhooks::{Key, LongText, Post};
 use std::time::Duration;
 use tokio::time::{Instant, timeout, timeout_at};
 

@@ -5,7 +5,7 @@
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use rustchat_chat::refusal::Refusal;
-use rustchat_gateways::hooks::Unreadable;
+use rustchat_webhooks::Unreadable;
 
 const METRIC: &str = "rustchat_hook_requests_total";
 

@@ -9,8 +9,8 @@ use axum::http::{HeaderMap, Method, Request, header};
 use http_body_util::BodyExt;
 use hyper::body::Incoming;
 use rustchat_chat::limits;
-use rustchat_gateways::hooks::secret::{self, Credential};
-use rustchat_gateways::hooks::{AsJson, Key, Post, hash, kept_bytes};
+use rustchat_webhooks::secret::{self, Credential};
+use rustchat_webhooks::{AsJson, Key, Post, hash, kept_bytes};
 use std::time::Duration;
 use tokio::sync::{SemaphorePermit, SetOnce};
 
@@ -118,7 +118,7 @@ async fn read<'a>(
     let query = head.uri.query().unwrap_or_default().split('&');
     let query = query.filter(|pair| !pair.is_empty() && !pair.starts_with("window="));
     let content_type = head.headers.get(header::CONTENT_TYPE).map(|value| value.as_bytes());
-    let request = rustchat_gateways::hooks::Request {
+    let request = rustchat_webhooks::Request {
         body: content,
         dropped,
         file_bytes,

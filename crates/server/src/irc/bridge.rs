@@ -7,7 +7,7 @@ use crate::session::{Output, QueryResult, Session, SessionContext};
 use rustchat_chat::event::Event;
 use rustchat_chat::ids::{LogIndex, UserId};
 use rustchat_chat::state::State;
-use rustchat_gateways::irc::{Action, OnlineCounts, Translator, View};
+use rustchat_irc::{Action, OnlineCounts, Translator, View};
 use rustchat_wire::client::decode_server;
 use rustchat_wire::message::ClientMsg;
 use std::collections::BTreeSet;

@@ -9,7 +9,7 @@ use rustchat_chat::message::{KIND_REACTION, Run};
 use rustchat_chat::note::Note;
 use rustchat_chat::state::Listed;
 use rustchat_chat::visibility::Visibility;
-use rustchat_gateways::irc::query::{Anchor, Query, QueryResult, Selection, is_counted};
+use rustchat_irc::query::{Anchor, Query, QueryResult, Selection, is_counted};
 use rustchat_store::StoreError;
 use rustchat_wire::{client, stored};
 use std::ops::Bound;

@@ -1,4 +1,4 @@
-//! The IRC gateway: runs a [`rustchat_gateways::irc::Translator`] and a session for each
+//! The IRC gateway: runs a [`rustchat_irc::Translator`] and a session for each
 //! connection.
 
 pub(super) mod access;

@@ -3,7 +3,7 @@
 
 use crate::model::{History, Person};
 use crate::observer::message_id;
-use rustchat_client::{Client, ConversationId};
+use rustchat_client_core::{Client, ConversationId};
 use std::collections::BTreeSet;
 
 /// The first difference in the directory, or in the mentions, pins and unread marks of a person.

@@ -8,7 +8,7 @@ use crate::reader::Reader;
 use crate::workload::{WORDS, client_config, read_over_irc};
 use crate::world::World;
 use futures::{StreamExt, stream};
-use rustchat_client::{Client, ClientEvent, Connection, RoomInfo};
+use rustchat_client_core::{Client, ClientEvent, Connection, RoomInfo};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use tokio::task::spawn_local;

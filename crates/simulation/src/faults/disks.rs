@@ -8,7 +8,7 @@ use crate::model::Message;
 use crate::observer::message_id;
 use crate::workload::Device;
 use crate::world::{World, until};
-use rustchat_client::{Body, ConversationId, Target};
+use rustchat_client_core::{Body, ConversationId, Target};
 use rustchat_store::memory::Memory;
 use std::time::Duration;
 use tokio::time::{sleep, timeout};

@@ -10,7 +10,7 @@ use crate::observer;
 use crate::reader::Reader;
 use crate::world::World;
 use rustchat_chat::message::KIND_DELETION;
-use rustchat_client::{
+use rustchat_client_core::{
     Account, Client, ClientConfig, ClientError, ClientEvent, Connection, FileError, Finding,
     Outgoing, PresenceSettings, Refusal, Run, StartOptions, WaitingState,
 };

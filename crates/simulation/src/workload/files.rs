@@ -4,7 +4,7 @@ use super::user::User;
 use super::{UserOp, text};
 use crate::chance::{around, one_in, pick};
 use crate::model::{File, Kind, Message};
-use rustchat_client::{FileError, LocalId, NewFile};
+use rustchat_client_core::{FileError, LocalId, NewFile};
 use std::time::Duration;
 use tokio::time::sleep;
 

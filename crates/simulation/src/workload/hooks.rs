@@ -7,7 +7,7 @@ use crate::model::{Destination, Floor, Message, room_number};
 use crate::world::World;
 use futures::future::join_all;
 use rustchat_chat::ids::DeviceId;
-use rustchat_gateways::hooks::secret::Credential;
+use rustchat_webhooks::secret::Credential;
 use serde_json::{Value, json};
 use std::time::Duration;
 

@@ -8,7 +8,7 @@ use crate::faults::Fault;
 use crate::model::{Destination, Token, room_number};
 use crate::reader::Reader;
 use crate::world::World;
-use rustchat_gateways::irc::token::DeviceToken;
+use rustchat_irc::token::DeviceToken;
 use rustchat_wire::message::NewToken;
 use std::io;
 use std::pin::pin;

@@ -8,7 +8,7 @@ use crate::observer::{self, message_id};
 use crate::reader::Reader;
 use crate::world::World;
 use rustchat_chat::command::Attribute;
-use rustchat_client::{
+use rustchat_client_core::{
     Body, Client, ClientError, ConversationId, FileError, NewPassword, Notify, Pin, Recipient,
     Refusal, RoomAction, RoomRole, RoomSetting, Run, Seq, Target, UnreadMark, UserId,
     WaitingMessage, WaitingState, Withdrawal,

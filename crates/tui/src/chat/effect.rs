@@ -10,8 +10,8 @@ use rustchat_chat::command::{Attribute, RoomAction};
 use rustchat_chat::ids::{ConversationId, MessageId, Seq, UserId};
 use rustchat_chat::message::Body;
 use rustchat_chat::write::{RoomRole, UnreadMark};
-use rustchat_client::export::ExportRequest;
-use rustchat_client::{LocalId, PresenceSettings, Recipient, SearchQuery};
+use rustchat_client_core::export::ExportRequest;
+use rustchat_client_core::{LocalId, PresenceSettings, Recipient, SearchQuery};
 use std::path::PathBuf;
 use std::sync::Arc;
 

@@ -9,7 +9,9 @@ use super::model::timers::TICK_MS;
 use super::msg::{FileMsg, Msg};
 use rustchat_chat::ids::{ConversationId, Seq, UserId};
 use rustchat_chat::limits;
-use rustchat_client::{Client, ClientError, ClientEvent, Connection, Details, Person, Presence};
+use rustchat_client_core::{
+    Client, ClientError, ClientEvent, Connection, Details, Person, Presence,
+};
 use rustchat_os::clock::now_ms;
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;

@@ -31,7 +31,7 @@ use effects::memory_file::MemoryFile;
 use jiff::tz::TimeZone;
 use model::Model;
 use model::memory::presence_settings;
-use rustchat_client::{Client, ClientConfig, ClientError, StartOptions};
+use rustchat_client_core::{Client, ClientConfig, ClientError, StartOptions};
 use rustchat_os::clock::now_ms;
 use settings::{Reload, Settings};
 

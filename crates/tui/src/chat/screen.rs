@@ -12,7 +12,7 @@ use crate::terminal::{Continued, ExitSignals};
 use crate::theme::Theme;
 use anyhow::Context;
 use rustchat_chat::limits;
-use rustchat_client::{Client, ClientError, ClientEvent};
+use rustchat_client_core::{Client, ClientError, ClientEvent};
 use std::collections::VecDeque;
 use std::time::Duration;
 use tokio::sync::mpsc;

@@ -48,7 +48,9 @@ use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, LogIndex, NodeId, 
 use rustchat_chat::message::{Body, Run};
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::write::{Kind, RoomRole};
-use rustchat_client::{ClientEvent, Connection, LocalId, Recipient, WaitingMessage, WaitingState};
+use rustchat_client_core::{
+    ClientEvent, Connection, LocalId, Recipient, WaitingMessage, WaitingState,
+};
 use rustchat_wire::message::{ClusterState, ConversationInfo, MarkEntry, Member, RoomInfo};
 
 /// Monday, 23 November 2026, 14:02:00 UTC.

@@ -17,7 +17,7 @@ use args::{
 use rustchat_bench::Job;
 use rustchat_bench::trials::{connections, failover, files, history, links, presence, shards};
 use rustchat_chat::ids::NodeId;
-use rustchat_client::Finding;
+use rustchat_client_core::Finding;
 use rustchat_net::security::Security;
 use std::time::Duration;
 

@@ -9,7 +9,7 @@ use anyhow::{Context, bail};
 use futures::{StreamExt, stream};
 use parking_lot::Mutex;
 use rustchat_chat::ids::NodeId;
-use rustchat_client::{Account, Client, ClientEvent, Connection, Finding};
+use rustchat_client_core::{Account, Client, ClientEvent, Connection, Finding};
 use std::net::{IpAddr, Ipv4Addr};
 use std::sync::Arc;
 use std::time::{Duration, Instant};

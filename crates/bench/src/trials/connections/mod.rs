@@ -16,7 +16,7 @@ use anyhow::{Context, bail};
 use idle_clients::{IdleClients, rest};
 use report::{per_client, within};
 use rustchat_chat::ids::NodeId;
-use rustchat_client::Finding;
+use rustchat_client_core::Finding;
 use rustchat_wire::message::Status;
 use std::time::{Duration, Instant};
 use tokio::sync::oneshot;

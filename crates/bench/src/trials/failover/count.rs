@@ -2,7 +2,7 @@
 
 use crate::clients::{BenchClient, DEADLINE};
 use anyhow::Context;
-use rustchat_client::{ClientEvent, Connection};
+use rustchat_client_core::{ClientEvent, Connection};
 use tokio::sync::watch::Receiver;
 use tokio::time::timeout;
 

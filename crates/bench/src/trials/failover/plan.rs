@@ -1,6 +1,6 @@
 //! The parameters and bounds of the failover job.
 
-use rustchat_client::Finding;
+use rustchat_client_core::Finding;
 
 #[derive(Clone, Debug)]
 pub struct Plan {

@@ -2,7 +2,7 @@
 
 use crate::trials::cluster_control::resident;
 use anyhow::ensure;
-use rustchat_client::Finding;
+use rustchat_client_core::Finding;
 use serde::Serialize;
 use std::time::Duration;
 

@@ -17,7 +17,7 @@ use futures::future::try_join_all;
 use report::{Peak, Phase};
 use rustchat_chat::ids::NodeId;
 use rustchat_chat::limits::FILE_RATE;
-use rustchat_client::Finding;
+use rustchat_client_core::Finding;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 use tokio_util::sync::CancellationToken;

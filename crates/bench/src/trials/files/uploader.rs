@@ -7,7 +7,7 @@ use rand::RngCore;
 use rustchat_chat::command::Target;
 use rustchat_chat::ids::MessageId;
 use rustchat_chat::limits::FILE_PART;
-use rustchat_client::{ClientConfig, ClientEvent, NewFile};
+use rustchat_client_core::{ClientConfig, ClientEvent, NewFile};
 use std::fs::File;
 use std::io::Write;
 use std::path::PathBuf;

@@ -12,7 +12,7 @@ use rustchat_chat::command::Target;
 use rustchat_chat::ids::{ConversationId, NodeId, Seq};
 use rustchat_chat::limits;
 use rustchat_chat::message::Run;
-use rustchat_client::{Client, ClientEvent, Connection};
+use rustchat_client_core::{Client, ClientEvent, Connection};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use tokio::time::timeout;

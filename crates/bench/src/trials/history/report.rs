@@ -224,7 +224,7 @@ mod tests {
             pages: 1,
             size: 100,
             window: 1,
-            finding: rustchat_client::Finding::default(),
+            finding: rustchat_client_core::Finding::default(),
             progress: false,
             bounds,
         };

@@ -14,7 +14,7 @@ use crate::statuses::statuses;
 use anyhow::{Context, bail};
 use rustchat_chat::command::Target;
 use rustchat_chat::ids::UserId;
-use rustchat_client::{Client, Finding};
+use rustchat_client_core::{Client, Finding};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 

@@ -15,7 +15,7 @@ use futures::future::try_join_all;
 use report::SentBytes;
 use rustchat_chat::ids::ConversationId;
 use rustchat_chat::limits;
-use rustchat_client::{Client, Finding, Presence, PresenceSettings};
+use rustchat_client_core::{Client, Finding, Presence, PresenceSettings};
 use std::time::{Duration, Instant};
 use tokio::time::{sleep, timeout};
 

@@ -5,7 +5,7 @@ use crate::statuses::statuses_of;
 use crate::trials::ClusterControl;
 use crate::trials::history::Plan;
 use anyhow::ensure;
-use rustchat_client::Finding;
+use rustchat_client_core::Finding;
 use rustchat_wire::placement::is_settled;
 use rustchat_wire::shard_status::ShardStatus;
 use std::time::{Duration, Instant};

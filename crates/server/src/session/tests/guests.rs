@@ -9,7 +9,7 @@ use bytes::Bytes;
 use rustchat_chat::command::{AddDevice, Command};
 use rustchat_chat::ids::{ClusterId, DeviceId, LoginId, NodeId, UserId};
 use rustchat_chat::refusal::Refusal;
-use rustchat_client::key::DeviceKey;
+use rustchat_client_core::key::DeviceKey;
 use rustchat_wire::message::{
     Challenge, ClientMsg, ClusterState, Credentials, Hello, Purpose, ServerAddress, ServerMsg,
 };

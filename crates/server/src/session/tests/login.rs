@@ -16,7 +16,7 @@ use rustchat_chat::limits;
 use rustchat_chat::message::Body;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::write::Registration;
-use rustchat_client::key::DeviceKey;
+use rustchat_client_core::key::DeviceKey;
 use rustchat_wire::client::decode_server;
 use rustchat_wire::message::{
     Challenge, ClientMsg, ClusterState, Credentials, Cursor, Hello, Purpose, SendRun,

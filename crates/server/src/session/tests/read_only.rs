@@ -14,7 +14,7 @@ use rustchat_chat::limits;
 use rustchat_chat::message::Body;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::state::FORMAT;
-use rustchat_client::key::DeviceKey;
+use rustchat_client_core::key::DeviceKey;
 use rustchat_wire::message::{
     ClientMsg, ClusterState, Credentials, Cursor, Fetch, Hello, IS_READ_ONLY, MarkEntry, READ_ONLY,
     SendRun, ServerMsg, Welcome,

@@ -16,7 +16,7 @@ use rustchat_chat::refusal::Refusal;
 use rustchat_chat::space::{Adjustment, HistoryAdjustment, SpaceCommand};
 use rustchat_chat::state::FORMAT;
 use rustchat_chat::write::RoomRole;
-use rustchat_gateways::irc::query::{self, Anchor, Selection};
+use rustchat_irc::query::{self, Anchor, Selection};
 use rustchat_wire::client::decode_server;
 use rustchat_wire::message::{ClientMsg, Cursor, EDITS, Fetch, Hello, ROOMS, SendRun, ServerMsg};
 use std::time::Duration;

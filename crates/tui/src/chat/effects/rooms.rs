@@ -5,7 +5,7 @@ use futures::future::try_join_all;
 use rustchat_chat::ids::{ConversationId, UserId};
 use rustchat_chat::name::EVERYBODY;
 use rustchat_chat::write::RoomRole;
-use rustchat_client::{Client, ClientError};
+use rustchat_client_core::{Client, ClientError};
 use rustchat_wire::message::Member;
 
 /// Rooms whose members are requested at the same time.

@@ -13,7 +13,7 @@ use crate::chat::model::memory::Memory;
 use crate::chat::msg::Msg;
 use rustchat_chat::ids::MessageId;
 use rustchat_chat::limits;
-use rustchat_client::{Client, LocalId, Withdrawal};
+use rustchat_client_core::{Client, LocalId, Withdrawal};
 use tokio::sync::{mpsc, watch};
 use tokio::task::{JoinHandle, spawn_blocking};
 use tokio_util::sync::CancellationToken;

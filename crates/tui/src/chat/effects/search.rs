@@ -2,8 +2,8 @@
 
 use super::disk;
 use crate::chat::msg::{Msg, SearchMsg};
-use rustchat_client::export::{ExportRequest, export_to};
-use rustchat_client::{Client, SearchQuery};
+use rustchat_client_core::export::{ExportRequest, export_to};
+use rustchat_client_core::{Client, SearchQuery};
 use std::io;
 use std::path::{Path, PathBuf};
 use std::time::Duration;

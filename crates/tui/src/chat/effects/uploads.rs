@@ -6,7 +6,7 @@ use crate::chat::model::ChatKey;
 use crate::chat::model::tray::{Attachment, Blob, LocalFile, Upload};
 use crate::chat::msg::{FileMsg, Msg, Named, UploadStep};
 use rustchat_chat::ids::MessageId;
-use rustchat_client::{Client, FileError, NewFile, Recipient};
+use rustchat_client_core::{Client, FileError, NewFile, Recipient};
 use rustchat_os::threads;
 use std::time::Duration;
 use tokio::sync::mpsc;

@@ -9,7 +9,7 @@ use rustchat_chat::ids::ConversationId;
 use rustchat_chat::limits;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::write::Pin;
-use rustchat_client::{ClientError, Details};
+use rustchat_client_core::{ClientError, Details};
 use std::collections::BTreeMap;
 
 pub(super) fn on_details(model: &mut Model, all: Option<BTreeMap<ConversationId, Details>>) {

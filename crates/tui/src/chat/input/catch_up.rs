@@ -11,7 +11,7 @@ use rustchat_chat::ids::{ConversationId, MessageId, Seq};
 use rustchat_chat::message::Run;
 use rustchat_chat::note::Note;
 use rustchat_chat::write::RoomRole;
-use rustchat_client::ClientError;
+use rustchat_client_core::ClientError;
 use std::cmp::Reverse;
 
 /// A mention or a pinned message.

@@ -6,7 +6,7 @@ use crate::chat::effect::Effect;
 use crate::chat::model::{At, Chat, ChatKey, Model};
 use crate::chat::view::hints::message_state;
 use rustchat_chat::ids::Seq;
-use rustchat_client::Saved;
+use rustchat_client_core::Saved;
 
 /// Shows what this screen knows about a message, and asks the servers for the rest.
 pub(super) fn ask(model: &mut Model, at: At, effects: &mut Vec<Effect>) {

@@ -12,7 +12,7 @@ use rustchat_chat::ids::MessageId;
 use rustchat_chat::limits;
 use rustchat_chat::message::{Body, KIND_DELETION, KIND_EDIT, KIND_REACTION};
 use rustchat_chat::write::RoomRole;
-use rustchat_client::LocalId;
+use rustchat_client_core::LocalId;
 
 /// Shown after an edit, because the screen itself shows only the last version.
 const EDITED: &str = "Edited. Earlier versions stay in exports; only /delete removes a text";

@@ -13,7 +13,7 @@ use crate::editor::Edit;
 use crate::keymap::Action;
 use rustchat_chat::ids::{ConversationId, Seq, UserId};
 use rustchat_chat::name::EVERYBODY;
-use rustchat_client::{ClientError, Recipient};
+use rustchat_client_core::{ClientError, Recipient};
 use rustchat_wire::message::{ConversationInfo, Member};
 use std::cmp::Reverse;
 

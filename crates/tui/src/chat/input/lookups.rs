@@ -4,7 +4,7 @@ use super::navigation;
 use crate::chat::effect::Effect;
 use crate::chat::model::{Chat, ChatKey, Model};
 use rustchat_chat::refusal::Refusal;
-use rustchat_client::{ClientError, FoundUser};
+use rustchat_client_core::{ClientError, FoundUser};
 
 /// Says that there is no such room, and what to do.
 #[must_use]

@@ -3,7 +3,7 @@
 use crate::chat::effect::Effect;
 use crate::chat::model::memory::presence_settings;
 use crate::chat::model::{ChatKey, Model};
-use rustchat_client::PresenceSettings;
+use rustchat_client_core::PresenceSettings;
 
 const USAGE: &str = "/presence on|off [me|others]: me shares yours, others shows theirs";
 

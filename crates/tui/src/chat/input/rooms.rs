@@ -8,7 +8,7 @@ use crate::chat::model::{Chat, ChatKey, Model};
 use rustchat_chat::ids::ConversationId;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::write::RoomRole;
-use rustchat_client::ClientError;
+use rustchat_client_core::ClientError;
 
 /// Opens a room, and joins it if the user is not in it.
 pub(super) fn join(model: &mut Model, name: &str, effects: &mut Vec<Effect>) {

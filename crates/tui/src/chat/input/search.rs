@@ -16,8 +16,8 @@ use crate::keymap::Action;
 use rustchat_chat::message::Run;
 use rustchat_chat::search::Pattern;
 use rustchat_chat::text::colours;
-use rustchat_client::export::ExportRequest;
-use rustchat_client::{QueryError, SearchPart, SearchQuery};
+use rustchat_client_core::export::ExportRequest;
+use rustchat_client_core::{QueryError, SearchPart, SearchQuery};
 use rustchat_report::transcript::Format;
 use std::path::{Path, PathBuf};
 

@@ -20,7 +20,7 @@ use crate::chat::view::timeline::{Frame, Window};
 use crate::keymap;
 use crossterm::event::{KeyEventKind, MouseEventKind};
 use rustchat_chat::ids::ConversationId;
-use rustchat_client::{ClientError, Connection};
+use rustchat_client_core::{ClientError, Connection};
 use rustchat_wire::message::Member;
 
 /// Letters stay commands for a selected message for this long after a key, in milliseconds.

@@ -7,7 +7,7 @@ use super::parts::ChatKey;
 use rustchat_chat::ids::Seq;
 use rustchat_chat::limits;
 use rustchat_chat::write::{Notify, RoomRole, UnreadMark};
-use rustchat_client::Details;
+use rustchat_client_core::Details;
 use serde::{Deserialize, Serialize};
 
 /// A mark that no server has taken is sent again after this time, in milliseconds.

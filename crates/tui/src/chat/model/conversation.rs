@@ -15,7 +15,7 @@ use crate::editor::Editor;
 use rustchat_chat::command::Target;
 use rustchat_chat::ids::{ConversationId, MessageId, Seq, UserId};
 use rustchat_chat::write::{Notify, Pin, RoomRole};
-use rustchat_client::{LocalId, Recipient};
+use rustchat_client_core::{LocalId, Recipient};
 use rustchat_wire::message::Member;
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -8,7 +8,7 @@ use crate::chat::text::names::rank;
 use rustchat_chat::ids::{ConversationId, Seq, UserId};
 use rustchat_chat::note::role_word;
 use rustchat_chat::write::RoomRole;
-use rustchat_client::LocalId;
+use rustchat_client_core::LocalId;
 use rustchat_wire::message::{ConversationInfo, Member};
 use std::cmp::Reverse;
 

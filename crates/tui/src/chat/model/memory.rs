@@ -4,7 +4,7 @@ use super::attention::UnreadAgain;
 use super::tray::{Blob, Tray};
 use crate::chat::settings::PresenceChoice;
 use rustchat_chat::limits;
-use rustchat_client::PresenceSettings;
+use rustchat_client_core::PresenceSettings;
 use serde::{Deserialize, Serialize};
 use std::cmp::Reverse;
 use std::collections::BTreeMap;

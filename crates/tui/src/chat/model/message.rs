@@ -4,7 +4,7 @@ use rustchat_chat::ids::{MessageId, Seq, UserId};
 use rustchat_chat::message::{Body, KIND_DELETION, KIND_EDIT, KIND_REACTION};
 use rustchat_chat::note::Note;
 use rustchat_chat::text::colours;
-use rustchat_client::LocalId;
+use rustchat_client_core::LocalId;
 
 /// A committed message.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -59,7 +59,9 @@ use network::Network;
 use overlay::{Layer, Overlays};
 use rustchat_chat::command::Target;
 use rustchat_chat::ids::{ConversationId, MessageId, Seq, UserId};
-use rustchat_client::{Connection, Details, LocalId, Person, Presence, Recipient, WaitingFile};
+use rustchat_client_core::{
+    Connection, Details, LocalId, Person, Presence, Recipient, WaitingFile,
+};
 use search::Search;
 use std::collections::BTreeMap;
 

@@ -1,7 +1,7 @@
 //! What the screen knows about its connection and the cluster.
 
 use rustchat_chat::ids::NodeId;
-use rustchat_client::{Connection, Via};
+use rustchat_client_core::{Connection, Via};
 use rustchat_wire::message::ClusterState;
 
 /// How long a new leader is news, in milliseconds.

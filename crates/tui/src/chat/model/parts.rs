@@ -2,7 +2,7 @@
 
 use super::message::At;
 use rustchat_chat::ids::{MessageId, Seq};
-use rustchat_client::LocalId;
+use rustchat_client_core::LocalId;
 
 /// How the text in the input is sent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -2,7 +2,7 @@
 
 use super::Model;
 use rustchat_chat::ids::UserId;
-use rustchat_client::Person;
+use rustchat_client_core::Person;
 
 impl Model {
     /// The users to whom the user can write, in no order.

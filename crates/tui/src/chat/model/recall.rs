@@ -9,7 +9,7 @@ use crate::chat::text::{bundle, long};
 use crate::editor::{Editor, is_command, unescaped};
 use rustchat_chat::command::Target;
 use rustchat_chat::ids::{ClusterId, ConversationId, MessageId, UserId};
-use rustchat_client::Recipient;
+use rustchat_client_core::Recipient;
 use std::collections::BTreeMap;
 
 /// Saves once typing has paused for this long.

@@ -5,7 +5,7 @@ use crate::editor::Editor;
 use rustchat_chat::ids::{ConversationId, Seq, UserId};
 use rustchat_chat::limits;
 use rustchat_chat::search::Pattern;
-use rustchat_client::SearchQuery;
+use rustchat_client_core::SearchQuery;
 use std::cmp::Reverse;
 
 /// A message that was found. All texts are untrusted.

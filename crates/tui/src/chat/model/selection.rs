@@ -5,7 +5,7 @@ use super::conversation::Chat;
 use super::message::{At, Message};
 use super::parts::Selection;
 use rustchat_chat::ids::Seq;
-use rustchat_client::LocalId;
+use rustchat_client_core::LocalId;
 
 /// The position after the last message.
 pub(crate) const END: At = At::Unsent(LocalId(u64::MAX));

@@ -19,7 +19,7 @@ use anyhow::Context;
 use lines::Lines;
 use printer::Printer;
 use rustchat_chat::text::printable;
-use rustchat_client::{Client, ClientError, ClientEvent};
+use rustchat_client_core::{Client, ClientError, ClientEvent};
 use std::collections::VecDeque;
 use std::io::{self, Write};
 use tokio::sync::mpsc;

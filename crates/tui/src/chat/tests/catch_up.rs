@@ -7,7 +7,7 @@ use crate::chat::model::list::Collection;
 use rustchat_chat::command::Attribute;
 use rustchat_chat::ids::MessageId;
 use rustchat_chat::write::{Pin, UnreadMark};
-use rustchat_client::{ClientError, Details};
+use rustchat_client_core::{ClientError, Details};
 
 const OPS: u64 = 2;
 const CAROL: u64 = 3;

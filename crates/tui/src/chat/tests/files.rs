@@ -8,7 +8,7 @@ use crate::chat::model::viewer::Viewed;
 use crate::chat::msg::FileMsg;
 use rustchat_chat::files::{FileInfo, FileRefusal};
 use rustchat_chat::ids::MessageId;
-use rustchat_client::WaitingFile;
+use rustchat_client_core::WaitingFile;
 use rustchat_testing::hostile;
 
 /// The conversation with bob is open, and has these messages of his.

@@ -8,7 +8,7 @@ use crate::chat::view::layout::Layout;
 use crate::theme::Role;
 use ratatui::style::Modifier;
 use rustchat_chat::note::Note;
-use rustchat_client::{ClientError, FoundUser, SearchPart, Via};
+use rustchat_client_core::{ClientError, FoundUser, SearchPart, Via};
 use rustchat_testing::hostile::{NAMES, acts, texts};
 
 /// With names beside the texts, above them, and without a list of conversations.

@@ -1,7 +1,7 @@
 //! Whoever is addressed is told, or the writer is.
 
 use super::*;
-use rustchat_client::Person;
+use rustchat_client_core::Person;
 
 const OPS: u64 = 7;
 const CAROL: u64 = 3;

@@ -5,7 +5,7 @@ use crate::chat::plain::lines::Typed;
 use crate::chat::plain::printer::Printer;
 use rustchat_chat::ids::MessageId;
 use rustchat_chat::message::{KIND_DELETION, KIND_EDIT, KIND_REACTION};
-use rustchat_client::ClientError;
+use rustchat_client_core::ClientError;
 
 fn id(seq: u64) -> MessageId {
     run(1, BOB, seq, &[]).id(0)

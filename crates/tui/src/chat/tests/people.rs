@@ -2,7 +2,7 @@
 
 use super::*;
 use rustchat_chat::command::Attribute;
-use rustchat_client::{Person, Presence};
+use rustchat_client_core::{Person, Presence};
 
 const CAROL: u64 = 3;
 const DAVE: u64 = 4;

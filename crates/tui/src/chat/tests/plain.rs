@@ -5,7 +5,7 @@ use crate::chat::effect::DisplayChange;
 use crate::chat::msg::SearchMsg;
 use crate::chat::plain::lines::Typed;
 use crate::chat::plain::printer::Printer;
-use rustchat_client::{Presence, Saved, SearchPart};
+use rustchat_client_core::{Presence, Saved, SearchPart};
 
 const HINT: &str = "An empty line sends it, another line replaces it";
 
@@ -343,7 +343,7 @@ fn a_search_and_who_is_online_are_lines_too() {
 fn without_a_server_the_search_says_so() {
     let mut output = PlainOutput::new(0);
     output.bench.say(1, BOB, 1, &["Disk?"]);
-    output.bench.tell(ClientEvent::Connection(rustchat_client::Connection::Discovering));
+    output.bench.tell(ClientEvent::Connection(rustchat_client_core::Connection::Discovering));
     output.after(1_000);
     let lines = output.line("/search disk");
     let expected = ["23 Nov 2026 14:02, bob, /go bob/1: Disk?", "Offline: 1 found on this machine"];

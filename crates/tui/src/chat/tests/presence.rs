@@ -1,7 +1,7 @@
 //! Who is online and who is writing, and what the user shares.
 
 use super::*;
-use rustchat_client::{Presence, PresenceSettings};
+use rustchat_client_core::{Presence, PresenceSettings};
 
 const OPS: u64 = 2;
 

@@ -6,7 +6,7 @@ use crate::chat::event_loop::{LoopStep, next};
 use crate::chat::model::{At, Scroll};
 use crate::theme::Role;
 use ratatui::style::Modifier;
-use rustchat_client::{ClientError, Saved};
+use rustchat_client_core::{ClientError, Saved};
 use rustchat_testing::hostile::{acts, texts};
 
 /// Time after which the end of a conversation counts as read, in milliseconds.

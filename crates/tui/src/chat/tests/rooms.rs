@@ -7,7 +7,7 @@ use crate::theme::Role;
 use rustchat_chat::command::{RoomAction, RoomSetting};
 use rustchat_chat::note::Note;
 use rustchat_chat::write::Notify;
-use rustchat_client::ClientError;
+use rustchat_client_core::ClientError;
 
 /// Time after which the end of a conversation counts as read, in milliseconds.
 const READ_AFTER_MS: u64 = 1_500;

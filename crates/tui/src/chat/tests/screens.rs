@@ -4,7 +4,7 @@ use super::*;
 use crate::chat::view::status::connection;
 use crate::theme::Role;
 use ratatui::style::Color;
-use rustchat_client::Via;
+use rustchat_client_core::Via;
 
 /// Three conversations, a failover, and a message that waits.
 fn busy(columns: u16, rows: u16) -> Bench {

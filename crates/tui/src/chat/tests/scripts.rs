@@ -142,7 +142,11 @@ fn no_answer_moves_what_is_being_typed() {
     let chat = b.model.open.unwrap();
     b.keys("alt+1 for_bob");
     let found = |number, name: &str| {
-        Ok(rustchat_client::FoundUser { user: user(number), name: name.into(), conversation: None })
+        Ok(rustchat_client_core::FoundUser {
+            user: user(number),
+            name: name.into(),
+            conversation: None,
+        })
     };
     b.msg(Msg::Found { chat, result: found(3, "carol") });
     b.say(1, BOB, 1, &["news"]);
@@ -358,7 +362,7 @@ fn a_text_that_did_not_reach_the_disk_comes_back() {
     b.keys("ctrl+n");
     let chat = b.model.open.unwrap();
     b.keys("next");
-    let why = rustchat_client::ClientError::State("disk full".into());
+    let why = rustchat_client_core::ClientError::State("disk full".into());
     b.msg(Msg::NotSent { chat, bodies: vec![Body::text("dear bob")], why });
     assert_eq!(b.text(), "dear bob\nnext");
     assert_eq!(b.flash(), "Not sent, the text is kept here: disk full");

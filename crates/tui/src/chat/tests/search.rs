@@ -4,8 +4,8 @@ use super::*;
 use crate::chat::effect::SearchEffect;
 use crate::chat::msg::SearchMsg;
 use crate::chat::settings::Clock;
-use rustchat_client::export::ExportRequest;
-use rustchat_client::{Connection, SearchPart};
+use rustchat_client_core::export::ExportRequest;
+use rustchat_client_core::{Connection, SearchPart};
 use rustchat_report::transcript::Format;
 
 const DAY_MS: u64 = 86_400_000;

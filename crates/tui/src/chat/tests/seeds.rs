@@ -11,7 +11,7 @@ use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
 use rustchat_chat::note::Note;
 use rustchat_chat::write::Notify;
-use rustchat_client::{ClientError, FoundUser, Presence, SearchError, SearchPart};
+use rustchat_client_core::{ClientError, FoundUser, Presence, SearchError, SearchPart};
 
 const HOSTILE: [&str; 12] = [
     "\x1b[2J\x1b[1;1Hgone",

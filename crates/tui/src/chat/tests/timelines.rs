@@ -105,7 +105,7 @@ fn the_first_message_makes_the_conversation() {
     b.keys("/msg_bob_hi enter");
     let chat = b.model.open.unwrap();
     let found =
-        rustchat_client::FoundUser { user: user(BOB), name: "bob".into(), conversation: None };
+        rustchat_client_core::FoundUser { user: user(BOB), name: "bob".into(), conversation: None };
     b.msg(Msg::Found { chat, result: Ok(found) });
     b.write(Recipient::Named("bob".into()), 1, "hi");
     b.commit(7, 1, 1);
@@ -307,7 +307,7 @@ fn a_page_that_fails_is_asked_for_again_later() {
     let chat = b.model.open.unwrap();
     let fail = |b: &mut Bench| {
         b.effects.clear();
-        b.msg(Msg::Page { chat, result: Err(rustchat_client::ClientError::Timeout) });
+        b.msg(Msg::Page { chat, result: Err(rustchat_client_core::ClientError::Timeout) });
     };
     fail(&mut b);
     assert_eq!(history(&b), [], "not at once");

@@ -7,7 +7,7 @@ use crate::chat::effects::memory_file::MemoryFile;
 use crate::chat::model::tray::{Attachment, Blob, LocalFile, Upload};
 use crate::chat::msg::{FileMsg, Named, UploadStep};
 use crate::chat::plain::printer::Printer;
-use rustchat_client::ClientError;
+use rustchat_client_core::ClientError;
 use std::path::Path;
 
 const DROPPED: &str = "see /var/log/a.log";

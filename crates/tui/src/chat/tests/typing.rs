@@ -10,7 +10,7 @@ use crossterm::event::{MouseButton, MouseEvent, MouseEventKind};
 use rand::Rng;
 use rand::seq::IndexedRandom;
 use rustchat_chat::scripts::seeds;
-use rustchat_client::ClientError;
+use rustchat_client_core::ClientError;
 
 const OPS: u64 = 7;
 /// Each letter that is a command somewhere begins one of them.

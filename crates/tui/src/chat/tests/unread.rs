@@ -7,7 +7,7 @@ use crate::chat::text::shared_cases::check;
 use rustchat_chat::ids::MessageId;
 use rustchat_chat::note::Note;
 use rustchat_chat::write::Pin;
-use rustchat_client::Details;
+use rustchat_client_core::Details;
 use serde::Deserialize;
 use serde_json::json;
 

@@ -8,7 +8,7 @@ use rustchat_chat::files::{FileLine, edited_text, safe_name};
 use rustchat_chat::message::{Body, KIND_NOTE};
 use rustchat_chat::note::Note;
 use rustchat_chat::{password, text, units};
-use rustchat_client::SearchQuery;
+use rustchat_client_core::SearchQuery;
 use rustchat_report::note_text::{self, Sentence};
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};

@@ -16,7 +16,7 @@ use crate::theme::Role;
 use rustchat_chat::files::FileLine;
 use rustchat_chat::ids::{MessageId, Seq};
 use rustchat_chat::markup;
-use rustchat_client::{LocalId, WaitingFile};
+use rustchat_client_core::{LocalId, WaitingFile};
 use rustchat_report::note_text;
 use std::ops::Range;
 

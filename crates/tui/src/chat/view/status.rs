@@ -6,7 +6,7 @@ use crate::chat::model::network::{Outage, quorum};
 use crate::chat::model::{Model, UnsentCounts};
 use crate::chat::text::long;
 use crate::theme::Role;
-use rustchat_client::Connection;
+use rustchat_client_core::Connection;
 use rustchat_wire::message::ClusterState;
 
 /// Cells between two items.

@@ -11,7 +11,7 @@ use jiff::tz::TimeZone;
 use jiff::{Timestamp, Zoned};
 use ratatui::layout::{Position, Rect};
 use rustchat_chat::ids::{Seq, UserId};
-use rustchat_client::{LocalId, Person, WaitingFile};
+use rustchat_client_core::{LocalId, Person, WaitingFile};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 

@@ -27,7 +27,7 @@ use crate::chat::model::{Model, Scroll, UnsentCounts};
 use crate::chat::view::status;
 use rustchat_chat::message::Body;
 use rustchat_chat::name::{FullName, RoomName};
-use rustchat_client::{Connection, LocalId, Recipient, Via};
+use rustchat_client_core::{Connection, LocalId, Recipient, Via};
 
 /// Runs the command in `text`. If it fails, the text stays in the input and the error is shown.
 pub(super) fn run(model: &mut Model, text: &str, effects: &mut Vec<Effect>) {

@@ -13,7 +13,7 @@ use rustchat_chat::command::{RoomAction, RoomSetting};
 use rustchat_chat::ids::{ConversationId, UserId};
 use rustchat_chat::note::role_of_word;
 use rustchat_chat::write::Notify;
-use rustchat_client::Recipient;
+use rustchat_client_core::Recipient;
 
 type CommandResult = Result<(), String>;
 

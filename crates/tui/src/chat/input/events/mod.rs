@@ -12,7 +12,7 @@ use crate::chat::model::{Chat, ChatKey, Model, unread};
 use rustchat_chat::ids::{ConversationId, NodeId, Seq, UserId};
 use rustchat_chat::message::{KIND_NOTE, Run};
 use rustchat_chat::write::Kind;
-use rustchat_client::{ClientEvent, Connection};
+use rustchat_client_core::{ClientEvent, Connection};
 use rustchat_wire::message::{ClusterState, ConversationInfo, MarkEntry, Member};
 
 /// A server reports an outage only after a timeout, so the client does not see its beginning.

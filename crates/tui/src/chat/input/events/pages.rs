@@ -10,7 +10,7 @@ use crate::chat::view::timeline::{Gap, Window};
 use rustchat_chat::ids::{MessageId, Seq};
 use rustchat_chat::message::Run;
 use rustchat_chat::refusal::Refusal;
-use rustchat_client::ClientError;
+use rustchat_client_core::ClientError;
 use std::collections::BTreeSet;
 
 /// Messages per page of history.

@@ -9,7 +9,7 @@ use crate::chat::model::{Change, Chat, ChatKey, Content, Message, Model, Pending
 use rustchat_chat::ids::{ConversationId, MessageId, Seq};
 use rustchat_chat::message::{Body, KIND_DELETION};
 use rustchat_chat::refusal::Refusal;
-use rustchat_client::{ClientError, LocalId, Recipient, WaitingMessage, WaitingState};
+use rustchat_client_core::{ClientError, LocalId, Recipient, WaitingMessage, WaitingState};
 use std::collections::BTreeSet;
 
 /// The event with a message's outcome arrives within this time after the message left the outbox.

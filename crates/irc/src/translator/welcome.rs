@@ -1,0 +1,105 @@
+//! Greets a client that has logged in, and chooses where its messages begin.
+
+use super::history::HISTORY_LIMIT;
+use super::info::VERSION;
+use super::monitor::MONITOR_LIMIT;
+use super::{Action, Translator, View};
+use crate::capabilities::Cap;
+use crate::names::NICK_BYTES;
+use crate::numeric::*;
+use crate::query::Query;
+use rustchat_chat::ids::{ConversationId, LogIndex, Seq};
+use rustchat_chat::limits;
+use rustchat_chat::send_numbers::password_devices;
+use rustchat_chat::state::State;
+use rustchat_chat::tokens::LABEL_BYTES;
+use rustchat_wire::message::{ClientMsg, Cursor};
+use std::ops::Bound;
+
+/// Maximum number of tokens in one `RPL_ISUPPORT`.
+const TOKENS_PER_LINE: usize = 13;
+
+impl Translator {
+    pub(super) fn welcome(&mut self, view: View<'_>) {
+        let Some(received) = self.received(view) else { return };
+        let meta = view.state.meta();
+        self.reply(RPL_WELCOME, &[], &format!("Welcome to {}, {}", meta.name, self.nick));
+        self.reply(RPL_YOURHOST, &[], &format!("Your host is {}, running {VERSION}", self.server));
+        self.reply(RPL_CREATED, &[], &format!("This server belongs to the cluster {}", meta.name));
+        let info = [&*self.server, VERSION, "Bi", "bimnostv", "bov"];
+        self.out.reply(self.addressed(RPL_MYINFO).params(&info));
+        self.isupport(view.state);
+        self.motd();
+        // Clients assume that a new connection is not away.
+        if self.identity(view.state, self.user).away().is_some() {
+            self.out.reply(self.away_reply(true));
+        }
+        self.people.known_ms = meta.last_at_ms;
+        let cluster = meta.cluster;
+        let generation = meta.generation;
+        let cursor = Cursor { cluster, generation, positions: Vec::new() };
+        let have = received.into_iter().map(|(id, seq)| (id, seq.0)).collect();
+        self.send(ClientMsg::Resume { cursor, have });
+        self.subscribe();
+    }
+
+    /// The seqs after which the client's messages begin.
+    fn received(&mut self, view: View<'_>) -> Option<Vec<(ConversationId, Seq)>> {
+        let state = view.state;
+        let token = state.device(self.device).and_then(|known| known.row.token.as_ref());
+        // A bot would answer old messages again, and a relay would repeat them.
+        let declines = state.is_bot(self.user) || token.is_some_and(|token| token.no_replay);
+        if declines || self.caps.has(Cap::History) {
+            let all = state.listed_after(self.user, Bound::Unbounded).map(|listed| listed.id());
+            return Some(all.filter_map(|id| Some((id, state.last_seq(id)?))).collect());
+        }
+        self.keepalive.confirms = true;
+        // Password logins rotate through several devices, which share one replay position.
+        let shared = if token.is_none() { state.user(self.user) } else { None };
+        let devices = shared.into_iter().flat_map(password_devices).chain([self.device]);
+        let rows = devices.filter_map(|id| Some(&state.device(id)?.row));
+        let rows = rows.filter(|row| (LogIndex(1)..=view.applied).contains(&row.replayed));
+        match rows.max_by_key(|row| row.replayed) {
+            Some(row) => {
+                let mut answer = self.read(Query::SeqsAt(row.replayed))?;
+                for (id, seq) in &mut answer.seqs {
+                    if let Some(gap) = row.irc.gaps.iter().find(|gap| gap.conversation == *id) {
+                        *seq = gap.first.saturating_sub(1).min(*seq);
+                    }
+                }
+                // The position stays, so that the next login replays what this one cannot.
+                self.keepalive.confirms = !answer.is_unavailable;
+                Some(answer.seqs)
+            }
+            None => {
+                // A new device gets what its user has not read, and everything from now on.
+                self.actions.push(Action::Replayed(self.device, view.applied, Vec::new()));
+                Some(Vec::new())
+            }
+        }
+    }
+
+    fn isupport(&mut self, state: &State) {
+        let channel = NICK_BYTES + 1;
+        let topic = limits::TOPIC_BYTES;
+        let network: String = state.meta().name.chars().filter(char::is_ascii_graphic).collect();
+        let tokens = format!(
+            "AWAYLEN={topic} BOT=B \
+             CASEMAPPING=ascii CHANMODES=b,,,imnpst CHANNELLEN={channel} CHANTYPES=# \
+             CHATHISTORY={HISTORY_LIMIT} \
+             CLIENTTAGDENY=*,-draft/react,-draft/reply,-draft/unreact,-reply,-typing \
+             ELIST=MNU KICKLEN={topic} MODES=4 MONITOR={MONITOR_LIMIT} MSGREFTYPES=msgid,timestamp \
+             NAMELEN={LABEL_BYTES} NETWORK={network} NICKLEN={NICK_BYTES} PREFIX=(ov)@+ SAFELIST \
+             TARGMAX=JOIN:,KICK:,MONITOR:,NAMES:,NOTICE:1,PART:,PRIVMSG:1,TAGMSG:1,WHOIS:1 \
+             TOPICLEN={topic} USERLEN={NICK_BYTES} UTF8ONLY WHOX"
+        );
+        for part in tokens.split(' ').collect::<Vec<_>>().chunks(TOKENS_PER_LINE) {
+            self.reply(RPL_ISUPPORT, part, "are supported by this server");
+        }
+    }
+
+    pub(super) fn version(&mut self, state: &State) {
+        self.out.reply(self.numeric(RPL_VERSION, &[VERSION, &self.server], "IRC gateway"));
+        self.isupport(state);
+    }
+}
